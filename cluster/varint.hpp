@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -9,6 +10,10 @@
 namespace troupe {
 
 constexpr std::size_t varint_bytes_max = 10;
+
+constexpr std::size_t varint_bytes(std::uint64_t x) {
+  return (static_cast<std::size_t>(std::bit_width(x | 1)) + 6) / 7;
+}
 
 /// Writes `x`, seven bits a byte, the lowest first. Returns the bytes used.
 inline std::size_t put_varint(std::uint64_t x, std::uint8_t* out) {
@@ -20,21 +25,29 @@ inline std::size_t put_varint(std::uint64_t x, std::uint8_t* out) {
 }
 
 inline void put_varint(std::uint64_t x, std::string& to) {
+  if (x < 0x80)
+    return to.push_back(static_cast<char>(x));
   std::uint8_t bytes[varint_bytes_max];
   to.append(reinterpret_cast<const char*>(bytes), put_varint(x, bytes));
 }
 
 /// Takes one varint off `from`. False when it is cut off or over 64 bits.
-inline bool take_varint(std::string_view& from, std::uint64_t& x) {
-  x = 0;
-  for (std::size_t n = 0; n < from.size() && n < varint_bytes_max; ++n) {
+[[gnu::always_inline]] inline bool take_varint(std::string_view& from,
+                                               std::uint64_t& x) {
+  std::uint64_t sum = 0;
+#pragma GCC unroll 10
+  for (std::size_t n = 0; n < varint_bytes_max; ++n) {
+    if (n == from.size())
+      break;
     auto byte = static_cast<std::uint8_t>(from[n]);
-    x |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * n);
+    sum |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * n);
     if (byte < 0x80) {
       from.remove_prefix(n + 1);
+      x = sum;
       return n < varint_bytes_max - 1 || byte <= 1;
     }
   }
+  x = 0;
   return false;
 }
 

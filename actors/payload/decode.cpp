@@ -11,8 +11,8 @@
 #include <troupe/actors/payload/builtin_types.hpp>
 #include <troupe/actors/payload/format.hpp>
 #include <troupe/actors/payload/protobuf_parse.hpp>
-#include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/reader.hpp>
+#include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values.hpp>
 #include <troupe/cluster/varint.hpp>
 
@@ -104,12 +104,11 @@ private:
       return err;
     if (!take_text(bytes_, raw))
       return malformed("a protobuf message is cut off");
-    const auto* prototype = find_message_type(name);
-    if (!prototype)
+    auto msg = take_message(name);
+    if (!msg)
       return payload_error{kind::unknown_type,
                            "no protobuf type " + std::string{name}
                                + " is linked into this process"};
-    std::unique_ptr<google::protobuf::Message> msg{prototype->New()};
     if (!parse_protobuf(raw, *msg))
       return malformed("the bytes are no " + std::string{name});
     to.append(payload_value{std::move(msg)});

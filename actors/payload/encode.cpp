@@ -1,7 +1,9 @@
 #include <troupe/actors/payload/payload.hpp>
 
+#include <climits>
 #include <exception>
 #include <typeinfo>
+#include <utility>
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -13,6 +15,7 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/payload/writer.hpp>
+#include <troupe/cluster/varint.hpp>
 
 namespace troupe {
 
@@ -170,12 +173,42 @@ maybe_error encode(caf::actor_system& sys, const caf::type_erased_tuple& xs,
   }
 }
 
+// What nearly all payloads are: one protobuf message, for which there is room.
+// False: it is another one.
+bool encode_usual(const caf::type_erased_tuple& xs, std::size_t first,
+                  std::string& out) {
+  const auto* msg = xs.size() == first + 1 ? as_protobuf(xs, first) : nullptr;
+  if (!msg)
+    return false;
+  thread_local constinit const std::type_info* last = nullptr;
+  thread_local constinit std::string_view name; // of that type
+  if (std::exchange(last, &typeid(*msg)) != &typeid(*msg))
+    name = msg->GetDescriptor()->full_name();
+  auto size = msg->ByteSizeLong();
+  auto begin = out.size();
+  auto end = begin + 2 + varint_bytes(name.size()) + name.size()
+             + varint_bytes(size) + size;
+  if (name.size() > payload_name_bytes_max || end > out.capacity()
+      || size > INT_MAX)
+    return false;
+  out.resize(end);
+  auto* to = reinterpret_cast<std::uint8_t*>(out.data() + begin);
+  *to++ = 1;
+  *to++ = static_cast<std::uint8_t>(element_kind::protobuf);
+  to += put_varint(name.size(), to);
+  to += name.copy(reinterpret_cast<char*>(to), name.size());
+  msg->SerializeWithCachedSizesToArray(to + put_varint(size, to));
+  return true;
+}
+
 } // namespace
 
 std::optional<payload_error> encode_payload(caf::actor_system& sys,
                                             const caf::type_erased_tuple& xs,
                                             std::size_t first,
                                             std::string& out) {
+  if (encode_usual(xs, first, out))
+    return std::nullopt;
   auto size = out.size();
   payload_writer writer{out};
   auto err = encode(sys, xs, first, writer);

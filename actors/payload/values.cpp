@@ -7,6 +7,7 @@
 #include <caf/make_type_erased_value.hpp>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
+#include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values_tuple.hpp>
 
 namespace troupe {
@@ -53,17 +54,6 @@ public:
 };
 
 } // namespace
-
-caf::rtti_pair payload_value::type() const {
-  if (const auto* msg = message_.get())
-    return {0, &typeid(*msg)};
-  return value_->type();
-}
-
-// Handlers cast to the generated type, so they get the whole object.
-void* payload_value::get() const {
-  return message_ ? dynamic_cast<void*>(message_.get()) : value_->get_mutable();
-}
 
 payload_value payload_value::clone() const {
   return message_ ? payload_value{clone_message(*message_)}
@@ -122,14 +112,9 @@ payload_values payload_values::clone() const {
   return result;
 }
 
-payload_value& payload_values::at(std::size_t pos) {
-  std::size_t i = has_key_ ? pos - 1 : pos;
-  return i == 0 ? first_ : others_[i - 1];
-}
-
-const payload_value& payload_values::at(std::size_t pos) const {
-  std::size_t i = has_key_ ? pos - 1 : pos;
-  return i == 0 ? first_ : others_[i - 1];
+void payload_values::give_back() noexcept {
+  if (auto done = first_.take_message())
+    give_message(std::move(done));
 }
 
 caf::message values_to_message(payload_values values) {

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,7 +19,7 @@ template <class Base>
 class values_tuple : public Base {
 public:
   explicit values_tuple(payload_values xs) : xs_(std::move(xs)) {}
-  explicit values_tuple(std::optional<std::string> key) : xs_(std::move(key)) {}
+  explicit values_tuple(std::string_view key) : xs_(std::in_place, key) {}
 
   std::size_t size() const noexcept override { return xs_.size(); }
 

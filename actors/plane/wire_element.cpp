@@ -32,6 +32,11 @@ wire_element::wire_element(caf::actor_system& sys,
     std::memcpy(to + key_size_, payload.data(), payload_size_);
 }
 
+wire_element::~wire_element() {
+  if (blocks_are_pooled && read_ && payload_size_ <= block_pool_bytes_max)
+    read_->all().give_back();
+}
+
 caf::mailbox_element_ptr wire_element::copy() const {
   return make(sys_, has_key_ ? std::optional{key()} : std::nullopt, payload());
 }
@@ -51,8 +56,8 @@ void wire_element::operator delete(void* x) {
 wire_element::tuple& wire_element::values() const {
   if (read_)
     return *read_;
-  auto& found = read_.emplace(has_key_ ? std::optional{std::string{key()}}
-                                       : std::nullopt);
+  auto& found =
+      has_key_ ? read_.emplace(key()) : read_.emplace(payload_values{});
   if (auto error = decode_payload(sys_, payload(), found.all())) {
     // Who asked and gets an answer knows then that its message was processed,
     // but not with what result.

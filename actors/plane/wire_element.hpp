@@ -31,6 +31,8 @@ public:
                                        std::optional<std::string_view> key,
                                        std::string_view payload);
 
+  ~wire_element() override;
+
   std::string_view key() const {
     TROUPE_ASSERT(has_key_, "an answer of {} bytes has no key", payload_size_);
     return {bytes(), key_size_};

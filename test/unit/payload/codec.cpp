@@ -271,3 +271,38 @@ TEST_CASE("the length of a type name is bounded", "[unit][payload]") {
     CHECK(f.decode_error(over).kind == payload_error_kind::too_large);
   }
 }
+
+TEST_CASE("payload: the bytes are the same whether or not there is room for "
+          "them",
+          "[unit][payload]") {
+  payload_test::fixture f;
+  for (std::size_t size : {0, 100, 127, 128, 20'000}) {
+    troupe::test::Add what;
+    what.set_blob(std::string(size, 'b'));
+    for (auto& one : {caf::make_message(what), caf::make_message(what, what),
+                      caf::make_message(payload_test::total(3))}) {
+      std::string roomy = "before";
+      roomy.reserve(1 << 16);
+      REQUIRE_FALSE(troupe::encode_payload(f.sys, one, 0, roomy));
+      CHECK(roomy == "before" + f.encode_message(one));
+    }
+  }
+}
+
+TEST_CASE("payload: a message has nothing of those that were read before it",
+          "[unit][payload]") {
+  using troupe::test::Add;
+  payload_test::fixture f;
+  auto full = payload_test::add(7);
+  full.set_blob(std::string(100, 'b'));
+  (*full.mutable_tags())["tag"] = 1;
+  full.GetReflection()->MutableUnknownFields(&full)->AddVarint(99, 1);
+  auto kept = f.element(f.encode(full))->move_content_to_message();
+  for (int i = 0; i < 300; ++i)
+    for (auto& one : {full, Add{}}) {
+      auto read = f.element(f.encode(one));
+      REQUIRE(read->content().get_as<Add>(1).SerializeAsString()
+              == one.SerializeAsString());
+    }
+  CHECK(kept.get_as<Add>(1).SerializeAsString() == full.SerializeAsString());
+}
