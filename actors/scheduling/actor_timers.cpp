@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <list>
 #include <utility>
 
 #include <caf/actor_system.hpp>
@@ -308,7 +309,7 @@ void actor_timers::fire(timer& x) {
 }
 
 void actor_timers::fire_all(shard& in, std::uint64_t now) {
-  std::deque<timer> due;
+  std::list<timer> due;
   {
     std::lock_guard guard{in.mutex};
     in.wheel.advance(now, [&](timer_link& link) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -15,7 +16,7 @@ public:
 
   /// False: this thread does not handle messages one after the other, so nobody
   /// would call.
-  static bool call(task what, void* with) {
+  static bool call(task what, const std::shared_ptr<void>& with) {
     if (!handles_)
       return false;
     due_.emplace_back(what, with);
@@ -28,9 +29,9 @@ public:
   /// It is, for now.
   static void through() {
     while (!due_.empty()) {
-      auto [what, with] = due_.back();
+      auto [what, with] = std::move(due_.back());
       due_.pop_back();
-      what(with);
+      what(with.get());
     }
   }
   static void end() {
@@ -40,7 +41,8 @@ public:
 
 private:
   static inline thread_local bool handles_ = false;
-  static inline thread_local std::vector<std::pair<task, void*>> due_;
+  static inline thread_local std::vector<std::pair<task, std::shared_ptr<void>>>
+      due_;
 };
 
 } // namespace troupe

@@ -9,6 +9,8 @@
 #include <new>
 #include <vector>
 
+#include <troupe/cluster/prefetch.hpp>
+
 namespace troupe {
 
 namespace {
@@ -197,8 +199,7 @@ void* take_block(std::size_t bytes) {
       auto* x = list.back();
       list.pop_back();
       if (!list.empty()) // the next one is in another processor's cache
-        for (std::size_t line = 0; line < sizes[0]; line += 64)
-          __builtin_prefetch(reinterpret_cast<char*>(list.back()) + line, 1);
+        prefetch(list.back(), sizes[0] - 63);
       return x + 1;
     }
   }

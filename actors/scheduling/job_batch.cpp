@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <thread>
+#include <utility>
 
 #include <caf/actor_system.hpp>
 #include <caf/logger.hpp>
@@ -23,6 +24,15 @@ constexpr std::size_t messages_max = 256;
 
 // After so many it says that it is through with some.
 constexpr std::size_t jobs_each = 32;
+
+// Handlers are slow if it has come to no more, or one goes on for so long.
+constexpr std::size_t jobs_of_slow_ones = 8;
+constexpr auto slow_one = std::chrono::milliseconds{1};
+
+constexpr std::chrono::steady_clock::time_point not_yet{};
+
+// A blocking actor that a job has begun keeps its context, in another thread.
+thread_local const job_batch* runs_here = nullptr;
 
 } // namespace
 
@@ -54,6 +64,15 @@ void job_batch::put(std::span<caf::resumable* const> jobs) {
     system().scheduler().enqueue(job);
 }
 
+// A worker that is woken for each would take the processor each time.
+void job_batch::caused(caf::resumable* job) {
+  if (!queue_ || runs_here != this)
+    return put({&job, 1});
+  queue_->put_quietly(job);
+  if (caused_++ == 0 || handed_over_.load() != not_yet)
+    put({});
+}
+
 void job_batch::flush() {
   if (!waiting_.empty())
     put(waiting_);
@@ -75,6 +94,7 @@ link::deferred_work* job_batch::take() {
   jobs_.swap(waiting_);
   waiting_.clear();
   begun_.store(0, std::memory_order_relaxed);
+  handed_over_.store(not_yet, std::memory_order_relaxed);
   running_.store(true, std::memory_order_relaxed);
   return this;
 }
@@ -82,12 +102,15 @@ link::deferred_work* job_batch::take() {
 void job_batch::run() {
   CAF_SET_LOGGER_SYS(&system());
   after_messages::begin();
+  runs_here = this;
   for (;;) {
     auto i = begun_.fetch_add(1, std::memory_order_relaxed);
     if (i >= jobs_.size())
       break;
     if (i % jobs_each == 0)
       after_messages::through();
+    if (i + 1 < jobs_.size())
+      warm_job(jobs_[i + 1]);
     auto* job = jobs_[i];
     switch (job->resume(&runner_, throughput_)) {
     case caf::resumable::resume_later: // it keeps its reference
@@ -98,15 +121,22 @@ void job_batch::run() {
       break;
     }
   }
+  runs_here = nullptr;
   after_messages::end();
+  if (std::exchange(caused_, 0) > 1)
+    put({});
+  if (auto at = handed_over_.load();
+      at != not_yet && std::chrono::steady_clock::now() - at > slow_one)
+    overdue_.store(true, std::memory_order_relaxed);
   running_.store(false, std::memory_order_release);
 }
 
 void job_batch::hand_over() {
-  overdue_.store(true, std::memory_order_relaxed);
+  handed_over_ = std::chrono::steady_clock::now();
   auto i = begun_.exchange(jobs_.size(), std::memory_order_relaxed);
-  if (i < jobs_.size())
-    put(std::span{jobs_}.subspan(i));
+  if (i <= jobs_of_slow_ones)
+    overdue_.store(true, std::memory_order_relaxed);
+  put(std::span{jobs_}.subspan(std::min(i, jobs_.size())));
 }
 
 } // namespace troupe

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <span>
 #include <vector>
@@ -18,7 +19,8 @@ class run_queue;
 /// thread runs them itself: a small message is done before another thread would
 /// be awake, and what it needs is in this processor's cache.
 ///
-/// If that took too long (`hand_over`) the workers get the next two batches,
+/// If that took too long (`hand_over`), and not just since there were many,
+/// the workers get the next two batches,
 /// and twice as many each time that it happens again soon: where handlers block
 /// or compute for milliseconds, the link's thread hardly ever waits for them.
 ///
@@ -47,7 +49,7 @@ private:
   class runner final : public caf::execution_unit {
   public:
     explicit runner(job_batch& of);
-    void exec_later(caf::resumable* job) override { all_.put({&job, 1}); }
+    void exec_later(caf::resumable* job) override { all_.caused(job); }
 
   private:
     job_batch& all_;
@@ -55,6 +57,7 @@ private:
 
   static std::size_t default_max();
   void put(std::span<caf::resumable* const> jobs);
+  void caused(caf::resumable* job);
 
   run_queue* queue_ = nullptr; // null: of another scheduler
   std::size_t throughput_;     // messages that an actor may take in turn
@@ -64,6 +67,9 @@ private:
   std::vector<caf::resumable*> jobs_; // of the last `take`
   std::atomic<std::size_t> begun_{0}; // of them
   std::atomic<bool> running_{false};
+  std::size_t caused_ = 0; // jobs, by them
+  // When the rest went to the workers; zero: it has not.
+  std::atomic<std::chrono::steady_clock::time_point> handed_over_{};
   std::atomic<bool> overdue_{false};
   std::size_t to_workers_ = 0; // so many batches from now on
   std::size_t pause_ = 0;      // how many those were, less one for each since

@@ -101,6 +101,10 @@ caf::resumable* run_queue::job_list::take() {
     return nullptr;
   auto* job = jobs_.pop();
   size_ = jobs_.size();
+  auto* next = jobs_.size() > 0 ? jobs_.front() : nullptr;
+  guard.unlock();
+  if (next)
+    warm_job(next);
   return job;
 }
 

@@ -10,6 +10,8 @@
 
 #include <semaphore.h>
 
+#include <troupe/cluster/prefetch.hpp>
+
 namespace caf {
 
 class actor_system;
@@ -18,6 +20,15 @@ class resumable;
 } // namespace caf
 
 namespace troupe {
+
+/// It runs next. Nearly all jobs are actors, which lie around this part of
+/// them.
+inline void warm_job(const caf::resumable* job) {
+  constexpr std::uintptr_t before = 224, behind = 992;
+  prefetch(reinterpret_cast<const void*>(reinterpret_cast<std::uintptr_t>(job)
+                                         - before),
+           before + behind);
+}
 
 /// The run queue of an actor system's workers.
 ///
@@ -41,6 +52,7 @@ class run_queue {
   public:
     std::size_t size() const { return end_ - begin_; }
     void push(caf::resumable* job);
+    caf::resumable* front() { return jobs_[begin_ & (jobs_.size() - 1)]; }
     caf::resumable* pop() { return jobs_[begin_++ & (jobs_.size() - 1)]; }
 
   private:
@@ -101,6 +113,8 @@ public:
 
   void put(caf::resumable* job) { put({&job, 1}); }
   void put(std::span<caf::resumable* const> jobs);
+  /// Nobody is woken for it before the next `put`, which may be of no jobs.
+  void put_quietly(caf::resumable* job) { common_.put({&job, 1}); }
   /// Caused by a job of the worker. In another thread, as that of a blocking
   /// actor which it has begun, this is the same as `put`.
   void put(caf::resumable* job, worker& by);

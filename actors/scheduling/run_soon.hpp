@@ -1,8 +1,8 @@
 #pragma once
 
-#ifdef __linux__
 #include <cstdint>
 
+#ifdef __linux__
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -11,6 +11,13 @@
 
 namespace troupe {
 
+/// For how long a thread may run before another one gets its turn, in
+/// nanoseconds. Both are less than what Linux gives others, 0.7 ms at least.
+enum class time_slice : std::uint64_t {
+  moment = 100'000,
+  batch = 600'000, // in less, threads push each other out of the caches
+};
+
 /// Has the system run the calling thread soon after it is woken, however busy
 /// the machine is: for threads that do little at a time, and that leases wait
 /// for. `nicer`: by how much its nice value goes down too, if that is allowed.
@@ -18,7 +25,8 @@ namespace troupe {
 /// Linux 6.12 and later take a thread's wish for short slices, and let one with
 /// shorter slices go first (Documentation/scheduler/sched-eevdf.rst). Earlier
 /// ones ignore it. Threads that somebody gave another policy keep it.
-inline void run_soon(int nicer = 0) noexcept {
+inline void run_soon(int nicer = 0,
+                     time_slice length = time_slice::moment) noexcept {
 #ifdef __linux__
   if (::sched_getscheduler(0) != SCHED_OTHER)
     return;
@@ -34,11 +42,13 @@ inline void run_soon(int nicer = 0) noexcept {
     std::uint64_t runtime; // the slice, in nanoseconds
     std::uint64_t deadline;
     std::uint64_t period;
-  } wish{48, SCHED_OTHER, 1, nice, 0, 100'000, 0, 0}; // 1: threads that it
-  static_assert(sizeof(wish) == 48);                  // makes are as others
+  } wish{48, SCHED_OTHER, 0, nice, 0, static_cast<std::uint64_t>(length), 0, 0};
+  static_assert(sizeof(wish) == 48);
+  wish.flags = 1; // threads that it makes are as others
   (void)::syscall(SYS_sched_setattr, 0, &wish, 0);
 #else
   (void)nicer;
+  (void)length;
 #endif
 }
 

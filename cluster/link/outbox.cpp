@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/prefetch.hpp>
 
 namespace troupe::link {
 
@@ -123,6 +124,7 @@ void outbox::append_to(run_queue& to, const outgoing_frame& x) {
       end.last = ++last_;
     more = from.write(*end.in, end.last);
     end.end = end.in->size;
+    prefetch(end.in->bytes.get() + end.end, 320); // for the next ones
   }
 }
 

@@ -59,7 +59,7 @@ void event_loop::start() {
 void event_loop::stop() {
   io_.stop();
   ending_ = true;
-  watch();
+  watch({});
   for (auto turn = turn_.load(); turn % 2 == 0; turn = turn_.load())
     turn_.wait(turn);
 }
@@ -72,7 +72,7 @@ void event_loop::join() {
 }
 
 void event_loop::run(int me, bool in_charge) {
-  run_soon();
+  run_soon(0, time_slice::batch);
   mine = this;
   my_number = me;
   while ((in_charge || stand_by(me)) && attend())
@@ -116,47 +116,41 @@ bool event_loop::perform(deferred_work& what) {
     threads_[1] = std::thread{[this] { run(1, false); }};
   under_way_ = &what;
   auto away = let_go();
-  if (!watched_.exchange(true))
-    watch();
+  // While work comes and ends the timer is put off, and wakes nobody.
+  auto now = std::chrono::steady_clock::now();
+  if (due_.load() - now < patience) {
+    due_ = now + 2 * patience;
+    watch(2 * patience);
+  }
   what.run();
   return turn_.compare_exchange_strong(away, away + 1);
 }
 
-// Once more after `patience`; both may say so.
-void event_loop::watch() {
-  set(timer_, ending_ ? std::chrono::nanoseconds{1} : patience);
+void event_loop::watch(std::chrono::nanoseconds in) {
+  if (!ending_)
+    set(timer_, in);
+  if (ending_) // also if that has just put off the end
+    set(timer_, std::chrono::nanoseconds{1});
 }
 
 // True: in charge. False: all has ended.
 bool event_loop::stand_by(int me) {
-  auto seen = turn_.load();
   while (!ending_) {
     std::uint64_t times;
     while (::read(timer_, &times, sizeof times) < 0 && errno == EINTR)
       ;
-    if (ending_)
-      break;
-    auto now = turn_.load();
-    if (now == seen && now % 2 != 0
-        && turn_.compare_exchange_strong(now, now + 1)) {
+    auto turn = turn_.load();
+    if (!ending_ && turn % 2 != 0
+        && std::chrono::steady_clock::now() >= due_.load()
+        && turn_.compare_exchange_strong(turn, turn + 1)) {
       take_charge(me);
       return true;
     }
-    if (now == seen) {
-      // Nothing happens. Whoever begins to work next sets the timer, or has
-      // been seen here.
-      watched_ = false;
-      if (turn_.load() == now || watched_.exchange(true))
-        continue;
-    }
-    seen = now;
-    watch();
   }
   return false;
 }
 
 void event_loop::take_charge(int me) {
-  watched_ = false;
   {
     std::lock_guard guard{mutex_};
     in_charge_ = me;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <mutex>
 #include <thread>
@@ -61,7 +62,7 @@ private:
   bool perform(deferred_work& what);
   bool stand_by(int me);
   void take_charge(int me);
-  void watch();
+  void watch(std::chrono::nanoseconds in);
   void wait_for_late();
 
   boost::asio::io_context& io_;
@@ -70,8 +71,8 @@ private:
 
   // Odd while nobody runs the io_context; it only grows.
   std::atomic<std::uint64_t> turn_{1};
-  std::atomic<bool> watched_{false}; // the other one will look, by the timer
-  int timer_;                        // a timerfd(2)
+  int timer_; // a timerfd(2), by which the other one looks
+  std::atomic<std::chrono::steady_clock::time_point> due_{}; // when it goes off
 
   boost::asio::posix::basic_stream_descriptor<
       boost::asio::io_context::executor_type>

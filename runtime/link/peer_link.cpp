@@ -39,6 +39,12 @@ peer_link::peer_link(context& in, node_id peer)
       retry_timer_(in.io.get_executor()),
       ack_timer_(in.io.get_executor()),
       backoff_(in.what.backoff_min, in.what.backoff_max) {
+  way_back_->to = this;
+}
+
+peer_link::~peer_link() {
+  std::lock_guard guard{way_back_->mutex};
+  way_back_->to = nullptr;
 }
 
 // -- any thread ---------------------------------------------------------------
@@ -125,9 +131,12 @@ bool peer_link::write_at_once(std::size_t bytes,
 // to be woken. False: this one does not, or cannot write.
 bool peer_link::leave_to_sender(std::size_t bytes) {
   auto is_through = [](void* x) {
-    static_cast<peer_link*>(x)->sender_is_through();
+    auto& back = *static_cast<way_back*>(x);
+    std::lock_guard guard{back.mutex};
+    if (back.to)
+      back.to->sender_is_through();
   };
-  if (!direct_ || is_behind() || !after_messages::call(is_through, this))
+  if (!direct_ || is_behind() || !after_messages::call(is_through, way_back_))
     return false;
   writing_ = writing::later;
   left_bytes_ = bytes;

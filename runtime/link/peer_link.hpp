@@ -29,6 +29,7 @@ namespace troupe::link {
 class peer_link final : private connection::owner {
 public:
   peer_link(context& in, node_id peer);
+  ~peer_link();
 
   node_id peer() const { return peer_; }
 
@@ -70,6 +71,12 @@ private:
     session_end what;
     std::uint64_t serial = 0;
     bool keep_connection = false;
+  };
+
+  /// For a sender that comes back to write, which may outlive the link.
+  struct way_back {
+    std::mutex mutex;
+    peer_link* to = nullptr; // guarded by it
   };
 
   chunk_ptr copy_of(const outgoing_frame& x) const;
@@ -128,6 +135,7 @@ private:
 
   context& in_;
   const node_id peer_;
+  const std::shared_ptr<way_back> way_back_ = std::make_shared<way_back>();
 
   mutable std::mutex mutex_;
   outbox out_;

@@ -218,3 +218,36 @@ TEST_CASE("job batch: with CAF's scheduler for tests too",
   scheduler.run();
   CHECK(sum == 3);
 }
+
+TEST_CASE("job batch: what its actors send is handled, also while they go on",
+          "[actor][scheduling]") {
+  caf::actor_system_config config;
+  use_run_queue(config);
+  caf::actor_system sys{config};
+  std::counting_semaphore<> got{0}, sent{0}, go{0};
+  std::vector others{counter(sys, got), counter(sys, got), counter(sys, got)};
+  auto one = sys.spawn<caf::lazy_init>(
+      [&](caf::event_based_actor* self) -> caf::behavior {
+        return {[&, self](int) {
+          for (auto& to : others) {
+            self->send(to, 1);
+            sent.release();
+            go.acquire();
+          }
+        }};
+      });
+  job_batch batch{sys};
+  enqueue(one, 1, &batch);
+  auto* work = batch.take();
+  REQUIRE(work);
+  std::jthread runs{[&] { work->run(); }};
+  for (int i = 0; i < 3; ++i) {
+    sent.acquire();
+    if (i == 1)
+      work->hand_over();
+    got.acquire();
+    // Until then a worker on patrol would find the next one by itself.
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+    go.release();
+  }
+}

@@ -181,3 +181,18 @@ TEST_CASE("transport: a thread that handles messages writes once for many, and "
   CHECK(b.wait([&] { return got == 60'100; }));
   CHECK(wrong == 0);
 }
+
+// The address sanitizer says if it does.
+TEST_CASE(
+    "transport: a thread that was to write touches no link that has ended",
+    "[unit][link]") {
+  after_messages::begin();
+  {
+    test_node a{who(1)}, b{who(2)};
+    acquaint(a, b);
+    CHECK(a.wait_connected(b));
+    for (int i = 0; i < 300; ++i)
+      a.send(b, "text", frame_class::data);
+  }
+  after_messages::end();
+}
