@@ -144,14 +144,20 @@ std::uint64_t book::writes_state(partition_key key) const {
   return found ? found->next.upto.number : 0;
 }
 
-std::vector<partition_key> book::in_files_through(std::uint32_t file) const {
-  std::vector<partition_key> out;
+bool book::is_in_files_through(partition_key key, std::uint32_t file) const {
   auto begins = [&](const std::vector<place>& places) {
     return !places.empty() && places.front().file <= file;
   };
+  auto* one = entries_.find(key);
+  return one
+         && (begins(one->chain.state.pieces) || begins(one->chain.rows)
+             || begins(one->next.state.pieces));
+}
+
+std::vector<partition_key> book::in_files_through(std::uint32_t file) const {
+  std::vector<partition_key> out;
   for (auto& [key, one] : entries_)
-    if (begins(one.chain.state.pieces) || begins(one.chain.rows)
-        || begins(one.next.state.pieces))
+    if (is_in_files_through(key, file))
       out.push_back(key);
   return out;
 }

@@ -42,6 +42,13 @@ public:
   /// What is written there. A row that is not the `next` changes nothing, nor
   /// does a piece of a state that does not continue the one before.
   void add(const row& what, place where);
+  /// One of this partition comes soon.
+  void warm(partition_key key) const { entries_.warm(key); }
+  /// The same, a while later.
+  void warm_end(partition_key key) const {
+    if (auto* found = entries_.find(key))
+      prefetch(found->chain.rows.data() + found->chain.rows.size());
+  }
 
   /// Null: nothing of the partition is there.
   const chain* find(partition_key key) const;
@@ -61,6 +68,7 @@ public:
   std::uint64_t used() const { return used_; }
   /// Partitions that have something of use in files up to this one.
   std::vector<partition_key> in_files_through(std::uint32_t file) const;
+  bool is_in_files_through(partition_key key, std::uint32_t file) const;
 
 private:
   struct unfinished { // state, until its last piece

@@ -23,12 +23,13 @@ void copies::leave(boot_time now, copy& whom, copy::stage next) {
   if (whom.now == copy::stage::level)
     whom.away = now;
   whom.now = next;
-  whom.parked.clear();
+  whom.parked.reset();
 }
 
 void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
                     node_id self, bool runs) {
   auto& part = parts_[key];
+  watch(key, part);
   part.learner = keepers.learner;
   part.listed = keepers.nodes.empty() || keepers.has(self);
   part.told = boot_time{0};
@@ -104,10 +105,15 @@ std::uint64_t copies::begin_shipment(stream& to) {
 
 void copies::put(node_id to, partition_key key, std::uint64_t number,
                  std::string_view rows) {
-  auto& all = streams_[to].waiting;
+  auto& way = streams_[to];
+  auto& all = way.waiting;
   if (all.empty() || all.back().rows.size() >= shipment_bytes)
     all.emplace_back();
   auto& last = all.back();
+  if (last.rows.empty() && all.size() == 1) {
+    last.rows.reserve(way.last_bytes * 3 / 2);
+    last.upto.reserve(way.last_rows * 3 / 2);
+  }
   last.rows += rows;
   if (last.upto.empty() || last.upto.back().first != key)
     last.upto.emplace_back(key, number);
@@ -127,7 +133,7 @@ void copies::begin(part& of, std::uint64_t number) {
     if (!to.connected)
       continue;
     copy.now = copy::stage::level;
-    copy.parked.clear();
+    copy.parked.reset();
     copy.since = begin_shipment(to);
   }
 }
@@ -137,38 +143,24 @@ void copies::add(const row& what, std::string_view bytes) {
   if (!found)
     return;
   auto& part = *found;
-  if (part.last.epoch != what.epoch)
+  if (part.last.epoch != what.epoch) {
     begin(part, what.number);
+    std::erase_if(kept_, [&](auto& one) { return one.first == what.key; });
+  }
   part.last = {what.epoch, what.number};
   part.rests = boot_time{0};
   part.said = false;
+  watch(what.key, part);
   for (auto& copy : part.copies)
     if (copy.now == copy::stage::level)
       put(copy.node, what.key, what.number, bytes);
     else if (copy.now == copy::stage::lacks)
-      copy.parked += bytes;
+      copy.parked.own() += bytes;
 }
 
 std::uint64_t copies::kept(partition_key key) const {
   auto* found = parts_.find(key);
   return found ? found->kept : 0;
-}
-
-auto copies::take_resting(boot_time now)
-    -> std::vector<std::pair<partition_key, row_name>> {
-  constexpr boot_time long_enough = std::chrono::seconds{1};
-  std::vector<std::pair<partition_key, row_name>> out;
-  for (auto& [key, part] : parts_) {
-    if (part.said || part.kept < part.last.number)
-      continue;
-    if (part.rests == boot_time{0}) {
-      part.rests = now;
-    } else if (now - part.rests >= long_enough) {
-      part.said = true;
-      out.emplace_back(key, part.last);
-    }
-  }
-  return out;
 }
 
 void copies::add_piece(const row& what, std::string_view bytes) {
@@ -215,39 +207,41 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
     leave(now, *copy, one.late ? copy::stage::absent : copy::stage::lacks);
     copy->since = number;
     if (!one.late)
-      gaps_.push_back({one.key, by, one.has, part->last.number, number});
+      streams_[by].gaps.push_back(
+          {one.key, by, one.has, part->last.number, number});
   }
   auto& from = streams_[by];
   from.heard = now;
   auto& sent = from.sent;
   for (; !sent.empty() && sent.front().number <= number; sent.pop_front()) {
     from.sent_bytes -= sent.front().what.bytes;
-    for (auto& [key, upto] : sent.front().what.upto) {
+    auto has = [&](auto& one) {
+      auto [key, upto] = one;
       auto [part, copy] = copy_of(key);
       if (!copy || copy->now != copy::stage::level
           || sent.front().number < copy->since)
-        continue;
+        return;
       copy->kept = std::max(copy->kept, upto);
       copy->counts = copy->counts || (upto > 0 && !paces_.is_slow(by));
       update(key, *part);
-    }
+    };
+    each_warmed(
+        sent.front().what.upto, [&](auto& one) { warm(one.first); }, has);
   }
 }
 
-bool copies::may_fill(node_id node) const {
-  auto& to = streams_.at(node);
-  return !to.fills && to.sent_bytes < before_gap_bytes;
+bool copies::may_fill(const stream& to) {
+  return !to.gaps.empty() && !to.fills && to.sent_bytes < before_gap_bytes;
 }
 
 std::vector<gap> copies::take_gaps() {
   std::vector<gap> out;
-  std::erase_if(gaps_, [&](gap& one) {
-    if (!may_fill(one.node))
-      return false;
-    streams_[one.node].fills = true;
-    out.push_back(std::move(one));
-    return true;
-  });
+  for (auto& [node, to] : streams_)
+    if (may_fill(to)) {
+      to.fills = true;
+      out.push_back(std::move(to.gaps.front()));
+      to.gaps.pop_front();
+    }
   return out;
 }
 
@@ -263,12 +257,13 @@ void copies::fill(const gap& what,
       || copy->since != what.shipment) // it lacks others by now
     return;
   copy->since = begin_shipment(streams_[what.node]);
-  if (rows.empty() && copy->parked.empty())
+  if (rows.empty() && !copy->parked)
     return ask(what.key, *found, *copy);
   copy->now = copy::stage::level;
   for (auto& part : rows)
     put(what.node, what.key, &part == &rows.back() ? what.upto : 0, part);
-  put(what.node, what.key, found->last.number, std::exchange(copy->parked, {}));
+  put(what.node, what.key, found->last.number, copy->parked.own());
+  copy->parked.reset();
 }
 
 void copies::connected(node_id node) {
@@ -290,7 +285,6 @@ void copies::lost(boot_time now, node_id node) {
   paces_.forget(node);
   to = {};
   to.next = next;
-  std::erase_if(gaps_, [&](auto& one) { return one.node == node; });
   for (auto& [key, part] : parts_)
     if (auto* copy = find(part, node))
       leave(now, *copy, copy::stage::absent);
@@ -303,7 +297,8 @@ std::vector<shipment> copies::take_shipments(boot_time now) {
       auto& next = to.waiting.front();
       if (next.rows.empty())
         continue;
-      next.bytes = next.rows.size();
+      to.last_bytes = next.bytes = next.rows.size();
+      to.last_rows = next.upto.size();
       to.sent_bytes += next.bytes;
       out.push_back({node, to.next, std::exchange(next.rows, {})});
       to.sent.push_back({to.next++, now, std::move(next)});
@@ -313,58 +308,21 @@ std::vector<shipment> copies::take_shipments(boot_time now) {
 
 bool copies::has_news() const {
   return !kept_.empty()
-         || std::any_of(gaps_.begin(), gaps_.end(),
-                        [this](auto& one) { return may_fill(one.node); })
          || std::any_of(streams_.begin(), streams_.end(), [](auto& kv) {
               auto& all = kv.second.waiting;
-              return std::any_of(all.begin(), all.end(),
-                                 [](auto& one) { return !one.rows.empty(); });
+              return may_fill(kv.second)
+                     || std::any_of(all.begin(), all.end(), [](auto& one) {
+                          return !one.rows.empty();
+                        });
             });
 }
 
 std::size_t copies::unkept_bytes() const {
-  std::size_t out = 0;
+  auto out = parked_bytes_;
   for (auto& [node, to] : streams_) {
     for (auto& one : to.waiting)
       out += one.rows.size();
     out += to.sent_bytes;
-  }
-  for (auto& [key, part] : parts_)
-    for (auto& copy : part.copies)
-      out += copy.parked.size();
-  return out;
-}
-
-std::vector<finding> copies::look(boot_time now, boot_time before,
-                                  const std::function<bool(node_id)>& gone) {
-  constexpr boot_time again = std::chrono::seconds{1};
-  std::vector<finding> out;
-  paces_.look(now);
-  for (auto& [key, part] : parts_) {
-    if (part.last.number == 0 || now - part.told < again)
-      continue;
-    finding what{key, {}, false};
-    for (auto& copy : part.copies) {
-      bool level = copy.now == copy::stage::level;
-      if (copy.node == part.learner)
-        what.level = level && copy.counts && copy.kept >= part.kept;
-      if (copy.counts && paces_.is_slow(copy.node)) {
-        what.missed.push_back(copy.node);
-        continue;
-      }
-      if (!copy.counts || copy.kept >= part.on_disk)
-        continue;
-      // One that is behind but goes on has much to do, as others would.
-      auto& to = streams_.at(copy.node);
-      if (level ? !to.sent.empty()
-                      && std::max(to.sent.front().sent, to.heard) < before
-                : copy.away < before || gone(copy.node))
-        what.missed.push_back(copy.node);
-    }
-    if (part.listed && what.missed.empty() && !what.level)
-      continue;
-    part.told = now;
-    out.push_back(std::move(what));
   }
   return out;
 }

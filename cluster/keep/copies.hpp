@@ -10,11 +10,14 @@
 #include <utility>
 #include <vector>
 
+#include <boost/container/small_vector.hpp>
+
 #include <troupe/cluster/keep/disk_paces.hpp>
 #include <troupe/cluster/keep/outline.hpp>
 #include <troupe/cluster/keep/wish.hpp>
 #include <troupe/cluster/map/partition_map.hpp>
 #include <troupe/cluster/map/settings.hpp>
+#include <troupe/cluster/rare.hpp>
 
 namespace troupe::keep {
 
@@ -60,6 +63,8 @@ public:
 
   /// The partition has recorded it, in these bytes.
   void add(const row& what, std::string_view bytes);
+  /// It is about to, or more will be `written` of it.
+  void warm(partition_key key) const { parts_.warm(key); }
   /// Up to which row all is kept.
   std::uint64_t kept(partition_key key) const;
   /// Partitions that have rested for a second, and the last row of each: that
@@ -119,13 +124,13 @@ private:
     std::uint64_t kept = 0;
     std::uint64_t since = 0; // shipment; what is said of earlier ones is over
     boot_time away{0};       // since when it is not level
-    std::string parked;
+    rare<std::string> parked;
   };
   struct part {
     row_name last; // recorded
     std::uint64_t on_disk = 0;
     std::uint64_t kept = 0; // everywhere
-    std::vector<copy> copies;
+    boost::container::small_vector<copy, 2> copies;
     std::vector<node_id> let_go; // not told yet
     node_id learner;
     bool runs = false;
@@ -133,6 +138,7 @@ private:
     boot_time told{0};
     boot_time rests{0}; // since when all is kept
     bool said = true;   // that it is
+    bool watched = false;
   };
   struct load { // of a shipment
     std::string rows;
@@ -150,12 +156,19 @@ private:
     boot_time heard{0};         // when it last said what it has
     std::size_t sent_bytes = 0; // that it has not said to have
     bool fills = false;         // a gap
+    std::deque<gap> gaps;       // the next ones
+    std::size_t last_bytes = 0; // of a shipment: the next will be like it
+    std::size_t last_rows = 0;
     std::deque<load> waiting;
     std::deque<under_way> sent;
   };
 
   static copy* find(part& in, node_id node);
-  bool may_fill(node_id node) const;
+  static bool may_fill(const stream& to);
+  void watch(partition_key key, part& of);
+  template <class F>
+  void each_watched(F f);
+  static bool is_quiet(const part& of);
   void begin(part& of, std::uint64_t number);
   void tell_gone(partition_key key, part& of);
   void ask(partition_key key, const part& of, copy& whom);
@@ -168,7 +181,9 @@ private:
   partition_map<part> parts_;
   std::map<node_id, stream> streams_;
   disk_paces paces_;
-  std::vector<gap> gaps_;
+  // Those of which there may be something to say. Others cost no time.
+  std::vector<partition_key> watched_;
+  std::size_t parked_bytes_ = 0; // at the last `look`
   std::vector<std::pair<partition_key, std::uint64_t>> kept_;
 };
 

@@ -24,7 +24,9 @@ public:
     ++one.writes;
   }
 
-  void look(boot_time now) {
+  /// True: some disk is slow.
+  bool look(boot_time now) {
+    bool any = false;
     auto fastest = boot_time::max();
     for (auto& [node, one] : all_)
       fastest = std::min(fastest, one.mean);
@@ -38,7 +40,9 @@ public:
       } else if (now - one.since >= long_enough && one.writes >= some) {
         one.slow = slow;
       }
+      any = any || one.slow;
     }
+    return any;
   }
 
   bool is_slow(node_id node) const {

@@ -9,10 +9,12 @@ troupe::epoch outline::epoch_of(std::uint64_t number) const {
     return state_.epoch;
   if (number < state_.number || number > last_)
     return {};
+  if (number >= epochs_.back().first)
+    return epochs_.back().epoch;
   auto after =
       std::upper_bound(epochs_.begin(), epochs_.end(), number,
                        [](auto n, auto& one) { return n < one.first; });
-  return std::prev(after)->second;
+  return std::prev(after)->epoch;
 }
 
 std::vector<row_name> outline::ends() const {
@@ -20,7 +22,7 @@ std::vector<row_name> outline::ends() const {
   if (state_.number > 0)
     out.push_back(state_);
   for (std::size_t i = 0; i < epochs_.size(); ++i)
-    out.push_back({epochs_[i].second,
+    out.push_back({epochs_[i].epoch,
                    i + 1 < epochs_.size() ? epochs_[i + 1].first - 1 : last_});
   return out;
 }
@@ -61,8 +63,8 @@ void outline::cut(std::uint64_t number) {
 
 void outline::add(const row& what) {
   cut(what.number);
-  if (epochs_.empty() || epochs_.back().second != what.epoch)
-    epochs_.emplace_back(what.number, what.epoch);
+  if (epochs_.empty() || epochs_.back().epoch != what.epoch)
+    epochs_.push_back({what.number, what.epoch});
   last_ = what.number;
   keep(what.kept);
 }
@@ -79,12 +81,10 @@ bool outline::add_state(row_name upto) {
   }
   state_ = upto;
   // The rows behind it stay.
-  auto rest = std::exchange(epochs_, {});
-  for (auto& [first, epoch] : rest) {
-    if (first <= upto.number + 1)
-      epochs_.clear();
-    epochs_.emplace_back(std::max(first, upto.number + 1), epoch);
-  }
+  while (epochs_.size() > 1 && epochs_[1].first <= upto.number + 1)
+    epochs_.erase(epochs_.begin());
+  if (!epochs_.empty())
+    epochs_.front().first = std::max(epochs_.front().first, upto.number + 1);
   if (last_ == upto.number)
     epochs_.clear();
   keep(upto.number);

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <utility>
 #include <vector>
+
+#include <boost/container/small_vector.hpp>
 
 #include <troupe/cluster/keep/row.hpp>
 
@@ -25,7 +26,7 @@ class outline {
 public:
   std::uint64_t state_number() const { return state_.number; }
   row_name last() const {
-    return {epochs_.empty() ? state_.epoch : epochs_.back().second, last_};
+    return {epochs_.empty() ? state_.epoch : epochs_.back().epoch, last_};
   }
   /// The newest row that is known to be kept by all: it is never undone.
   std::uint64_t kept() const { return kept_; }
@@ -60,7 +61,11 @@ private:
   std::uint64_t last_ = 0;
   std::uint64_t kept_ = 0;
   // Which epoch the rows behind the state are of: its first number, in order.
-  std::vector<std::pair<std::uint64_t, troupe::epoch>> epochs_;
+  struct since {
+    std::uint64_t first;
+    troupe::epoch epoch;
+  };
+  boost::container::small_vector<since, 1> epochs_;
 };
 
 } // namespace troupe::keep

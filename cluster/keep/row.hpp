@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -55,9 +57,34 @@ struct row {
 /// Appends the row's bytes.
 void write(const row& what, std::string& to);
 
-/// Takes a row off the front of `from`. Nothing: there is none, or no writer
+/// Takes a row off the front of `from`. False: there is none, or no writer
 /// made these bytes.
-std::optional<row> take_row(std::string_view& from);
+bool take_row(std::string_view& from, row& out);
+inline std::optional<row> take_row(std::string_view& from) {
+  row out;
+  return take_row(from, out) ? std::optional{out} : std::nullopt;
+}
+
+/// Calls `use(row, its bytes)` for each row, in order, and some rows before
+/// that each `warm(its partition)`. False: no writer made the bytes behind the
+/// last.
+template <class Use, class... Warm>
+bool each_row(std::string_view rows, Use use, Warm... warm) {
+  std::array<row, 16> some;
+  std::array<const char*, some.size() + 1> begins{};
+  while (!rows.empty()) {
+    std::size_t count = 0;
+    begins[0] = rows.data();
+    while (count < some.size() && take_row(rows, some[count]))
+      begins[++count] = rows.data();
+    if (count == 0)
+      return false;
+    (std::ranges::for_each_n(some.begin(), count, warm, &row::key), ...);
+    for (std::size_t i = 0; i < count; ++i)
+      use(some[i], std::string_view{begins[i], begins[i + 1]});
+  }
+  return true;
+}
 
 /// So much of a state is written at once: others' rows wait for no more.
 inline constexpr std::size_t piece_bytes = 256u << 10;

@@ -1,6 +1,7 @@
 #include <troupe/cluster/keep/taker.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace troupe::keep {
 
@@ -38,66 +39,58 @@ void taker::begin(partition_key key, row_name with) {
   (void)find(key).has.add_state(with);
 }
 
+auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
+  // A new owner says so with its first row, or when it asks.
+  bool tells = what.what == row::kind::events || what.what == row::kind::ask;
+  if (tells && what.epoch > part.at) {
+    part.at = what.epoch;
+    part.owner = from;
+  }
+  if (!part.owner && what.epoch == part.at)
+    part.owner = from;
+  if (part.owner != from)
+    return verdict::late;
+  row_name name{what.epoch, what.number};
+  if (what.what == row::kind::ask)
+    return part.has.last() == name ? verdict::skip : verdict::misfit;
+  if (what.what == row::kind::events) {
+    if (auto fits = part.has.check(what); fits != fit::next)
+      return fits == fit::known ? verdict::skip : verdict::misfit;
+    part.has.add(what);
+  } else if (what.what == row::kind::gone) {
+    part.has = {};
+  } else if (what.what == row::kind::kept) {
+    if (part.has.epoch_of(what.number) == what.epoch)
+      part.has.keep(what.number);
+  } else if (what.what == row::kind::cut) {
+    if (what.number <= part.has.kept()) // its owner lacks what was kept
+      return verdict::late;
+    part.has.cut(what.number);
+  } else if (what.offset + what.body.size() == what.total) {
+    if (what.what == row::kind::anew)
+      part.has = {};
+    part.has.add_state(name);
+  }
+  return verdict::write;
+}
+
 std::optional<std::vector<misfit>>
 taker::take(node_id from, std::string_view rows, std::string& to) {
   std::vector<misfit> out;
-  auto refuse = [&](partition_key key, const outline& has, bool late) {
-    auto said = std::any_of(out.begin(), out.end(),
-                            [&](auto& one) { return one.key == key; });
-    if (!said)
-      out.push_back({key, late ? std::vector<row_name>{} : has.ends(), late});
+  std::set<partition_key> said;
+  auto use = [&](const row& what, std::string_view bytes) {
+    auto& part = find(what.key);
+    auto next = take_one(from, what, part);
+    bool late = next == verdict::late;
+    taken_ += next == verdict::write;
+    if (next == verdict::write)
+      to += bytes;
+    else if (next != verdict::skip && said.insert(what.key).second)
+      out.push_back(
+          {what.key, late ? std::vector<row_name>{} : part.has.ends(), late});
   };
-  while (!rows.empty()) {
-    auto begin = rows;
-    auto row = take_row(rows);
-    if (!row)
-      return std::nullopt;
-    auto& part = find(row->key);
-    // A new owner says so with its first row, or when it asks.
-    bool tells = row->what == row::kind::events || row->what == row::kind::ask;
-    if (tells && row->epoch > part.at) {
-      part.at = row->epoch;
-      part.owner = from;
-    }
-    if (!part.owner && row->epoch == part.at)
-      part.owner = from;
-    if (part.owner != from) {
-      refuse(row->key, part.has, true);
-      continue;
-    }
-    if (row->what == row::kind::ask) {
-      if (part.has.last() != row_name{row->epoch, row->number})
-        refuse(row->key, part.has, false);
-      continue;
-    }
-    if (row->what == row::kind::gone) {
-      part.has = {};
-    } else if (row->what == row::kind::kept) {
-      if (part.has.epoch_of(row->number) == row->epoch)
-        part.has.keep(row->number);
-    } else if (row->what == row::kind::cut) {
-      if (row->number <= part.has.kept()) { // its owner lacks what was kept
-        refuse(row->key, part.has, true);
-        continue;
-      }
-      part.has.cut(row->number);
-    } else if (row->what == row::kind::events) {
-      auto fits = part.has.check(*row);
-      if (fits == fit::missing || fits == fit::late) {
-        refuse(row->key, part.has, false);
-        continue;
-      }
-      if (fits == fit::known)
-        continue;
-      part.has.add(*row);
-    } else if (row->offset + row->body.size() == row->total) {
-      if (row->what == row::kind::anew)
-        part.has = {};
-      part.has.add_state({row->epoch, row->number});
-    }
-    to += begin.substr(0, begin.size() - rows.size());
-  }
-  return out;
+  bool sound = each_row(rows, use, [&](partition_key key) { warm(key); });
+  return sound ? std::optional{std::move(out)} : std::nullopt;
 }
 
 } // namespace troupe::keep

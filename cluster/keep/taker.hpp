@@ -34,7 +34,9 @@ public:
   /// The node's own actor has recorded it. False: another node owns the
   /// partition since, and nothing of it is written any more.
   bool record(node_id self, const row& what);
-  /// The same for a state that it begins with.
+  /// It is about to.
+  void warm(partition_key key) const { parts_.warm(key); }
+  /// As `record`, for a state that it begins with.
   void begin(partition_key key, row_name with);
   /// This node is about to have nothing of it.
   void gone(partition_key key) { find(key).has = {}; }
@@ -42,6 +44,8 @@ public:
   /// Appends the rows that are to be written. Nothing: bytes of no writer.
   std::optional<std::vector<misfit>> take(node_id from, std::string_view rows,
                                           std::string& to);
+  /// How many those were until now.
+  std::size_t taken() const { return taken_; }
 
 private:
   struct part {
@@ -51,10 +55,14 @@ private:
     outline has;
   };
 
+  enum class verdict : std::uint8_t { write, skip, misfit, late };
+
   part& find(partition_key key);
+  static verdict take_one(node_id from, const row& what, part& part);
 
   std::function<outline(partition_key)> on_disk_;
   partition_map<part> parts_;
+  std::size_t taken_ = 0;
 };
 
 } // namespace troupe::keep

@@ -4,6 +4,7 @@
 #include <map>
 
 #include <troupe/cluster/map/by_partition.hpp>
+#include <troupe/cluster/prefetch.hpp>
 
 namespace troupe {
 
@@ -26,6 +27,11 @@ public:
   /// Null: there is none.
   T* find(partition_key key) { return places_.get(key); }
   const T* find(partition_key key) const { return places_.get(key); }
+  /// It will be looked for soon.
+  void warm(partition_key key) const {
+    if (auto* found = find(key))
+      prefetch(found, sizeof(T));
+  }
   T& operator[](partition_key key) {
     if (auto* found = find(key))
       return *found;

@@ -20,7 +20,12 @@ constexpr char events_tag = 2 << 3 | 2;
 constexpr char number_tag = 3 << 3;
 constexpr char epoch_tag = 4 << 3;
 
-/// Reads places of the log: those that follow each other in large parts.
+// To write it once more: each of its rows is a read of its own.
+std::uint64_t cost_of(const keep::chain& what) {
+  return what.state.bytes + what.rows_bytes + what.rows.size() * near_bytes;
+}
+
+/// Reads places of the log: those that follow each other in growing parts.
 class place_reader {
 public:
   place_reader(file_system& fs, const std::string& directory)
@@ -41,9 +46,11 @@ public:
       // Between two rows of a partition there may be many of others.
       bool follows = what.offset - begin_ < part_.size() + near_bytes;
       begin_ = what.offset;
-      auto part = read_fully(
-          *file_, path_, begin_,
-          std::max<std::size_t>(what.bytes, follows ? keep::piece_bytes : 0));
+      auto ahead =
+          follows ? std::min(2 * part_.size() + near_bytes, keep::piece_bytes)
+                  : 0;
+      auto part = read_fully(*file_, path_, begin_,
+                             std::max<std::size_t>(what.bytes, ahead));
       if (!part)
         return part.error();
       part_ = std::move(*part);
@@ -127,25 +134,21 @@ void event_log::see_to_files() {
 
 result<void> event_log::learn(std::string_view rows,
                               const segment_log::location& where) {
-  auto all = rows;
-  std::vector<std::pair<keep::row, keep::place>> found;
-  while (!rows.empty()) {
-    auto row = keep::take_row(rows);
-    if (!row)
-      return refusal{errc::corrupt, "a row of a partition makes no sense; no "
-                                    "version of troupe writes this: report it"};
-    auto at = row->body.empty()
+  auto add = [&](const keep::row& row, std::string_view) {
+    auto at = row.body.empty()
                   ? std::size_t{0}
-                  : static_cast<std::size_t>(row->body.data() - all.data());
-    found.push_back(
-        {*row,
-         {static_cast<std::uint32_t>(where.segment),
-          static_cast<std::uint32_t>(where.at + at),
-          static_cast<std::uint32_t>(row->body.size()), crc32c(0, row->body)}});
-  }
+                  : static_cast<std::size_t>(row.body.data() - rows.data());
+    book_.add(row, {static_cast<std::uint32_t>(where.segment),
+                    static_cast<std::uint32_t>(where.at + at),
+                    static_cast<std::uint32_t>(row.body.size()),
+                    crc32c(0, row.body)});
+  };
+  auto warm = [&](partition_key key) { book_.warm(key); };
+  auto warm_end = [&](partition_key key) { book_.warm_end(key); };
   std::lock_guard guard{mutex_}; // others ask for names meanwhile
-  for (auto& [row, place] : found)
-    book_.add(row, place);
+  if (!keep::each_row(rows, add, warm, warm_end))
+    return refusal{errc::corrupt, "a row of a partition makes no sense; no "
+                                  "version of troupe writes this: report it"};
   return {};
 }
 
@@ -291,40 +294,39 @@ bool event_log::is_worth_it(const std::vector<partition_key>& keys) const {
   std::lock_guard guard{mutex_};
   for (auto key : keys)
     if (auto* chain = book_.find(key))
-      bytes += chain->state.bytes + chain->rows_bytes;
+      bytes += cost_of(*chain);
   return bytes <= file_bytes_ / 8
          || is_crowded(*std::max_element(used_.begin(), used_.end()));
 }
 
-// Partitions that have something in the oldest file, if all of that can be
-// written once more: what may yet be undone goes into no state, and those whose
-// actors write a state just now need no other.
+// Whether all that it has in the oldest file can be written once more: what may
+// yet be undone goes into no state, and one whose actor writes a state just now
+// needs no other. For the thread that writes, which needs no lock to look.
+bool event_log::can_copy(partition_key key) const {
+  auto* chain = book_.find(key);
+  if (!chain || book_.writes_state(key) != 0)
+    return false;
+  auto open = chain->names.kept() - chain->names.state_number();
+  return open >= chain->rows.size() || chain->rows[open].file > log_.oldest();
+}
+
 std::vector<partition_key> event_log::in_oldest_file() const {
-  std::lock_guard guard{mutex_};
-  auto oldest = static_cast<std::uint32_t>(log_.oldest());
-  auto out = book_.in_files_through(oldest);
-  std::erase_if(out, [&](auto key) {
-    auto* chain = book_.find(key);
-    if (!chain || book_.writes_state(key) != 0)
-      return true;
-    auto open = chain->names.kept() - chain->names.state_number();
-    return open < chain->rows.size() && chain->rows[open].file <= oldest;
-  });
+  auto out = book_.in_files_through(static_cast<std::uint32_t>(log_.oldest()));
+  std::erase_if(out, [&](auto key) { return !can_copy(key); });
   return out;
 }
 
 // A partition's state and events become one new state at the end of the log, so
 // that rows stay in order. That needs no actor.
 result<bool> event_log::clean(bool needs_room) {
-  std::vector<partition_key> keys;
   if (needs_room)
     log_.give_room();
-  if (!copied_ && copy_.empty()) {
+  if (!copied_ && copy_.empty() && to_copy_.empty()) {
     std::unique_lock used{mutex_};
     if ((written_ < look_at_ && !needs_room) || !is_crowded(book_.used()))
       return false;
     used.unlock();
-    keys = in_oldest_file();
+    auto keys = in_oldest_file();
     if (!needs_room && !is_worth_it(keys)) {
       look_at_ = written_ + file_bytes_ / 4;
       return false;
@@ -339,14 +341,20 @@ result<bool> event_log::clean(bool needs_room) {
       used_.pop_front();
       return dropped ? result<bool>{true} : dropped.error();
     }
+    to_copy_.assign(keys.begin(), keys.end());
   }
-  auto next = keys.begin();
-  while (copy_.size() < cleaned_at_once && (copied_ || next != keys.end())) {
+  std::uint64_t cost = 0; // new events wait meanwhile
+  while (copy_.size() < cleaned_at_once
+         && (copied_ || (!to_copy_.empty() && cost < cleaned_at_once))) {
     if (!copied_) {
-      auto key = *next++;
-      std::unique_lock guard{mutex_};
-      auto chain = *book_.find(key); // nobody else writes
-      guard.unlock();
+      auto key = to_copy_.front();
+      to_copy_.pop_front();
+      if (!book_.is_in_files_through(key,
+                                     static_cast<std::uint32_t>(log_.oldest()))
+          || !can_copy(key))
+        continue;
+      auto& chain = *book_.find(key);
+      cost += cost_of(chain);
       auto upto = chain.names.kept();
       auto bytes = read(chain, upto);
       if (!bytes)
@@ -358,6 +366,8 @@ result<bool> event_log::clean(bool needs_room) {
     if (copied_->done())
       copied_.reset();
   }
+  if (copy_.empty())
+    return true;
   auto written = append(copy_);
   if (!written)
     return written.error();

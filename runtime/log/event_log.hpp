@@ -78,6 +78,7 @@ private:
               const std::vector<keep::row_name>& has, std::uint64_t upto) const;
   bool is_crowded(std::uint64_t by) const;
   bool is_worth_it(const std::vector<partition_key>& keys) const;
+  bool can_copy(partition_key key) const;
   std::vector<partition_key> in_oldest_file() const;
 
   file_system& fs_;
@@ -86,6 +87,7 @@ private:
   segment_log log_;
   record_buffer records_;
   std::uint64_t batches_ = 0;
+  std::deque<partition_key> to_copy_;           // out of the oldest file
   std::optional<keep::state_in_pieces> copied_; // to the end of the log
   std::string copy_; // of it, and of others, that is to be written next
   std::deque<std::uint64_t> used_; // bytes of use when each file began

@@ -17,10 +17,17 @@ fill_zero_file(file_system& fs, const std::string& path, std::uint64_t bytes) {
   auto out = fs.open(path, open_mode::create);
   if (out.error != 0)
     return failed_call("create", path, out.error);
-  std::string zeros(std::min(bytes, fill_bytes), '\0');
+  alignas(4096) static char nothing[fill_bytes]; // never written: no memory
+  std::string_view zeros{nothing, fill_bytes};
   for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
-    auto part = std::string_view{zeros}.substr(
-        0, std::min<std::uint64_t>(zeros.size(), bytes - at));
+    auto part =
+        zeros.substr(0, std::min<std::uint64_t>(zeros.size(), bytes - at));
+    // Pages of the cache would take longer than the disk, and be dropped.
+    auto count = out.handle->write_durable(part, at);
+    if (count < 0)
+      return failed_call("write", path, static_cast<int>(count));
+    if (static_cast<std::size_t>(count) == part.size())
+      continue;
     if (auto ok = write_fully(*out.handle, path, part, at); !ok)
       return ok.error();
     if (auto rc = out.handle->fsync(); rc != 0)

@@ -304,7 +304,7 @@ mutant(learner_that_has_all_is_not_waited_for model_keep
   "copy->counts = copy->counts || (upto > 0 && !paces_.is_slow(by));" ";")
 mutant(slow_disk_is_waited_for unit_keep cluster/keep/copies.cpp
   "(upto > 0 && !paces_.is_slow(by))" "upto > 0" "*much slower*")
-mutant(learner_has_all_at_once model_keep cluster/keep/copies.cpp
+mutant(learner_has_all_at_once model_keep cluster/keep/copies_watch.cpp
   "level && copy.counts && copy.kept >= part.kept" "level")
 mutant(keepers_change_that_nobody_saw model_keep
   cluster/map/shard_map_partitions.cpp

@@ -58,6 +58,7 @@ public:
     auto n = std::min<std::uint64_t>(to.size(), bytes.size() - offset);
     if (n > 1 && fs_.chance(fs_.faults.short_per_mille))
       n = 1 + fs_.random_() % (n - 1);
+    fs_.bytes_read_ += n;
     std::copy_n(bytes.begin() + static_cast<std::ptrdiff_t>(offset), n,
                 to.begin());
     return static_cast<std::int64_t>(n);

@@ -55,6 +55,7 @@ public:
 
   /// Calls so far that change something.
   std::uint64_t calls() const { return calls_; }
+  std::uint64_t bytes_read() const { return bytes_read_; }
   /// Since `dies_at` was reached.
   bool dead() const { return dead_; }
 
@@ -102,6 +103,7 @@ private:
   std::map<std::string, names> directories_;
   std::set<std::string> locks_;
   std::uint64_t calls_ = 0;
+  std::uint64_t bytes_read_ = 0;
   std::uint64_t life_ = 0; // handles of an earlier one are dead
   std::uint64_t capacity_ = 0;
   bool dead_ = false;

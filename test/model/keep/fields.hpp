@@ -42,7 +42,7 @@ inline void add(digester& d, const keep::copies& x) {
       d.add(node);
     for (auto& one : part.copies)
       d.add(one.node, one.now, one.counts, one.kept, one.since,
-            std::string_view{one.parked});
+            one.parked ? *one.parked : std::string_view{});
   }
   d.add(field<copies_parts>(x).size());
   for (auto& [node, to] : field<copies_streams>(x)) {

@@ -260,7 +260,7 @@ void member::host(outputs& out, const assignment& now) {
   if (!mine || now.stage != stage::starting || actor_ || starts_)
     return;
   starts_ = now.epoch;
-  next_.then.push_back(start{now.epoch});
+  next_.then.emplace_back(start{now.epoch});
   go_on(out);
 }
 

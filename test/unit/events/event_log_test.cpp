@@ -1,5 +1,6 @@
 #include <test/catch.hpp>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
@@ -333,4 +334,52 @@ TEST_CASE("event_log: bytes that changed on the disk are not served",
   opened = event_log::open(fs, "/data", small_files());
   REQUIRE(!opened);
   REQUIRE(opened.error().what.starts_with(path + std::string{": damaged at "}));
+}
+
+TEST_CASE("event_log: scattered rows cost their own reads, and are cleaned a "
+          "few at a time",
+          "[unit][events]") {
+  using keep::row;
+  constexpr partition_id quiet = 40; // partitions that never save
+  sim_fs fs{1};
+  auto settings = small_files();
+  settings.segment_bytes = 1u << 20;
+  REQUIRE(make_directory(fs, "/d"));
+  auto opened = event_log::open(fs, "/d/events", settings);
+  REQUIRE(opened);
+  auto& log = **opened;
+  std::string large(100'000, 's');
+  for (std::uint64_t batch = 1; batch <= 60; ++batch) {
+    std::string rows;
+    for (partition_id p = 0; p < quiet; ++p)
+      for (auto number : {2 * batch - 1, 2 * batch}) {
+        row one{row::kind::events, {region_id{3}, p}, epoch{1}, number};
+        one.before = epoch{number > 1};
+        one.kept = number - 1;
+        one.body = "event";
+        keep::write(one, rows);
+      }
+    row state{row::kind::state, {region_id{3}, quiet}, epoch{1}, batch};
+    state.total = large.size();
+    state.body = large;
+    keep::write(state, rows);
+    REQUIRE(log.append(rows));
+  }
+  auto before = fs.bytes_read();
+  REQUIRE(log.state({region_id{3}, 7}));
+  CHECK(fs.bytes_read() - before < 120 * 4096);
+  REQUIRE(log.files() > 4);
+  for (bool more = true; more;) {
+    before = fs.bytes_read();
+    auto cleaned = log.clean();
+    REQUIRE(cleaned);
+    REQUIRE(fs.bytes_read() - before < 2u << 20);
+    more = *cleaned;
+  }
+  CHECK(log.files() == 4);
+  for (partition_id p = 0; p < quiet; ++p) {
+    auto has = log.state({region_id{3}, p});
+    REQUIRE((has && *has));
+    CHECK(std::ranges::count(**has, 'v') == 120);
+  }
 }

@@ -173,3 +173,45 @@ TEST_CASE("copies: nobody waits for a disk that is much slower than others, "
   go_on(30s, 1ms);
   CHECK(level());
 }
+
+TEST_CASE("copies: what is kept of an earlier actor is not told to the next",
+          "[unit][keep]") {
+  copies all;
+  all.assign(boot_time{0}, key, {{node_id{1}}, {}, {}}, node_id{1}, true);
+  record(all, 1);
+  all.written(key, {epoch{5}, 1});
+  all.add({row::kind::events, key, epoch{6}, 1}, "row");
+  CHECK(all.take_kept().empty());
+  all.written(key, {epoch{6}, 1});
+  CHECK(all.take_kept() == std::vector{std::pair{key, std::uint64_t{1}}});
+}
+
+TEST_CASE("copies: a partition that has rested is looked at again when it "
+          "records, and when its keepers change",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  copies all;
+  auto look = [&](boot_time now) {
+    return all.look(now, now - 300ms, [](node_id) { return false; });
+  };
+  auto write_at = [&](boot_time now, std::uint64_t number) {
+    record(all, number);
+    (void)all.take_shipments(now);
+    all.written(key, {epoch{5}, number});
+  };
+  all.connected(node_id{2});
+  all.assign(1s, key, {{node_id{1}, node_id{2}}, {}, {}}, node_id{1}, true);
+  write_at(1s, 1);
+  all.kept(1s, node_id{2}, 1, {});
+  CHECK(all.take_resting(2s).empty());
+  CHECK(all.take_resting(3s).size() == 1);
+  CHECK(look(4s).empty());
+  SECTION("it records") {
+    write_at(5s, 2);
+    CHECK(look(6s).at(0).missed == std::vector{node_id{2}});
+  }
+  SECTION("its owner is no keeper") {
+    all.assign(5s, key, {{node_id{2}}, {}, {}}, node_id{1}, true);
+    CHECK(look(6s).size() == 1);
+  }
+}

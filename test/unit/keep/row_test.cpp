@@ -96,3 +96,32 @@ TEST_CASE("keep: bytes that no writer made are no row, or one that is written "
   }
   REQUIRE(refused > 5000);
 }
+
+TEST_CASE("row: any number of them is gone through, up to what no writer made",
+          "[unit][keep]") {
+  using keep::row;
+  std::string bytes;
+  for (std::uint64_t count = 0; count < 70; ++count) {
+    for (std::string end : {"", "\x01\x01"}) {
+      std::string seen, again;
+      std::uint64_t warmed = 0;
+      auto use = [&](const row& one, std::string_view own) {
+        seen += own;
+        keep::write(one, again);
+        REQUIRE(one.body.empty() == one.is_name()); // nothing of earlier ones
+      };
+      CHECK(keep::each_row(bytes + end, use, [&](partition_key) { ++warmed; })
+            == end.empty());
+      REQUIRE(seen == bytes);
+      REQUIRE(again == bytes);
+      REQUIRE(warmed == count);
+    }
+    row next{count % 3 ? row::kind::events : row::kind::kept,
+             {region_id{1}, 300},
+             epoch{1ull << 40},
+             count + 2,
+             epoch{7}};
+    next.body = "body";
+    keep::write(next, bytes);
+  }
+}
