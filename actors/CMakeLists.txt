@@ -13,3 +13,9 @@ target_link_libraries(troupe_actors PUBLIC troupe_options troupe_cluster troupe_
 # As one unit it would be too large for GCC to inline what each message needs.
 target_compile_options(troupe_actors PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=200>)
+# GCC clears small structs by `rep stos`, which takes longer to begin than a few
+# stores take.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  target_compile_options(troupe_actors PRIVATE
+    $<$<CXX_COMPILER_ID:GNU>:-mstringop-strategy=libcall>)
+endif()

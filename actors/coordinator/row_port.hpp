@@ -22,6 +22,11 @@ public:
   /// `done`, which is called on any thread.
   virtual void write(std::vector<std::string> rows,
                      std::function<void()> done) = 0;
+  /// In place of a `write`: so many rows have come of late, and more are likely
+  /// to. It may take a moment, so that those share a sync.
+  virtual void gather(std::size_t, std::function<void()> done) {
+    write({}, std::move(done));
+  }
   /// Those of which it has something.
   virtual std::vector<partition_key> partitions() const = 0;
   virtual row_name last(partition_key key) const = 0;

@@ -1,19 +1,21 @@
 #include <troupe/actors/member/scribe.hpp>
 
-#include <cstring>
 #include <iterator>
 #include <utility>
 
 #include <troupe/actors/partition/partition.hpp>
-#include <troupe/cluster/node/frame_order.hpp>
-#include <troupe/proto/keep.pb.h>
+#include <troupe/actors/scheduling/job_batch.hpp>
 
 namespace troupe::keep {
 
 namespace {
 
 constexpr std::size_t pieces_at_once = 1u << 20; // of states
-constexpr std::size_t small_bytes = 64u << 10;   // of a frame
+constexpr std::size_t small_bytes = 64u << 10;   // of a frame, or a tray
+constexpr std::size_t many_rows = 8;             // of a batch
+constexpr std::size_t tray_rows = 1024;
+// At all partitions that record, at most.
+constexpr boot_time look_interval = std::chrono::milliseconds{25};
 
 } // namespace
 
@@ -31,16 +33,16 @@ std::unique_lock<std::mutex> scribe::turn() {
 }
 
 void scribe::do_brought() {
-  while (brought_any_.load()) {
-    std::vector<std::function<void()>> all;
-    {
-      std::lock_guard guard{brought_mutex_};
-      all.swap(brought_);
-      brought_any_ = false;
-    }
-    for (auto& f : all)
-      f();
+  std::vector<std::function<void()>> all;
+  {
+    std::lock_guard guard{brought_mutex_};
+    all.swap(brought_);
+    std::swap(taken_, tray_);
+    brought_any_ = false;
   }
+  for (auto& f : all)
+    f();
+  record(taken_);
 }
 
 // If nobody has it, and nothing large is to be done in it.
@@ -59,6 +61,9 @@ void scribe::later(std::function<void()> f) {
     return;
   {
     std::lock_guard guard{brought_mutex_};
+    if (!tray_.rows.empty())
+      brought_.push_back(
+          [this, rows = std::exchange(tray_, {})]() mutable { record(rows); });
     brought_.push_back(std::move(f));
     brought_any_ = true;
   }
@@ -70,6 +75,7 @@ void scribe::at_once_or_later(F f) {
   auto guard = free_turn(0);
   if (!guard)
     return later(std::move(f));
+  do_brought();
   f();
   go_on_elsewhere(std::move(guard));
 }
@@ -78,27 +84,53 @@ void scribe::at_once_or_later(F f) {
 
 scribe::batch& scribe::next() {
   if (waiting_.empty() || waiting_.back().full())
-    waiting_.emplace_back();
+    waiting_.emplace_back().room = last_bytes_ * 3 / 2;
   return waiting_.back();
 }
 
-void scribe::add(batch& to, const row& what) {
+void scribe::record(caf::strong_actor_ptr who, row what) {
+  owners_[what.key] = std::move(who);
+  what.kept = std::min(copies_.kept(what.key), what.number - 1);
+  if (!taker_.record(in_.self, what))
+    return; // the map will say why
+  auto waits = behind_.find(what.key);
+  auto& to = waits == behind_.end() ? next() : waits->second;
   copies_.add(what, to.put(what));
   to.parts.push_back({what.key, {what.epoch, what.number}});
 }
 
-void scribe::write(const caf::strong_actor_ptr& who, const row& what) {
+void scribe::record(tray& from) {
+  std::string_view bodies = from.bodies;
+  each_warmed(
+      from.rows,
+      [&](tray::entry& one) {
+        prefetch(one.who.get());
+        owners_.warm(one.what.key);
+        copies_.warm(one.what.key);
+        taker_.warm(one.what.key);
+      },
+      [&](tray::entry& one) {
+        one.what.body = bodies.substr(0, one.bytes);
+        bodies.remove_prefix(one.bytes);
+        record(std::move(one.who), one.what);
+      });
+  from.rows.clear();
+  from.bodies.clear();
+}
+
+// While the disk is busy nothing would leave: the row is dealt with later,
+// together with others, and partitions do not wait for each other here.
+void scribe::write(caf::actor_control_block* who, const row& what) {
+  if (std::lock_guard guard{brought_mutex_};
+      busy_ && !stopped_ && tray_.rows.size() < tray_rows
+      && tray_.bodies.size() + what.body.size() <= small_bytes) {
+    tray_.rows.push_back({who, what, what.body.size()});
+    tray_.bodies += what.body;
+    return;
+  }
   auto guard = turn();
-  if (auto& owner = owners_[what.key]; owner != who)
-    owner = who;
-  auto waits = behind_.empty() ? behind_.end() : behind_.find(what.key);
-  auto row = what;
-  row.kept = std::min(copies_.kept(what.key), what.number - 1);
-  if (!taker_.record(in_.self, row))
-    return; // the map will say why
-  add(waits == behind_.end() ? next() : waits->second, row);
-  if (waits == behind_.end())
-    go_on(std::move(guard));
+  record(who, what);
+  go_on(std::move(guard));
 }
 
 void scribe::write_state(partition_key key, row_name upto,
@@ -128,6 +160,7 @@ void scribe::stop() {
   {
     std::lock_guard guard{brought_mutex_};
     brought_.clear();
+    tray_ = {};
   }
   waiting_.clear();
   under_way_ = {};
@@ -174,24 +207,56 @@ void scribe::go_on(std::unique_lock<std::mutex> guard) {
     if (waiting_.empty()) // older rows come before a state
       add_pieces(under_way_);
     rows = std::move(under_way_.rows);
+    if (rows->size() == 1)
+      last_bytes_ = rows->front().size();
     began_ = rows->empty() ? boot_time{0} : in_.now();
   }
   // Those that wait for the disk take along what comes until then.
   if (rows || !busy_)
     leave(copies_.take_shipments(in_.now()));
   auto gaps = copies_.take_gaps();
-  std::vector<std::pair<caf::strong_actor_ptr, std::uint64_t>> kept;
-  for (auto& [key, number] : copies_.take_kept())
-    if (auto* owner = owners_.find(key); owner && taker_.owner(key) == in_.self)
-      kept.emplace_back(*owner, number);
+  auto kept = take_kept();
   guard.unlock();
   ship();
   if (rows)
     in_.disk.write(std::move(*rows), [this] { done(); });
   for (auto& one : gaps)
     fill(one);
-  for (auto& [who, number] : kept)
-    static_cast<partition*>(who->get())->kept(number);
+  tell(kept);
+}
+
+auto scribe::take_kept() -> std::vector<news> {
+  auto all = copies_.take_kept();
+  std::vector<news> out;
+  out.reserve(all.size());
+  for (auto& [key, number] : all) {
+    owners_.warm(key);
+    taker_.warm(key);
+  }
+  each_warmed(
+      all,
+      [&](auto& one) {
+        if (auto* owner = owners_.find(one.first); owner && *owner)
+          static_cast<partition*>((*owner)->get())->warm_to_be_told();
+      },
+      [&](auto& one) {
+        auto* owner = owners_.find(one.first);
+        if (owner && taker_.owner(one.first) == in_.self)
+          out.push_back({*owner, one.second});
+      });
+  return out;
+}
+
+void scribe::tell(std::vector<news>& all) {
+  auto of = [](news& x) { return static_cast<partition*>(x.who->get()); };
+  if (all.empty())
+    return;
+  job_batch askers{of(all.front())->home_system(), 0}; // woken once, in the end
+  for (auto& one : all)
+    prefetch(&of(one)->aside_->events);
+  each_warmed(
+      all, [&](news& one) { of(one)->aside_->events->warm(); },
+      [&](news& one) { of(one)->aside_->events->kept(one.kept, &askers); });
 }
 
 void scribe::leave(std::vector<shipment> some) {
@@ -241,13 +306,21 @@ void scribe::done() {
     took_ = in_.now() - std::exchange(began_, boot_time{0});
     copies_.wrote(in_.self, took_);
   }
-  busy_ = false; // before it looks for what was brought: see `later`
+  each_warmed(
+      written.parts, [&](told& one) { copies_.warm(one.key); },
+      [&](told& one) { copies_.written(one.key, one.last); });
+  if (written.count > 0)
+    rows_lately_ = (3 * rows_lately_ + written.count) / 4;
+  auto lately = rows_lately_;
+  bool gathers =
+      written.count > 0 && lately >= many_rows && waiting_.size() < 2;
+  busy_ = gathers; // before it looks for what was brought: see `later`
   do_brought();
-  for (auto& one : written.parts)
-    copies_.written(one.key, one.last);
   go_on(std::move(guard));
   for (auto& f : written.then)
     f();
+  if (gathers)
+    in_.disk.gather(lately, [this] { done(); });
 }
 
 // -- the map ------------------------------------------------------------------
@@ -273,13 +346,16 @@ std::vector<finding> scribe::look(boot_time patience,
   if (!guard)
     guard = turn();
   overlooked_ = 0;
+  auto wait = copies_.unkept_bytes();
+  crowded_ = wait >= in_.unkept_bytes_max / (is_crowded() ? 2 : 1);
+  if (in_.now() - looked_ < std::min(patience / 10, look_interval))
+    return {};
+  looked_ = in_.now();
   for (auto& [key, last] : copies_.take_resting(in_.now())) {
     row row{row::kind::kept, key, last.epoch, last.number};
     (void)taker_.record(in_.self, row);
     copies_.add_piece(row, next().put(row));
   }
-  auto wait = copies_.unkept_bytes();
-  crowded_ = wait >= in_.unkept_bytes_max / (is_crowded() ? 2 : 1);
   auto out = copies_.look(in_.now(), in_.now() - patience, gone);
   slow_ = copies_.is_slow(in_.self);
   go_on_elsewhere(std::move(guard));
@@ -287,100 +363,6 @@ std::vector<finding> scribe::look(boot_time patience,
 }
 
 // -- other nodes --------------------------------------------------------------
-
-void scribe::open(const std::function<bool(partition_key)>& have) {
-  if (std::exchange(opened_, true))
-    return;
-  auto stale = in_.disk.partitions();
-  std::erase_if(stale, [&](partition_key key) { return !have(key); });
-  later([this, stale = std::move(stale)] {
-    open_ = true;
-    for (auto key : stale) {
-      next().put({row::kind::gone, key, in_.disk.last(key).epoch});
-      taker_.gone(key);
-    }
-    for (auto& one : std::exchange(early_, {}))
-      take(one.from, one.bytes);
-  });
-}
-
-void scribe::send(node_id to, frame_kind kind,
-                  std::span<const std::string_view> parts) {
-  in_.links.send(to, {link::frame_class::reserved,
-                      static_cast<std::uint8_t>(kind), order_of(kind), parts});
-}
-
-void scribe::take(node_id from, std::string_view bytes) {
-  std::uint64_t number = 0;
-  if (bytes.size() < sizeof number)
-    return;
-  std::memcpy(&number, bytes.data(), sizeof number);
-  bytes.remove_prefix(sizeof number);
-  proto::Kept answer;
-  answer.set_shipment(number);
-  auto& to = next();
-  auto& end = to.end();
-  auto begin = end.size();
-  auto misfits = taker_.take(from, bytes, end);
-  if (!followers_.empty())
-    feed(std::string_view{end}.substr(begin));
-  if (!misfits)
-    return; // of no writer: it will be missed
-  for (auto& one : *misfits) {
-    auto& row = *answer.add_misfits();
-    row.set_region(one.key.region.value);
-    row.set_partition(one.key.partition);
-    row.set_late(one.late);
-    for (auto& name : one.has) {
-      auto& end = *row.add_has();
-      end.set_epoch(name.epoch.value);
-      end.set_number(name.number);
-    }
-  }
-  // Whoever is there by then may count its shipments anew.
-  to.then.push_back([this, from, session = ended_[from],
-                     answer = std::move(answer)]() mutable {
-    auto guard = turn();
-    if (ended_[from] != session)
-      return;
-    answer.set_wrote_us(static_cast<std::uint64_t>(took_.count() / 1000));
-    guard.unlock();
-    auto text = answer.SerializeAsString();
-    std::string_view parts[] = {text};
-    send(from, frame_kind::kept, parts);
-  });
-}
-
-// Those of one partition that follow each other go together.
-void scribe::feed(std::string_view rows) {
-  auto to = followers_.end();
-  std::string some;
-  auto hand_over = [&] {
-    if (!some.empty())
-      static_cast<partition*>(to->second->get())
-          ->follow(std::exchange(some, {}));
-  };
-  while (!rows.empty()) {
-    auto begin = rows;
-    auto row = take_row(rows);
-    if (!row)
-      break;
-    if (to == followers_.end() || to->first != row->key) {
-      hand_over();
-      to = followers_.find(row->key);
-    }
-    if (to == followers_.end() || row->what == row::kind::kept)
-      continue;
-    if (row->what != row::kind::state) {
-      some += begin.substr(0, begin.size() - rows.size());
-    } else if (row->offset + row->body.size() == row->total) {
-      row->offset = row->total; // it has all that is in it
-      row->body = {};
-      keep::write(*row, some);
-    }
-  }
-  hand_over();
-}
 
 void scribe::follow(partition_key key, caf::strong_actor_ptr who) {
   at_once_or_later([this, key, who = std::move(who)] {
@@ -401,42 +383,6 @@ void scribe::receive(node_id from, frame_kind kind, std::string_view bytes) {
   }
   later([this, from, kind, bytes = std::string{bytes}] {
     take_frame(from, kind, bytes);
-  });
-}
-
-void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
-  if (kind == frame_kind::rows) {
-    if (open_)
-      return take(from, bytes);
-    early_.push_back({from, std::string{bytes}});
-    return;
-  }
-  proto::Kept said;
-  if (!said.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return;
-  std::vector<misfit> misfits;
-  for (auto& row : said.misfits()) {
-    auto& one = misfits.emplace_back(
-        misfit{{region_id{row.region()}, row.partition()}, {}, row.late()});
-    for (auto& end : row.has())
-      one.has.push_back({epoch{end.epoch()}, end.number()});
-  }
-  if (said.wrote_us() > 0)
-    copies_.wrote(from, boot_time{said.wrote_us() * 1000});
-  copies_.kept(in_.now(), from, said.shipment(), misfits);
-}
-
-// What it lacks is on this disk, once all that was recorded is.
-void scribe::fill(const gap& what) {
-  after_all([this, what] {
-    in_.disk.beside([this, what] {
-      auto rows = in_.disk.behind(what.key, what.has, what.upto);
-      auto guard = turn();
-      if (taker_.owner(what.key) != in_.self)
-        rows.reset(); // they are another's
-      copies_.fill(what, rows);
-      go_on(std::move(guard));
-    });
   });
 }
 

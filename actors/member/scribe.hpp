@@ -45,7 +45,7 @@ public:
   // -- partitions of this node ------------------------------------------------
 
   /// `who` is the partition.
-  void write(const caf::strong_actor_ptr& who, const row& what);
+  void write(caf::actor_control_block* who, const row& what);
 
   /// A KeptState of all rows up to this one. It may be large: rows go between
   /// its pieces. `first`: the partition has nothing here yet, so that its rows
@@ -101,6 +101,8 @@ private:
     // again, while others wait.
     std::vector<std::string> rows;
     std::vector<told> parts;
+    std::size_t count = 0; // of rows, also those of others
+    std::size_t room = 0;  // that a part begins with
     std::vector<std::function<void()>> then;
 
     // The next one waits for its sync, and other nodes for a word of both.
@@ -108,11 +110,12 @@ private:
     std::string& end() {
       constexpr std::size_t part_bytes = 1u << 20;
       if (rows.empty() || rows.back().size() >= part_bytes)
-        rows.emplace_back();
+        rows.emplace_back().reserve(room);
       return rows.back();
     }
     /// Returns its bytes.
     std::string_view put(const row& what) {
+      ++count;
       auto& to = end();
       auto begin = to.size();
       keep::write(what, to);
@@ -122,6 +125,20 @@ private:
   struct state {
     state_in_pieces bytes;
     bool first = false;
+  };
+  /// Rows as partitions have left them, for whoever has the next turn.
+  struct tray {
+    struct entry {
+      caf::strong_actor_ptr who;
+      row what; // its body stands in `bodies`
+      std::size_t bytes;
+    };
+    std::vector<entry> rows;
+    std::string bodies;
+  };
+  struct news {
+    caf::strong_actor_ptr who;
+    std::uint64_t kept;
   };
   struct arrived {
     node_id from;
@@ -139,9 +156,12 @@ private:
   void go_on_elsewhere(std::unique_lock<std::mutex> guard);
   void leave(std::vector<shipment> some);
   void ship();
+  std::vector<news> take_kept();
+  static void tell(std::vector<news>& all);
   void call_disk();
   void done();
-  void add(batch& to, const row& what);
+  void record(tray& from);
+  void record(caf::strong_actor_ptr who, row what);
   void add_pieces(batch& to);
   void send(node_id to, frame_kind kind,
             std::span<const std::string_view> parts);
@@ -158,11 +178,16 @@ private:
   std::atomic<bool> brought_any_{false};
   std::mutex brought_mutex_;
   std::vector<std::function<void()>> brought_; // guarded by it
+  tray tray_;                                  // the same; behind those
+  boot_time looked_{0};                        // the coordinator's thread
   int overlooked_ = 0; // the coordinator's thread: turns that it did not get
   std::mutex leaving_mutex_;
   std::deque<shipment> leaving_; // guarded by it
   bool ships_ = false;           // the same
   std::mutex mutex_;             // guards what follows
+  std::size_t rows_lately_ = 0;  // of a batch, about
+  tray taken_;                   // the last one, for its memory
+  std::size_t last_bytes_ = 0;   // of a batch: the next will be like it
   std::deque<batch> waiting_;
   batch under_way_;
   boot_time began_{0}; // to write it; zero: it is empty

@@ -18,13 +18,17 @@ namespace troupe::keep {
 
 namespace {
 
-// Below, a state is not worth its sync.
-constexpr std::uint64_t rows_bytes_min = 64u << 10;
+// So many bytes of rows are worth a state of that size. They outweigh it, so at
+// most twice as much is written. A small one waits for more, but not long: rows
+// lie scattered in the log, and each is a read when the partition starts.
+std::uint64_t rows_worth(std::uint64_t state_bytes) {
+  return std::max(state_bytes, std::clamp<std::uint64_t>(8 * state_bytes,
+                                                         64u << 10, 64u << 10));
+}
 
 // A field of bytes, as protobuf writes it.
 std::size_t field_bytes(std::size_t size) {
-  std::uint8_t length[varint_bytes_max];
-  return 1 + put_varint(size, length) + size;
+  return 1 + varint_bytes(size) + size;
 }
 
 void put_field(char number, std::string_view bytes, std::string& to) {
@@ -61,7 +65,8 @@ auto journal::find(const google::protobuf::Descriptor* type) const
 
 void journal::take(const google::protobuf::Message& prototype, apply f) {
   auto* type = prototype.GetDescriptor();
-  std::erase_if(takers_, [&](auto& one) { return one.type == type; });
+  if (auto* before = find(type))
+    takers_.erase(takers_.begin() + (before - takers_.data()));
   takers_.push_back(
       {type, std::unique_ptr<google::protobuf::Message>{prototype.New()},
        std::move(f)});
@@ -110,6 +115,7 @@ void journal::name_commands(
 
 std::optional<caf::message>
 journal::known_answer(const caf::mailbox_element& what) {
+  prefetch(events_.data(), 128);
   return commands_ ? commands_->begin(what) : std::nullopt;
 }
 
@@ -158,12 +164,15 @@ bool journal::undo() {
   {
     std::lock_guard guard{mutex_};
     said_.store(number_, std::memory_order_release);
+    forget_left();
     for (; !held_.empty() && held_.back().number > number_; held_.pop_back())
       unsaid.push_back(std::move(held_.back().what));
   }
   for (auto& one : unsaid)
     if (auto* answer = std::get_if<held_answer>(&one))
       reply_gate::send(owner_.ctrl(), std::move(answer->what), false, nullptr);
+    else if (auto* bytes = std::get_if<held_bytes>(&one))
+      reply_gate::send(owner_, *bytes, false);
   return true;
 }
 
@@ -315,7 +324,7 @@ void journal::begins() {
 }
 
 bool journal::wants_state() const {
-  return durable() && rows_bytes_ > std::max(rows_bytes_min, state_bytes_);
+  return durable() && rows_bytes_ > rows_worth(state_bytes_);
 }
 
 partition_state journal::hand_over(std::string saved) const {
@@ -372,12 +381,12 @@ bool journal::is_crowded() const {
          || to_->is_crowded();
 }
 
-void journal::say(held_output what) {
+void journal::say(held_output&& what) {
   if (auto* answer = std::get_if<held_answer>(&what); answer && commands_)
     commands_->heard(*answer->what);
   std::unique_lock guard{mutex_};
-  held_.push_back({said_.load(std::memory_order_acquire), std::move(what)});
-  held_count_.store(held_.size(), std::memory_order_relaxed);
+  held_.emplace_back(said_.load(std::memory_order_acquire), std::move(what));
+  held_count_.store(held_.size() - left_, std::memory_order_relaxed);
   waits_.store(true, std::memory_order_release);
   release(std::move(guard));
 }
@@ -388,13 +397,13 @@ void journal::say_before(std::function<void()> what) {
   release(std::move(guard));
 }
 
-void journal::kept(std::uint64_t number) {
+void journal::kept(std::uint64_t number, caf::execution_unit* ctx) {
   std::unique_lock guard{mutex_};
   bool begins = on_disk_ < first_ && number >= first_;
   on_disk_ = std::max(on_disk_, number); // two threads may tell it
   if (owns_)
     free_.store(on_disk_, std::memory_order_release);
-  release(std::move(guard));
+  release(std::move(guard), ctx);
   if (begins)
     owner_.has_begun();
 }
@@ -406,24 +415,35 @@ void journal::owns() {
   release(std::move(guard));
 }
 
+void journal::forget_left() {
+  held_.erase(held_.begin(), held_.nth(std::exchange(left_, 0)));
+  if (held_.empty() && held_.capacity() > held_.static_capacity) {
+    std::destroy_at(&held_); // nothing else brings it back into the journal
+    std::construct_at(&held_);
+  }
+}
+
 // One thread at a time, so that all leaves in its order.
-void journal::release(std::unique_lock<std::mutex> guard) {
+void journal::release(std::unique_lock<small_mutex> guard,
+                      caf::execution_unit* ctx) {
   if (releases_)
     return;
   releases_ = true;
-  auto may_leave = [&](const std::deque<held>& some) {
-    return !some.empty() && some.front().number <= free_.load();
-  };
-  while (may_leave(before_) || may_leave(held_)) {
-    auto& from = may_leave(before_) ? before_ : held_;
-    auto next = std::move(from.front().what);
-    from.pop_front();
+  for (;;) {
+    bool early = !before_.empty() && before_.front().number <= free_.load();
+    if (!early && (left_ == held_.size() || held_[left_].number > free_.load()))
+      break;
+    auto next =
+        early ? before_.pop_front().what : std::move(held_[left_++].what);
+    if (left_ * 2 > held_.size())
+      forget_left();
     guard.unlock();
-    owner_.let_out(std::move(next));
+    // It ends without the lock: what ends with it may come back here.
+    owner_.let_out(held_output{std::move(next)}, ctx);
     guard.lock();
   }
   releases_ = false;
-  held_count_.store(held_.size(), std::memory_order_relaxed);
+  held_count_.store(held_.size() - left_, std::memory_order_relaxed);
   waits_.store(!held_.empty(), std::memory_order_release);
   bool tell = held_.empty() && before_.empty() && on_disk_ >= said_.load()
               && std::exchange(tell_settled_, false);

@@ -2,27 +2,30 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include <boost/container/small_vector.hpp>
 #include <caf/actor_control_block.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/message.hpp>
 #include <google/protobuf/message.h>
 
+#include <troupe/actors/partition/held_output.hpp>
+#include <troupe/actors/scheduling/small_mutex.hpp>
+#include <troupe/cluster/handoff/fifo.hpp>
 #include <troupe/cluster/handoff/partition_state.hpp>
 #include <troupe/cluster/ids.hpp>
+#include <troupe/cluster/prefetch.hpp>
 
 namespace troupe {
 class partition;
-struct region_plane;
 struct stream_place;
 namespace proto {
 class KeptEvents;
@@ -34,24 +37,6 @@ namespace troupe::keep {
 
 class commands;
 class scribe;
-
-/// What a partition says before its events are on disk: it waits here, in
-/// order.
-struct held_answer {
-  caf::mailbox_element_ptr what;
-};
-struct held_message { // to a partition
-  region_plane* to;
-  partition_id partition;
-  caf::mailbox_element_ptr what;
-  std::vector<std::uint64_t> path;
-};
-struct held_word { // to an actor on another node
-  caf::strong_actor_ptr to;
-  caf::mailbox_element_ptr what;
-};
-using held_output =
-    std::variant<held_answer, held_message, held_word, std::function<void()>>;
 
 /// The events that a partition's actor records, and what waits for them.
 ///
@@ -77,6 +62,7 @@ public:
       const google::protobuf::Descriptor* type,
       std::function<std::optional<std::string>(const caf::type_erased_tuple&)>
           name);
+  bool has_commands() const { return commands_ != nullptr; }
   /// A message begins. If it has taken effect already, what it was answered.
   std::optional<caf::message> known_answer(const caf::mailbox_element& what);
   /// Applies the event, and records it with the others of the same message.
@@ -130,14 +116,17 @@ public:
            || said_.load(std::memory_order_acquire)
                   > free_.load(std::memory_order_acquire);
   }
+  /// It will be used soon.
+  void warm() const { prefetch(this, sizeof *this - sizeof(held)); }
   /// So much waits that no message should begin.
   bool is_crowded() const;
   /// Says it, at once or as soon as all is kept that it rests on.
-  void say(held_output what);
+  void say(held_output&& what);
   /// The same, but it does not rest on the message that is handled.
   void say_before(std::function<void()> what);
-  /// All rows up to this one are on the disk.
-  void kept(std::uint64_t number);
+  /// All rows up to this one are on the disk. Actors that get an answer are
+  /// handed to `ctx`.
+  void kept(std::uint64_t number, caf::execution_unit* ctx);
   /// Something that left the cluster got there: rows may wait for that.
   void outlet_done();
   /// The map says that the partition runs here: nobody else goes on without
@@ -153,6 +142,8 @@ private:
     apply f;
   };
   struct held {
+    held(std::uint64_t row, held_output&& x)
+        : number(row), what(std::move(x)) {}
     std::uint64_t number; // of the row that it waits for
     held_output what;
   };
@@ -171,11 +162,13 @@ private:
   void apply_kept(proto::KeptEvents& message);
   void write(std::string_view events);
   void save_places(proto::KeptState& to) const;
-  void release(std::unique_lock<std::mutex> guard);
+  void release(std::unique_lock<small_mutex> guard,
+               caf::execution_unit* ctx = nullptr);
+  void forget_left();
 
   partition& owner_;
   scribe* to_;
-  std::vector<taker> takers_;
+  boost::container::small_vector<taker, 1> takers_;
   std::unique_ptr<commands> commands_; // null: there are none
   std::string events_;           // KeptEvents of the message that is handled
   std::shared_ptr<latch> latch_; // of that message too; null: it sends nothing
@@ -191,16 +184,17 @@ private:
   std::atomic<bool> waits_{false};     // something does
   std::atomic<std::size_t> held_count_{0};
   std::atomic<std::size_t> late_count_{0};
-  mutable std::mutex mutex_; // guards what follows
-  std::deque<held> held_;
-  std::deque<held> before_;   // of `say_before`
-  std::deque<late_row> late_; // given to the disk in order
+  small_mutex mutex_;         // guards what follows
+  fifo<held> before_;         // of `say_before`
+  std::list<late_row> late_;  // given to the disk in order
   bool writes_ = false;       // one thread at a time
   bool releases_ = false;     // one thread at a time
   bool owns_ = false;
   std::uint64_t on_disk_ = 0;
   std::uint64_t first_ = 0; // row with which it began
   bool tell_settled_ = false;
+  std::size_t left_ = 0; // so many of the first in `held_` have
+  boost::container::small_vector<held, 3> held_;
 };
 
 } // namespace troupe::keep

@@ -12,6 +12,7 @@
 
 #include <troupe/actors/scheduling/small_mutex.hpp>
 #include <troupe/cluster/ids.hpp>
+#include <troupe/cluster/prefetch.hpp>
 #include <troupe/cluster/rare.hpp>
 
 namespace troupe {
@@ -70,6 +71,15 @@ public:
 
   /// It is not answered yet.
   bool has(const caf::actor_control_block* source, caf::message_id mid);
+
+  /// A message will begin soon.
+  void warm() {
+    std::lock_guard guard{mutex_};
+    if (requests_.capacity() > 0)
+      prefetch(requests_.data());
+    if (!tallies_.empty())
+      prefetch(tallies_.data());
+  }
 
   std::uint32_t open() const { return open_.load(std::memory_order_acquire); }
   /// From now on `end` says which one was the last, or not any more.

@@ -1,6 +1,7 @@
 #include <troupe/actors/partition/partition.hpp>
 
 #include <algorithm>
+#include <array>
 #include <exception>
 
 #include <troupe/actors/error.hpp>
@@ -29,6 +30,23 @@ partition::partition(caf::actor_config& cfg, partition_context context)
 }
 
 partition::~partition() = default;
+
+// To find out takes a thousand instructions and more, so it is remembered.
+partition* as_partition(const caf::strong_actor_ptr& x) {
+  struct known {
+    const std::type_info* type = nullptr;
+    bool is_one = false;
+  };
+  thread_local constinit std::array<known, 16> all{};
+  if (!x)
+    return nullptr;
+  auto* actor = x->get();
+  auto* type = &typeid(*actor);
+  auto& of = all[reinterpret_cast<std::uintptr_t>(type) / 8 % all.size()];
+  if (of.type != type)
+    of = {type, dynamic_cast<partition*>(actor) != nullptr};
+  return of.is_one ? static_cast<partition*>(actor) : nullptr;
+}
 
 void partition::on_start(std::function<void(troupe::epoch)> hook) {
   aside_.own().start = std::move(hook);

@@ -175,6 +175,18 @@ private:
   friend class keep::scribe;
   friend class voucher;
 
+  /// Asks for the lines of the cache that `let_out` needs, and that `deliver`
+  /// does. Any thread.
+  void warm_to_be_told() const {
+    prefetch(reinterpret_cast<const char*>(this) - CAF_CACHE_LINE_SIZE);
+    prefetch(&region_, &crowded_);
+  }
+  void warm_to_deliver() const {
+    warm_to_be_told();
+    prefetch(this);
+    prefetch(&mailbox_);
+  }
+
   /// A stream has brought it messages, or may have.
   bool has_places() const {
     return has_places_.load(std::memory_order_acquire);
@@ -183,12 +195,11 @@ private:
 
   /// What is said now has to wait for events that are not kept yet.
   bool holds() const { return region_->durable && aside_->events->holds(); }
-  void say(keep::held_output what) { aside_->events->say(std::move(what)); }
-  void let_out(keep::held_output what); // by the journal, any thread
-  void has_begun();                     // the same
-  void finish_soon();                   // the same
-  /// Of a durable region: all rows up to this one are on the disk.
-  void kept(std::uint64_t number) { aside_->events->kept(number); }
+  void say(keep::held_output&& what) { aside_->events->say(std::move(what)); }
+  // By the journal, any thread.
+  void let_out(keep::held_output&& what, caf::execution_unit* ctx);
+  void has_begun();
+  void finish_soon();
   void outlet_done() { aside_->events->outlet_done(); }
   /// Of a durable region: the map says so.
   void owns() { aside_->events->owns(); }
@@ -298,6 +309,7 @@ private:
   caf::execution_unit* threads(caf::execution_unit* ctx) const {
     return region_->threads ? region_->threads : ctx;
   }
+  void warm_to_run();
   static bool routed(const caf::mailbox_element& x);
   void enqueue_counted(caf::mailbox_element_ptr element, bool ours,
                        caf::execution_unit* ctx);
@@ -386,6 +398,9 @@ private:
   bool saved_ = false;   // its own state
   bool crowded_ = false;
 };
+
+/// The actor as a partition; null: it is another one, or none.
+partition* as_partition(const caf::strong_actor_ptr& x);
 
 /// A partition actor with a state of its own, as caf::stateful_actor.
 template <class State>

@@ -42,7 +42,7 @@ void partition::load() {
 // -- messages of streams ------------------------------------------------------
 
 const stream_place* partition::place() const {
-  return aside_ ? aside_->place : nullptr;
+  return has_places() ? aside_->place : nullptr;
 }
 
 std::string partition::name_outgoing() {
@@ -199,12 +199,14 @@ void partition::finish_soon() {
 }
 
 // Of a partition that was lost meanwhile nobody hears any more.
-void partition::let_out(keep::held_output what) {
+void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
   bool speaks = may_speak();
   if (auto* call = std::get_if<std::function<void()>>(&what)) {
     (*call)();
   } else if (auto* answer = std::get_if<keep::held_answer>(&what)) {
-    reply_gate::send(ctrl(), std::move(answer->what), speaks, nullptr);
+    reply_gate::send(ctrl(), std::move(answer->what), speaks, ctx);
+  } else if (auto* bytes = std::get_if<keep::held_bytes>(&what)) {
+    reply_gate::send(*this, *bytes, speaks);
   } else if (auto* word = std::get_if<keep::held_word>(&what)) {
     if (speaks)
       remote_sender::of(word->to)->send(*word->what, epoch());

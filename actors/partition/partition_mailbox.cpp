@@ -108,13 +108,43 @@ private:
   bool over_ = false;
 };
 
+// What a handler returns needs no promise, most of the time.
+class short_way final
+    : public caf::detail::default_invoke_result_visitor<caf::scheduled_actor> {
+public:
+  short_way(partition& by, caf::mailbox_element& asked)
+      : default_invoke_result_visitor(&by), by_(by), asked_(asked) {}
+
+  using default_invoke_result_visitor::operator();
+  void operator()(caf::message& result) override {
+    if (!reply_gate::pass(by_, asked_, result))
+      default_invoke_result_visitor::operator()(result);
+  }
+
+private:
+  partition& by_;
+  caf::mailbox_element& asked_;
+};
+
 } // namespace
+
+// Of many partitions each is out of the cache when its next message comes.
+void partition::warm_to_run() {
+  if (region_->durable)
+    prefetch(&aside_->save, &aside_->place);
+  owed_.warm();
+  if (!bhvr_stack_.empty())
+    prefetch(bhvr_stack_.back().as_behavior_impl().get(), 128);
+  if (region_->durable)
+    aside_->events->warm();
+}
 
 // As CAF's, which looks at the clock for the sake of streams, and at all its
 // queues once more, before it is done.
 caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
                                                 std::size_t most) {
   static thread_local watched_thread here;
+  warm_to_run();
   if (!activate(ctx))
     return caf::resumable::done;
   std::size_t handled = 0;
@@ -255,7 +285,8 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
     x.mid.mark_as_answered();
   } else {
     result = invoke_message_result::consumed;
-    if (mid.is_request() && !taken) { // nobody else can answer it
+    // Nobody else can answer it.
+    if (mid.is_request() && !taken && !x.mid.is_answered()) {
       make_response_promise().deliver(make_error(
           errc::handler_failed, "the handler gave no answer, and no promise"));
       taken = true;
@@ -317,7 +348,7 @@ caf::invoke_message_result partition::handle(caf::mailbox_element& x) {
   if (bhvr_stack_.empty() || !awaited_responses_.empty()
       || getf(has_timeout_flag))
     return super::consume(x);
-  caf::detail::default_invoke_result_visitor<caf::scheduled_actor> visit{this};
+  short_way visit{*this, x};
   switch (bhvr_stack_.back()(visit, content)) {
   case caf::match_case::no_match:
     return super::consume(x); // which has a default

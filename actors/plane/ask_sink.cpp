@@ -8,9 +8,8 @@ void ask_sink::enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) {
   if (!what->mid.is_response())
     return;
   traced_answer answer;
-  if (what->sender)
-    if (auto* from = dynamic_cast<partition*>(what->sender->get()))
-      answer.at = from->epoch();
+  if (auto* from = as_partition(what->sender))
+    answer.at = from->epoch();
   answer.path = {self_.value};
   answer.content = what->move_content_to_message();
   finish(std::move(answer));

@@ -109,6 +109,10 @@ void append_message_head(std::string& out, partition_key key, epoch at,
   append_sized(out, [&] { head.append_to(out); });
 }
 
+void append_answer_head(std::string& out, const answer_head& head) {
+  append_sized(out, [&] { head.append_to(out); });
+}
+
 std::optional<message_frame> read_message(caf::actor_system& sys,
                                           std::string_view frame,
                                           const clock_function& now) {
@@ -144,8 +148,14 @@ std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
 
 bool read_answer(std::string_view frame, answer_frame& to) {
   auto parts = split(frame);
-  if (!parts || !parse(to.header, parts->header))
+  if (!parts)
     return false;
+  if (!to.header.read(parts->header)) {
+    proto::Answer header;
+    if (!parse(header, parts->header))
+      return false;
+    to.header = answer_head::of(header);
+  }
   to.payload = parts->payload;
   return true;
 }

@@ -9,6 +9,7 @@
 #include <google/protobuf/message_lite.h>
 
 #include <troupe/actors/plane/envelope.hpp>
+#include <troupe/actors/plane/message_head.hpp>
 #include <troupe/cluster/handoff/route.hpp>
 #include <troupe/cluster/map/types.hpp>
 #include <troupe/proto/message.pb.h>
@@ -46,7 +47,7 @@ std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
                                               const clock_function& now);
 
 struct answer_frame {
-  proto::Answer header;
+  answer_head header;
   std::string_view payload; // valid as long as the frame
 };
 bool read_answer(std::string_view frame, answer_frame& to);
@@ -59,5 +60,7 @@ void write_message(proto::Message& out, partition_key key, epoch at,
 void write_give_back(proto::GiveBack& out, partition_key key, epoch at,
                      const envelope& msg, const route& known,
                      const clock_function& now);
+
+void append_answer_head(std::string& out, const answer_head& head);
 
 } // namespace troupe

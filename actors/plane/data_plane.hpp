@@ -66,10 +66,7 @@ struct alignas(64) slot {
 
   /// All of it will be wanted: its lines of the cache come together. Who gets
   /// in by the door needs the first one alone.
-  void prefetch() const {
-    for (std::size_t line = 64; line < sizeof(slot); line += 64)
-      __builtin_prefetch(reinterpret_cast<const char*>(this) + line, 1);
-  }
+  void prefetch() const { troupe::prefetch(this, sizeof(slot) - 63); }
 
   /// Messages of this node's routers in the mailbox, when so many went through
   /// the door and the actor is done with so many. With the lock held, or inside
@@ -269,6 +266,8 @@ public:
   /// Sends an answer to a router on another node.
   void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
                    const caf::type_erased_tuple& content);
+  void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
+                   std::string_view payload);
 
   /// An answer to the request is on its way to who asked: its timeout, if it
   /// has one, goes.
@@ -364,8 +363,6 @@ private:
                   caf::execution_unit* ctx);
   void on_answer(node_id from, std::string_view frame,
                  caf::execution_unit* ctx);
-  void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
-                   std::string_view payload);
   void on_give_back(node_id from, std::string_view frame);
   void came_back(node_id from, struct message_frame what,
                  const std::optional<route>& known);

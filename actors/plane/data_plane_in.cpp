@@ -65,6 +65,8 @@ void data_plane::on_message(node_id from, incarnation started,
   at->prefetch();
   std::lock_guard guard{at->mutex};
   env e{*this, *region, what->key.partition, *at, ctx};
+  if (auto* actor = e.actor())
+    actor->warm_to_deliver();
   at->core.arrive(std::move(msg), what->epoch, e);
 }
 
@@ -143,23 +145,23 @@ void data_plane::on_processed(node_id from, std::string_view frame) {
 
 void data_plane::on_answer(node_id from, std::string_view frame,
                            caf::execution_unit* ctx) {
-  thread_local answer_frame answer; // keeps its memory
+  answer_frame answer;
   if (!read_answer(frame, answer)) {
     ++malformed_;
     return;
   }
   auto& header = answer.header;
-  if (incarnation{header.asked_by()} != config_.started)
+  if (incarnation{header.asked_by} != config_.started)
     return;
-  if (header.request() == 0) {
-    if (auto source = senders_->find(header.sender()))
+  if (header.request == 0) {
+    if (auto source = senders_->find(header.sender))
       source->enqueue(wire_element::make(sys_, std::nullopt, answer.payload),
                       ctx);
     return;
   }
-  auto seq = sequence_of(header.request());
+  auto seq = sequence_of(header.request);
   auto* found = find_slot_numbered(
-      static_cast<std::uint32_t>(header.request() >> sequence_bits));
+      static_cast<std::uint32_t>(header.request >> sequence_bits));
   if (!found) {
     ++malformed_;
     return;
@@ -181,7 +183,7 @@ void data_plane::on_answer(node_id from, std::string_view frame,
   auto& asker = *waiting.source->get();
   if (auto* sink = exactly<ask_sink>(asker))
     return sink->finish({element->move_content_to_message(),
-                         epoch{header.epoch()},
+                         epoch{header.epoch},
                          {config_.self.value, from.value}});
   if (!waiting.stages) {
     ends_waiting(waiting.source, waiting.mid);

@@ -99,6 +99,8 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
   auto& region = here.region;
   auto& at = here.at;
   auto p = here.p;
+  if (msg.element->mid.is_request())
+    at.requests.warm();
   scratch_bytes<payload_bytes> room;
   auto payload = payload_of(here, msg, room.bytes);
   if (!payload) {
@@ -280,14 +282,13 @@ void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
 
 void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
                              epoch at, std::string_view payload) {
-  thread_local proto::Answer out; // keeps its memory
-  out.set_request(request);
-  out.set_sender(to.sender());
-  out.set_epoch(at.value);
-  out.set_asked_by(to.origin().started.value);
+  scratch_bytes<head_bytes> head;
+  append_answer_head(
+      head.bytes, {request, to.sender(), at.value, to.origin().started.value});
   auto order = order_of_answers(to.sender() != 0 ? to.sender() : request);
   auto deliver = [&](link::frame_class how, std::string_view bytes) {
-    return send(to.origin().node, frame_kind::answer, how, order, out, bytes);
+    return send(to.origin().node, frame_kind::answer, how, order, head.bytes,
+                bytes);
   };
   // One that is no larger than an error takes no more room than that.
   constexpr std::size_t small = 256;

@@ -103,9 +103,10 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
                            caf::mailbox_element_ptr&& what,
                            caf::execution_unit* ctx, boot_time expires,
                            overload keeps) {
+  to.slots[p].prefetch();
   auto* by = handling_now();
-  if (!by && what->sender && durable_.load(std::memory_order_relaxed))
-    by = dynamic_cast<partition*>(what->sender->get());
+  if (!by && durable_.load(std::memory_order_relaxed))
+    by = as_partition(what->sender);
   if (by && !by->may_speak())
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
@@ -142,6 +143,7 @@ bool data_plane::enter(slot& at, caf::mailbox_element_ptr& what,
   if (!count)
     return false;
   auto* actor = static_cast<partition*>(at.actor->get());
+  actor->warm_to_deliver();
   // Else now and then is enough: 64 small ones more do not matter.
   bool look = payload > 0 || *count % 64 == 0
               || room_.load(std::memory_order_relaxed) != any_room;
@@ -176,7 +178,6 @@ errc data_plane::accept_locked(region_plane& to, partition_id p,
                       + " is another process's: this one runs "
                       + std::to_string(only) + " alone");
   auto& at = to.slots[p];
-  at.prefetch();
   envelope msg;
   msg.expires = expires;
   msg.path = path ? std::move(*path) : take_over(*what);

@@ -7,8 +7,9 @@
 namespace troupe {
 
 namespace proto {
+class Answer;
 class Message;
-}
+} // namespace proto
 
 /// What the header of nearly every message holds: a proto::Message without path
 /// and place. Read and written as protobuf does it, in a fraction of the time.
@@ -24,6 +25,19 @@ struct message_head {
   static message_head of(const proto::Message& x);
 
   /// False: there is more in it, or something odd; protobuf has to look.
+  bool read(std::string_view bytes);
+  void append_to(std::string& out) const;
+};
+
+/// The same for a proto::Answer.
+struct answer_head {
+  std::uint64_t request = 0;
+  std::uint64_t sender = 0;
+  std::uint64_t epoch = 0;
+  std::uint64_t asked_by = 0;
+
+  static answer_head of(const proto::Answer& x);
+
   bool read(std::string_view bytes);
   void append_to(std::string& out) const;
 };

@@ -14,14 +14,13 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
   if (handle_system_message(*what, ctx, false))
     return;
   epoch at;
-  if (what->sender)
-    if (auto* from = dynamic_cast<partition*>(what->sender->get())) {
-      at = from->epoch();
-      if (!from->may_speak() && !what->mid.is_response())
-        return; // answers passed the gate already
-      if (!what->mid.is_response() && from->holds())
-        return from->say(keep::held_word{ctrl(), std::move(what)});
-    }
+  if (auto* from = as_partition(what->sender)) {
+    at = from->epoch();
+    if (!from->may_speak() && !what->mid.is_response())
+      return; // answers passed the gate already
+    if (!what->mid.is_response() && from->holds())
+      return from->say(keep::held_word{ctrl(), std::move(what)});
+  }
   send(*what, at);
 }
 

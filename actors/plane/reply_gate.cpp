@@ -3,8 +3,10 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/voucher.hpp>
+#include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 
 namespace troupe {
@@ -47,6 +49,54 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   send(partition_ptr, std::move(what), passes, ctx);
 }
 
+bool reply_gate::pass(partition& by, caf::mailbox_element& asked,
+                      caf::message& result) {
+  auto mid = asked.mid;
+  if (asked.stages.size() != 2 || mid.is_answered() || by.place())
+    return false;
+  if (!mid.is_request())
+    return true; // who did not ask is told nothing
+  if (!asked.sender)
+    return false;
+  voucher::close(asked.stages.front());
+  asked.mid.mark_as_answered();
+  if (!by.end_request(asked.sender.get(), mid))
+    return true;
+  auto* afar = remote_sender::of(asked.sender);
+  auto as_element = [&] {
+    return caf::make_mailbox_element(std::move(asked.sender), mid, {},
+                                     std::move(result));
+  };
+  bool passes = by.may_speak();
+  if (passes && by.holds()) {
+    scratch_bytes<keep::held_bytes> room;
+    if (afar && !by.events().has_commands()
+        && !encode_payload(by.home_system(), result, 0, room.bytes))
+      by.say(keep::held_bytes{std::move(asked.sender), mid, room.bytes});
+    else
+      by.say(keep::held_answer{as_element()});
+  } else if (passes && afar) {
+    by.plane().counters().answered.add(1);
+    afar->answer(mid, by.epoch(), result);
+  } else {
+    send(by.ctrl(), as_element(), passes, by.context());
+  }
+  return true;
+}
+
+void reply_gate::send(partition& by, const keep::held_bytes& what,
+                      bool passes) {
+  if (!passes)
+    return send(
+        by.ctrl(),
+        caf::make_mailbox_element(what.to, what.asked, {}, caf::message{}),
+        false, nullptr);
+  by.plane().counters().answered.add(1);
+  by.plane().send_answer(*remote_sender::of(what.to),
+                         what.asked.request_id().integer_value(), by.epoch(),
+                         what.payload());
+}
+
 void reply_gate::send(const caf::strong_actor_ptr& by,
                       caf::mailbox_element_ptr what, bool passes,
                       caf::execution_unit* ctx) {
@@ -58,14 +108,15 @@ void reply_gate::send(const caf::strong_actor_ptr& by,
       asker->answer(what->mid, from->epoch(), what->content());
       return keep_spare(what->stages);
     }
-  auto content =
-      passes ? what->move_content_to_message()
-             : caf::make_message(make_error(errc::outcome_unknown,
-                                            "the owner was lost before the "
-                                            "answer could leave"));
+  if (!passes)
+    what = caf::make_mailbox_element(
+        std::move(what->sender), what->mid, std::move(what->stages),
+        make_error(errc::outcome_unknown,
+                   "the owner was lost before the answer could leave"));
   if (!what->stages.empty()) {
     auto next = std::move(what->stages.back());
     what->stages.pop_back();
+    auto content = what->move_content_to_message();
     next->enqueue(caf::make_mailbox_element(std::move(what->sender), what->mid,
                                             std::move(what->stages),
                                             std::move(content)),
@@ -73,11 +124,10 @@ void reply_gate::send(const caf::strong_actor_ptr& by,
     return;
   }
   run_queue::handled(1);
-  auto source = std::move(what->sender);
+  auto source = std::exchange(what->sender, by);
   from->plane().ends_waiting(source, what->mid);
-  source->enqueue(caf::make_mailbox_element(by, what->mid.response_id(), {},
-                                            std::move(content)),
-                  ctx);
+  what->mid = what->mid.response_id();
+  source->enqueue(std::move(what), ctx);
 }
 
 } // namespace troupe

@@ -10,6 +10,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/ids.hpp>
+#include <troupe/cluster/prefetch.hpp>
 #include <troupe/cluster/rare.hpp>
 
 namespace troupe {
@@ -52,6 +53,12 @@ public:
     at->what = std::move(x);
     ++count;
     return last;
+  }
+
+  /// One will be added soon.
+  void warm() {
+    if (table_ && !table_->places.empty())
+      prefetch(&place_of(table_->last + 1));
   }
 
   /// Null: there is none.

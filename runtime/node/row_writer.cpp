@@ -1,7 +1,9 @@
 #include <troupe/runtime/node/row_writer.hpp>
 
+#include <algorithm>
 #include <utility>
 
+#include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/node/room_watch.hpp>
@@ -9,6 +11,14 @@
 namespace troupe {
 
 using namespace std::chrono_literals;
+
+// A batch costs the nodes as much processor time as dozens of rows do. So the
+// more rows a processor has to deal with, the later the next batch begins.
+static boot_time batch_interval(std::size_t rows) {
+  static const auto processors =
+      std::max(1u, std::thread::hardware_concurrency());
+  return std::min<boot_time>(1400us, 12us * rows / processors);
+}
 
 row_writer::row_writer(std::unique_ptr<disk::event_log> log,
                        std::function<void(const disk::refusal&)> failed,
@@ -38,6 +48,14 @@ void row_writer::write(std::vector<std::string> rows,
   work_.notify_one();
 }
 
+void row_writer::gather(std::size_t rows, std::function<void()> done) {
+  {
+    std::lock_guard guard{mutex_};
+    gathers_ = rows;
+  }
+  write({}, std::move(done));
+}
+
 // What is left is for rows that are on their way here, for the map and for what
 // partitions save.
 void row_writer::look_for_room() {
@@ -61,12 +79,12 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
   if (all.empty())
     return {}; // what came was known, or a question
   for (;;) {
-    auto began = boot_now();
-    writes_.began(began);
+    began_ = boot_now();
+    writes_.began(began_);
     auto written = events_->append(all);
     writes_.ended();
     if (written)
-      written_(boot_now() - began, all.size());
+      written_(boot_now() - began_, all.size());
     refused_ = !written && events_->found_no_room();
     if (!refused_)
       return written;
@@ -78,11 +96,14 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
 }
 
 void row_writer::run() {
-  run_soon(); // others wait for its word, and replace a node that gives none
+  // Others wait for its word, and replace a node that gives none.
+  run_soon(0, time_slice::batch);
+  bool gathered = false; // in the last turn
   bool cleans = true;
   for (;;) {
     std::vector<std::string> rows;
     std::function<void()> done;
+    bool gathers = false;
     {
       std::unique_lock guard{mutex_};
       auto any = [this] { return stopping_ || done_; };
@@ -90,6 +111,13 @@ void row_writer::run() {
         work_.wait(guard, any);
       else if (!cleans)
         work_.wait_for(guard, 200ms, any);
+      gathers = gathers_ > 0;
+      if (gathers) {
+        auto left =
+            began_ + batch_interval(std::exchange(gathers_, 0)) - boot_now();
+        if (left > 50us) // no timer is more exact
+          work_.wait_for(guard, left, [this] { return stopping_; });
+      }
       if (stopping_)
         return;
       rows.swap(rows_);
@@ -98,8 +126,14 @@ void row_writer::run() {
     disk::result<void> written;
     if (!rows.empty())
       written = append(rows);
-    if (written && done)
+    if (written && done) {
+      if (gathers || gathered) // what it sends to one node leaves together
+        after_messages::begin();
       done();
+      after_messages::end();
+    }
+    if ((gathered = gathers))
+      continue; // to write that
     look_for_room();
     auto cleaned = written ? events_->clean(full_) : disk::result<bool>{false};
     if (written && (refused_ = !cleaned && events_->found_no_room())) {

@@ -34,6 +34,7 @@ public:
 
   void write(std::vector<std::string> rows,
              std::function<void()> done) override;
+  void gather(std::size_t rows, std::function<void()> done) override;
   void beside(std::function<void()> f) override { beside_.give(std::move(f)); }
   bool is_full() const override {
     return full_.load(std::memory_order_relaxed);
@@ -52,11 +53,13 @@ private:
   std::atomic<bool> full_{false};
   bool refused_ = false; // the last rows found no room
   std::chrono::steady_clock::time_point look_at_{};
+  boot_time began_{0}; // the last write
   std::string batch_;
   std::mutex mutex_;
   std::condition_variable work_;
   std::vector<std::string> rows_; // guarded by it
   std::function<void()> done_;    // the same; null: nothing is to be written
+  std::size_t gathers_ = 0;       // the same; rows, as `gather` was told
   bool stopping_ = false;         // the same
   std::thread thread_;
   work_queue beside_;

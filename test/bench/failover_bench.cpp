@@ -1,10 +1,11 @@
 // How long the partitions of a killed node are gone, by the size of their
 // states. Three processes, each with a third of them.
 //
-//   bench_failover [MIB ROUNDS standby|fast...]        default: 256 3
+//   bench_failover [MIB ROUNDS standby|fast|wide...]   default: 256 3
 //
-// The states are maps of 100 bytes an entry, in 64 durable partitions. From
-// kill -9 of a node to the first answer of each of its partitions.
+// The states are maps of 100 bytes an entry, in 64 durable partitions; `wide`:
+// of 4 KiB, which take half the memory. From kill -9 of a node to the first
+// answer of each of its partitions.
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -19,6 +20,7 @@
 #include <test/protos/payload.pb.h>
 #include <troupe/troupe.hpp>
 
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,7 +31,7 @@ using namespace std::chrono_literals;
 using clock_type = std::chrono::steady_clock;
 
 constexpr std::uint32_t partitions = 64;
-constexpr std::size_t entry_bytes = 100;
+std::size_t entry_bytes = 100;
 constexpr std::size_t chunk_bytes = 1u << 18;
 
 struct entries {
@@ -126,6 +128,7 @@ pid_t start(char** argv, int number) {
   auto child = fork();
   if (child != 0)
     return child;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
   auto text = std::to_string(number);
   std::vector<char*> args{argv[0], const_cast<char*>("serve"), text.data()};
   for (auto rest = argv + 1; *rest; ++rest)
@@ -156,6 +159,8 @@ int main(int argc, char** argv) {
     std::string word = argv[i];
     if (word == "standby")
       how.standby = true;
+    else if (word == "wide")
+      entry_bytes = 4096;
     else if (word == "fast")
       how.fast = true;
     else

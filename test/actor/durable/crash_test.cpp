@@ -210,3 +210,35 @@ TEST_CASE("durable: what waits for other disks is bounded",
   c.settle();
   CHECK(ask(bank, owner, "alice") == 601);
 }
+
+TEST_CASE("durable: answers of any size wait for the disks, and arrive whole",
+          "[actor][durable]") {
+  cluster c{3};
+  auto echo = c.spawn_region(
+      "echo",
+      [](partition* self) {
+        self->on_event([](const std::string&, const Add&) {});
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+          self->persist(who, what);
+          return what;
+        }};
+      },
+      durable);
+  c.settle();
+  c.run_for(2s);
+  auto owner = *echo.owner("alice");
+  c.pause((owner + 1) % 3);
+  std::vector<testing::answer> all;
+  for (std::size_t size = 0; size < 400; ++size) {
+    Add what;
+    what.set_blob(std::string(size, 'x'));
+    all.push_back(echo.request(size % 7 == 6 ? owner : (owner + 2) % 3,
+                               std::string{"alice"}, what));
+  }
+  c.run_for(100ms);
+  for (auto& one : all)
+    REQUIRE_FALSE(one.ready());
+  c.resume((owner + 1) % 3);
+  for (std::size_t size = 0; size < all.size(); ++size)
+    REQUIRE(all[size].get<Add>().blob() == std::string(size, 'x'));
+}

@@ -1,5 +1,6 @@
 """The systems of three nodes: troupe, etcd and NATS JetStream."""
 
+import ctypes.util
 import json
 import os
 import re
@@ -33,8 +34,9 @@ class Troupe:
         self.folder = folder
 
     def load(self, outstanding, seconds):
+        allocator = {"LD_PRELOAD": ctypes.util.find_library("jemalloc") or ""}
         return run([self.program, "3", str(seconds), str(outstanding)],
-                   env={**os.environ, "TMPDIR": self.folder},
+                   env={**allocator, **os.environ, "TMPDIR": self.folder},
                    timeout=seconds + 60)
 
     def events(self, seconds):

@@ -88,3 +88,32 @@ TEST_CASE(
     CHECK(read > 1000);
   }
 }
+
+TEST_CASE("answer_head: the same bytes as protobuf's, however they are changed",
+          "[unit][plane]") {
+  using troupe::answer_head;
+  std::mt19937_64 random{13};
+  auto any = [&] { return random() % 4 ? random() >> (random() % 64) : 0; };
+  int read = 0;
+  for (int i = 0; i < 50'000; ++i) {
+    troupe::proto::Answer x;
+    x.set_request(any());
+    x.set_sender(any());
+    x.set_epoch(any());
+    x.set_asked_by(any());
+    std::string bytes;
+    answer_head::of(x).append_to(bytes);
+    REQUIRE(bytes == x.SerializeAsString());
+    answer_head y;
+    REQUIRE(y.read(bytes));
+    if (!bytes.empty())
+      bytes[random() % bytes.size()] = static_cast<char>(random());
+    if (!y.read(bytes))
+      continue;
+    ++read;
+    REQUIRE(x.ParseFromString(bytes));
+    REQUIRE((x.request() == y.request && x.sender() == y.sender
+             && x.epoch() == y.epoch && x.asked_by() == y.asked_by));
+  }
+  CHECK(read > 10'000);
+}

@@ -1,0 +1,145 @@
+// What other nodes send to a scribe: their rows, and what they have of its own.
+#include <troupe/actors/member/scribe.hpp>
+
+#include <cstring>
+#include <utility>
+
+#include <troupe/actors/partition/partition.hpp>
+#include <troupe/cluster/node/frame_order.hpp>
+#include <troupe/proto/keep.pb.h>
+
+namespace troupe::keep {
+
+void scribe::open(const std::function<bool(partition_key)>& have) {
+  if (std::exchange(opened_, true))
+    return;
+  auto stale = in_.disk.partitions();
+  std::erase_if(stale, [&](partition_key key) { return !have(key); });
+  later([this, stale = std::move(stale)] {
+    open_ = true;
+    for (auto key : stale) {
+      next().put({row::kind::gone, key, in_.disk.last(key).epoch});
+      taker_.gone(key);
+    }
+    for (auto& one : std::exchange(early_, {}))
+      take(one.from, one.bytes);
+  });
+}
+
+void scribe::send(node_id to, frame_kind kind,
+                  std::span<const std::string_view> parts) {
+  in_.links.send(to, {link::frame_class::reserved,
+                      static_cast<std::uint8_t>(kind), order_of(kind), parts});
+}
+
+void scribe::take(node_id from, std::string_view bytes) {
+  std::uint64_t number = 0;
+  if (bytes.size() < sizeof number)
+    return;
+  std::memcpy(&number, bytes.data(), sizeof number);
+  bytes.remove_prefix(sizeof number);
+  proto::Kept answer;
+  answer.set_shipment(number);
+  auto& to = next();
+  auto& end = to.end();
+  auto begin = end.size();
+  auto before = taker_.taken();
+  auto misfits = taker_.take(from, bytes, end);
+  to.count += taker_.taken() - before;
+  if (!followers_.empty())
+    feed(std::string_view{end}.substr(begin));
+  if (!misfits)
+    return; // of no writer: it will be missed
+  for (auto& one : *misfits) {
+    auto& row = *answer.add_misfits();
+    row.set_region(one.key.region.value);
+    row.set_partition(one.key.partition);
+    row.set_late(one.late);
+    for (auto& name : one.has) {
+      auto& end = *row.add_has();
+      end.set_epoch(name.epoch.value);
+      end.set_number(name.number);
+    }
+  }
+  // Whoever is there by then may count its shipments anew.
+  to.then.push_back([this, from, session = ended_[from],
+                     answer = std::move(answer)]() mutable {
+    auto guard = turn();
+    if (ended_[from] != session)
+      return;
+    answer.set_wrote_us(static_cast<std::uint64_t>(took_.count() / 1000));
+    guard.unlock();
+    auto text = answer.SerializeAsString();
+    std::string_view parts[] = {text};
+    send(from, frame_kind::kept, parts);
+  });
+}
+
+// Those of one partition that follow each other go together.
+void scribe::feed(std::string_view rows) {
+  auto to = followers_.end();
+  std::string some;
+  auto hand_over = [&] {
+    if (!some.empty())
+      static_cast<partition*>(to->second->get())
+          ->follow(std::exchange(some, {}));
+  };
+  while (!rows.empty()) {
+    auto begin = rows;
+    auto row = take_row(rows);
+    if (!row)
+      break;
+    if (to == followers_.end() || to->first != row->key) {
+      hand_over();
+      to = followers_.find(row->key);
+    }
+    if (to == followers_.end() || row->what == row::kind::kept)
+      continue;
+    if (row->what != row::kind::state) {
+      some += begin.substr(0, begin.size() - rows.size());
+    } else if (row->offset + row->body.size() == row->total) {
+      row->offset = row->total; // it has all that is in it
+      row->body = {};
+      keep::write(*row, some);
+    }
+  }
+  hand_over();
+}
+
+void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
+  if (kind == frame_kind::rows) {
+    if (open_)
+      return take(from, bytes);
+    early_.push_back({from, std::string{bytes}});
+    return;
+  }
+  proto::Kept said;
+  if (!said.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return;
+  std::vector<misfit> misfits;
+  for (auto& row : said.misfits()) {
+    auto& one = misfits.emplace_back(
+        misfit{{region_id{row.region()}, row.partition()}, {}, row.late()});
+    for (auto& end : row.has())
+      one.has.push_back({epoch{end.epoch()}, end.number()});
+  }
+  if (said.wrote_us() > 0)
+    copies_.wrote(from, boot_time{said.wrote_us() * 1000});
+  copies_.kept(in_.now(), from, said.shipment(), misfits);
+}
+
+// What it lacks is on this disk, once all that was recorded is.
+void scribe::fill(const gap& what) {
+  after_all([this, what] {
+    in_.disk.beside([this, what] {
+      auto rows = in_.disk.behind(what.key, what.has, what.upto);
+      auto guard = turn();
+      if (taker_.owner(what.key) != in_.self)
+        rows.reset(); // they are another's
+      copies_.fill(what, rows);
+      go_on(std::move(guard));
+    });
+  });
+}
+
+} // namespace troupe::keep

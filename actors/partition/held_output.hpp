@@ -1,0 +1,71 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <caf/actor_control_block.hpp>
+#include <caf/mailbox_element.hpp>
+
+#include <troupe/cluster/map/types.hpp>
+#include <troupe/cluster/rare.hpp>
+
+namespace troupe {
+struct region_plane;
+}
+
+/// What a partition says before its events are on disk: it waits in the
+/// journal, in order.
+namespace troupe::keep {
+
+struct held_answer {
+  caf::mailbox_element_ptr what;
+};
+
+/// An answer to another node as it travels. A small one leaves nothing to be
+/// fetched and freed by the thread that lets it out.
+class held_bytes {
+public:
+  held_bytes(caf::strong_actor_ptr asker, caf::message_id request,
+             std::string_view payload)
+      : to(std::move(asker)), asked(request) {
+    if (payload.size() > small_.size())
+      large_ = std::string{payload};
+    else
+      size_ =
+          static_cast<std::uint8_t>(payload.copy(small_.data(), small_.size()));
+  }
+  std::string_view payload() const {
+    return large_ ? *large_ : std::string_view{small_.data(), size_};
+  }
+
+  caf::strong_actor_ptr to;
+  caf::message_id asked;
+
+private:
+  rare<std::string> large_;
+  std::uint8_t size_ = 0;
+  std::array<char, 55> small_{};
+};
+
+struct held_message { // to a partition
+  region_plane* to;
+  partition_id partition;
+  caf::mailbox_element_ptr what;
+  std::vector<std::uint64_t> path;
+};
+
+struct held_word { // to an actor on another node
+  caf::strong_actor_ptr to;
+  caf::mailbox_element_ptr what;
+};
+
+using held_output = std::variant<held_answer, held_bytes, held_message,
+                                 held_word, std::function<void()>>;
+
+} // namespace troupe::keep
