@@ -77,8 +77,12 @@ void coordinator_actor::wish_for_keepers() {
     if (!a || !a->keepers || (!starts && a->stage != stage::running)
         || a->owner != core_->config().self)
       continue;
-    auto least = core_->map().keepers_min(*core_->map().region(one.key.region));
-    auto next = keep::wish(*a->keepers, a->owner, !starts, one, least, stays);
+    auto& region = *core_->map().region(one.key.region);
+    keeper_places places{core_->map().nodes(), region};
+    auto next = keep::wish(
+        *a->keepers, a->owner, !starts, one, core_->map().keepers_min(region),
+        stays,
+        [&](node_id id, auto& among) { return places.neighbours(id, among); });
     if (!next)
       continue;
     auto& row = *wishes.add_rows();

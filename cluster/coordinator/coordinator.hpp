@@ -289,6 +289,7 @@ private:
   region_id next_region_;      // to be looked at first
   boot_time next_overdue_{0};  // look at what is under way
   boot_time next_learners_{0}; // look for too few keepers
+  boot_time next_zones_{0};    // when keepers are spread over them
   slow_keepers slow_keepers_;
   boot_time next_restarts_{0}; // look for partitions of who is to restart
   boot_time nodes_changed_{0}; // last join or announced leave

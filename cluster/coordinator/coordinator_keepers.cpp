@@ -1,5 +1,8 @@
-// Other disks for durable partitions that have too few.
+// Other disks for durable partitions that have too few, or too many in one
+// zone.
 #include <algorithm>
+#include <functional>
+#include <tuple>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
 #include <troupe/cluster/coordinator/keeper_places.hpp>
@@ -8,19 +11,44 @@
 namespace troupe {
 
 // Of the nodes that may get a copy, those that suit the partition best are its
-// next owners: of them the one with the fewest copies. None: nobody.
+// next owners: of them one in a zone with the fewest that `stay`, and of those
+// the one with the fewest copies. None: nobody.
 static node_id emptiest(const keeper_places& places, partition_id p,
-                        const keeper_set& now,
+                        const keeper_set& now, const std::vector<node_id>& stay,
                         const std::map<node_id, std::size_t>& copies) {
   node_id least;
-  std::pair<fit, std::size_t> has{};
+  std::tuple<fit, std::size_t, std::size_t> has{};
   for (auto& [id, count] : copies)
     if (places.takes(id, now))
-      if (std::pair next{places.fit_of(id, p), count}; !least || next < has) {
+      if (std::tuple next{places.fit_of(id, p), places.neighbours(id, stay),
+                          count};
+          !least || next < has) {
         least = id;
         has = next;
       }
   return least;
+}
+
+// A node that spreads the keepers better over zones if it takes the place of
+// one from the fullest, and suits the partition as well. None: there is none.
+static node_id spreader(const keeper_places& places, partition_id p,
+                        const assignment& a,
+                        const std::map<node_id, std::size_t>& copies) {
+  auto& nodes = a.keepers->nodes;
+  std::size_t most = 0;
+  auto needed = fit::last;
+  for (auto id : nodes)
+    if (auto beside = places.neighbours(id, nodes);
+        beside > 0 && id != a.owner) {
+      most = std::max(most, beside);
+      needed = std::min(needed, places.fit_of(id, p));
+    }
+  auto best =
+      most > 0 ? emptiest(places, p, *a.keepers, nodes, copies) : node_id{};
+  return best && places.neighbours(best, nodes) < most
+                 && places.fit_of(best, p) <= needed
+             ? best
+             : node_id{};
 }
 
 // An owner with too few keepers that leaves out one which is up has waited for
@@ -46,6 +74,9 @@ void coordinator::add_learners(builder& b) {
   if (b.now < next_learners_)
     return;
   next_learners_ = b.now + pause;
+  bool looks_at_zones = b.now >= next_zones_;
+  if (looks_at_zones)
+    next_zones_ = b.now + 10 * pause;
   auto goes = [&](node_id id) {
     return keeper_places::goes(b.map.nodes(), id);
   };
@@ -76,6 +107,7 @@ void coordinator::add_learners(builder& b) {
       continue;
     keeper_places places{b.map.nodes(), region};
     auto least = b.map.keepers_min(region);
+    bool spreads = looks_at_zones && places.has_zones();
     for (partition_id p = 0; p < region.partitions.size() && !b.full(); ++p) {
       auto& a = region.partitions[p];
       bool owned = a.stage == stage::running || a.stage == stage::starting;
@@ -91,8 +123,16 @@ void coordinator::add_learners(builder& b) {
       bool enough = static_cast<std::size_t>(last) >= region_settings::copies
                     && static_cast<std::size_t>(up) >= least;
       auto next = *a.keepers;
-      if (!enough && !(learner && learner->available())) {
-        next.learner = emptiest(places, p, *a.keepers, copies);
+      if (!(learner && learner->available())) {
+        next.learner = {}; // its owner may wait for it
+        if (!enough) {
+          auto stay = nodes;
+          std::erase_if(stay, std::not_fn(lasts));
+          next.learner = emptiest(places, p, *a.keepers, stay, copies);
+        } else if (spreads && a.stage == stage::running
+                   && up == std::ssize(nodes) && last == up) {
+          next.learner = spreader(places, p, a, copies);
+        }
         ++copies[next.learner];
       }
       std::erase_if(next.nodes, [&](node_id x) {

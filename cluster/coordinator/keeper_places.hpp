@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include <troupe/cluster/fit.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
@@ -33,6 +34,19 @@ public:
   /// How a node that is there suits the partition.
   fit fit_of(node_id id, partition_id p) const {
     return troupe::fit_of(nodes_.at(id), wanted_by(region_.settings.wants, p));
+  }
+  /// How many of the others are in that node's zone.
+  std::size_t neighbours(node_id id, const std::vector<node_id>& among) const {
+    auto zone = [&](node_id x) {
+      auto i = nodes_.find(x);
+      return i == nodes_.end() ? std::string_view{} : i->second.zone();
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(
+        among, [&](node_id x) { return x != id && zone(x) == zone(id); }));
+  }
+  bool has_zones() const {
+    std::vector<node_id> all{region_.hosts.begin(), region_.hosts.end()};
+    return !all.empty() && neighbours(all.front(), all) + 1 < all.size();
   }
   bool any_takes(const keeper_set& now) const {
     auto& hosts = region_.hosts;

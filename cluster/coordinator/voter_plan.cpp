@@ -67,10 +67,7 @@ public:
 
   std::string_view zone(node_id id) const {
     auto* node = map_.node(id);
-    if (!node)
-      return {};
-    auto label = node->labels.find("zone");
-    return label == node->labels.end() ? std::string_view{} : label->second;
+    return node ? node->zone() : std::string_view{};
   }
   /// Voters in the same zone.
   std::size_t neighbours(node_id id) const {

@@ -16,11 +16,17 @@ struct finding {
   bool level = false;          // the learner has all
 };
 
+/// How many of these others are in the zone of a node.
+using neighbour_count =
+    std::function<std::size_t(node_id, const std::vector<node_id>&)>;
+
 /// The keepers that the owner of a partition wishes for, once it `runs` itself
 /// among them. None: it has them. [INV-KEEP-8]
-inline std::optional<keeper_set>
-wish(const keeper_set& now, node_id owner, bool runs, const finding& what,
-     std::size_t least, const std::function<bool(node_id)>& stays) {
+inline std::optional<keeper_set> wish(const keeper_set& now, node_id owner,
+                                      bool runs, const finding& what,
+                                      std::size_t least,
+                                      const std::function<bool(node_id)>& stays,
+                                      const neighbour_count& neighbours) {
   auto next = now;
   auto& nodes = next.nodes;
   auto add = [&](node_id node) {
@@ -44,7 +50,9 @@ wish(const keeper_set& now, node_id owner, bool runs, const finding& what,
       },
       least);
   drop([&](node_id x) { return !stays(x); }, region_settings::copies);
-  drop([](node_id) { return true; }, region_settings::copies);
+  for (auto most = nodes.size(); most-- > 0;) // from the fullest zone
+    drop([&](node_id x) { return neighbours(x, nodes) >= most; },
+         region_settings::copies);
   if (nodes == now.nodes && next.learner == now.learner)
     return std::nullopt;
   return next;

@@ -80,6 +80,11 @@ struct node_record {
   bool keeps_disk = false; // its data directory outlives the process
   bool reserved = false;   // for partitions that want a label of it
 
+  /// Nodes of one may be lost together. Those that name none share one.
+  std::string_view zone() const {
+    auto label = labels.find("zone");
+    return label == labels.end() ? std::string_view{} : label->second;
+  }
   /// May own partitions now.
   bool available() const {
     return liveness == liveness::up && intent == intent::none && weight > 0;

@@ -2,6 +2,7 @@
 #include "accounts.hpp"
 
 #include <algorithm>
+#include <set>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -31,6 +32,22 @@ bool all_have(const testing::region& bank, std::size_t node, int cents) {
   for (int i = 0; i < 40; ++i)
     if (ask(bank, node, "a" + std::to_string(i)) != cents)
       return false;
+  return true;
+}
+
+testing::node_traits in_zone(std::size_t zone) {
+  return {.labels = {{"zone", std::to_string(zone)}}};
+}
+
+/// Three nodes after one another share a zone.
+bool all_span(const testing::region& bank, std::size_t zones) {
+  for (partition_id p = 0; p < bank.partitions(); ++p) {
+    std::set<std::size_t> seen;
+    for (auto node : bank.keepers(p))
+      seen.insert(node / 3);
+    if (seen.size() != zones || bank.keepers(p).size() != 3)
+      return false;
+  }
   return true;
 }
 
@@ -180,4 +197,62 @@ TEST_CASE("durable: a new owner restarts before it is a keeper, and has all",
   c.run_for(10s);
   c.settle();
   CHECK(all_have(bank, other, 1));
+}
+
+TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
+          "may be lost",
+          "[actor][durable][keepers]") {
+  cluster c{3, {.nodes = {in_zone(0), in_zone(0), in_zone(0)}}};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 32, .durability = durability::replicated});
+  c.settle();
+  deposit(bank, 0);
+  auto keepers = [&] {
+    std::vector<std::vector<std::size_t>> out;
+    for (partition_id p = 0; p < bank.partitions(); ++p)
+      out.push_back(bank.keepers(p));
+    return out;
+  };
+  for (std::size_t zone : {1, 2}) {
+    for (int i = 0; i < 3; ++i)
+      c.add_node(in_zone(zone));
+    c.settle();
+    c.run_for(20s);
+    REQUIRE(all_span(bank, zone + 1));
+    auto before = keepers();
+    c.run_for(1500ms);
+    CHECK(keepers() == before);
+  }
+  for (std::size_t to = 0; to < 9; ++to) // a new owner replaces its neighbour
+    if (bank.owner(0) != to) {
+      bank.move(0, to);
+      c.run_until([&] { return std::ranges::count(bank.keepers(0), to) == 1; });
+      REQUIRE(all_span(bank, 3));
+      c.settle();
+    }
+  deposit(bank, 0);
+  for (std::size_t node : {0, 1, 2})
+    c.crash(node);
+  c.settle();
+  CHECK(all_have(bank, 4, 2));
+}
+
+TEST_CASE("durable: answers do not wait for a node that was lost while it came "
+          "to keep them",
+          "[actor][durable][keepers]") {
+  for (auto after = 0ms; after < 1200ms; after += 20ms) {
+    cluster c{3};
+    auto bank =
+        c.spawn_region("bank", account,
+                       {.partitions = 1, .durability = durability::replicated});
+    c.settle();
+    c.run_for(1s);
+    auto late = c.add_node(in_zone(1));
+    c.run_for(after);
+    c.crash(late);
+    c.run_for(3s);
+    INFO(after.count() << " ms");
+    REQUIRE(bank.ask<Total>(0, "alice", add(1)).value() == 1);
+  }
 }

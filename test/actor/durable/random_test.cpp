@@ -52,6 +52,13 @@ void run(std::uint64_t seed) {
   testing::cluster_options options;
   options.seed = seed;
   auto nodes = 1 + any(4);
+  auto traits = [&] { // each third cluster has zones
+    testing::node_traits out;
+    if (seed % 3 == 0)
+      out.labels["zone"] = std::to_string(any(3));
+    return out;
+  };
+  std::generate_n(std::back_inserter(options.nodes), nodes, traits);
   cluster c{nodes, options};
   auto book = c.spawn_region("book", notebook,
                              {.partitions = 2,
@@ -106,7 +113,7 @@ void run(std::uint64_t seed) {
     case 14: // another one takes its place
       if (nodes > 1 && c.size() < 8 && all_run()) {
         std::erase(in, node);
-        in.push_back(c.add_node());
+        in.push_back(c.add_node(traits()));
         c.stop(node);
       }
       break;

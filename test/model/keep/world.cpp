@@ -392,7 +392,8 @@ void world::visit_wishes(const state& s, std::size_t i, stepper& to) {
   };
   auto wish = [&](const keep::finding& what, bool drops) {
     auto next = keep::wish(*a.keepers, a.owner, !starts, what,
-                           map.keepers_min(*map.region(the_key.region)), stays);
+                           map.keepers_min(*map.region(the_key.region)), stays,
+                           [](node_id, auto&) { return 0u; });
     if (!next)
       return;
     auto entry = keep_entry(a, *next);
