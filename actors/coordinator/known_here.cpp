@@ -83,6 +83,9 @@ void coordinator_actor::wish_for_keepers() {
         *a->keepers, a->owner, !starts, one, core_->map().keepers_min(region),
         stays,
         [&](node_id id, auto& among) { return places.neighbours(id, among); });
+    for (auto id : one.missed)
+      if ((next ? *next : *a->keepers).has(id))
+        core_->waits_for_disk(now(), region.id, id);
     if (!next)
       continue;
     auto& row = *wishes.add_rows();

@@ -77,6 +77,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   forget_transfers();
   watch_handlers(now);
   watch_lease(now);
+  watch_disks(now);
   announce_all(now);
   if (departure_)
     if (auto step = departure_->tick(now, *this))

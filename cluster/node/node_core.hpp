@@ -84,6 +84,9 @@ public:
   void acknowledges(boot_time now, node_id node) {
     coordinator_.acknowledges(node, now);
   }
+  /// Answers of the region's partitions here wait for a keeper that cannot be
+  /// given up. Said each second for as long as that is so.
+  void waits_for_disk(boot_time now, region_id region, node_id keeper);
   /// What this node's program names, for the leader.
   void names_keys(named_keys::fingerprints keys) { keys_ = std::move(keys); }
   /// Nodes whose programs name others, as the leader last said.
@@ -242,6 +245,7 @@ private:
   void forget_transfers();
   void watch_handlers(boot_time now);
   void watch_lease(boot_time now);
+  void watch_disks(boot_time now);
   void local_event(boot_time now, proto::Event event);
 
   void on(boot_time now, node_id from, const proto::Heartbeat& beat);
@@ -271,6 +275,11 @@ private:
     std::size_t alerts = 0; // given
   };
   std::map<region_id, degradation> degraded_;
+  struct blockage {
+    proto::Event told;
+    boot_time since, last; // that it was said
+  };
+  std::map<std::pair<region_id, node_id>, blockage> blocked_;
   boot_time started_at_;
   boot_time counted_;           // raft's ticks, up to here
   boot_time next_tick_;         // when it is due

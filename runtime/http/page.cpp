@@ -75,6 +75,21 @@ const hue = name => {
   for (const c of name) h = (h * 31 + c.codePointAt(0)) % 360;
   return 'hsl(' + (h * 47) % 360 + ' 60% 70%)';
 };
+// Of a durable region: what each node's disk has, and what it still lacks.
+function disks(partitions, nodes) {
+  if (!partitions.some(p => p.keepers)) return [];
+  const table = make('table'), row = (tag, cells) =>
+    table.insertRow().append(...cells.map(t => make(tag, t)));
+  row('th', ['disk of', 'status', 'keeps', 'the only copy of', 'lags in']);
+  for (const n of nodes) {
+    const kept = partitions.filter(p => p.keepers?.includes(n.name));
+    const lags = partitions.filter(p => p.learner === n.name).length;
+    if (kept.length || lags)
+      row('td', [n.name, n.status, kept.length,
+                 kept.filter(p => p.keepers.length === 1).length, lags]);
+  }
+  return [table];
+}
 async function draw() {
   const [status, nodes, regions, health] = await Promise.all(
     ['status', 'nodes', 'regions', 'health'].map(x => get('/v1/' + x)));
@@ -106,6 +121,8 @@ async function draw() {
       x.style.background = hue(p.owner || '');
       x.title = p.stage + ', owner ' + (p.owner || 'none') + ', epoch ' +
         (p.epoch || 'none') + (p.next ? ', moves to ' + p.next : '') +
+        (p.keepers ? ', kept by ' + p.keepers.join(' ') : '') +
+        (p.learner ? ', soon by ' + p.learner : '') +
         (p.wants ? ', wants ' + p.wants : '') +
         (p.unmet ? (p.parked ? ', parked: ' : ': ') + p.unmet : '');
       map.append(x);
@@ -114,7 +131,7 @@ async function draw() {
                  ' partitions, ' + v.settings.strategy + ')'),
             make('div', Object.entries(v.settings.wants).map(
               ([which, label]) => which + ' want ' + label).join(', '), 'dim'),
-            map];
+            map, ...disks(v.partitions, nodes.nodes)];
   }));
 }
 let pending = false, retry = () => {};

@@ -89,6 +89,17 @@ std::optional<log_line> line_of(const proto::Event& x) {
                                           + " ran without a lease for "
                                           + seconds(x.duration_us())
                                           + more(x.cause())};
+  case proto::EVENT_KIND_BLOCKED:
+    return log_line{level_enum::warn,
+                    "region " + in_quotes(x.region())
+                        + ": answers wait for the disk of "
+                        + for_people(x.to_name())
+                        + ", without which too few copies are left: see that "
+                          "it runs, or start another host"};
+  case proto::EVENT_KIND_UNBLOCKED:
+    return log_line{level_enum::info, "region " + in_quotes(x.region())
+                                          + ": answers no longer wait for "
+                                          + for_people(x.to_name())};
   case proto::EVENT_KIND_OVERRUN:
     return log_line{level_enum::warn,
                     "region " + in_quotes(x.region()) + ", partition "

@@ -59,6 +59,15 @@ void map_mirror::happened(const proto::Event& event, boot_time now) {
         now - std::chrono::microseconds{event.duration_us()}, event.cause()};
   else if (event.kind() == proto::EVENT_KIND_RESTORED)
     degraded_.erase(event.region());
+  else if (event.kind() == proto::EVENT_KIND_BLOCKED)
+    blocked_.emplace(event.region(), node_id{event.to()});
+  else if (event.kind() == proto::EVENT_KIND_UNBLOCKED)
+    blocked_.erase({event.region(), node_id{event.to()}});
+}
+
+std::set<std::pair<std::string, node_id>> map_mirror::blocked() const {
+  std::lock_guard guard{mutex_};
+  return blocked_;
 }
 
 void map_mirror::handler_hangs(const hanging_handler& which, bool still,

@@ -72,6 +72,8 @@ public:
   std::optional<region_record> find(std::string_view name) const;
   std::optional<std::uint32_t> partition_count(std::string_view name) const;
   std::map<std::string, degraded_region> degraded() const;
+  /// Regions whose answers here wait for a disk, and whose that is.
+  std::set<std::pair<std::string, node_id>> blocked() const;
   /// Handlers that do not return, of this node.
   std::vector<hanging_handler> hanging(boot_time now) const;
   /// How many partitions each node owns, by region; of every region.
@@ -86,6 +88,7 @@ private:
   std::map<node_id, node_record> nodes_;
   std::map<region_id, region_record> regions_;
   std::map<std::string, degraded_region> degraded_;
+  std::set<std::pair<std::string, node_id>> blocked_;
   std::set<node_id> linked_;
   // By region; since when.
   std::map<std::pair<std::string, partition_id>, boot_time> hanging_;

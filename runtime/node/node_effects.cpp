@@ -106,6 +106,15 @@ void node::impl::happened(const proto::Event& event) {
         {{"region", event.region()}});
     level.set(degraded ? level.value() + 1 : 0);
   }
+  bool blocked = event.kind() == proto::EVENT_KIND_BLOCKED;
+  if (blocked || event.kind() == proto::EVENT_KIND_UNBLOCKED) {
+    mirror_.happened(event, boot_now());
+    metrics_
+        .level("troupe_durable_blocked",
+               "1: answers of partitions here wait for that node's disk",
+               {{"region", event.region()}, {"keeper", event.to_name()}})
+        .set(blocked ? 1 : 0);
+  }
   events_.add(event);
 }
 

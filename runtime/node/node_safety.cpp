@@ -40,6 +40,14 @@ std::vector<http::problem> node::impl::own_problems() const {
                        + " has not ended a write for "
                        + seconds_of(boot_now() - since),
                    "see whether it works: " + data_});
+  for (auto& [region, id] : mirror_.blocked()) // of others the map tells
+    if (auto keeper = mirror_.node(id);
+        keeper && keeper->liveness == liveness::up)
+      out.push_back({true,
+                     "answers of region " + region + " on " + identity_.name
+                         + " wait for the disk of " + keeper->name,
+                     "see whether that disk works and has room, and whether "
+                     "the two nodes reach each other"});
   if (slow_disk_)
     out.push_back({false,
                    "the disk of " + identity_.name

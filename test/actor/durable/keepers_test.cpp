@@ -256,3 +256,41 @@ TEST_CASE("durable: answers do not wait for a node that was lost while it came "
     REQUIRE(bank.ask<Total>(0, "alice", add(1)).value() == 1);
   }
 }
+
+TEST_CASE("durable: an owner says which disk its answers wait for, and when "
+          "that is over",
+          "[actor][durable][keepers]") {
+  auto options = eight;
+  options.copies_min = GENERATE(2, 3);
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, options);
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner("alice");
+  auto told = [&](proto::EventKind kind) {
+    auto out = c.local_events(owner);
+    std::erase_if(out, [&](auto& one) { return one.kind() != kind; });
+    return out;
+  };
+  c.crash((owner + 1) % 3);
+  auto answer = bank.request(owner, std::string{"alice"}, add(1));
+  c.run_for(6s);
+  auto blocked = told(proto::EVENT_KIND_BLOCKED);
+  CHECK(told(proto::EVENT_KIND_UNBLOCKED).empty());
+  if (options.copies_min == 2) {
+    CHECK(answer.ready());
+    CHECK(blocked.empty());
+    return;
+  }
+  CHECK_FALSE(answer.ready());
+  REQUIRE(blocked.size() == 1);
+  CHECK(blocked[0].region() == "bank");
+  auto down =
+      std::ranges::find(c.events(), proto::EVENT_KIND_NODE_DOWN, &event::kind);
+  REQUIRE(down != c.events().end());
+  CHECK(blocked[0].to_name() == down->node_name());
+  c.start((owner + 1) % 3);
+  CHECK(answer.get<Total>().value() == 1);
+  c.run_for(4s);
+  CHECK(told(proto::EVENT_KIND_UNBLOCKED).size() == 1);
+}
