@@ -174,6 +174,12 @@ void scribe::add_pieces(batch& to) {
   std::size_t bytes = 0;
   while (!states_.empty() && bytes < pieces_at_once) {
     auto& from = states_.front();
+    // Its first piece would end a state that the next owner sends just now.
+    if (!from.first && !from.bytes.begun()
+        && taker_.owner(from.bytes.key()) != in_.self) {
+      states_.pop_front();
+      continue;
+    }
     auto piece = from.bytes.take();
     auto written = to.put(piece);
     if (!from.first)

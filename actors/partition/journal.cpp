@@ -408,6 +408,13 @@ void journal::kept(std::uint64_t number, caf::execution_unit* ctx) {
     owner_.has_begun();
 }
 
+void journal::give_up() {
+  std::unique_lock guard{mutex_};
+  on_disk_ = ~std::uint64_t{0}; // nothing waits any more
+  free_.store(on_disk_, std::memory_order_release);
+  release(std::move(guard));
+}
+
 void journal::owns() {
   std::unique_lock guard{mutex_};
   owns_ = true;

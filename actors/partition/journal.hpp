@@ -127,6 +127,8 @@ public:
   /// All rows up to this one are on the disk. Actors that get an answer are
   /// handed to `ctx`.
   void kept(std::uint64_t number, caf::execution_unit* ctx);
+  /// The partition was killed: what waits is refused, or never done.
+  void give_up();
   /// Something that left the cluster got there: rows may wait for that.
   void outlet_done();
   /// The map says that the partition runs here: nobody else goes on without

@@ -202,7 +202,8 @@ void partition::finish_soon() {
 void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
   bool speaks = may_speak();
   if (auto* call = std::get_if<std::function<void()>>(&what)) {
-    (*call)();
+    if (!killed_) // else it may rest on rows that are undone [INV-KEEP-9]
+      (*call)();
   } else if (auto* answer = std::get_if<keep::held_answer>(&what)) {
     reply_gate::send(ctrl(), std::move(answer->what), speaks, ctx);
   } else if (auto* bytes = std::get_if<keep::held_bytes>(&what)) {

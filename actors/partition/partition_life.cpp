@@ -218,7 +218,7 @@ void partition::on_kill() {
   answer(owed_.take_open(),
          make_error(errc::outcome_unknown, "the node lost the partition"));
   if (region_->durable) // what waits is not said any more
-    aside_->events->kept(~std::uint64_t{0}, nullptr);
+    aside_->events->give_up();
   give_back_rest();
 }
 

@@ -106,6 +106,7 @@ public:
     taken_ += out.body.size();
     return out;
   }
+  bool begun() const { return taken_ > 0; }
   /// That was the last one.
   bool done() const { return taken_ == bytes_->size(); }
 

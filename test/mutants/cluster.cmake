@@ -335,6 +335,8 @@ mutant(state_has_what_may_be_undone actor_durable actors/partition/journal.cpp
   });]==]
   "  to_->write_state(owner_.key(), {last_, number_}, state, false);"
   "*whatever happened*")
+mutant(killed_owner_does_what_waited actor_durable
+  actors/partition/partition_events.cpp "if (!killed_) //" "//" "*never kept*")
 
 # Messages of streams.
 mutant(message_of_a_stream_runs_twice actor_partition

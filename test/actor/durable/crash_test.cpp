@@ -242,3 +242,33 @@ TEST_CASE("durable: answers of any size wait for the disks, and arrive whole",
   for (std::size_t size = 0; size < all.size(); ++size)
     REQUIRE(all[size].get<Add>().blob() == std::string(size, 'x'));
 }
+
+TEST_CASE("durable: an owner that was cut off saves nothing that others lack "
+          "[INV-KEEP-9]",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto first = *bank.owner("alice");
+  c.isolate(first);
+  auto large = add(1000);
+  large.set_blob(std::string(100'000, 'x')); // each is worth a state
+  for (int i = 0; i < 5; ++i)
+    bank.request(first, std::string{"alice"}, large);
+  c.run_for(5s);
+  c.heal();
+  c.settle();
+  c.run_for(3s);
+  auto second = *bank.owner("alice");
+  REQUIRE(second != first);
+  auto third = 3 - first - second;
+  c.crash(third); // so that the first one has to go on
+  c.settle();
+  CHECK(bank.ask<Total>(second, "alice", add(1)).value() == 1);
+  c.crash(second);
+  c.start(third);
+  c.settle();
+  CHECK(ask(bank, first, "alice") == 1);
+}

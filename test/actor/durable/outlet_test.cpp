@@ -181,3 +181,20 @@ TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
   CHECK_FALSE(b.mail->on_their_way[0].awaited);
   CHECK(ask(b.bank, 0, "alice") == 5);
 }
+
+TEST_CASE("outlet: what rests on events that are never kept does not leave",
+          "[actor][durable][outlet]") {
+  writing_bank x;
+  x.all.run_for(2s);
+  if (x.bank.owner(0) != 0)
+    x.bank.move(0, 0);
+  x.all.settle();
+  x.all.isolate(0);
+  x.bank.request(0, std::string{"alice"}, add(5));
+  x.pay(1, 7); // would say that she has 12
+  x.all.run_for(5s);
+  x.all.heal();
+  x.all.settle();
+  CHECK(ask(x.bank, 1, "alice") == 0);
+  CHECK(x.mail->on_their_way.empty());
+}
