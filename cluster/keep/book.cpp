@@ -48,6 +48,13 @@ void book::add(const row& what, place where) {
   }
   if (fits != fit::next)
     return;
+  // The rest of an earlier owner's state will not come, and its pieces would
+  // keep their file for ever. What is read again may have been finished,
+  // though.
+  if (found && !recovers_ && what.epoch > to.names.last().epoch) {
+    forget(found->next.state);
+    found->next = {};
+  }
   auto begin = to.names.state_number();
   if (what.number <= begin) { // it begins anew, from nothing
     forget(to.state);

@@ -191,3 +191,18 @@ TEST_CASE("keep: what is in old files is named", "[unit][keep]") {
   REQUIRE(x.in_files_through(1).empty());
   REQUIRE(x.in_files_through(2) == std::vector{some});
 }
+
+TEST_CASE("keep: half a state of a lost owner is of no use once another writes",
+          "[unit][keep]") {
+  lab x;
+  bool recovers = GENERATE(false, true);
+  if (recovers)
+    x.begin_recovery();
+  x.put(event(5, 1, 0));
+  x.put(piece(5, 1, 0, 20));
+  x.put(event(5, 2, 5));
+  CHECK(x.writes_state(some) == 1);
+  x.put(event(6, 3, 5));
+  CHECK(x.used() == (recovers ? 40 : 30));
+  CHECK(x.writes_state(some) == (recovers ? 1 : 0));
+}
