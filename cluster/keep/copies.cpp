@@ -160,7 +160,7 @@ void copies::add(const row& what, std::string_view bytes) {
 
 std::uint64_t copies::kept(partition_key key) const {
   auto* found = parts_.find(key);
-  return found ? found->kept : 0;
+  return found && found->runs ? found->kept : 0;
 }
 
 void copies::add_piece(const row& what, std::string_view bytes) {

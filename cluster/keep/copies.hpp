@@ -65,7 +65,9 @@ public:
   void add(const row& what, std::string_view bytes);
   /// It is about to, or more will be `written` of it.
   void warm(partition_key key) const { parts_.warm(key); }
-  /// Up to which row all is kept.
+  /// Up to which row all is kept for good. Until the map says that the
+  /// partition runs, nothing is: the next owner may begin with the same state
+  /// as this one.
   std::uint64_t kept(partition_key key) const;
   /// Partitions that have rested for a second, and the last row of each: that
   /// it is kept is said once more, as no later row does.

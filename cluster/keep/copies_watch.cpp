@@ -42,7 +42,7 @@ auto copies::take_resting(boot_time now)
   constexpr boot_time long_enough = std::chrono::seconds{1};
   std::vector<std::pair<partition_key, row_name>> out;
   each_watched([&](partition_key key, part& part) {
-    if (part.said || part.kept < part.last.number)
+    if (part.said || kept(key) < part.last.number)
       return;
     if (part.rests == boot_time{0}) {
       part.rests = now;

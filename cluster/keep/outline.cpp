@@ -41,10 +41,10 @@ fit outline::check(const row& what) const {
     return last_ > 0 && what.epoch <= last().epoch ? fit::known : fit::next;
   if (last_ == 0)
     return fit::missing;
+  bool in_state = what.number <= state_.number && what.epoch <= state_.epoch;
   if (what.epoch < last().epoch || what.number <= kept_)
-    return what.number <= state_.number || epoch_of(what.number) == what.epoch
-               ? fit::known
-               : fit::late;
+    return in_state || epoch_of(what.number) == what.epoch ? fit::known
+                                                           : fit::late;
   if (what.number > last_ + 1)
     return fit::missing;
   if (epoch_of(what.number - 1) != what.before)

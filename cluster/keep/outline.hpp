@@ -15,7 +15,7 @@ enum class fit : std::uint8_t {
   next,    // it is to be written
   known,   // it is there
   missing, // there are others in between
-  late,    // a later owner has written since
+  late,    // a later owner has written since, or it would undo what is kept
 };
 
 /// The names of a partition's rows on one node: those that are in its newest

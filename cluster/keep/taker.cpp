@@ -30,6 +30,8 @@ bool taker::record(node_id self, const row& what) {
     return false;
   if (what.what == row::kind::kept)
     part.has.keep(what.number);
+  else if (part.has.check(what) != fit::next)
+    return false;
   else
     part.has.add(what);
   return true;

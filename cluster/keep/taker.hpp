@@ -32,7 +32,7 @@ public:
     return found ? found->owner : node_id{};
   }
   /// The node's own actor has recorded it. False: another node owns the
-  /// partition since, and nothing of it is written any more.
+  /// partition since, or the log would not take it. It is never kept then.
   bool record(node_id self, const row& what);
   /// It is about to.
   void warm(partition_key key) const { parts_.warm(key); }

@@ -337,6 +337,8 @@ mutant(state_has_what_may_be_undone actor_durable actors/partition/journal.cpp
   "*whatever happened*")
 mutant(killed_owner_does_what_waited actor_durable
   actors/partition/partition_events.cpp "if (!killed_) //" "//" "*never kept*")
+mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
+  "found && found->runs" "found" "*rows of a start*")
 
 # Messages of streams.
 mutant(message_of_a_stream_runs_twice actor_partition

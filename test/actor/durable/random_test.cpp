@@ -18,6 +18,7 @@ namespace {
 
 struct notes {
   std::string text; // each followed by a blank
+  std::size_t ballast = 0; // of what it saves, which then goes in pieces
 };
 
 /// Notes what it is told, and answers how many bytes it has. `Total{}` asks for
@@ -25,9 +26,14 @@ struct notes {
 caf::behavior notebook(stateful_partition<notes>* self) {
   self->on_event([=](const std::string&, const Add& event) {
     self->state.text += event.counter() + ' ';
+    self->state.ballast = event.blob().size();
   });
-  self->on_save([=] { return self->state.text; });
-  self->on_load([=](std::string_view saved) { self->state.text = saved; });
+  self->on_save([=] {
+    return self->state.text + std::string(self->state.ballast / 2, '.');
+  });
+  self->on_load([=](std::string_view saved) {
+    self->state.text = saved.substr(0, saved.find('.'));
+  });
   return {
       [=](const std::string& key, const Add& what) {
         self->persist(key, what);
@@ -51,7 +57,7 @@ void run(std::uint64_t seed) {
   auto any = [&](std::uint64_t n) { return random() % n; };
   testing::cluster_options options;
   options.seed = seed;
-  auto nodes = 1 + any(4);
+  auto nodes = 1 + any(5);
   auto traits = [&] { // each third cluster has zones
     testing::node_traits out;
     if (seed % 3 == 0)
@@ -79,7 +85,7 @@ void run(std::uint64_t seed) {
       c.settle();
       return true;
     };
-    switch (any(15)) {
+    switch (any(19)) {
     case 0:
       if (c.running(node))
         c.crash(node);
@@ -117,6 +123,20 @@ void run(std::uint64_t seed) {
         c.stop(node);
       }
       break;
+    case 15:
+      if (auto other = in[any(nodes)]; other != node)
+        c.cut(node, other);
+      break;
+    case 16:
+      if (c.running(node)) {
+        c.pause(node);
+        c.run_for(std::chrono::milliseconds{any(2000)});
+        c.resume(node);
+      }
+      break;
+    case 17:
+      c.fill_disk(node, any(3) == 0);
+      break;
     case 6:
       c.run_for(std::chrono::milliseconds{any(3000)});
       break;
@@ -127,7 +147,8 @@ void run(std::uint64_t seed) {
         auto p = static_cast<partition_id>(any(2));
         Add what;
         what.set_counter(std::to_string(++next));
-        what.set_blob(std::string(any(4) == 0 ? any(20'000) : 0, 'x'));
+        auto most = seed % 16 == 1 ? 3'000'000u : 20'000u;
+        what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
         all[p].push_back(
             {what.counter(), book.request(node, to_partition{p, "k"}, what)});
       }

@@ -1,6 +1,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/cluster/keep/copies.hpp>
+#include <troupe/cluster/keep/taker.hpp>
 
 using namespace troupe;
 using namespace troupe::keep;
@@ -214,4 +215,38 @@ TEST_CASE("copies: a partition that has rested is looked at again when it "
     all.assign(5s, key, {{node_id{2}}, {}, {}}, node_id{1}, true);
     CHECK(look(6s).size() == 1);
   }
+}
+
+TEST_CASE("copies: rows of a start are not kept for good before the map says "
+          "that it runs [INV-KEEP-10]",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  copies all;
+  all.assign(1s, key, {{node_id{1}}, {}, {}}, node_id{1}, false);
+  record(all, 1);
+  all.written(key, {epoch{5}, 1});
+  CHECK(all.take_kept().size() == 1); // the actor says that it has begun
+  CHECK(all.kept(key) == 0);
+  CHECK(all.take_resting(2s).empty());
+  CHECK(all.take_resting(4s).empty());
+  all.assign(4s, key, {{node_id{1}}, {}, {}}, node_id{1}, true);
+  CHECK(all.kept(key) == 1);
+  CHECK(all.take_resting(5s).empty());
+  CHECK(all.take_resting(6s).size() == 1);
+}
+
+TEST_CASE("taker: what the log would leave out counts for no owner "
+          "[INV-KEEP-10]",
+          "[unit][keep]") {
+  taker one{[](partition_key) {
+    outline has;
+    has.add_state({epoch{5}, 7});
+    return has;
+  }};
+  row other{row::kind::events, key, epoch{6}, 3, epoch{5}};
+  CHECK_FALSE(one.record(node_id{1}, other));
+  std::string sent, written;
+  write(other, sent);
+  CHECK(one.take(node_id{2}, sent, written).value().size() == 1);
+  CHECK(written.empty());
 }
