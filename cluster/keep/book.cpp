@@ -5,64 +5,62 @@
 namespace troupe::keep {
 
 void book::add(const row& what, place where) {
-  if (what.what == row::kind::gone) {
-    auto* found = entries_.find(what.key);
-    if (!found || found->chain.names.last().epoch > what.epoch)
-      return;
-    cut(found->chain, 0);
-    forget(found->chain.state);
-    forget(found->next.state);
-    entries_.erase(what.key);
-    return;
-  }
   if (what.is_state())
     return add_piece(entries_[what.key], what, where);
   auto* found = entries_.find(what.key);
+  if (what.what == row::kind::events
+      && (found || what.number == 1 || recovers_))
+    return add_events(found ? *found : entries_[what.key], what, where);
+  if (!found)
+    return;
+  auto& newest = found->loose ? *found->loose : found->chain;
   if (what.what == row::kind::kept) {
-    if (found && found->chain.names.epoch_of(what.number) == what.epoch)
-      found->chain.names.keep(what.number);
-    return;
-  }
-  if (what.what == row::kind::cut) {
-    if (!found)
-      return;
-    auto& from = found->chain;
-    auto begin = from.names.state_number();
-    if (what.number <= begin)
-      return; // what is in a state was kept
-    from.names.cut(what.number);
-    return cut(from, what.number - begin - 1);
-  }
-  if (!found && what.number > 1 && !recovers_)
-    return;
-  auto& to = (found ? *found : entries_[what.key]).chain;
-  auto fits = to.names.check(what);
-  if (recovers_ && fits == fit::missing) {
-    // What was in front of it is in a state that comes behind.
-    forget(to.state);
-    cut(to, 0);
-    to = {};
-    to.names.begin_behind({what.before, what.number - 1});
-    to.rootless = true;
-    fits = fit::next;
-  }
-  if (fits != fit::next)
-    return;
-  // The rest of an earlier owner's state will not come, and its pieces would
-  // keep their file for ever. What is read again may have been finished,
-  // though.
-  if (found && !recovers_ && what.epoch > to.names.last().epoch) {
+    if (newest.names.epoch_of(what.number) == what.epoch)
+      newest.names.keep(what.number);
+  } else if (what.what == row::kind::cut) {
+    undo(found->chain, what.number);
+    if (what.number <= newest.names.state_number() + 1)
+      drop_loose(*found);
+    else
+      undo(newest, what.number);
+  } else if (what.what == row::kind::gone
+             && newest.names.last().epoch <= what.epoch) {
+    drop_loose(*found);
+    clear(found->chain);
     forget(found->next.state);
-    found->next = {};
+    entries_.erase(what.key);
   }
-  auto begin = to.names.state_number();
-  if (what.number <= begin) { // it begins anew, from nothing
-    forget(to.state);
-    cut(to, 0);
-    to = {};
-    begin = 0;
+}
+
+void book::add_events(entry& to, const row& what, place where) {
+  auto fits = to.chain.names.check(what);
+  if (to.loose && what.epoch < to.loose->names.last().epoch)
+    return;
+  if (to.loose && fits != fit::next && to.loose->names.check(what) == fit::next)
+    return append(*to.loose, what, where);
+  if (fits == fit::next) {
+    // The rest of an earlier owner's state will not come, and its pieces would
+    // keep their file for ever. What is read again may have been finished.
+    if (!recovers_ && what.epoch > to.chain.names.last().epoch) {
+      forget(to.next.state);
+      to.next = {};
+    }
+    drop_loose(to);
+    return append(to.chain, what, where);
   }
-  cut(to, what.number - begin - 1);
+  if (!recovers_ || fits != fit::missing)
+    return;
+  if (to.loose && to.loose->names.check(what) == fit::known)
+    return;
+  drop_loose(to);
+  to.loose.own().names.begin_behind({what.before, what.number - 1});
+  append(*to.loose, what, where);
+}
+
+void book::append(chain& to, const row& what, place where) {
+  if (what.number <= to.names.state_number())
+    clear(to); // it begins anew, from nothing
+  cut(to, what.number - to.names.state_number() - 1);
   to.names.add(what);
   to.rows.push_back(where);
   to.rows_bytes += where.bytes;
@@ -88,8 +86,13 @@ void book::add_piece(entry& to, const row& what, place where) {
     return;
   auto& chain = to.chain;
   auto done = std::exchange(next, {});
-  if (what.what == row::kind::anew)
-    chain.names = {};
+  if (what.what == row::kind::anew) {
+    drop_loose(to);
+    clear(chain);
+  } else if (to.loose && to.loose->names.add_state(upto)) {
+    std::swap(chain, *to.loose);
+    drop_loose(to);
+  }
   if (!chain.names.add_state(upto))
     return forget(done.state);
   auto in_it = chain.rows.size() - (chain.names.last().number - upto.number);
@@ -101,7 +104,27 @@ void book::add_piece(entry& to, const row& what, place where) {
                    chain.rows.begin() + static_cast<std::ptrdiff_t>(in_it));
   forget(chain.state);
   chain.state = std::move(done.state);
-  chain.rootless = false;
+}
+
+// What is in a state was kept.
+void book::undo(chain& in, std::uint64_t from_number) {
+  auto begin = in.names.state_number();
+  if (from_number <= begin)
+    return;
+  in.names.cut(from_number);
+  cut(in, from_number - begin - 1);
+}
+
+void book::clear(chain& what) {
+  forget(what.state);
+  cut(what, 0);
+  what = {};
+}
+
+void book::drop_loose(entry& of) {
+  if (of.loose)
+    clear(*of.loose);
+  of.loose.reset();
 }
 
 // All rows but the first so many are of no use any more.
@@ -141,7 +164,7 @@ bool book::end_recovery() {
   for (auto& [key, one] : entries_) {
     forget(one.next.state);
     one.next = {};
-    whole = whole && !one.chain.rootless;
+    whole = whole && !one.loose;
   }
   return whole;
 }

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/keep/outline.hpp>
 #include <troupe/cluster/map/partition_map.hpp>
+#include <troupe/cluster/rare.hpp>
 
 namespace troupe::keep {
 
@@ -30,7 +31,6 @@ struct chain {
   saved_state state;
   std::vector<place> rows; // numbered on from the state
   std::uint64_t rows_bytes = 0;
-  bool rootless = false; // its state is not there
 };
 
 /// Where everything in a node's log is, and how much of it is still of use.
@@ -79,9 +79,17 @@ private:
   struct entry {
     keep::chain chain;
     unfinished next;
+    // While the log is read again: rows that follow others of a file that is
+    // gone. A state comes for those, or all of them are undone.
+    rare<keep::chain> loose;
   };
 
   void add_piece(entry& to, const row& what, place where);
+  void add_events(entry& to, const row& what, place where);
+  void append(chain& to, const row& what, place where);
+  void undo(chain& in, std::uint64_t from_number);
+  void clear(chain& what);
+  void drop_loose(entry& of);
   void cut(chain& from, std::size_t rows);
   void forget(chain::saved_state& what);
 

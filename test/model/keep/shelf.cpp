@@ -106,7 +106,7 @@ void shelf::add_to(digester& d) const {
   if (!chain)
     return;
   add(d, chain->names);
-  d.add(std::string_view{saved()}, chain->rows.size(), chain->rootless);
+  d.add(std::string_view{saved()}, chain->rows.size());
   for (auto& row : chain->rows)
     d.add(std::string_view{letters_of(row)});
 }

@@ -1,5 +1,7 @@
 #include <test/catch.hpp>
 
+#include <random>
+
 #include <troupe/cluster/keep/book.hpp>
 
 using namespace troupe;
@@ -144,7 +146,7 @@ TEST_CASE("keep: a state may come behind rows that go on from it",
   x.begin_recovery();
   x.put(event(5, 3, 5)); // the first two were in a file that is gone
   x.put(event(5, 4, 5));
-  REQUIRE(x.files() == files{0, 1, 2});
+  REQUIRE(x.files().empty()); // of no use without it
   SECTION("which is there") {
     x.put(piece(5, 2, 0, 10));
     REQUIRE(x.end_recovery());
@@ -154,7 +156,7 @@ TEST_CASE("keep: a state may come behind rows that go on from it",
   SECTION("with older ones left over") {
     x.put(piece(5, 2, 0, 10));
     x.put(event(5, 7, 5));
-    REQUIRE(x.files() == files{0, 4});
+    REQUIRE(x.files() == files{3, 0, 1, 2}); // that row may yet be undone
     x.put(piece(5, 6, 0, 10));
     REQUIRE(x.end_recovery());
     REQUIRE(x.files() == files{5, 0, 4});
@@ -205,4 +207,53 @@ TEST_CASE("keep: half a state of a lost owner is of no use once another writes",
   x.put(event(6, 3, 5));
   CHECK(x.used() == (recovers ? 40 : 30));
   CHECK(x.writes_state(some) == (recovers ? 1 : 0));
+}
+
+TEST_CASE("keep: the same is read again, whichever files of no use are gone",
+          "[unit][keep]") {
+  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
+    std::mt19937_64 random{seed};
+    auto between = [&](std::uint64_t a, std::uint64_t b) {
+      return a + random() % (b - a + 1);
+    };
+    lab live;
+    std::vector<row> log;
+    auto put = [&](const row& what) { live.put(log.emplace_back(what)); };
+    std::uint64_t at = 1;
+    for (auto steps = between(3, 30); steps > 0; --steps) {
+      auto has = live.find(some) ? live.find(some)->names : outline{};
+      auto last = has.last().number;
+      auto open = between(has.kept(), last); // those behind it may be undone
+      auto kind = last == 0 ? 9 : random() % 12;
+      if (kind < 3 && open > 0) {
+        put(piece(has.epoch_of(open).value, open, 0, 10));
+      } else if (kind == 3 && open < last) {
+        put({row::kind::cut, some, epoch{++at}, open + 1});
+      } else if (kind == 4 && random() % 4 == 0) {
+        put({row::kind::gone, some, epoch{at++}});
+      } else if (kind == 5 && random() % 4 == 0) {
+        auto whole = piece(++at, between(1, last + 3), 0, 10);
+        whole.what = row::kind::anew;
+        put(whole);
+      } else if (kind == 6) {
+        put(event(++at, open + 1, has.epoch_of(open).value));
+      } else {
+        auto next = event(at, last + 1, has.last().epoch.value);
+        next.kept = random() % 4 == 0 ? open : has.kept();
+        put(next);
+      }
+    }
+    for (std::uint32_t gone = 0;
+         gone < log.size() && live.in_files_through(gone).empty(); ++gone) {
+      INFO("seed " << seed << ", without " << gone << " of " << log.size());
+      lab again;
+      again.begin_recovery();
+      for (again.next = gone; again.next < log.size();)
+        again.put(log[again.next]);
+      REQUIRE(again.end_recovery());
+      REQUIRE(again.files() == live.files());
+      REQUIRE(again.last(some) == live.last(some));
+      REQUIRE(again.used() == live.used());
+    }
+  }
 }
