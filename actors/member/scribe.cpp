@@ -1,8 +1,12 @@
 #include <troupe/actors/member/scribe.hpp>
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
+#include <caf/send.hpp>
+
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
 
@@ -91,8 +95,19 @@ scribe::batch& scribe::next() {
 void scribe::record(caf::strong_actor_ptr who, row what) {
   owners_[what.key] = std::move(who);
   what.kept = std::min(copies_.kept(what.key), what.number - 1);
-  if (!taker_.record(in_.self, what))
-    return; // the map will say why
+  if (!taker_.record(in_.self, what)) {
+    // Of another owner the map will tell.
+    if (what.before != what.epoch && taker_.owner(what.key) == in_.self)
+      caf::anon_send(
+          caf::actor_cast<caf::actor>(owners_[what.key]),
+          caf::exit_msg{
+              {},
+              make_error(
+                  errc::conflict,
+                  "this node's log has newer events than the state that the "
+                  "partition was to begin with")});
+    return;
+  }
   auto waits = behind_.find(what.key);
   auto& to = waits == behind_.end() ? next() : waits->second;
   copies_.add(what, to.put(what));
@@ -187,15 +202,33 @@ void scribe::add_pieces(batch& to) {
     bytes += piece.body.size();
     if (!from.bytes.done())
       continue;
-    if (from.first) {
-      auto rows = behind_.extract(piece.key).mapped();
-      std::move(rows.rows.begin(), rows.rows.end(),
-                std::back_inserter(to.rows));
-      std::move(rows.parts.begin(), rows.parts.end(),
-                std::back_inserter(to.parts));
-    }
+    if (from.first)
+      add_rows_behind(piece.key, to);
     states_.pop_front();
   }
+}
+
+void scribe::add_rows_behind(partition_key key, batch& to) {
+  auto rows = std::move(behind_.extract(key).mapped());
+  std::move(rows.rows.begin(), rows.rows.end(), std::back_inserter(to.rows));
+  std::move(rows.parts.begin(), rows.parts.end(), std::back_inserter(to.parts));
+}
+
+// A start here has failed, and a later owner's row comes. The taker counts on
+// the state of that start, so all of it goes to the log first. [INV-KEEP-10]
+void scribe::end_first_state(const row& before) {
+  if (!behind_.contains(before.key))
+    return;
+  auto open = std::find_if(states_.begin(), states_.end(), [&](auto& one) {
+    return one.first && one.bytes.key() == before.key;
+  });
+  if (open == states_.end() || before.epoch <= open->bytes.upto().epoch)
+    return;
+  do
+    next().put(open->bytes.take());
+  while (!open->bytes.done());
+  add_rows_behind(before.key, next());
+  states_.erase(open);
 }
 
 // What is new leaves for the other nodes, and for the disk, one batch at a

@@ -163,6 +163,8 @@ private:
   void record(tray& from);
   void record(caf::strong_actor_ptr who, row what);
   void add_pieces(batch& to);
+  void add_rows_behind(partition_key key, batch& to);
+  void end_first_state(const row& before);
   void send(node_id to, frame_kind kind,
             std::span<const std::string_view> parts);
   void take_frame(node_id from, frame_kind kind, std::string_view bytes);

@@ -40,6 +40,8 @@ void scribe::take(node_id from, std::string_view bytes) {
   bytes.remove_prefix(sizeof number);
   proto::Kept answer;
   answer.set_shipment(number);
+  if (!behind_.empty())
+    each_row(bytes, [&](const row& one, auto) { end_first_state(one); });
   auto& to = next();
   auto& end = to.end();
   auto begin = end.size();

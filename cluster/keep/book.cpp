@@ -174,6 +174,16 @@ std::uint64_t book::writes_state(partition_key key) const {
   return found ? found->next.upto.number : 0;
 }
 
+void book::give_up_states(std::uint32_t file) {
+  for (auto& [key, one] : entries_)
+    if (auto& next = one.next;
+        !next.state.pieces.empty() && next.state.pieces.back().file <= file
+        && one.chain.names.epoch_of(next.upto.number) == next.upto.epoch) {
+      forget(next.state);
+      next = {};
+    }
+}
+
 bool book::is_in_files_through(partition_key key, std::uint32_t file) const {
   auto begins = [&](const std::vector<place>& places) {
     return !places.empty() && places.front().file <= file;

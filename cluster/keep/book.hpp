@@ -63,6 +63,9 @@ public:
   bool end_recovery();
   /// A state of it is being written, up to this row; 0: none is.
   std::uint64_t writes_state(partition_key key) const;
+  /// Those of which nothing has come behind this file are of no use, if their
+  /// rows are there.
+  void give_up_states(std::uint32_t file);
 
   /// Bytes that are of use, in all files.
   std::uint64_t used() const { return used_; }

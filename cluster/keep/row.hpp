@@ -97,6 +97,7 @@ public:
       : key_(key), upto_(upto), bytes_(std::move(bytes)) {}
 
   partition_key key() const { return key_; }
+  row_name upto() const { return upto_; }
   /// The next one, into the bytes. An empty state has one, too.
   row take() {
     row out{row::kind::state, key_, upto_.epoch, upto_.number};

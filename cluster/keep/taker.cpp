@@ -68,7 +68,14 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
     if (what.number <= part.has.kept()) // its owner lacks what was kept
       return verdict::late;
     part.has.cut(what.number);
-  } else if (what.offset + what.body.size() == what.total) {
+  } else if (what.offset > 0
+             && (part.comes != name || part.came != what.offset)) {
+    return verdict::skip; // its beginning went to others
+  } else if (what.offset + what.body.size() < what.total) {
+    part.comes = name;
+    part.came = what.offset + what.body.size();
+  } else {
+    part.came = 0;
     if (what.what == row::kind::anew)
       part.has = {};
     part.has.add_state(name);

@@ -53,6 +53,8 @@ private:
     troupe::epoch at; // of the newest owner that is known
     bool known = false;
     outline has;
+    row_name comes; // a state, of which so many bytes have
+    std::uint64_t came = 0;
   };
 
   enum class verdict : std::uint8_t { write, skip, misfit, late };

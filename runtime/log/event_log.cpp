@@ -321,10 +321,13 @@ std::vector<partition_key> event_log::in_oldest_file() const {
 result<bool> event_log::clean(bool needs_room) {
   if (needs_room)
     log_.give_room();
-  if (!copied_ && copy_.empty() && to_copy_.empty()) {
+  if (!copied_ && to_copy_.empty()) {
     std::unique_lock used{mutex_};
     if ((written_ < look_at_ && !needs_room) || !is_crowded(book_.used()))
       return false;
+    // The rest of them was lost with a session.
+    book_.give_up_states(static_cast<std::uint32_t>(
+        log_.oldest() + log_.segments() - files_min));
     used.unlock();
     auto keys = in_oldest_file();
     if (!needs_room && !is_worth_it(keys)) {
@@ -369,10 +372,14 @@ result<bool> event_log::clean(bool needs_room) {
   if (copy_.empty())
     return true;
   auto written = append(copy_);
-  if (!written)
-    return written.error();
   copy_.clear();
-  return true;
+  if (written)
+    return true;
+  // It begins anew: by then these pieces could end a state that others send.
+  copied_.reset();
+  std::lock_guard guard{mutex_};
+  book_.give_up_states(~std::uint32_t{0});
+  return written.error();
 }
 
 } // namespace troupe::disk

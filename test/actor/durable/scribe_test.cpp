@@ -8,6 +8,7 @@
 #include <test/actor/quiet_links.hpp>
 #include <test/catch.hpp>
 #include <troupe/actors/member/scribe.hpp>
+#include <troupe/cluster/keep/book.hpp>
 #include <troupe/runtime/work_queue.hpp>
 
 using namespace troupe;
@@ -86,4 +87,37 @@ TEST_CASE("scribe: rows leave for another node in the order of their numbers",
   scribe.stop();
   CHECK(links.last > 1);
   CHECK(links.astray == 0);
+}
+
+TEST_CASE("scribe: the next owner's rows go behind the state of a start that "
+          "failed [INV-KEEP-10]",
+          "[actor][durable]") {
+  using keep::row;
+  struct noting_disk final : test::no_rows {
+    keep::book book;
+    std::function<void()> ends;
+
+    void write(std::vector<std::string> parts,
+               std::function<void()> done) override {
+      for (auto& part : parts)
+        keep::each_row(part, [&](const row& one, auto) {
+          book.add(one, {1, 0, static_cast<std::uint32_t>(one.body.size()), 0});
+        });
+      ends = std::move(done);
+    }
+  } disk;
+  test::quiet_links links;
+  keep::scribe scribe{
+      {node_id{1}, disk, links, [] { return boot_time{1}; }, 1u << 30}};
+  scribe.open([](partition_key) { return false; });
+  partition_key key{region_id{1}, 0};
+  scribe.write_state(key, {epoch{1}, 7},
+                     std::make_shared<const std::string>(5u << 20, 's'), true);
+  scribe.write(nullptr, {row::kind::events, key, epoch{2}, 8, epoch{1}});
+  std::string frame(sizeof(std::uint64_t), '\0');
+  keep::write({row::kind::events, key, epoch{3}, 8, epoch{1}}, frame);
+  scribe.receive(node_id{2}, frame_kind::rows, frame);
+  while (disk.ends)
+    std::exchange(disk.ends, {})();
+  CHECK(disk.book.last(key) == keep::row_name{epoch{3}, 8});
 }

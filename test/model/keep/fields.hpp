@@ -58,7 +58,7 @@ inline void add(digester& d, const keep::copies& x) {
 
 inline void add(digester& d, const keep::taker& x) {
   for (auto& [key, part] : field<taker_parts>(x)) {
-    d.add(part.owner, part.at, part.known);
+    d.add(part.owner, part.at, part.known, part.came);
     if (part.known)
       add(d, part.has);
   }

@@ -257,3 +257,15 @@ TEST_CASE("keep: the same is read again, whichever files of no use are gone",
     }
   }
 }
+
+TEST_CASE("keep: half a state is given up only if its rows are there",
+          "[unit][keep]") {
+  lab x;
+  std::uint64_t upto = GENERATE(1, 9);
+  x.put(event(5, 1, 0));
+  x.put(piece(5, upto, 0, 20));
+  x.give_up_states(1);
+  CHECK(x.writes_state(some) == upto);
+  x.give_up_states(2);
+  CHECK(x.writes_state(some) == (upto == 1 ? 0 : upto));
+}

@@ -250,3 +250,20 @@ TEST_CASE("taker: what the log would leave out counts for no owner "
   CHECK(one.take(node_id{2}, sent, written).value().size() == 1);
   CHECK(written.empty());
 }
+
+TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
+          "[unit][keep]") {
+  taker one{[](partition_key) { return outline{}; }};
+  one.learn(key, node_id{2}, epoch{5});
+  state_in_pieces state{
+      key,
+      {epoch{5}, 7},
+      std::make_shared<const std::string>(3 * piece_bytes, 's')};
+  int lost = GENERATE(0, 1, 2, 3);
+  std::string sent, written;
+  for (int i = 0; i < 3; ++i)
+    if (auto piece = state.take(); i != lost)
+      write(piece, sent);
+  write({row::kind::events, key, epoch{5}, 8, epoch{5}}, sent);
+  CHECK(one.take(node_id{2}, sent, written).value().empty() == (lost == 3));
+}
