@@ -81,8 +81,9 @@ void coordinator_actor::wish_for_keepers() {
     keeper_places places{core_->map().nodes(), region};
     auto next = keep::wish(
         *a->keepers, a->owner, !starts, one, core_->map().keepers_min(region),
-        stays,
-        [&](node_id id, auto& among) { return places.neighbours(id, among); });
+        stays, [&](node_id id, auto& among) {
+          return places.unfitness(id, one.key.partition, among);
+        });
     for (auto id : one.missed)
       if ((next ? *next : *a->keepers).has(id))
         core_->waits_for_disk(now(), region.id, id);

@@ -18,6 +18,7 @@
 #include <troupe/cluster/coordinator/partitions_under_way.hpp>
 #include <troupe/cluster/coordinator/region_loads.hpp>
 #include <troupe/cluster/coordinator/slow_keepers.hpp>
+#include <troupe/cluster/map/by_partition.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
 #include <troupe/cluster/placement/planner.hpp>
 #include <troupe/proto/control.pb.h>
@@ -290,6 +291,8 @@ private:
   boot_time next_overdue_{0};  // look at what is under way
   boot_time next_learners_{0}; // look for too few keepers
   boot_time next_zones_{0};    // when keepers are spread over them
+  by_partition<std::uint8_t> spread_; // so often, since it was cleared
+  boot_time spread_cleared_{0};
   slow_keepers slow_keepers_;
   boot_time next_restarts_{0}; // look for partitions of who is to restart
   boot_time nodes_changed_{0}; // last join or announced leave

@@ -77,6 +77,13 @@ void coordinator::add_learners(builder& b) {
   bool looks_at_zones = b.now >= next_zones_;
   if (looks_at_zones)
     next_zones_ = b.now + 10 * pause;
+  // Two steps spread any keepers. An owner of an earlier release may drop the
+  // wrong one each time: it is not to copy all the time.
+  constexpr std::uint8_t steps_max = 2;
+  if (b.now - spread_cleared_ >= std::chrono::minutes{5}) {
+    spread_.clear();
+    spread_cleared_ = b.now;
+  }
   auto goes = [&](node_id id) {
     return keeper_places::goes(b.map.nodes(), id);
   };
@@ -130,7 +137,8 @@ void coordinator::add_learners(builder& b) {
           std::erase_if(stay, std::not_fn(lasts));
           next.learner = emptiest(places, p, *a.keepers, stay, copies);
         } else if (spreads && a.stage == stage::running
-                   && up == std::ssize(nodes) && last == up) {
+                   && up == std::ssize(nodes) && last == up
+                   && spread_.get({id, p}) < steps_max) {
           next.learner = spreader(places, p, a, copies);
         }
         ++copies[next.learner];
@@ -142,6 +150,8 @@ void coordinator::add_learners(builder& b) {
                      || next.nodes.size() != nodes.size();
       if (!changes || !b.claim({id, p}))
         continue;
+      if (enough && next.learner)
+        spread_.set({id, p}, spread_.get({id, p}) + 1);
       auto& row = *out.add_rows();
       row.set_region(id.value);
       row.set_partition(p);

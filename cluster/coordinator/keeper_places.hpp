@@ -44,6 +44,13 @@ public:
     return static_cast<std::size_t>(std::ranges::count_if(
         among, [&](node_id x) { return x != id && zone(x) == zone(id); }));
   }
+  /// Greater if it suits the partition less, and then if its zone is fuller.
+  std::size_t unfitness(node_id id, partition_id p,
+                        const std::vector<node_id>& among) const {
+    auto suits = nodes_.contains(id) ? fit_of(id, p) : fit::last;
+    return static_cast<std::size_t>(suits) * among.size()
+           + neighbours(id, among);
+  }
   bool has_zones() const {
     std::vector<node_id> all{region_.hosts.begin(), region_.hosts.end()};
     return !all.empty() && neighbours(all.front(), all) + 1 < all.size();

@@ -16,8 +16,9 @@ struct finding {
   bool level = false;          // the learner has all
 };
 
-/// How many of these others are in the zone of a node.
-using neighbour_count =
+/// Of too many keepers the one goes of which this is greatest, beside all of
+/// them.
+using unfitness =
     std::function<std::size_t(node_id, const std::vector<node_id>&)>;
 
 /// The keepers that the owner of a partition wishes for, once it `runs` itself
@@ -26,7 +27,7 @@ inline std::optional<keeper_set> wish(const keeper_set& now, node_id owner,
                                       bool runs, const finding& what,
                                       std::size_t least,
                                       const std::function<bool(node_id)>& stays,
-                                      const neighbour_count& neighbours) {
+                                      const unfitness& unfit) {
   auto next = now;
   auto& nodes = next.nodes;
   auto add = [&](node_id node) {
@@ -43,16 +44,17 @@ inline std::optional<keeper_set> wish(const keeper_set& now, node_id owner,
     for (auto i = nodes.begin(); i != nodes.end() && nodes.size() > left;)
       i = *i != owner && which(*i) ? nodes.erase(i) : std::next(i);
   };
-  drop(
-      [&](node_id x) {
-        return std::find(what.missed.begin(), what.missed.end(), x)
-               != what.missed.end();
-      },
-      least);
+  auto missed = [&](node_id x) {
+    return std::ranges::count(what.missed, x) > 0;
+  };
+  if (missed(next.learner))
+    next.learner = {};
+  drop(missed, least);
   drop([&](node_id x) { return !stays(x); }, region_settings::copies);
-  for (auto most = nodes.size(); most-- > 0;) // from the fullest zone
-    drop([&](node_id x) { return neighbours(x, nodes) >= most; },
-         region_settings::copies);
+  while (nodes.size() > region_settings::copies)
+    nodes.erase(std::ranges::max_element(nodes, {}, [&](node_id x) {
+      return x == owner ? 0 : 1 + unfit(x, nodes);
+    }));
   if (nodes == now.nodes && next.learner == now.learner)
     return std::nullopt;
   return next;

@@ -267,3 +267,13 @@ TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
   write({row::kind::events, key, epoch{5}, 8, epoch{5}}, sent);
   CHECK(one.take(node_id{2}, sent, written).value().empty() == (lost == 3));
 }
+
+TEST_CASE("wish: a learner that answers wait for is given up", "[unit][keep]") {
+  keeper_set now{{node_id{1}, node_id{2}}, node_id{3}, {}};
+  auto next = wish(
+      now, node_id{1}, true, {key, {node_id{3}}, false}, 2,
+      [](node_id) { return true; }, [](node_id, auto&) { return 0u; });
+  REQUIRE(next);
+  CHECK(next->nodes == now.nodes);
+  CHECK_FALSE(next->learner);
+}
