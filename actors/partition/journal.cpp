@@ -23,7 +23,7 @@ namespace {
 // lie scattered in the log, and each is a read when the partition starts.
 std::uint64_t rows_worth(std::uint64_t state_bytes) {
   return std::max(state_bytes, std::clamp<std::uint64_t>(8 * state_bytes,
-                                                         64u << 10, 64u << 10));
+                                                         8u << 10, 64u << 10));
 }
 
 // A field of bytes, as protobuf writes it.
