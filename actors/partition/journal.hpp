@@ -186,11 +186,11 @@ private:
   std::atomic<bool> waits_{false};     // something does
   std::atomic<std::size_t> held_count_{0};
   std::atomic<std::size_t> late_count_{0};
-  small_mutex mutex_;         // guards what follows
-  fifo<held> before_;         // of `say_before`
-  std::list<late_row> late_;  // given to the disk in order
-  bool writes_ = false;       // one thread at a time
-  bool releases_ = false;     // one thread at a time
+  small_mutex mutex_;        // guards what follows
+  fifo<held> before_;        // of `say_before`
+  std::list<late_row> late_; // given to the disk in order
+  bool writes_ = false;      // one thread at a time
+  bool releases_ = false;    // one thread at a time
   bool owns_ = false;
   std::uint64_t on_disk_ = 0;
   std::uint64_t first_ = 0; // row with which it began

@@ -287,10 +287,10 @@ private:
   std::map<region_id, region_work> work_;
   region_loads loads_;
   named_keys named_keys_;
-  region_id next_region_;      // to be looked at first
-  boot_time next_overdue_{0};  // look at what is under way
-  boot_time next_learners_{0}; // look for too few keepers
-  boot_time next_zones_{0};    // when keepers are spread over them
+  region_id next_region_;             // to be looked at first
+  boot_time next_overdue_{0};         // look at what is under way
+  boot_time next_learners_{0};        // look for too few keepers
+  boot_time next_zones_{0};           // when keepers are spread over them
   by_partition<std::uint8_t> spread_; // so often, since it was cleared
   boot_time spread_cleared_{0};
   slow_keepers slow_keepers_;

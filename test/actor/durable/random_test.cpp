@@ -17,7 +17,7 @@ using testing::cluster;
 namespace {
 
 struct notes {
-  std::string text; // each followed by a blank
+  std::string text;        // each followed by a blank
   std::size_t ballast = 0; // of what it saves, which then goes in pieces
 };
 
