@@ -63,9 +63,19 @@ void disk_writer::perform(const drop_from_disk& what,
   give(state{state::task::drop, what.key, region});
 }
 
+// Events may lie all over their log, and that of the map cannot wait for long.
 void disk_writer::perform(const read_from_disk& what,
                           const std::string& region) {
-  give(state{state::task::read, what.key, region, what.epoch});
+  if (!rows_.reach(what.key, what.epoch))
+    return give(state{state::task::read, what.key, region, what.epoch});
+  reader_.give([this, what, region] {
+    auto found = rows_.read(what.key);
+    if (!found.problem.empty())
+      calls_.state_unreadable(region, what.key.partition,
+                              {disk::errc::corrupt, found.problem});
+    calls_.done({disk_done::kind::state_read, 0, what.key, what.epoch,
+                 std::move(found)});
+  });
 }
 
 // Beside the writer's thread: a file is there whole, or not yet.
@@ -88,6 +98,7 @@ void disk_writer::stop() {
   work_.notify_one();
   if (thread_.joinable())
     thread_.join();
+  reader_.stop();
 }
 
 void disk_writer::run() {
@@ -237,13 +248,6 @@ disk::result<disk_done> disk_writer::keep(const state& what) {
 
 disk_done disk_writer::read(const state& what) {
   disk_done out{disk_done::kind::state_read, 0, what.key, what.epoch};
-  if (rows_.reach(what.key, what.epoch)) {
-    out.found = rows_.read(what.key);
-    if (!out.found.problem.empty())
-      calls_.state_unreadable(what.region, what.key.partition,
-                              {disk::errc::corrupt, out.found.problem});
-    return out;
-  }
   auto found = states_.find(what.region, what.key.partition, what.epoch);
   if (!found) {
     out.found.problem = found.error().what;

@@ -28,7 +28,8 @@ namespace troupe {
 /// Errors:  a partition's state that finds no room is refused, alone, and so is
 ///          a snapshot of the map. Any other error ends everything: `failed` is
 ///          called once, nothing is acknowledged after it.
-/// Threads: any may give it work; the callbacks run on its own.
+/// Threads: any may give it work; the callbacks run on its own, or on the
+///          one that reads the events of durable partitions.
 class disk_writer final : public disk_port {
 public:
   struct callbacks {
@@ -107,6 +108,7 @@ private:
   callbacks calls_;
   write_clock writes_;
   row_writer rows_;
+  work_queue reader_; // of them, for partitions that start
   std::mutex mutex_;
   std::condition_variable work_;
   std::deque<job> jobs_;
