@@ -46,7 +46,10 @@ bool take_row(std::string_view& from, row& out) {
   std::uint64_t partition = 0;
   if (!take_varint(rest, region) || region == 0 || region > ~std::uint32_t{0}
       || !take_varint(rest, partition) || partition >= partitions_max
-      || !take_varint(rest, out.epoch.value) || !out.epoch)
+      || !take_varint(rest, out.epoch.value))
+    return false;
+  // Earlier releases gave up half a state so.
+  if (!out.epoch && out.what != row::kind::gone)
     return false;
   out.key = {region_id{static_cast<std::uint32_t>(region)},
              static_cast<partition_id>(partition)};

@@ -269,3 +269,20 @@ TEST_CASE("keep: half a state is given up only if its rows are there",
   x.give_up_states(2);
   CHECK(x.writes_state(some) == (upto == 1 ? 0 : upto));
 }
+
+TEST_CASE("book: half a state is nothing of a partition, and a log that has "
+          "given it up can be read",
+          "[unit][keep]") {
+  using keep::row;
+  partition_key key{region_id{1}, 0};
+  keep::book all;
+  row piece{row::kind::anew, key, epoch{5}, 7};
+  piece.total = 2;
+  piece.body = "s";
+  all.add(piece, {1, 0, 1, 0});
+  CHECK(all.partitions().empty());
+  std::string bytes;
+  keep::write({row::kind::gone, key, all.last(key).epoch}, bytes);
+  CHECK(keep::each_row(bytes, [&](const row& one, auto) { all.add(one, {}); }));
+  CHECK(all.used() == 0);
+}
