@@ -4,6 +4,7 @@
 #include <exception>
 
 #include <caf/actor_cast.hpp>
+#include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -32,11 +33,16 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
       plane_(plane),
       links_(links),
       clock_(std::move(clock)),
-      standbys_({[this](partition_key key) { return stand_by(key); },
-                 [this](partition_key key, const caf::actor& who) {
-                   plane_.events()->follow(key, nullptr);
-                   as_partition(who).stand_down();
-                 }}) {
+      standbys_(
+          {[this](partition_key key) { return stand_by(key); },
+           [this](partition_key key, const caf::actor& who) {
+             plane_.events()->follow(key, nullptr);
+             as_partition(who).stand_down();
+           },
+           [this](partition_key key) {
+             return disk_.rows().bytes(key) >= keep::piece_bytes;
+           }},
+          std::max<std::size_t>(1, system().scheduler().num_workers() / 2)) {
   // Without it the node would be a zombie: the process is to know.
   set_exception_handler([this](caf::scheduled_actor*, std::exception_ptr& x) {
     failure why{errc::wrong_state, "the coordinator failed", "report this"};
@@ -71,9 +77,11 @@ caf::behavior coordinator_actor::make_behavior() {
         for (auto id : core_->missed())
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
+        core_->loads(standbys_.loading());
         core_->tick(now(), clock_.wall_ms());
         wish_for_keepers();
         look_at_keys();
+        look_at_remnants();
         standbys_.make_some(now());
         perform();
         watch_handlers();
@@ -209,6 +217,7 @@ std::vector<caf::actor> coordinator_actor::shut_down() {
     out.push_back(actor);
   });
   actors_.clear();
+  failed_.clear();
   quit();
   return out;
 }
@@ -269,17 +278,30 @@ void coordinator_actor::on(const route_changed& x) {
 
 // Whose disks have the partition, and that its actor here may speak for it.
 void coordinator_actor::keep_events(partition_key key, const assignment& now) {
-  plane_.events()->learn(key, now);
-  bool runs = now.stage == stage::running || now.stage == stage::pausing;
-  if (runs && now.owner == core_->config().self)
-    if (auto actor = find(key, now.epoch))
-      as_partition(actor).owns();
+  auto& map = core_->map();
+  plane_.events()->learn(key, now,
+                         {.least = map.keepers_min(*map.region(key.region))});
+  let_speak(key);
+  abandon_failed(key);
   auto here = hosted_.find(region_name(key.region));
   if (here == hosted_.end() || !here->second.make
       || !here->second.context->standby || now.owner == core_->config().self)
     return;
   if (now.stage == stage::running)
     standbys_.want(key, now.keepers && now.keepers->has(core_->config().self));
+}
+
+// Until then what it had recorded may still be kept, and be answered.
+void coordinator_actor::abandon_failed(partition_key key) {
+  auto one = failed_.find(key);
+  if (one == failed_.end())
+    return;
+  auto* a = core_->map().find(key);
+  auto& who = as_partition(one->second);
+  if (a && a->stage != stage::unassigned && a->epoch == who.epoch())
+    return;
+  who.abandon();
+  failed_.erase(one);
 }
 
 caf::actor coordinator_actor::stand_by(partition_key key) {
@@ -304,6 +326,8 @@ void coordinator_actor::on(const region_changed& x) {
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end())
     here->second.context->keep_running = region->settings.keep_running;
   ports_.region_changed(*region);
+  for (auto key : std::exchange(silent_, {}))
+    let_speak(key);
 }
 
 void coordinator_actor::relink() {
@@ -324,8 +348,11 @@ void coordinator_actor::on(const nodes_changed&) {
       auto* a = core_->map().find(key);
       auto self = core_->config().self;
       return a && a->stage == stage::running && a->owner != self && a->keepers
-             && !a->keepers->has(self) && a->keepers->learner != self;
+             && !a->keepers->has(self) && a->keepers->learner != self
+             && a->keepers->places() >= region_settings::copies;
     });
+  for (auto key : std::exchange(silent_, {}))
+    let_speak(key);
   ports_.nodes_changed(*core_);
 }
 
@@ -441,8 +468,13 @@ void coordinator_actor::read(const read_from_disk& x) {
 
 void coordinator_actor::on_report(partition_report& report) {
   using kind = partition_report::kind;
+  // A standby may have been told to take over when it had ended already.
+  if (auto here = actors_.get(report.key); here && here.id() == report.actor)
+    report.epoch = as_partition(here).epoch();
   auto actor = find(report.key, report.epoch);
-  if (report.what == kind::behind && !actor)
+  if (report.what == kind::loaded)
+    return standbys_.loaded(report.key);
+  if (!actor && (report.what == kind::behind || !report.epoch))
     standbys_.lost(report.key);
   if (!actor)
     return;
@@ -457,6 +489,10 @@ void coordinator_actor::on_report(partition_report& report) {
     core_->state_unready(now(), report.key, report.epoch);
   } else {
     actors_.take(report.key);
+    if (report.what == kind::failed && as_partition(actor).region_->durable) {
+      failed_[report.key] = actor;
+      abandon_failed(report.key);
+    }
     if (report.what == kind::stopped)
       core_->actor_stopped(now(), report.key, report.epoch,
                            std::move(report.state));

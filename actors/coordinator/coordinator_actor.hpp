@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -104,7 +105,10 @@ private:
   void start(const start_actor& x);
   caf::actor stand_by(partition_key key);
   void keep_events(partition_key key, const assignment& now);
+  void let_speak(partition_key key);
+  void abandon_failed(partition_key key);
   void wish_for_keepers();
+  void look_at_remnants();
   void look_at_keys();
   void weigh_keys(const region_record& of);
   std::string region_name(region_id id) const;
@@ -121,7 +125,8 @@ private:
   boot_time begun_{0};                     // with a tick or a frame
   boot_time next_tick_ = boot_time::max(); // none is planned
   boot_time look_at_keys_{0};              // the next time
-  boot_time watch_at_{0};                  // handlers, the next time
+  boot_time look_at_remnants_{0};
+  boot_time watch_at_{0}; // handlers, the next time
   struct told_handler {
     long_handler what;
     hanging_handler told; // without a region: of no partition here
@@ -130,6 +135,9 @@ private:
   std::map<std::string, hosted_region> hosted_;
   by_partition<caf::actor> actors_;
   standbys standbys_;
+  std::map<partition_key, caf::actor>
+      failed_;                     // durable; the map has not said it
+  std::set<partition_key> silent_; // run here, with too few copies yet
   std::map<std::uint64_t, std::function<void(const proto::CommandReply&)>>
       waiting_;
 };

@@ -1,10 +1,13 @@
 // What this node knows and the leader does not: the keys that its program
-// names, and the keepers of its partitions.
+// names, the keepers of its partitions, and what its disk has of others.
 #include <troupe/actors/coordinator/coordinator_actor.hpp>
 
 #include <algorithm>
 #include <chrono>
 
+#include <caf/send.hpp>
+
+#include <troupe/actors/error.hpp>
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/map/codec.hpp>
 
@@ -51,6 +54,42 @@ void coordinator_actor::weigh_keys(const region_record& of) {
     core_->ask(now(), std::move(request));
 }
 
+// A partition begins on one disk. Its first answers wait for `copies_min`,
+// unless no other node can take a copy. [INV-KEEP-12]
+void coordinator_actor::let_speak(partition_key key) {
+  silent_.erase(key);
+  auto& map = core_->map();
+  auto* a = map.find(key);
+  if (!a || a->owner != core_->config().self
+      || (a->stage != stage::running && a->stage != stage::pausing))
+    return;
+  auto& region = *map.region(key.region);
+  if (a->stage == stage::running && a->keepers
+      && keeper_places{map.nodes(), region}.are_too_few(
+          *a->keepers, map.keepers_min(region)))
+    silent_.insert(key);
+  else if (auto actor = find(key, a->epoch))
+    as_partition(caf::actor_cast<caf::strong_actor_ptr>(actor))->owns();
+}
+
+// For somebody who gives up on the keepers of a partition.
+void coordinator_actor::look_at_remnants() {
+  if (now() < look_at_remnants_)
+    return;
+  auto often = core_->config().settings.move_step / 10;
+  look_at_remnants_ = now() + often;
+  std::vector<proto::Remnant> all;
+  for (auto key : core_->stranded(now(), often))
+    if (auto last = disk_.rows().last(key); last.number > 0) {
+      auto& one = all.emplace_back();
+      one.set_region(key.region.value);
+      one.set_partition(key.partition);
+      one.set_epoch(last.epoch.value);
+      one.set_number(last.number);
+    }
+  core_->has_remnants(std::move(all));
+}
+
 // What the owners here know of those that keep their partitions.
 void coordinator_actor::wish_for_keepers() {
   auto* events = plane_.events();
@@ -74,16 +113,21 @@ void coordinator_actor::wish_for_keepers() {
   for (auto& one : found) {
     auto* a = core_->map().find(one.key);
     bool starts = a && a->stage == stage::starting;
-    if (!a || !a->keepers || (!starts && a->stage != stage::running)
-        || a->owner != core_->config().self)
+    if (!a || !a->keepers || a->owner != core_->config().self)
       continue;
+    // Another keeper goes on, and none is dropped for having more. [INV-KEEP-6]
+    if (starts && one.refuses) {
+      auto why = make_error(
+          errc::conflict, core_->map().name_of(one.refuses)
+                              + " has kept events that this node's disk lacks: "
+                                "was an earlier copy of it put back?");
+      if (auto actor = find(one.key, a->epoch))
+        caf::anon_send(actor, caf::exit_msg{{}, std::move(why)});
+      continue;
+    }
     auto& region = *core_->map().region(one.key.region);
-    keeper_places places{core_->map().nodes(), region};
-    auto next = keep::wish(
-        *a->keepers, a->owner, !starts, one, core_->map().keepers_min(region),
-        stays, [&](node_id id, auto& among) {
-          return places.unfitness(id, one.key.partition, among);
-        });
+    auto next = keep::wish(*a->keepers, a->owner, !starts, one,
+                           core_->map().keepers_min(region), stays);
     for (auto id : one.missed)
       if ((next ? *next : *a->keepers).has(id))
         core_->waits_for_disk(now(), region.id, id);

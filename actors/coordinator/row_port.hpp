@@ -31,6 +31,8 @@ public:
   virtual std::vector<partition_key> partitions() const = 0;
   virtual row_name last(partition_key key) const = 0;
   virtual outline names(partition_key key) const = 0;
+  /// Of its state and the rows behind it.
+  virtual std::uint64_t bytes(partition_key key) const = 0;
   /// What a node lacks that has rows with these ends, up to this number. Waits
   /// for the disk. None: it cannot be read.
   virtual std::optional<std::vector<std::string>>

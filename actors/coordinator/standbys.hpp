@@ -18,20 +18,22 @@ namespace troupe {
 /// Threads: the coordinator's.
 class standbys {
 public:
-  /// Makes one, and ends one.
+  /// Makes one, and ends one; says whether one takes long to load.
   struct calls {
     std::function<caf::actor(partition_key)> make;
     std::function<void(partition_key, const caf::actor&)> end;
+    std::function<bool(partition_key)> is_large;
   };
-  explicit standbys(calls calls) : calls_(std::move(calls)) {}
+  /// A large one has a worker for as long as it loads: `workers` may.
+  standbys(calls calls, std::size_t workers)
+      : calls_(std::move(calls)), workers_(workers) {}
 
   void want(partition_key key, bool wanted) {
     if (!wanted) {
-      wanted_.erase(key);
       if (auto there = take(key))
         calls_.end(key, there);
     } else if (all_.count(key) == 0) {
-      wanted_.insert(key);
+      miss(key);
     }
   }
 
@@ -42,27 +44,53 @@ public:
     if (wanted_.empty() || now < next_)
       return;
     next_ = now + pause;
-    for (int i = 0; i < at_once && !wanted_.empty(); ++i) {
-      auto key = *wanted_.begin();
-      wanted_.erase(wanted_.begin());
-      if (auto made = calls_.make(key))
-        all_.emplace(key, std::move(made));
+    if (at_work_.size() >= workers_
+        && wanted_.size() + at_work_.size() == loading_.size())
+      return; // all are large
+    auto next = wanted_.begin();
+    for (int i = 0; i < at_once && next != wanted_.end();) {
+      auto key = *next++;
+      bool large = loading_.contains(key);
+      if (large && at_work_.size() >= workers_)
+        continue;
+      ++i;
+      wanted_.erase(key);
+      auto made = calls_.make(key);
+      if (!made) {
+        loading_.erase(key);
+        continue;
+      }
+      all_.emplace(key, std::move(made));
+      if (large)
+        at_work_.insert(key);
     }
   }
 
   bool has(partition_key key) const { return all_.count(key) > 0; }
 
+  void loaded(partition_key key) {
+    loading_.erase(key);
+    if (at_work_.erase(key) > 0)
+      next_ = boot_time{0};
+  }
+  /// Large ones that are wanted, and not ready.
+  std::vector<partition_key> loading() const {
+    return {loading_.begin(), loading_.end()};
+  }
+
   /// It goes on as the partition's own actor. None: there is none.
   caf::actor take(partition_key key) {
+    wanted_.erase(key);
+    loaded(key);
     auto found = all_.extract(key);
     return found ? std::move(found.mapped()) : nullptr;
   }
 
   /// It could not follow its owner: another one is made, soon.
   void lost(partition_key key) {
-    if (auto there = take(key)) {
-      calls_.end(key, there); // unless that was an earlier one
-      wanted_.insert(key);
+    if (has(key)) {
+      calls_.end(key, take(key)); // unless that was an earlier one
+      miss(key);
     }
   }
 
@@ -78,9 +106,17 @@ public:
   }
 
 private:
+  void miss(partition_key key) {
+    if (wanted_.insert(key).second && calls_.is_large(key))
+      loading_.insert(key);
+  }
+
   calls calls_;
+  std::size_t workers_;
   std::map<partition_key, caf::actor> all_;
   std::set<partition_key> wanted_; // and not there
+  std::set<partition_key> loading_;
+  std::set<partition_key> at_work_; // of those
   boot_time next_{0};
 };
 

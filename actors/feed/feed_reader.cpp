@@ -222,6 +222,12 @@ caf::behavior feed_reader::make_behavior() {
   before_stop([this] {
     core_->stop();
     report(false);
+    try {
+      if (core_->now_at() != recorded_)
+        write_record(core_->now_at());
+    } catch (const refusal_thrown&) { // no room: an old record costs repetition
+      tell("stops without recording how far it is: the disk is full");
+    }
   });
   return {
       [this](caf::atom_value what, std::uint32_t beginning) {

@@ -246,6 +246,10 @@ void scribe::go_on(std::unique_lock<std::mutex> guard) {
     if (waiting_.empty()) // older rows come before a state
       add_pieces(under_way_);
     rows = std::move(under_way_.rows);
+    std::size_t bytes = 0;
+    for (auto& part : *rows)
+      bytes += part.size();
+    under_way_.weight += static_cast<std::int64_t>(bytes / piece_bytes);
     if (rows->size() == 1)
       last_bytes_ = rows->front().size();
     began_ = rows->empty() ? boot_time{0} : in_.now();
@@ -342,7 +346,8 @@ void scribe::done() {
     return;
   auto written = std::exchange(under_way_, {});
   if (began_ != boot_time{0}) {
-    took_ = in_.now() - std::exchange(began_, boot_time{0});
+    // Who catches up writes much at once, and is not slow for that.
+    took_ = (in_.now() - std::exchange(began_, boot_time{0})) / written.weight;
     copies_.wrote(in_.self, took_);
   }
   each_warmed(
@@ -364,13 +369,14 @@ void scribe::done() {
 
 // -- the map ------------------------------------------------------------------
 
-void scribe::learn(partition_key key, const assignment& now) {
-  at_once_or_later([this, key, now] {
+void scribe::learn(partition_key key, const assignment& now,
+                   disk_counts disks) {
+  at_once_or_later([this, key, now, disks] {
     taker_.learn(key, now.owner, now.epoch);
     if (now.owner == in_.self && now.stage != stage::unassigned)
       return copies_.assign(in_.now(), key,
                             now.keepers ? *now.keepers : keeper_set{}, in_.self,
-                            now.stage == stage::running);
+                            now.stage == stage::running, disks);
     copies_.drop(key);
     if (now.stage != stage::unassigned)
       owners_.erase(key);

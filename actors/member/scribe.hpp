@@ -70,7 +70,7 @@ public:
   // -- the map ----------------------------------------------------------------
 
   /// Who owns the partition, and whose disks have it.
-  void learn(partition_key key, const assignment& now);
+  void learn(partition_key key, const assignment& now, disk_counts disks = {});
   /// `who` is a partition that another node owns: it loads what is here, and
   /// gets what that one records. Null: it gets no more.
   void follow(partition_key key, caf::strong_actor_ptr who);
@@ -101,8 +101,9 @@ private:
     // again, while others wait.
     std::vector<std::string> rows;
     std::vector<told> parts;
-    std::size_t count = 0; // of rows, also those of others
-    std::size_t room = 0;  // that a part begins with
+    std::size_t count = 0;   // of rows, also those of others
+    std::size_t room = 0;    // that a part begins with
+    std::int64_t weight = 1; // as so many small ones, for the disk
     std::vector<std::function<void()>> then;
 
     // The next one waits for its sync, and other nodes for a word of both.

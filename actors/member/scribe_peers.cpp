@@ -86,25 +86,21 @@ void scribe::feed(std::string_view rows) {
       static_cast<partition*>(to->second->get())
           ->follow(std::exchange(some, {}));
   };
-  while (!rows.empty()) {
-    auto begin = rows;
-    auto row = take_row(rows);
-    if (!row)
-      break;
-    if (to == followers_.end() || to->first != row->key) {
+  each_row(rows, [&](row one, std::string_view bytes) {
+    if (to == followers_.end() || to->first != one.key) {
       hand_over();
-      to = followers_.find(row->key);
+      to = followers_.find(one.key);
     }
-    if (to == followers_.end() || row->what == row::kind::kept)
-      continue;
-    if (row->what != row::kind::state) {
-      some += begin.substr(0, begin.size() - rows.size());
-    } else if (row->offset + row->body.size() == row->total) {
-      row->offset = row->total; // it has all that is in it
-      row->body = {};
-      keep::write(*row, some);
+    if (to == followers_.end() || one.what == row::kind::kept)
+      return;
+    if (one.what != row::kind::state) {
+      some += bytes;
+    } else if (one.offset + one.body.size() == one.total) {
+      one.offset = one.total; // it has all that is in it
+      one.body = {};
+      keep::write(one, some);
     }
-  }
+  });
   hand_over();
 }
 
@@ -138,7 +134,7 @@ void scribe::fill(const gap& what) {
       auto guard = turn();
       if (taker_.owner(what.key) != in_.self)
         rows.reset(); // they are another's
-      copies_.fill(what, rows);
+      copies_.fill(what, std::move(rows));
       go_on(std::move(guard));
     });
   });

@@ -85,6 +85,11 @@ void journal::record(const std::string& key,
                            "its disk for new events"};
     auto& name = type->full_name();
     auto size = event.ByteSizeLong();
+    if (events_.size() + key.size() + size > events_bytes_max)
+      throw refusal_thrown{errc::message_too_large,
+                           "the events of one message may have "
+                               + std::to_string(events_bytes_max >> 20)
+                               + " MiB at most: record them with several"};
     events_.push_back(1 << 3 | 2);
     put_varint(field_bytes(key.size()) + field_bytes(name.size())
                    + field_bytes(size),
@@ -130,6 +135,7 @@ void journal::commit(const stream_place* place) {
   if (events_.empty() && !latch_) {
     if (commands_)
       commands_->forget();
+    passed_places_ = passed_places_ || place;
     return;
   }
   if (commands_)
@@ -327,44 +333,35 @@ bool journal::wants_state() const {
   return durable() && rows_bytes_ > rows_worth(state_bytes_);
 }
 
-partition_state journal::hand_over(std::string saved) const {
-  proto::KeptState state;
-  state.set_saved(std::move(saved));
-  state.set_number(number_);
-  state.set_epoch(last_.value);
-  if (commands_)
-    commands_->save(state);
-  save_places(state);
-  return {true, std::make_shared<const std::string>(state.SerializeAsString())};
-}
-
-void journal::save_places(proto::KeptState& to) const {
-  if (owner_.has_places())
-    for (auto& one : owner_.places().all())
-      troupe::write(one, *to.add_places());
-}
-
 // It goes there when all in it is kept: what is in a state is never undone.
 void journal::save(std::string saved) {
+  proto::KeptState all;
+  all.set_saved(std::move(saved));
+  all.set_number(number_);
+  all.set_epoch(last_.value);
+  if (commands_)
+    commands_->save(all);
+  if (owner_.has_places())
+    for (auto& one : owner_.places().all())
+      troupe::write(one, *all.add_places());
+  auto state = std::make_shared<const std::string>(all.SerializeAsString());
   rows_bytes_ = 0;
-  auto state = hand_over(std::move(saved)).bytes;
   state_bytes_ = state->size();
   say([this, state, upto = row_name{last_, number_}] {
     to_->write_state(owner_.key(), upto, state, false);
   });
 }
 
-partition_state journal::read_back() const {
-  auto found = to_->read_rows(owner_.key());
-  if (!found.state)
-    throw std::runtime_error{found.problem};
-  // Messages that recorded nothing are done, too.
-  if (proto::KeptState more; found.state->present && owner_.has_places()) {
-    save_places(more);
-    found.state->bytes = std::make_shared<const std::string>(
-        *found.state->bytes + more.SerializeAsString());
+// Messages that recorded nothing are done, too. [INV-FEED-3]
+void journal::ends() {
+  commit();
+  if (!std::exchange(passed_places_, false))
+    return;
+  for (auto& one : owner_.places().all()) {
+    proto::KeptEvents row;
+    troupe::write(one, *row.mutable_place());
+    write(row.SerializeAsString());
   }
-  return std::move(*found.state);
 }
 
 bool journal::settled() {

@@ -29,7 +29,6 @@ class partition;
 struct stream_place;
 namespace proto {
 class KeptEvents;
-class KeptState;
 } // namespace proto
 } // namespace troupe
 
@@ -100,11 +99,8 @@ public:
   void save(std::string saved);
   /// It could not be had.
   void saves_later() { rows_bytes_ = 0; }
-  /// The same for the next owner.
-  partition_state hand_over(std::string saved) const;
-  /// The same for an actor that saves nothing: all its events. Throws if they
-  /// cannot be read.
-  partition_state read_back() const;
+  /// The actor is about to stop: what it alone knows is recorded.
+  void ends();
   /// All is on the disk and said. Otherwise the partition hears when it is.
   bool settled();
 
@@ -163,7 +159,6 @@ private:
             const std::function<void(std::string_view)>& load);
   void apply_kept(proto::KeptEvents& message);
   void write(std::string_view events);
-  void save_places(proto::KeptState& to) const;
   void release(std::unique_lock<small_mutex> guard,
                caf::execution_unit* ctx = nullptr);
   void forget_left();
@@ -178,6 +173,7 @@ private:
   troupe::epoch last_;           // and its epoch
   std::uint64_t rows_bytes_ = 0; // since the last state
   std::uint64_t state_bytes_ = 0;
+  bool passed_places_ = false; // of messages that recorded nothing
   bool ahead_ = false;
   std::vector<std::string> early_; // rows that came before the state
 

@@ -83,6 +83,8 @@ public:
   /// and `move_step`, 4 MiB in each round trip: else the partition stays. If it
   /// throws, it is called again each second, until the partition may stay: then
   /// the actor goes on with a new epoch, and `on_start` is called with that.
+  /// In a durable region it is called from time to time instead, between two
+  /// messages, and what it returns replaces the events before.
   void on_save(std::function<std::string()> hook);
   /// Gets what the last owner saved; not called if there is nothing. If it
   /// throws, the start has failed, and the next one has the same state.
@@ -201,6 +203,12 @@ private:
   void has_begun();
   void finish_soon();
   void outlet_done() { aside_->events->outlet_done(); }
+  /// Of a durable region. It has failed, and nothing more of it will be kept:
+  /// who waits for an answer hears that nobody knows.
+  void abandon() {
+    killed_ = true;
+    aside_->events->give_up();
+  }
   /// Of a durable region: the map says so.
   void owns() { aside_->events->owns(); }
 
@@ -295,6 +303,7 @@ private:
     fifo<intake<envelope>::parcel> left;  // not begun, in order
     ledger::list<ledger::request> broken; // with the promises of who throws now
     bool stopped = false;                 // `stop` has been called
+    bool overdue = false; // to stop, and waits for its events alone
   };
   struct collector;
   enum class phase : std::uint8_t {

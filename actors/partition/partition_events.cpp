@@ -101,15 +101,17 @@ bool partition::was_done(caf::mailbox_element& x, const message_extra& extra) {
 // -- ahead of its time --------------------------------------------------------
 
 void partition::stand_by() {
-  enqueue(to_element({partition_control::kind::follow,
-                      {},
-                      [this] {
-                        aside_->events->begin_ahead([this](auto saved) {
-                          if (aside_->load)
-                            aside_->load(saved);
-                        });
-                      }}),
-          nullptr);
+  enqueue(
+      to_element({partition_control::kind::follow,
+                  {},
+                  [this] {
+                    aside_->events->begin_ahead([this](auto saved) {
+                      if (aside_->load)
+                        aside_->load(saved);
+                    });
+                    plane().report({partition_report::kind::loaded, key_, {}});
+                  }}),
+      nullptr);
 }
 
 void partition::follow(std::string rows) {
@@ -123,6 +125,14 @@ void partition::follow(std::string rows) {
 
 void partition::take_over(troupe::epoch at) {
   epoch_.store(at);
+  // It may be so new that it has loaded nothing: it would begin empty.
+  enqueue(to_element({partition_control::kind::follow,
+                      {},
+                      [this] {
+                        if (!aside_->events->is_ahead())
+                          leave_standby(true);
+                      }}),
+          nullptr);
   begin();
 }
 
@@ -148,7 +158,8 @@ void partition::leave_standby(bool behind) {
   phase_ = phase::done;
   gone_.store(true);
   if (behind)
-    plane().report({partition_report::kind::behind, key_, epoch_});
+    plane().report(
+        {partition_report::kind::behind, key_, epoch_, {}, {}, id()});
   quit();
 }
 

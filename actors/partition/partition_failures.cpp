@@ -128,7 +128,7 @@ void partition::on_go_on() {
   handling_scope scope{this};
   phase_ = phase::running;
   owed_.wait_for_last(false);
-  aside_->stopped = false;
+  aside_->stopped = aside_->overdue = false;
   try {
     if (region_->durable)
       aside_->events->goes_on();

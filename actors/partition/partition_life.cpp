@@ -148,8 +148,11 @@ bool partition::awaits_answer() const {
 
 // Also where the gate may have closed meanwhile: hooks wait for it.
 void partition::finish_if_idle() {
-  if (phase_ != phase::closing || owed_.open() > 0 || awaits_answer()
-      || unsaved_ || !is_kept())
+  if (phase_ != phase::closing)
+    return;
+  bool is_late = region_->durable && aside_->overdue;
+  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || unsaved_
+      || !is_kept())
     return;
   if (gate_open())
     finish();
@@ -161,6 +164,8 @@ void partition::on_deadline() {
   if (phase_ != phase::closing)
     return;
   answer(owed_.take_open(), moved_first());
+  if (region_->durable)
+    aside_->overdue = true;
   if (!unsaved_ && is_kept())
     finish();
 }
@@ -179,10 +184,7 @@ void partition::answer(const ledger::list<ledger::request>& open,
 
 partition_state partition::state_to_hand_over() {
   auto& save = aside_->save;
-  if (region_->durable)
-    return save ? aside_->events->hand_over(save())
-                : aside_->events->read_back();
-  if (!save && !has_places())
+  if (region_->durable || (!save && !has_places()))
     return {};
   std::optional<std::string> saved;
   if (save)
@@ -193,21 +195,29 @@ partition_state partition::state_to_hand_over() {
               has_places() ? places().all() : std::vector<stream_place>{}))};
 }
 
-// All that was to be done is done: save, and give back what is left.
+// All that was to be done is done: save, and give back what is left. What a
+// durable one has is in the logs.
 void partition::finish() {
   handling_scope scope{this};
   const char* hook = "before_stop";
   try {
-    if (aside_ && aside_->stop && !aside_->stopped)
-      aside_->stop();
-    hook = "on_save";
-    if (aside_)
+    if (aside_ && !aside_->stopped) {
+      if (aside_->stop)
+        aside_->stop();
       aside_->stopped = true;
+      if (region_->durable)
+        aside_->events->ends();
+    }
+    hook = "on_save";
     if (aside_)
       aside_->state = state_to_hand_over();
   } catch (...) {
+    if (must_end())
+      throw;
     return could_not_save(hook);
   }
+  if (!is_kept())
+    return;
   saved_ = true;
   give_back_rest();
 }
@@ -311,7 +321,8 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   } else {
     plane.listener().handler_failed(
         {region(), number(), epoch(), "the partition", text, true});
-    plane.report({partition_report::kind::failed, key_, epoch_, {}, text});
+    plane.report(
+        {partition_report::kind::failed, key_, epoch_, {}, text, id()});
   }
   return result;
 }

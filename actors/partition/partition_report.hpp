@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -14,6 +15,7 @@ struct partition_report {
     started,
     stopped, // with what it saved; without: it was killed
     failed,
+    loaded,  // ahead of its time
     behind,  // ready ahead of its time, and without all that the disk has
     unsaved, // it stays with its actor, which tries again; after each time
   };
@@ -22,6 +24,7 @@ struct partition_report {
   troupe::epoch epoch;
   std::optional<partition_state> state = {};
   std::string why = {};
+  std::uint64_t actor = 0; // behind, failed: its id; a standby has no epoch
 };
 
 } // namespace troupe

@@ -10,7 +10,8 @@ coordinator::coordinator(cluster_settings settings, strategies own)
       strategies_(std::move(own)),
       entry_max_(settings.entry_partitions_max),
       detector_(settings),
-      under_way_(settings.move_step) {
+      under_way_(settings.move_step),
+      heirs_(settings.stop_deadline + settings.move_step) {
 }
 
 void coordinator::adjust(const cluster_settings& next) {
@@ -54,6 +55,8 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
   detector_.heard(from, now);
   if (node->liveness != liveness::up)
     return;
+  if (std::ssize(reports_.of(from).loading) > facts.loading_size())
+    heirs_.has_loaded(now, from);
   if (reports_.heard(from, applied, facts, map))
     drop_idle_times();
 }
@@ -184,6 +187,8 @@ void coordinator::track(boot_time now, partition_key key,
   under_way_.changed(now, key, a);
   parking_.changed(now, key, a);
   reports_.changed(key, a);
+  if (!a || a->stage != stage::running)
+    heirs_.forget(key);
   if (a && a->stage == stage::unassigned && !a->quarantined && !a->parked)
     work_[key.region].orphaned = true;
   if (a && a->stage == stage::running)

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <troupe/cluster/coordinator/failure_detector.hpp>
+#include <troupe/cluster/coordinator/heirs.hpp>
 #include <troupe/cluster/coordinator/move_traffic.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
 #include <troupe/cluster/coordinator/node_reports.hpp>
@@ -151,6 +152,11 @@ public:
   void took(boot_time time, std::size_t rows);
   /// Something is under way that time alone may take further.
   bool is_busy() const;
+  /// Partitions that have had an owner and have none, and since when. On every
+  /// node.
+  const std::map<partition_key, boot_time>& ownerless() const {
+    return under_way_.stranded();
+  }
   /// No node has come, and no region changed, for a while.
   bool is_settled(boot_time now) const;
 
@@ -158,6 +164,7 @@ private:
   struct queued {
     command_origin from;
     proto::MapCommand command;
+    std::optional<boot_time> since = {}; // a move that waits for a copy
   };
   struct builder;
   enum class way_out;
@@ -177,10 +184,12 @@ private:
   // `cause`: as events are to say it.
   void on_plan(boot_time now, command_origin from, const proto::PlanRequest&,
                const std::string& cause, const shard_map&);
-  void on_move(command_origin from, const proto::MoveRequest&,
+  void on_move(boot_time now, command_origin from, const proto::MoveRequest&,
                const std::string& cause, const shard_map&,
                bool without_state = false);
-  void on_assign(command_origin from, const proto::Assign&,
+  failure accept_loss(boot_time now, proto::PartitionRow&,
+                      const shard_map&) const;
+  void on_assign(boot_time now, command_origin from, const proto::Assign&,
                  const std::string& cause, const shard_map&);
   void on_forget(command_origin from, const proto::ForgetRequest&,
                  const std::string& cause, const shard_map&);
@@ -199,6 +208,8 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
+  bool awaits_copy(const builder&, partition_key, node_id to);
+  bool is_early(const builder&, queued&);
   way_out way_out_of(const builder&, partition_key, const assignment&,
                      boot_time since) const;
   void add_placement(builder&);
@@ -253,6 +264,7 @@ private:
   std::map<node_id, queued> starting_nodes_; // their old lease may still run
   node_reports reports_;
   partitions_under_way under_way_;
+  heirs heirs_;
   parking parking_;
   // Nodes that are not up, since when.
   struct absences {
@@ -294,6 +306,7 @@ private:
   by_partition<std::uint8_t> spread_; // so often, since it was cleared
   boot_time spread_cleared_{0};
   slow_keepers slow_keepers_;
+  std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart
   boot_time nodes_changed_{0}; // last join or announced leave
   log_index nodes_at_;         // the map of any change of nodes

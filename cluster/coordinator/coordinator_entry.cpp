@@ -104,6 +104,20 @@ void coordinator::add_nodes(builder& b) {
     }
 }
 
+// A move that somebody asks for waits for a copy, too, but not for so long that
+// the asker gives up.
+bool coordinator::is_early(const builder& b, queued& what) {
+  constexpr boot_time patience = std::chrono::seconds{3};
+  if (!what.command.has_pause())
+    return false;
+  auto& row = what.command.pause().rows(0);
+  auto* a = b.map.find(key_of(row));
+  what.since = what.since.value_or(b.now);
+  return a && a->stage == stage::running && a->epoch.value == row.epoch()
+         && b.now - *what.since < patience
+         && awaits_copy(b, key_of(row), node_id{row.node()});
+}
+
 // Of two moves of one partition the first holds; a node that is about to leave
 // gets nothing any more.
 void coordinator::add_requests(builder& b) {
@@ -122,7 +136,7 @@ void coordinator::add_requests(builder& b) {
       lost = row.state_lost();
       return known;
     };
-    if (b.full() || !has_sources(one.command)) {
+    if (b.full() || !has_sources(one.command) || is_early(b, one)) {
       queue_.push_back(std::move(one));
       continue;
     }
@@ -134,7 +148,7 @@ void coordinator::add_requests(builder& b) {
     auto claim = [&](const auto& rows, stage from) {
       for (auto& row : rows) {
         auto* a = b.claim(key_of(row));
-        fits = fits && a && a->stage == from
+        fits = fits && a && a->stage == from && a->epoch.value == row.epoch()
                && leaves_.count(node_id{row.node()}) == 0;
       }
     };
@@ -158,13 +172,16 @@ void coordinator::refuse_without_state(command_origin from,
   auto& region = map.region(region_id{row.region()})->settings.name;
   auto number = std::to_string(row.partition());
   auto had = map.name_of(map.find(key_of(row))->source);
+  bool older = reports_.newest_remnant(key_of(row)).has_value();
   answer(from, errc::conflict,
          "no node that is up has the state of partition " + number + " of '"
              + region + "'" + (had.empty() ? "" : "; " + had + " had it"),
-         "start the node that has it, with its disk; or let the partition "
-         "begin empty: troupectl move "
-             + region + " " + number + " --to "
-             + map.name_of(node_id{row.node()}) + " --empty");
+         std::string{
+             "start the node that has it, with its disk; or let the partition "}
+             + (older ? "go on from an older copy" : "begin empty")
+             + ": troupectl move " + region + " " + number + " --to "
+             + map.name_of(node_id{row.node()})
+             + (older ? " --accept-loss" : " --empty"));
 }
 
 // Partitions of a node that is about to restart move to where they are: they
@@ -204,11 +221,17 @@ void coordinator::add_facts(builder& b) {
   proto::Failed failed;
   proto::Failed unreadable; // no other start is of use, and none begins empty
   auto add_failed = [&](proto::Failed& to, const auto& rows) {
-    for (auto& row : rows)
-      if (auto* a = b.map.find(key_of(row)); a && a->epoch.value == row.epoch()
-                                             && a->stage != stage::unassigned
-                                             && b.claim(key_of(row)))
-        *to.add_rows() = row;
+    for (auto& row : rows) {
+      auto* a = b.map.find(key_of(row));
+      if (!a || a->epoch.value != row.epoch() || a->stage == stage::unassigned
+          || !b.claim(key_of(row)))
+        continue;
+      // Other disks have a durable one.
+      bool others = a->keepers && a->keepers->nodes.size() > 1;
+      if (others && &to == &unreadable)
+        damaged_.emplace(key_of(row), node_id{row.node()});
+      *(others ? failed : to).add_rows() = row;
+    }
   };
   for (auto& [node, said] : facts)
     add_failed(unreadable, said.unreadable());
@@ -228,7 +251,11 @@ void coordinator::add_facts(builder& b) {
       return;
     auto& row = *confirmed.add_rows();
     set_row(row, key, a, a.target);
-    row.set_source(source.value);
+    // A keeper has all that the owner could give. [INV-KEEP-11]
+    bool keeps = a.keepers && a.keepers->has(a.target)
+                 && !damaged_.contains({key, a.target})
+                 && reports_.level_of(a.target) >= map_level_heirs;
+    row.set_source(keeps ? a.target.value : source.value);
     row.set_source_epoch(a.epoch.value);
   };
   for (auto& [node, said] : facts)

@@ -1,5 +1,5 @@
 // Other disks for durable partitions that have too few, or too many in one
-// zone.
+// zone, or are about to move.
 #include <algorithm>
 #include <functional>
 #include <tuple>
@@ -51,18 +51,39 @@ static node_id spreader(const keeper_places& places, partition_id p,
              : node_id{};
 }
 
+// Of too many keepers: one that is not up, else one that suits the partition
+// least, is in the fullest zone, and has the most copies.
+static node_id spare(const keeper_places& places, partition_id p,
+                     const assignment& a, const std::vector<node_id>& nodes,
+                     const std::map<node_id, std::size_t>& copies) {
+  return *std::ranges::max_element(nodes, {}, [&](node_id id) {
+    auto count = copies.find(id);
+    return std::tuple{id != a.owner, !places.is_up(id),
+                      places.unfitness(id, p, nodes),
+                      count == copies.end() ? ~std::size_t{0} : count->second};
+  });
+}
+
 // An owner with too few keepers that leaves out one which is up has waited for
-// its disk.
+// its disk, and one that gives up its learner does not reach it.
 void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
                                     const shard_map& map) {
   for (auto& row : wishes.rows()) {
     auto* a = map.find({region_id{row.region()}, row.partition()});
     auto next = from_proto(row.keepers());
-    if (!a || !a->keepers || next.nodes.size() >= region_settings::copies)
+    if (!a || !a->keepers || a->keepers->changed_at != next.changed_at)
       continue;
-    for (auto id : a->keepers->nodes)
+    auto look_at = [&](node_id id) {
       if (auto* node = map.node(id); node && node->available() && !next.has(id))
         slow_keepers_.left_out(now, id);
+    };
+    if (auto learner = a->keepers->learner; next.has(learner))
+      heirs_.goes_on(now, learner);
+    else if (learner != next.learner
+             && reports_.level_of(a->owner) >= map_level_heirs)
+      look_at(learner);
+    if (next.nodes.size() < region_settings::copies)
+      std::ranges::for_each(a->keepers->nodes, look_at);
   }
 }
 
@@ -74,6 +95,7 @@ void coordinator::add_learners(builder& b) {
   if (b.now < next_learners_)
     return;
   next_learners_ = b.now + pause;
+  heirs_.forget_old(b.now);
   bool looks_at_zones = b.now >= next_zones_;
   if (looks_at_zones)
     next_zones_ = b.now + 10 * pause;
@@ -130,27 +152,42 @@ void coordinator::add_learners(builder& b) {
       bool enough = static_cast<std::size_t>(last) >= region_settings::copies
                     && static_cast<std::size_t>(up) >= least;
       auto next = *a.keepers;
-      if (!(learner && learner->available())) {
+      auto heir = heirs_.of({id, p});
+      bool spreading = false;
+      if (copies.contains(heir) && places.takes(heir, next)) {
+        next.learner = heir; // in place of any other, which may be slow
+      } else if (!(learner && learner->available())) {
         next.learner = {}; // its owner may wait for it
         if (!enough) {
           auto stay = nodes;
           std::erase_if(stay, std::not_fn(lasts));
           next.learner = emptiest(places, p, *a.keepers, stay, copies);
-        } else if (spreads && a.stage == stage::running
+        } else if (spreads && a.stage == stage::running && !heir
+                   && nodes.size() == region_settings::copies
                    && up == std::ssize(nodes) && last == up
                    && spread_.get({id, p}) < steps_max) {
           next.learner = spreader(places, p, a, copies);
+          spreading = bool{next.learner};
         }
-        ++copies[next.learner];
+        if (next.learner)
+          ++copies[next.learner];
       }
       std::erase_if(next.nodes, [&](node_id x) {
         return x != a.owner && (enough ? goes(x) : !b.map.node(x));
       });
+      // Who that is may be another once the partition has moved.
+      if (next.nodes.size() > region_settings::copies && !next.has(heir)
+          && a.stage == stage::running && next.has(a.owner)) {
+        auto one = spare(places, p, a, next.nodes, copies);
+        std::erase(next.nodes, one);
+        if (auto count = copies.find(one); count != copies.end())
+          --count->second;
+      }
       bool changes = next.learner != a.keepers->learner
                      || next.nodes.size() != nodes.size();
       if (!changes || !b.claim({id, p}))
         continue;
-      if (enough && next.learner)
+      if (spreading)
         spread_.set({id, p}, spread_.get({id, p}) + 1);
       auto& row = *out.add_rows();
       row.set_region(id.value);
@@ -161,6 +198,18 @@ void coordinator::add_learners(builder& b) {
   }
   if (!out.rows().empty())
     *b.add().mutable_keep() = std::move(out);
+}
+
+// Whether a move of the running partition is to wait for the node's copy.
+bool coordinator::awaits_copy(const builder& b, partition_key key, node_id to) {
+  auto& a = *b.map.find(key);
+  auto* node = b.map.node(to);
+  if (!a.keepers || !node || !node->available())
+    return false;
+  auto& said = reports_.of(to);
+  bool loads =
+      said.loading.contains(key) || said.told.seen() < a.keepers->changed_at;
+  return heirs_.waits(b.now, key, to, *a.keepers, loads);
 }
 
 } // namespace troupe

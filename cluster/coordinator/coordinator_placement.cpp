@@ -386,11 +386,23 @@ coordinator::add_moves(builder& b, const region_record& region,
     if (!partitions.empty())
       b.moves->plan(way.first, way.second);
   auto& asked = work_[id].asked;
+  auto runs_at = [&](node_id node, partition_id p) {
+    auto* a = b.map.find({id, p});
+    return a && a->stage == stage::running && a->owner == node ? a : nullptr;
+  };
+  if (region.settings.durable()) { // copies are made ahead of their turn
+    again = b.now + settings_.heartbeat / 2;
+    for (auto& [way, partitions] : run.moves)
+      for (std::size_t i = 0;
+           i < partitions.size() && i / 8 < settings_.moves_max; ++i)
+        if (runs_at(way.first, partitions[i]))
+          (void)awaits_copy(b, {id, partitions[i]}, way.second);
+  }
   // Whether the way's next move waits.
   auto waits = [&](node_id source, node_id planned, partition_id p) {
     partition_key key{id, p};
-    auto* a = b.map.find(key);
-    if (!a || a->stage != stage::running || a->owner != source)
+    auto* a = runs_at(source, p);
+    if (!a)
       return false; // not any more
     auto* from = b.map.node(source);
     bool drained = from && from->intent == intent::drain;
@@ -404,7 +416,8 @@ coordinator::add_moves(builder& b, const region_record& region,
       again = std::min(again, until);
       return true;
     }
-    if (!b.moves->has_room(source, to, drained) || !b.claim(key))
+    if ((to == planned && awaits_copy(b, key, to))
+        || !b.moves->has_room(source, to, drained) || !b.claim(key))
       return true;
     b.moves->add(source, to, {.moves = 1});
     bool wished = fit_of(region, p, b.map.node(to)) < fit_of(region, p, from);

@@ -36,7 +36,7 @@ void coordinator::request(boot_time now, command_origin from,
   switch (what.request_case()) {
   case one::kMap: {
     if (what.map().has_assign()) {
-      on_assign(from, what.map().assign(), cause, map);
+      on_assign(now, from, what.map().assign(), cause, map);
       break;
     }
     if (!may_ask(what.map())) {
@@ -77,7 +77,7 @@ void coordinator::request(boot_time now, command_origin from,
     on_plan(now, from, what.plan(), cause, map);
     break;
   case one::kMove:
-    on_move(from, what.move(), cause, map);
+    on_move(now, from, what.move(), cause, map);
     break;
   case one::kLeave: {
     auto* node = map.node(from.node);
@@ -218,14 +218,17 @@ std::string coordinator::waiting_for(boot_time now, const region_record& region,
   if (auto moving = under_way_.count(region.id).moving; moving > 0)
     return std::to_string(moving)
            + (moving == 1 ? " move under way" : " moves under way");
+  if (heirs_.any(region.id))
+    return "copies on the next owners";
   return under_way_.any_closed(now) && !asked_for
              ? "another try of moves that were rolled back"
              : "";
 }
 
 // Somebody says that a partition is to begin without the state that it had.
-void coordinator::on_assign(command_origin from, const proto::Assign& what,
-                            const std::string& cause, const shard_map& map) {
+void coordinator::on_assign(boot_time now, command_origin from,
+                            const proto::Assign& what, const std::string& cause,
+                            const shard_map& map) {
   auto row = what.rows_size() == 1 ? what.rows(0) : proto::PartitionRow{};
   auto* region = map.region(region_id{row.region()});
   if (!region || !row.state_lost())
@@ -235,10 +238,11 @@ void coordinator::on_assign(command_origin from, const proto::Assign& what,
   move.set_region(region->settings.name);
   move.set_partition(row.partition());
   move.set_to(map.name_of(node_id{row.node()}));
-  on_move(from, move, cause, map, true);
+  on_move(now, from, move, cause, map, true);
 }
 
-void coordinator::on_move(command_origin from, const proto::MoveRequest& what,
+void coordinator::on_move(boot_time now, command_origin from,
+                          const proto::MoveRequest& what,
                           const std::string& cause, const shard_map& map,
                           bool without_state) {
   auto* region = map.region(what.region());
@@ -297,7 +301,44 @@ void coordinator::on_move(command_origin from, const proto::MoveRequest& what,
   }
   set_row(*row, {region->id, what.partition()}, a, target->id);
   row->set_state_lost(without_state && a.source_epoch);
+  if (what.accept_loss() && region->settings.durable() && waits
+      && a.source_epoch)
+    if (auto why = accept_loss(now, *row, map))
+      return answer(from, why.code, why.detail, why.hint);
   queue_.push_back(std::move(one));
+}
+
+// Unless a keeper is up after all, the row begins with the best that is left.
+failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
+                                 const shard_map& map) const {
+  auto key = key_of(row);
+  auto source = reports_.source_of(key, *map.find(key), map, false);
+  if (source && *source)
+    return {};
+  if (map.level() < map_level_heirs)
+    return {errc::conflict,
+            "the cluster's map is at level " + std::to_string(map.level())
+                + ", in which no partition goes on from an older copy",
+            "forget the nodes that are gone, then: troupectl upgrade finish"};
+  if (!source || !under_way_.is_long_stranded(now, key))
+    return {errc::conflict, "nodes have not said yet what their disks have",
+            "ask again in a few seconds"};
+  auto best = reports_.newest_remnant(key);
+  if (!best && ownerless().size() > settings_.heartbeat_facts_max)
+    return {errc::conflict,
+            "nodes tell only of the first "
+                + std::to_string(settings_.heartbeat_facts_max)
+                + " partitions that have no keeper",
+            "ask for those first"};
+  if (!best)
+    return {errc::conflict,
+            "no node that is up has anything of partition "
+                + std::to_string(key.partition),
+            "start one that has kept it; or let it begin with --empty"};
+  row.set_state_lost(true);
+  row.set_source(best->node.value);
+  row.set_source_epoch(best->epoch.value);
+  return {};
 }
 
 } // namespace troupe

@@ -31,6 +31,10 @@ public:
     return i != nodes_.end() && i->second.available()
            && shard_map::can_host(region_, i->second) && !now.has(id);
   }
+  bool is_up(node_id id) const {
+    auto i = nodes_.find(id);
+    return i != nodes_.end() && i->second.liveness == liveness::up;
+  }
   /// How a node that is there suits the partition.
   fit fit_of(node_id id, partition_id p) const {
     return troupe::fit_of(nodes_.at(id), wanted_by(region_.settings.wants, p));
@@ -59,6 +63,10 @@ public:
     auto& hosts = region_.hosts;
     return std::any_of(hosts.begin(), hosts.end(),
                        [&](node_id id) { return takes(id, now); });
+  }
+  /// Fewer disks have it than are to, and more will.
+  bool are_too_few(const keeper_set& now, std::size_t least) const {
+    return now.nodes.size() < least && any_takes(now);
   }
   /// The node keeps what another one owns, and a third could have that instead.
   bool is_to_hand_on(node_id id, const assignment& a) const {

@@ -1,8 +1,20 @@
 #include <troupe/cluster/coordinator/node_reports.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe {
+
+// A durable partition has failed there, perhaps for what that disk has, and
+// another keeper is up.
+static bool is_passed_over(const assignment& a, node_id node,
+                           const shard_map& map) {
+  return a.stage == stage::unassigned && a.target == node && !a.quarantined
+         && a.keepers && std::ranges::any_of(a.keepers->nodes, [&](node_id id) {
+              auto* other = map.node(id);
+              return id != node && other && other->liveness == liveness::up;
+            });
+}
 
 bool node_reports::heard(node_id from, log_index applied,
                          const proto::Facts& facts, const shard_map& map) {
@@ -13,6 +25,12 @@ bool node_reports::heard(node_id from, log_index applied,
   last.hanging.clear();
   for (auto& row : facts.hanging())
     last.hanging.insert(key_of(row));
+  last.loading.clear();
+  for (auto& row : facts.loading())
+    last.loading.insert(key_of(row));
+  last.remnants.clear();
+  for (auto& one : facts.remnants())
+    last.remnants[{region_id{one.region()}, one.partition()}] = one;
   std::map<node_id, std::uint32_t> lingering;
   for (auto& [to, partitions] : facts.lingering())
     lingering[node_id{to}] = partitions;
@@ -36,6 +54,8 @@ void node_reports::told(node_id from, const proto::Facts& facts,
     // [INV-KEEP-3]
     bool last = a && a->awaits_restart() && a->owner == from;
     if (a && a->keepers && !a->keepers->has(from) && !last)
+      continue;
+    if (a && is_passed_over(*a, from, map))
       continue;
     auto& all = holders_[key];
     holder next{from, epoch{row.epoch()}, unreadable.count(key) == 0};
@@ -82,6 +102,20 @@ node_id node_reports::holder_of(partition_key key, const assignment& a,
     if (one.node == wished && one.can_read)
       return wished;
   return held->second.front().node;
+}
+
+auto node_reports::newest_remnant(partition_key key) const
+    -> std::optional<holder> {
+  std::optional<holder> out;
+  std::pair<std::uint64_t, std::uint64_t> most{};
+  for (auto& [node, said] : by_node_)
+    if (auto has = said.remnants.find(key); has != said.remnants.end())
+      if (std::pair end{has->second.epoch(), has->second.number()};
+          end > most) {
+        most = end;
+        out = {node, epoch{end.first}, true};
+      }
+  return out;
 }
 
 std::optional<node_id> node_reports::source_of(partition_key key,

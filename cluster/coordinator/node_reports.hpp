@@ -30,6 +30,8 @@ public:
     facts_told told;
     std::map<node_id, std::uint32_t> lingering; // do not end, by where they go
     std::set<partition_key> hanging;            // had to begin or end by now
+    std::set<partition_key> loading;            // standbys that are not ready
+    std::map<partition_key, proto::Remnant> remnants;
   };
   struct holder {
     node_id node;
@@ -71,6 +73,9 @@ public:
   /// none: nobody.
   node_id holder_of(partition_key key, const assignment& a,
                     node_id wished = {}) const;
+  /// Of the nodes that are up, the one whose disk has the most of a durable
+  /// partition without an owner, and the epoch of its last row.
+  std::optional<holder> newest_remnant(partition_key key) const;
   /// From whom a partition without an owner gets its state: no id if that is
   /// lost, nothing while a node that may hold it has not said whether it does.
   /// `long_ago`: who has said nothing since is not waited for.

@@ -24,6 +24,7 @@ public:
   struct step {
     troupe::stage stage; // pausing or starting
     boot_time since;
+    node_id owner;
   };
   struct tally {
     std::size_t moving = 0;
@@ -36,12 +37,14 @@ public:
   /// What the partition became; null: it was cut off.
   void changed(boot_time now, partition_key key, const assignment* a) {
     auto is = [&](stage x) { return a && a->stage == x; };
-    if (is(stage::starting) && moving_.count(key) != 0)
-      closed_.erase({a->source, a->owner}); // it was paused, and came over
+    if (auto was = moving_.find(key);
+        is(stage::starting) && was != moving_.end())
+      closed_.erase(
+          {was->second.owner, a->owner}); // it was paused, and came over
     moving_.erase(key);
     stranded_.erase(key);
     if (is(stage::pausing) || is(stage::starting))
-      moving_[key] = {a->stage, now};
+      moving_[key] = {a->stage, now, a->owner};
     else if (is(stage::unassigned) && a->source_epoch)
       stranded_[key] = now;
   }
@@ -57,6 +60,9 @@ public:
     return out;
   }
 
+  const std::map<partition_key, boot_time>& stranded() const {
+    return stranded_;
+  }
   bool any_stranded() const { return !stranded_.empty(); }
   /// Since when the partition has had no owner; none: it has one.
   std::optional<boot_time> stranded_since(partition_key key) const {

@@ -62,12 +62,22 @@ void partition_host::recovered(partition_key key, epoch at) {
   update(key, [&](record& r) { r.saved = kept_state::on_disk_alone(at); });
 }
 
+static bool is_in_next_log(const assignment& a) {
+  if (!a.keepers)
+    return false;
+  return a.stage == stage::pausing
+             ? !a.awaits_restart() && a.keepers->has(a.target)
+             : a.stage == stage::starting && a.source == a.owner;
+}
+
 void partition_host::learn(partition_key key, const assignment& now) {
   if (now.owner == self_ || now.target == self_ || knows(key))
     update(key, [&](record& r) {
       bool stuck = now.quarantined && !r.now.quarantined;
-      r.now = {now.owner,  now.owner_incarnation, now.epoch, now.target,
-               now.source, now.source_epoch,      now.stage, now.quarantined};
+      r.now = {
+          now.owner,          now.owner_incarnation, now.epoch, now.target,
+          now.source,         now.source_epoch,      now.stage, now.quarantined,
+          is_in_next_log(now)};
       auto* kept = state_of(r, now.source_epoch);
       if (kept
           && (stuck || (kept->problem() && now.stage == stage::unassigned)))
@@ -124,6 +134,14 @@ void partition_host::stopped(partition_key key, epoch at,
     if (state)
       r.saved = kept_state{at, std::move(*state)};
   });
+}
+
+void partition_host::stopped_with_log(partition_key key, epoch at) {
+  if (has_actor(key, at))
+    update(key, [&](record& r) {
+      set_life(key, r, life::none);
+      r.saved = kept_state::on_disk_alone(at);
+    });
 }
 
 void partition_host::failed(partition_key key, epoch at, std::string why,
@@ -429,12 +447,16 @@ bool partition_host::drive_disk(partition_key key, record& r) {
   auto& now = r.now;
   bool leaves = now.stage == stage::pausing && now.owner == self_;
   auto at = leaves ? now.epoch : now.source_epoch;
+  if (now.in_next_log && !leaves && mine(r) && r.actor == life::none
+      && !state_of(r, at))
+    r.saved = kept_state::on_disk_alone(at);
   auto* kept = at ? state_of(r, at) : nullptr;
   if (!kept)
     return true;
   if (now.quarantined && kept->ask_to_keep())
     effects_.push_back(keep_on_disk{key, at, kept->state()});
-  bool used = leaves ? now.target != self_ : now.stage == stage::starting;
+  bool used = leaves ? now.target != self_ && !now.in_next_log
+                     : now.stage == stage::starting;
   if (!used || !kept->is_outdated() || r.ready == now.epoch)
     return true;
   bool here = leaves || now.source == self_;
@@ -462,7 +484,7 @@ void partition_host::drive_state(partition_key key, record& r) {
       continue;
     node_id to;
     if (now.stage == stage::pausing && now.epoch == kept->epoch()
-        && now.owner == self_)
+        && now.owner == self_ && !now.in_next_log)
       to = now.target;
     else if (now.stage == stage::starting && now.source == self_
              && now.source_epoch == kept->epoch())

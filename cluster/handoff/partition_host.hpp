@@ -94,6 +94,8 @@ public:
   /// The actor stopped gently and saved, or was killed (`state` empty).
   void stopped(partition_key key, epoch at,
                std::optional<partition_state> state);
+  /// A durable one stopped gently: its state is what the log here has.
+  void stopped_with_log(partition_key key, epoch at);
   /// The actor could not start, or died. `unstarted`: there was none.
   void failed(partition_key key, epoch at, std::string why,
               bool unstarted = false);
@@ -175,6 +177,7 @@ private:
     troupe::epoch source_epoch;
     troupe::stage stage = stage::unassigned;
     bool quarantined = false;
+    bool in_next_log = false; // the next owner's own disk has the state
     friend bool operator==(const place&, const place&) = default;
   };
 

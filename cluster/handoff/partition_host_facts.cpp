@@ -16,8 +16,9 @@ bool partition_host::has_fact(const record& r) const {
   if (now.stage != stage::pausing)
     return false;
   if (is_of(r.saved, now.epoch) && now.owner == self_)
-    return now.target == self_ ? r.saved->is_on_disk()
-                               : r.saved->taken_by() == now.target;
+    return now.target == self_
+               ? r.saved->is_on_disk()
+               : now.in_next_log || r.saved->taken_by() == now.target;
   return is_of(r.received, now.epoch) && now.target == self_;
 }
 

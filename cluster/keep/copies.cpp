@@ -8,8 +8,12 @@ namespace {
 
 // A shipment takes no more once it has so many bytes.
 constexpr std::size_t shipment_bytes = 1u << 20;
-// With more on its way to a node, gaps wait: new rows go behind it.
-constexpr std::size_t before_gap_bytes = 4u << 20;
+
+std::string gone_row(partition_key key, row_name last) {
+  std::string out;
+  write({row::kind::gone, key, last.epoch}, out);
+  return out;
+}
 
 } // namespace
 
@@ -27,7 +31,7 @@ void copies::leave(boot_time now, copy& whom, copy::stage next) {
 }
 
 void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
-                    node_id self, bool runs) {
+                    node_id self, bool runs, disk_counts disks) {
   auto& part = parts_[key];
   watch(key, part);
   part.learner = keepers.learner;
@@ -58,20 +62,28 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
     add(keepers.learner, false);
   // Who keeps it no longer hears so between the rows: the map may tell that
   // node of an earlier time.
-  for (auto& one : before)
-    if (one.node)
-      part.let_go.push_back(one.node);
   part.runs = runs;
+  part.complete = keepers.places() >= disks.wanted;
+  part.too_few = keepers.nodes.size() < disks.least;
+  for (auto& one : before) {
+    if (!one.node)
+      continue;
+    // A learner that takes nothing has kept what somebody has given up since.
+    if (runs && part.last.epoch && !one.counts && one.now == copy::stage::absent
+        && streams_[one.node].connected)
+      put(one.node, key, 0, gone_row(key, part.last));
+    else if (std::ranges::count(part.let_go, one.node) == 0)
+      part.let_go.push_back(one.node);
+  }
   tell_gone(key, part);
   update(key, part);
 }
 
 // To those that are connected; the others hear it later.
 void copies::tell_gone(partition_key key, part& of) {
-  if (!of.runs || !of.last.epoch || of.let_go.empty())
+  if (!of.runs || !of.complete || !of.last.epoch || of.let_go.empty())
     return;
-  std::string bytes;
-  write({row::kind::gone, key, of.last.epoch}, bytes);
+  auto bytes = gone_row(key, of.last);
   std::erase_if(of.let_go, [&](node_id node) {
     if (find(of, node))
       return true; // it keeps it again
@@ -202,7 +214,9 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
   };
   for (auto& one : misfits) {
     auto [part, copy] = copy_of(one.key);
-    if (!copy || copy->now != copy::stage::level || number < copy->since)
+    if (!copy || number < copy->since
+        || !(copy->now == copy::stage::level
+             || (copy->now == copy::stage::lacks && one.late)))
       continue;
     leave(now, *copy, one.late ? copy::stage::absent : copy::stage::lacks);
     copy->since = number;
@@ -228,42 +242,6 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
     each_warmed(
         sent.front().what.upto, [&](auto& one) { warm(one.first); }, has);
   }
-}
-
-bool copies::may_fill(const stream& to) {
-  return !to.gaps.empty() && !to.fills && to.sent_bytes < before_gap_bytes;
-}
-
-std::vector<gap> copies::take_gaps() {
-  std::vector<gap> out;
-  for (auto& [node, to] : streams_)
-    if (may_fill(to)) {
-      to.fills = true;
-      out.push_back(std::move(to.gaps.front()));
-      to.gaps.pop_front();
-    }
-  return out;
-}
-
-void copies::fill(const gap& what,
-                  const std::optional<std::vector<std::string>>& read) {
-  streams_[what.node].fills = false;
-  if (!read)
-    return;
-  auto& rows = *read;
-  auto* found = parts_.find(what.key);
-  auto* copy = found ? find(*found, what.node) : nullptr;
-  if (!copy || copy->now != copy::stage::lacks
-      || copy->since != what.shipment) // it lacks others by now
-    return;
-  copy->since = begin_shipment(streams_[what.node]);
-  if (rows.empty() && !copy->parked)
-    return ask(what.key, *found, *copy);
-  copy->now = copy::stage::level;
-  for (auto& part : rows)
-    put(what.node, what.key, &part == &rows.back() ? what.upto : 0, part);
-  put(what.node, what.key, found->last.number, copy->parked.own());
-  copy->parked.reset();
 }
 
 void copies::connected(node_id node) {
@@ -293,6 +271,8 @@ void copies::lost(boot_time now, node_id node) {
 std::vector<shipment> copies::take_shipments(boot_time now) {
   std::vector<shipment> out;
   for (auto& [node, to] : streams_)
+    pour(to);
+  for (auto& [node, to] : streams_)
     for (; !to.waiting.empty(); to.waiting.pop_front()) {
       auto& next = to.waiting.front();
       if (next.rows.empty())
@@ -310,7 +290,7 @@ bool copies::has_news() const {
   return !kept_.empty()
          || std::any_of(streams_.begin(), streams_.end(), [](auto& kv) {
               auto& all = kv.second.waiting;
-              return may_fill(kv.second)
+              return may_fill(kv.second) || may_pour(kv.second)
                      || std::any_of(all.begin(), all.end(), [](auto& one) {
                           return !one.rows.empty();
                         });

@@ -32,7 +32,7 @@ struct shipment {
 struct misfit {
   partition_key key;
   std::vector<row_name> has; // the newest row of each epoch; none: nothing
-  bool late = false;         // it knows of a later owner
+  bool late = false;         // it knows of a later owner, or has kept more
 };
 
 /// A node that lacks rows of a partition, up to the one with this number.
@@ -42,6 +42,15 @@ struct gap {
   std::vector<row_name> has;
   std::uint64_t upto = 0;
   std::uint64_t shipment = 0; // that did not fit
+};
+
+/// How many disks are to have a partition.
+struct disk_counts {
+  /// With fewer, even a slow one is waited for.
+  std::size_t least = 1;
+  /// With so many others one that was dropped deletes its copy. Until then it
+  /// may come back, and lack little.
+  std::size_t wanted = region_settings::copies;
 };
 
 /// How far the rows of the partitions that a node owns have come: on its disk,
@@ -57,7 +66,7 @@ public:
   /// partition that this node owns, and each time when that changes.
   /// `runs`: nobody starts from what another node has any more.
   void assign(boot_time now, partition_key key, const keeper_set& keepers,
-              node_id self, bool runs);
+              node_id self, bool runs, disk_counts disks = {});
   /// It is another node's.
   void drop(partition_key key);
 
@@ -83,9 +92,9 @@ public:
   /// As in `disk_paces`: this node's disk, or that of another.
   void wrote(node_id node, boot_time took) { paces_.wrote(node, took); }
   bool is_slow(node_id node) const { return paces_.is_slow(node); }
-  /// What the gap lacked, in parts. None: it cannot be read.
-  void fill(const gap& what,
-            const std::optional<std::vector<std::string>>& rows);
+  /// What the gap lacked, in parts. None: it cannot be read. Much of it leaves
+  /// as the node takes it, so that new rows of others do not wait behind it.
+  void fill(const gap& what, std::optional<std::vector<std::string>> rows);
 
   /// There is a session with this node, a new one.
   void connected(node_id node);
@@ -108,8 +117,8 @@ public:
   /// Partitions whose keepers should be others: nodes that have said nothing
   /// since before that time though it waits for them, or that have `gone`, or
   /// whose disks are much slower than others; a learner that has all and is
-  /// waited for; an owner that is none of them.
-  /// Said again after a second.
+  /// waited for, or that is silent for ten times as long; an owner that is none
+  /// of them. Said again after a second.
   std::vector<finding> look(boot_time now, boot_time before,
                             const std::function<bool(node_id)>& gone);
 
@@ -136,7 +145,9 @@ private:
     std::vector<node_id> let_go; // not told yet
     node_id learner;
     bool runs = false;
-    bool listed = false; // this node is a keeper, by the map
+    bool listed = false;   // this node is a keeper, by the map
+    bool complete = false; // nobody who was let go is needed again
+    bool too_few = false;  // keepers
     boot_time told{0};
     boot_time rests{0}; // since when all is kept
     bool said = true;   // that it is
@@ -152,6 +163,12 @@ private:
     boot_time sent;
     load what;
   };
+  struct filling {
+    gap what;
+    std::vector<std::string> parts;
+    std::size_t next = 0;  // of them
+    std::size_t bytes = 0; // from there on
+  };
   struct stream { // to one node
     bool connected = false;
     std::uint64_t next = 1;
@@ -159,6 +176,7 @@ private:
     std::size_t sent_bytes = 0; // that it has not said to have
     bool fills = false;         // a gap
     std::deque<gap> gaps;       // the next ones
+    std::deque<filling> read;   // for gaps, and not sent yet
     std::size_t last_bytes = 0; // of a shipment: the next will be like it
     std::size_t last_rows = 0;
     std::deque<load> waiting;
@@ -167,6 +185,9 @@ private:
 
   static copy* find(part& in, node_id node);
   static bool may_fill(const stream& to);
+  static bool may_pour(const stream& to);
+  void pour(stream& to);
+  void end_fill(filling& from, part& of, copy& whom);
   void watch(partition_key key, part& of);
   template <class F>
   void each_watched(F f);

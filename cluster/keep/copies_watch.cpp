@@ -57,17 +57,23 @@ auto copies::take_resting(boot_time now)
 std::vector<finding> copies::look(boot_time now, boot_time before,
                                   const std::function<bool(node_id)>& gone) {
   constexpr boot_time again = std::chrono::seconds{1};
+  // One that is behind but goes on has much to do, as others would.
+  auto is_silent = [&](node_id node, boot_time since) {
+    auto& to = streams_.at(node);
+    return !to.sent.empty() && std::max(to.sent.front().sent, to.heard) < since;
+  };
+  // Nothing waits for a learner that lacks much, but it holds the only place.
+  auto long_ago = now - 10 * (now - before);
   auto is_missed = [&](const part& of, const copy& one) {
-    if (paces_.is_slow(one.node))
+    if (!one.counts)
+      return one.now == copy::stage::absent ? one.away < long_ago
+                                            : is_silent(one.node, long_ago);
+    if (paces_.is_slow(one.node) && !of.too_few)
       return true;
     if (one.kept >= of.on_disk)
       return false;
-    if (one.now != copy::stage::level)
-      return one.away < before || gone(one.node);
-    // One that is behind but goes on has much to do, as others would.
-    auto& to = streams_.at(one.node);
-    return !to.sent.empty()
-           && std::max(to.sent.front().sent, to.heard) < before;
+    return one.now == copy::stage::level ? is_silent(one.node, before)
+                                         : one.away < before || gone(one.node);
   };
   if (paces_.look(now))
     for (auto& [key, part] : parts_)
@@ -82,12 +88,19 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     finding what{key, {}, false};
     for (auto& copy : part.copies) {
       bool level = copy.now == copy::stage::level;
+      // It was not waited for while its disk was slow.
+      if (level && copy.kept > 0
+          && (part.too_few || !paces_.is_slow(copy.node)))
+        copy.counts = true;
       if (copy.node == part.learner)
         what.level = level && copy.counts && copy.kept >= part.kept;
-      if (copy.counts && is_missed(part, copy))
+      if (copy.counts && copy.now == copy::stage::absent
+          && streams_.at(copy.node).connected)
+        what.refuses = copy.node;
+      if (is_missed(part, copy))
         what.missed.push_back(copy.node);
     }
-    if (part.listed && what.missed.empty() && !what.level)
+    if (part.listed && what.missed.empty() && !what.level && !what.refuses)
       return;
     part.told = now;
     out.push_back(std::move(what));

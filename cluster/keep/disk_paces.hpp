@@ -9,7 +9,7 @@
 namespace troupe::keep {
 
 /// Which nodes' disks have been much slower than the fastest for a while: ten
-/// times for ten seconds.
+/// times for ten seconds. One that has written nothing for as long is not.
 class disk_paces {
 public:
   /// The node's disk took so long for what it was given at once.
@@ -22,11 +22,17 @@ public:
                                 : mean + (took - mean) / 16;
     one.seen += one.seen < some;
     ++one.writes;
+    one.heard = boot_time{0};
   }
 
   /// True: some disk is slow.
   bool look(boot_time now) {
     bool any = false;
+    for (auto& [node, one] : all_)
+      if (one.heard == boot_time{0})
+        one.heard = now;
+    std::erase_if(
+        all_, [&](auto& one) { return now - one.second.heard > long_enough; });
     auto fastest = boot_time::max();
     for (auto& [node, one] : all_)
       fastest = std::min(fastest, one.mean);
@@ -60,6 +66,7 @@ private:
     boot_time mean{0};  // of the last writes
     bool slow = false;  // said
     boot_time since{0}; // that it was as said, last; zero: never looked at
+    boot_time heard{0}; // of a write, last; zero: since the last look
     int writes = 0;     // since then
     int seen = 0;       // of the first ones
   };

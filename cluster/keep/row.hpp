@@ -86,6 +86,9 @@ bool each_row(std::string_view rows, Use use, Warm... warm) {
   return true;
 }
 
+/// Of the events of one message: a row travels in one frame, with some others.
+inline constexpr std::size_t events_bytes_max = 224u << 20;
+
 /// So much of a state is written at once: others' rows wait for no more.
 inline constexpr std::size_t piece_bytes = 256u << 10;
 

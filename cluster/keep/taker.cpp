@@ -56,6 +56,9 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
   if (what.what == row::kind::ask)
     return part.has.last() == name ? verdict::skip : verdict::misfit;
   if (what.what == row::kind::events) {
+    if (what.epoch > part.has.last().epoch && what.number > 1
+        && what.number <= part.has.kept())
+      return verdict::late; // its owner lacks what was kept
     if (auto fits = part.has.check(what); fits != fit::next)
       return fits == fit::known ? verdict::skip : verdict::misfit;
     part.has.add(what);

@@ -12,22 +12,17 @@ namespace troupe::keep {
 /// What the owner of a partition knows of those that keep it.
 struct finding {
   partition_key key;
-  std::vector<node_id> missed; // that its answers wait for
+  std::vector<node_id> missed; // that its answers wait for; a silent learner
   bool level = false;          // the learner has all
+  node_id refuses = {}; // a keeper: it has kept more, or knows of a later owner
 };
 
-/// Of too many keepers the one goes of which this is greatest, beside all of
-/// them.
-using unfitness =
-    std::function<std::size_t(node_id, const std::vector<node_id>&)>;
-
 /// The keepers that the owner of a partition wishes for, once it `runs` itself
-/// among them. None: it has them. [INV-KEEP-8]
-inline std::optional<keeper_set> wish(const keeper_set& now, node_id owner,
-                                      bool runs, const finding& what,
-                                      std::size_t least,
-                                      const std::function<bool(node_id)>& stays,
-                                      const unfitness& unfit) {
+/// among them. None: it has them. They may be too many: who goes then is the
+/// leader's choice. [INV-KEEP-8]
+inline std::optional<keeper_set>
+wish(const keeper_set& now, node_id owner, bool runs, const finding& what,
+     std::size_t least, const std::function<bool(node_id)>& stays) {
   auto next = now;
   auto& nodes = next.nodes;
   auto add = [&](node_id node) {
@@ -51,10 +46,6 @@ inline std::optional<keeper_set> wish(const keeper_set& now, node_id owner,
     next.learner = {};
   drop(missed, least);
   drop([&](node_id x) { return !stays(x); }, region_settings::copies);
-  while (nodes.size() > region_settings::copies)
-    nodes.erase(std::ranges::max_element(nodes, {}, [&](node_id x) {
-      return x == owner ? 0 : 1 + unfit(x, nodes);
-    }));
   if (nodes == now.nodes && next.learner == now.learner)
     return std::nullopt;
   return next;

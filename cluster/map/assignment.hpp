@@ -26,6 +26,8 @@ struct keeper_set {
   node_id learner; // is to become one; none: nobody
   log_index changed_at;
 
+  /// Those that have a copy, or get one.
+  std::size_t places() const { return nodes.size() + (learner ? 1 : 0); }
   bool has(node_id node) const {
     return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
   }

@@ -157,8 +157,12 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
     event.set_to(owner->id.value);
     event.set_to_name(owner->name);
     if (row.state_lost()) {
-      emit(ctx, proto::EVENT_KIND_STATE_LOST, row, *a);
+      auto& lost = emit(ctx, proto::EVENT_KIND_STATE_LOST, row, *a);
       a->keepers.reset(); // nothing of before is waited for
+      if (node_id has{row.source()}; has && level_ >= map_level_heirs) {
+        lost.set_text("it goes on from the older copy on " + name_of(has));
+        a->keepers = keeper_set{{has}, {}, ctx.at};
+      }
     }
     a->stage = stage::starting;
     a->owner = owner->id;

@@ -78,6 +78,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   watch_handlers(now);
   watch_lease(now);
   watch_disks(now);
+  watch_stranded(now);
   announce_all(now);
   if (departure_)
     if (auto step = departure_->tick(now, *this))

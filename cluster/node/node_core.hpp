@@ -89,6 +89,18 @@ public:
   void waits_for_disk(boot_time now, region_id region, node_id keeper);
   /// What this node's program names, for the leader.
   void names_keys(named_keys::fingerprints keys) { keys_ = std::move(keys); }
+  /// The same: partitions that are not to move here before their standbys have
+  /// loaded them.
+  void loads(std::vector<partition_key> keys) { loading_ = std::move(keys); }
+  const std::vector<partition_key>& loading() const { return loading_; }
+  /// Durable partitions that have had no owner for so long, and of which no
+  /// keeper is up, or this one lacks the last epoch; `heartbeat_facts_max` at
+  /// most.
+  std::vector<partition_key> stranded(boot_time now, boot_time since) const;
+  /// What this node's disk has of those, for the leader.
+  void has_remnants(std::vector<proto::Remnant> all) {
+    remnants_ = std::move(all);
+  }
   /// Nodes whose programs name others, as the leader last said.
   const named_keys::others& other_keys() const { return other_keys_; }
   /// The session with a node ended: what was not acknowledged is lost. Streams
@@ -246,6 +258,7 @@ private:
   void watch_handlers(boot_time now);
   void watch_lease(boot_time now);
   void watch_disks(boot_time now);
+  void watch_stranded(boot_time now);
   void local_event(boot_time now, proto::Event event);
 
   void on(boot_time now, node_id from, const proto::Heartbeat& beat);
@@ -281,12 +294,16 @@ private:
   };
   std::map<std::pair<region_id, node_id>, blockage> blocked_;
   boot_time started_at_;
-  boot_time counted_;           // raft's ticks, up to here
-  boot_time next_tick_;         // when it is due
-  bool beat_ = false;           // the leader's, since its last tick
-  boot_time keep_again_{0};     // states for which there was no room
-  std::size_t published_ = 0;   // partitions, since `took`
-  std::vector<node_id> missed_; // by the leader, when it last said
+  boot_time counted_;            // raft's ticks, up to here
+  boot_time next_tick_;          // when it is due
+  bool beat_ = false;            // the leader's, since its last tick
+  boot_time keep_again_{0};      // states for which there was no room
+  std::size_t published_ = 0;    // partitions, since `took`
+  std::vector<node_id> missed_;  // by the leader, when it last said
+  std::set<region_id> stranded_; // as was told
+  boot_time look_at_stranded_{0};
+  std::vector<proto::Remnant> remnants_;
+  std::vector<partition_key> loading_;
   named_keys::fingerprints keys_;
   named_keys::others other_keys_;
   std::size_t states_open_ = 0;

@@ -297,7 +297,11 @@ void node_core::actor_started(boot_time now, partition_key key, epoch at) {
 
 void node_core::actor_stopped(boot_time now, partition_key key, epoch at,
                               std::optional<partition_state> state) {
-  host_.stopped(key, at, std::move(state));
+  auto* region = map_.region(key.region);
+  if (state && region && region->settings.durable())
+    host_.stopped_with_log(key, at);
+  else
+    host_.stopped(key, at, std::move(state));
   pump(now);
 }
 

@@ -1,5 +1,9 @@
-// Which disks the answers of durable partitions here wait for.
+// Which disks durable partitions wait for: to answer, or to start.
 #include <troupe/cluster/node/node_core.hpp>
+
+#include <algorithm>
+
+#include <troupe/cluster/text.hpp>
 
 namespace troupe {
 
@@ -32,6 +36,65 @@ void node_core::watch_disks(boot_time now) {
     local_event(now, std::move(event));
     return true;
   });
+}
+
+std::vector<partition_key> node_core::stranded(boot_time now,
+                                               boot_time since) const {
+  auto is_up = [&](node_id id) {
+    auto* node = map_.node(id);
+    return node && node->liveness == liveness::up;
+  };
+  std::vector<partition_key> out;
+  for (auto& [key, at] : coordinator_.ownerless()) {
+    if (out.size() == config_.settings.heartbeat_facts_max)
+      break;
+    auto* a = now - at >= since ? map_.find(key) : nullptr;
+    if (!a || !map_.region(key.region)->settings.durable())
+      continue;
+    // An earlier copy of its disk may have been put back.
+    if (!a->keepers || std::ranges::none_of(a->keepers->nodes, is_up)
+        || (a->keepers->has(config_.self)
+            && !host_.has_state(key, a->source_epoch)))
+      out.push_back(key);
+  }
+  return out;
+}
+
+// Without a lease the map may be old, and no partition could start anyway.
+void node_core::watch_stranded(boot_time now) {
+  if (now < look_at_stranded_ || now >= lease_.end())
+    return;
+  look_at_stranded_ = now + std::chrono::seconds{1};
+  struct waiting {
+    std::size_t partitions = 0;
+    std::set<std::string> keepers;
+  };
+  std::map<region_id, waiting> all;
+  for (auto key : stranded(now, config_.settings.move_step)) {
+    auto& a = *map_.find(key);
+    if (a.quarantined || a.parked)
+      continue;
+    ++all[key.region].partitions;
+    if (a.keepers)
+      for (auto id : a.keepers->nodes)
+        all[key.region].keepers.insert(map_.name_of(id));
+  }
+  std::erase_if(stranded_, [&](region_id id) { return !all.contains(id); });
+  for (auto& [id, one] : all) {
+    if (!stranded_.insert(id).second)
+      continue;
+    proto::Event event;
+    event.set_kind(proto::EVENT_KIND_STRANDED);
+    event.set_region(map_.region(id)->settings.name);
+    event.set_text(std::to_string(one.partitions)
+                   + " partitions are on no disk of a node that is up"
+                   + (one.keepers.empty()
+                          ? ""
+                          : "; they are kept by "
+                                + list_of(std::vector<std::string>{
+                                    one.keepers.begin(), one.keepers.end()})));
+    local_event(now, std::move(event));
+  }
 }
 
 } // namespace troupe

@@ -168,11 +168,16 @@ void node_core::heartbeat(boot_time now) {
       host_.next_facts(config_.settings.heartbeat_facts_max);
   for (auto& [to, partitions] : host_.lingering(now, std::chrono::seconds{1}))
     (*beat.mutable_facts()->mutable_lingering())[to.value] = partitions;
-  for (auto key : host_.hanging(now, config_.settings.stop_deadline)) {
-    auto& row = *beat.mutable_facts()->add_hanging();
+  auto name = [](proto::PartitionRow& row, partition_key key) {
     row.set_region(key.region.value);
     row.set_partition(key.partition);
-  }
+  };
+  for (auto key : host_.hanging(now, config_.settings.stop_deadline))
+    name(*beat.mutable_facts()->add_hanging(), key);
+  for (auto key : loading_)
+    name(*beat.mutable_facts()->add_loading(), key);
+  for (auto& one : remnants_)
+    *beat.mutable_facts()->add_remnants() = one;
   if (tells_any(beat.facts()))
     lease_.tells_news();
   beat.set_last(retired_);

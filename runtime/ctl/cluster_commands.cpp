@@ -78,6 +78,7 @@ struct move_options {
   std::uint32_t partition = 0;
   std::string to;
   bool empty = false;
+  bool accept_loss = false;
   bool wait = false;
 };
 
@@ -103,6 +104,8 @@ std::string request_move(session& with, const move_options& wish) {
               {"to", wish.to}};
     if (wish.empty) // nodes of an earlier release do not know it
       body["empty"] = true;
+    if (wish.accept_loss)
+      body["accept_loss"] = true;
     return with.post_text("/v1/moves", to_text(body));
   } catch (const failure& why) {
     if (!why.what.starts_with("refused: "))
@@ -146,6 +149,10 @@ void add_move(CLI::App& app, session& with) {
   x->add_flag(
       "--empty", options->empty,
       "Let a quarantined partition begin without the state that it had");
+  x->add_flag("--accept-loss", options->accept_loss,
+              "Let a durable partition whose disks are gone go on from the "
+              "newest copy that is left")
+      ->excludes("--empty");
   add_wait(*x, options->wait, "it is done");
   x->callback([&with, options] { move(with, *options); });
 }

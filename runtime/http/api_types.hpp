@@ -256,6 +256,7 @@ struct move_request {
   partition_id partition = 0;
   std::string to;
   bool empty = false; // without its state, which a quarantined one may have
+  bool accept_loss = false; // durable: from an older copy, if no keeper is up
 };
 
 /// A move that is committed and goes on by itself.

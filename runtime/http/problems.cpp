@@ -67,6 +67,13 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
   }
 }
 
+std::string any_of_names(const std::vector<std::string>& names) {
+  std::string out;
+  for (auto& name : names)
+    out += (out.empty() ? "" : " or ") + name;
+  return out;
+}
+
 void add_partitions(std::vector<problem>& to, const region_view& region) {
   std::uint32_t free = 0;
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
@@ -76,7 +83,9 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
     if (p.quarantined)
       to.push_back(problem_of(region.region, p));
     else if (p.parked && !p.unmet.empty())
-      continue; // see add_unmet
+      continue;                  // see add_unmet
+    else if (!p.keepers.empty()) // its last owner may be none of them
+      waits[any_of_names(p.keepers)].push_back(p.partition);
     else if (!p.state_on.empty())
       waits[p.state_on].push_back(p.partition);
     else
@@ -88,10 +97,10 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
                       + region.region + " wait for what " + node
                       + " has on its disk",
                   "start " + node
-                      + "; only if that disk is gone for good, begin each "
-                        "empty: troupectl move "
+                      + "; only if that disk is gone for good, let each go on "
+                        "from an older copy: troupectl move "
                       + region.region + " " + std::to_string(partitions.front())
-                      + " --to NODE --empty"});
+                      + " --to NODE --accept-loss; without one, --empty"});
   if (free > 0 && region.hosts.empty())
     to.push_back({false, "region " + region.region + " is in no node's program",
                   "start one that hosts it, unless it is of no use any more"});

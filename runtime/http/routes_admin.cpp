@@ -45,16 +45,27 @@ result<move_request> parse_move(const api_call& call) {
     return members.error();
   for (auto& [name, raw] : *members)
     if (name != "region" && name != "partition" && name != "to"
-        && name != "empty")
+        && name != "empty" && name != "accept_loss")
+      return api_error{
+          api_errc::malformed, "the body has an unknown member \"" + name + '"',
+          "it takes region, partition, to, and empty or accept_loss"};
+  move_request out;
+  for (auto [name, flag] : {std::pair{"empty", &out.empty},
+                            std::pair{"accept_loss", &out.accept_loss}}) {
+    auto said = members->find(name);
+    if (said == members->end())
+      continue;
+    if (said->second != "true" && said->second != "false")
       return api_error{api_errc::malformed,
-                       "the body has an unknown member \"" + name + '"',
-                       "it takes region, partition, to and empty"};
-  auto empty = members->find("empty");
-  if (empty != members->end() && empty->second != "true"
-      && empty->second != "false")
+                       '"' + std::string{name} + "\" is "
+                           + std::string{said->second},
+                       "write true or false"};
+    *flag = said->second == "true";
+  }
+  if (out.empty && out.accept_loss)
     return api_error{api_errc::malformed,
-                     "\"empty\" is " + std::string{empty->second},
-                     "write true or false"};
+                     R"(the body says both "empty" and "accept_loss")",
+                     "choose one: without any state, or with an older one"};
   auto region = json_string(*members, "region");
   if (!region)
     return region.error();
@@ -74,9 +85,10 @@ result<move_request> parse_move(const api_call& call) {
                        R"(add "partition": P)"};
     return partition.error();
   }
-  return move_request{std::move(*region), std::get<partition_id>(*partition),
-                      std::move(*to),
-                      empty != members->end() && empty->second == "true"};
+  out.region = std::move(*region);
+  out.partition = std::get<partition_id>(*partition);
+  out.to = std::move(*to);
+  return out;
 }
 
 milliseconds post_move(api_call& call, respond done) {
@@ -85,8 +97,8 @@ milliseconds post_move(api_call& call, respond done) {
     done(to_answer(request.error()));
     return {};
   }
-  bool empty = request->empty; // what it had is lost
-  if (auto no = empty ? refusal_of(call, role::admin) : std::nullopt) {
+  bool loses = request->empty || request->accept_loss;
+  if (auto no = loses ? refusal_of(call, role::admin) : std::nullopt) {
     done(to_answer(*no));
     return {};
   }

@@ -168,6 +168,12 @@ keep::outline event_log::names(partition_key key) const {
   return chain ? chain->names : keep::outline{};
 }
 
+std::uint64_t event_log::bytes(partition_key key) const {
+  std::lock_guard guard{mutex_};
+  auto* chain = book_.find(key);
+  return chain ? chain->state.bytes + chain->rows_bytes : 0;
+}
+
 // What `read` reads may move to the end of the log meanwhile: then it is there.
 template <class F>
 auto event_log::read_whole(partition_key key, F read) const {

@@ -56,6 +56,8 @@ public:
   std::vector<partition_key> partitions() const;
   /// The names of the partition's rows.
   keep::outline names(partition_key key) const;
+  /// Of its state and the rows behind it.
+  std::uint64_t bytes(partition_key key) const;
   /// The newest one.
   keep::row_name last(partition_key key) const;
 

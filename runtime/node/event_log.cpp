@@ -100,6 +100,15 @@ std::optional<log_line> line_of(const proto::Event& x) {
     return log_line{level_enum::info, "region " + in_quotes(x.region())
                                           + ": answers no longer wait for "
                                           + for_people(x.to_name())};
+  case proto::EVENT_KIND_STRANDED:
+    return log_line{level_enum::err,
+                    "region " + in_quotes(x.region()) + more(x.text())
+                        + "; 'troupectl health' says what to do"};
+  case proto::EVENT_KIND_STATE_LOST:
+    return log_line{level_enum::warn,
+                    "region " + in_quotes(x.region()) + ", partition "
+                        + std::to_string(x.partition())
+                        + " has lost its newest events" + more(x.text())};
   case proto::EVENT_KIND_OVERRUN:
     return log_line{level_enum::warn,
                     "region " + in_quotes(x.region()) + ", partition "
@@ -172,9 +181,12 @@ void event_log::add(const proto::Event& event, boot_time now) {
     if (event.text().ends_with(wished_elsewhere)) // other processes run them
       return;
     return add_to(event, now);
-  case proto::EVENT_KIND_STATE_LOST:
   case proto::EVENT_KIND_DEAD_LETTER:
     return add_to(event, now);
+  case proto::EVENT_KIND_STATE_LOST:
+    if (event.text().empty()) // all of it
+      return add_to(event, now);
+    [[fallthrough]];
   default:
     if (auto line = line_of(event))
       lines_.push_back(std::move(*line));

@@ -110,6 +110,7 @@ void http_backend::move(const http::caller& by, http::move_request request,
   what.mutable_move()->set_region(request.region);
   what.mutable_move()->set_partition(request.partition);
   what.mutable_move()->set_to(request.to);
+  what.mutable_move()->set_accept_loss(request.accept_loss);
   if (auto found = node_.map.find(request.region))
     if (request.partition < found->partitions.size()) {
       auto& a = found->partitions[request.partition];

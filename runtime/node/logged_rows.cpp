@@ -16,6 +16,10 @@ keep::outline logged_rows::names(partition_key key) const {
   return events_ ? events_->names(key) : keep::outline{};
 }
 
+std::uint64_t logged_rows::bytes(partition_key key) const {
+  return events_ ? events_->bytes(key) : 0;
+}
+
 std::optional<std::vector<std::string>>
 logged_rows::behind(partition_key key, const std::vector<keep::row_name>& has,
                     std::uint64_t upto) const {

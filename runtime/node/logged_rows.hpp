@@ -13,6 +13,7 @@ public:
   std::vector<partition_key> partitions() const override;
   keep::row_name last(partition_key key) const override;
   keep::outline names(partition_key key) const override;
+  std::uint64_t bytes(partition_key key) const override;
   std::optional<std::vector<std::string>>
   behind(partition_key key, const std::vector<keep::row_name>& has,
          std::uint64_t upto) const override;

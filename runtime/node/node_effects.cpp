@@ -22,6 +22,7 @@ void node::impl::look_for_room(bool log_starved) {
 void node::impl::ticked(const node_core& core, boot_time late) {
   auto now = boot_now();
   late_.observe(in_seconds(late));
+  loading_.set(static_cast<double>(core.loading().size()));
   if (late > quorum_patience(options_.settings))
     awake_since_ = now; // it heard nobody, which says nothing of them
   mirror_.update(core, now, awake_since_);

@@ -104,6 +104,9 @@ public:
   event_feed events_{metrics_};
   handler_failures failures_{metrics_};
   feed_watch feeds_{metrics_};
+  metrics::gauge& loading_ = metrics_.level(
+      "troupe_standbys_loading",
+      "standbys of large durable partitions that are not ready yet");
   metrics::histogram& late_ = metrics_.distribution(
       "troupe_coordinator_late_seconds",
       "by which the coordinator ran later than each tick: the machine is busy",

@@ -119,7 +119,17 @@ troupe::stage region::stage(partition_id p) const {
 }
 
 void region::move(partition_id p, std::size_t to) const {
+  ask_to_move(p, to, false);
+}
+
+void region::accept_loss(partition_id p, std::size_t to) const {
+  ask_to_move(p, to, true);
+}
+
+void region::ask_to_move(partition_id p, std::size_t to,
+                         bool accept_loss) const {
   proto::CommandRequest what;
+  what.mutable_move()->set_accept_loss(accept_loss);
   what.mutable_move()->set_region(name_);
   what.mutable_move()->set_partition(p);
   what.mutable_move()->set_to(all_->at(to).name);

@@ -194,7 +194,7 @@ void cluster::impl::settle() {
     });
   };
   constexpr auto moment = std::chrono::milliseconds{20};
-  for (;;) {
+  for (bool had_time = false;;) {
     run_until_calm();
     proto::CommandRequest what;
     what.mutable_plan();
@@ -205,12 +205,16 @@ void cluster::impl::settle() {
         throw timed_out{"the cluster did not settle within "
                         + to_text(options_.patience) + ": a plan waits for "
                         + plan.waiting_for() + "\n" + picture()};
+      had_time = false;
       run_for(moment);
       continue;
     }
-    // What could be balanced and is not begun by then nobody begins.
-    if (!plan.moves().empty())
+    // What could be balanced, and by then is neither begun nor waits for a
+    // copy, nobody begins.
+    if (!plan.moves().empty() && !std::exchange(had_time, true)) {
       run_for(moment);
+      continue;
+    }
     // Whoever never stops sending is not waited for.
     run_while([&] { return !calm() || busy(); }, moment * 10);
     if (!calm())

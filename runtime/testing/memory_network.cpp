@@ -4,6 +4,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/link/outbox.hpp>
+#include <troupe/cluster/link/settings.hpp>
 
 namespace troupe::testing {
 
@@ -285,7 +286,9 @@ link::send_result memory_link::send(node_id to, const link::outgoing_frame& x) {
   auto i = sessions_.find(to);
   if (i == sessions_.end())
     return send_result::unknown_peer;
-  if (x.size > net_.what_.frame_bytes_max)
+  if (x.size > (x.how == link::frame_class::reserved
+                    ? link::frame_bytes_limit
+                    : net_.what_.frame_bytes_max))
     return send_result::too_large;
   auto& with = i->second;
   if (x.how == link::frame_class::control) {

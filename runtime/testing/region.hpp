@@ -99,6 +99,9 @@ public:
   void move(const std::string& key, std::size_t to) const {
     move(partition_of(key), to);
   }
+  /// The same for a durable one of which no keeper is up: it goes on from the
+  /// newest copy that is left, as with `troupectl move --accept-loss`.
+  void accept_loss(partition_id p, std::size_t to) const;
 
 private:
   friend class cluster;
@@ -107,6 +110,7 @@ private:
 
   static std::string name_key(std::string key) { return key; }
   static to_partition name_key(to_partition key) { return key; }
+  void ask_to_move(partition_id p, std::size_t to, bool accept_loss) const;
   void send(std::size_t node, caf::message what) const;
   answer send_request(std::size_t node, caf::message what) const;
 

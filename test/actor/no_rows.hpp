@@ -6,6 +6,7 @@ namespace troupe::test {
 
 /// A disk that has nothing of durable partitions, and never ends a write.
 struct no_rows : keep::row_port {
+  std::uint64_t bytes(partition_key) const override { return 0; }
   void write(std::vector<std::string>, std::function<void()>) override {}
   std::vector<partition_key> partitions() const override { return {}; }
   keep::row_name last(partition_key) const override { return {}; }

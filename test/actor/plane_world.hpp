@@ -126,6 +126,9 @@ public:
       case partition_report::kind::unsaved:
         reports.push_back("unsaved" + at);
         break;
+      case partition_report::kind::loaded:
+        reports.push_back("loaded");
+        break;
       case partition_report::kind::behind:
         reports.push_back("behind" + at);
       }

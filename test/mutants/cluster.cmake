@@ -285,7 +285,7 @@ mutant(next_owner_of_events_has_the_same_epoch model_keep
       a->epoch = epoch{ctx.at.value};]==])
 mutant(replaced_owner_is_listened_to model_keep cluster/keep/taker.cpp
   "if (part.owner != from)" "if (false)")
-mutant(replaced_owner_writes_on model_keep cluster/keep/taker.cpp
+mutant(replaced_owner_writes_on unit_keep cluster/keep/taker.cpp
   "part.at > what.epoch && part.owner != self" "false")
 mutant(own_events_on_their_way_are_forgotten model_keep cluster/keep/taker.cpp
   "    part.has.add(what);
@@ -297,8 +297,8 @@ mutant(event_fits_behind_any_other model_keep cluster/keep/outline.cpp
   "epoch_of(what.number - 1) != what.before" "false")
 mutant(learner_has_what_it_had_before model_keep cluster/keep/copies.cpp
   "one.since = begin_shipment(to);" "(void)begin_shipment(to);")
-mutant(learner_gets_what_it_lacked_before model_keep cluster/keep/copies.cpp
-  "copy->since != what.shipment" "false")
+mutant(learner_gets_what_it_lacked_before model_keep
+  cluster/keep/copies_gaps.cpp "copy->since != what.shipment" "false")
 mutant(learner_that_has_all_is_not_waited_for model_keep
   cluster/keep/copies.cpp
   "copy->counts = copy->counts || (upto > 0 && !paces_.is_slow(by));" ";")
@@ -334,9 +334,30 @@ mutant(state_has_what_may_be_undone actor_durable actors/partition/journal.cpp
     to_->write_state(owner_.key(), upto, state, false);
   });]==]
   "  to_->write_state(owner_.key(), {last_, number_}, state, false);"
-  "*whatever happened*")
+  "*saves nothing that others lack*")
 mutant(killed_owner_does_what_waited actor_durable
   actors/partition/partition_events.cpp "if (!killed_) //" "//" "*never kept*")
+mutant(new_standby_begins_empty actor_durable
+  actors/partition/partition_events.cpp "if (!aside_->events->is_ahead())"
+  "if (false)" "*does not begin empty*")
+mutant(moves_wait_for_no_copy actor_durable
+  cluster/coordinator/coordinator_placement.cpp
+  "to == planned && awaits_copy(b, key, to)" "false" "*copy first*")
+mutant(moves_wait_for_no_standby actor_durable
+  cluster/coordinator/coordinator_keepers.cpp "*a.keepers, loads)"
+  "*a.keepers, false)" "*no state travels*")
+mutant(owner_stops_before_all_is_kept actor_durable
+  actors/partition/partition_life.cpp "  if (!is_kept())
+" "  if (false)
+" "*before_stop*")
+mutant(places_end_with_their_owner actor_durable actors/partition/journal.cpp
+  "passed_places_ || place" "false" "*repeats no message*")
+mutant(oldest_remnant_is_taken actor_durable
+  cluster/coordinator/node_reports.cpp "end > most" "!out" "*accepts the loss*")
+mutant(silent_learner_stays actor_durable cluster/keep/copies_watch.cpp
+  "now - 10 * (now - before)" "boot_time{-1}" "*makes room*")
+mutant(first_answer_has_one_copy actor_durable actors/coordinator/known_here.cpp
+  "map.keepers_min(region))" "0)" "*very first answer*")
 mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
   "found && found->runs" "found" "*rows of a start*")
 
@@ -471,7 +492,7 @@ mutant(closed_way_is_tried_at_once sim_cluster
   cluster/coordinator/coordinator*.cpp "*moves to balance between*")
 mutant(way_stays_closed_when_one_comes_over unit_coordinator
   cluster/coordinator/partitions_under_way.hpp
-  "      closed_.erase({a->source, a->owner});" ";"
+  "{was->second.owner, a->owner}" "{node_id{}, node_id{}}"
   test/unit/coordinator/partitions_under_way_test.cpp "*until one comes over*")
 mutant(state_without_an_owner_goes_as_planned sim_cluster
   cluster/coordinator/coordinator_placement.cpp
@@ -541,9 +562,8 @@ mutant(confirmation_of_another_epoch_counts unit_coordinator
   "*about another epoch or stage*")
 mutant(failure_of_another_epoch_counts unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
-  [==[a->epoch.value == row.epoch()
-                                             && a->stage != stage::unassigned]==]
-  "a->stage != stage::unassigned"
+  "a->epoch.value != row.epoch() || a->stage == stage::unassigned"
+  "a->stage == stage::unassigned"
   "*about another epoch or stage*")
 mutant(confirmed_to_a_target_that_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
@@ -1061,7 +1081,7 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
   "if (!anew && was_thought_to_restart(node))" "if (false)"
   "*is not asked for another*")
 mutant(who_leaves_takes_copies_along actor_durable cluster/node/departure.cpp
-  "out += kept(core, region);" "" "*hands on what it keeps*")
+  "out += kept(core, region);" "" "*keeps what others own*")
 mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
   "+ needed(core, region)" ""
   "*who leaves stays until*")

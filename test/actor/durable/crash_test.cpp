@@ -272,3 +272,49 @@ TEST_CASE("durable: an owner that was cut off saves nothing that others lack "
   c.settle();
   CHECK(ask(bank, first, "alice") == 1);
 }
+
+TEST_CASE("durable: the events of a message may be larger than a message, up "
+          "to a limit",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        auto plain = account(self);
+        return caf::behavior{
+            caf::message_handler{[=](const std::string& who, const Add& mib) {
+              auto event = add(1);
+              event.mutable_blob()->resize(
+                  static_cast<std::size_t>(mib.by_how_much()) << 20);
+              self->persist(who, event);
+              return total(self->state.money[who]);
+            }}.or_else(plain)};
+      },
+      durable);
+  c.settle();
+  c.run_for(1s);
+  CHECK(bank.request(0, std::string{"alice"}, add(224)).code()
+        == errc::message_too_large);
+  CHECK(bank.ask<Total>(0, "alice", add(20)).value() == 1);
+  auto owner = *bank.owner("alice");
+  c.crash(owner);
+  c.settle();
+  CHECK(ask(bank, (owner + 1) % 3, "alice") == 1);
+}
+
+TEST_CASE("durable: answers that waited in an actor that has failed come to an "
+          "end",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, durable);
+  c.settle();
+  c.run_for(1s);
+  auto owner = *bank.owner("alice");
+  auto slow = (owner + 1) % 3 == c.leader() ? (owner + 2) % 3 : (owner + 1) % 3;
+  c.pause(slow);
+  auto good = bank.request(owner, std::string{"alice"}, add(5));
+  auto bad = bank.request(owner, std::string{"alice"}, add(-6));
+  c.run_until([&] { return good.ready() && bad.ready(); }, 1s);
+  CHECK(good.code() == errc::outcome_unknown);
+  CHECK_FALSE(bad.ok());
+}

@@ -1,4 +1,5 @@
 // A stream that pays into accounts, while everything else fails.
+#include <memory>
 #include <random>
 
 #include <troupe/proto/feed.pb.h>
@@ -134,4 +135,32 @@ TEST_CASE("feed: whatever is lost, each message counts once and in order",
     for (int i = 0; i < keys; ++i)
       CHECK(ask(bank, 0, "k" + std::to_string(i)) == counts[i]);
   });
+}
+
+TEST_CASE("feed: a move repeats no message, though it recorded nothing "
+          "[INV-FEED-3]",
+          "[actor][durable][feed]") {
+  cluster c{3};
+  auto begun = std::make_shared<int>(0);
+  auto bank = c.spawn_region(
+      "bank",
+      [=](partition*) {
+        return caf::behavior{[=](const std::string&, const Add&) { ++*begun; }};
+      },
+      {.partitions = 1, .durability = durability::replicated});
+  testing::stream paid{c, "paid", bank};
+  c.settle();
+  c.run_for(2s);
+  for (int i = 0; i < 10; ++i)
+    paid.publish("alice", add(1));
+  c.run_until([&] { return *begun == 10; });
+  auto reader = *paid.reader().owner(0);
+  auto to = (*bank.owner(0) + 1) % 3;
+  to = to == reader ? (to + 1) % 3 : to;
+  bank.move(0, to);
+  c.run_until(
+      [&] { return bank.owner(0) == to && bank.stage(0) == stage::running; });
+  c.crash(reader); // before it has recorded how far it is
+  paid.finish();
+  CHECK(*begun == 10);
 }

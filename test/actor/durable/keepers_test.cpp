@@ -73,6 +73,23 @@ TEST_CASE("durable: a node that leaves hands on what it keeps",
   CHECK(all_have(bank, 0, 1));
 }
 
+TEST_CASE("durable: a node that only keeps what others own ends when another "
+          "has that",
+          "[actor][durable][keepers]") {
+  testing::cluster_options options;
+  options.disk_delay_max = 50ms;
+  cluster c{7, options};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(10s);
+  auto keepers = bank.keepers(0);
+  std::erase(keepers, *bank.owner(0));
+  c.stop(keepers.back());
+  CHECK_FALSE(keeps_any(bank, keepers.back()));
+  CHECK(bank.keepers(0).size() == 3);
+}
+
 TEST_CASE("durable: answers do not wait for a keeper that left, though nobody "
           "could take its place",
           "[actor][durable][keepers]") {
@@ -227,7 +244,9 @@ TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
   for (std::size_t to = 0; to < 9; ++to) // a new owner replaces its neighbour
     if (bank.owner(0) != to) {
       bank.move(0, to);
-      c.run_until([&] { return std::ranges::count(bank.keepers(0), to) == 1; });
+      c.run_until(
+          [&] { return bank.owner(0) == to && bank.keepers(0).size() == 3; },
+          1s);
       REQUIRE(all_span(bank, 3));
       c.settle();
     }
@@ -293,4 +312,25 @@ TEST_CASE("durable: an owner says which disk its answers wait for, and when "
   CHECK(answer.get<Total>().value() == 1);
   c.run_for(4s);
   CHECK(told(proto::EVENT_KIND_UNBLOCKED).size() == 1);
+}
+
+TEST_CASE("durable: the very first answer survives the loss of its node "
+          "[INV-KEEP-12]",
+          "[actor][durable][keepers]") {
+  testing::for_each_seed(1, 10, [](std::uint64_t seed) {
+    cluster c{3, seed};
+    auto bank = c.spawn_region("bank", account, eight);
+    CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 5);
+    auto owner = *bank.owner("alice");
+    c.crash(owner);
+    c.run_for(3s);
+    CHECK(ask(bank, (owner + 1) % 3, "alice") == 5);
+  });
+}
+
+TEST_CASE("durable: first answers do not wait for nodes that can take no copy",
+          "[actor][durable][keepers]") {
+  cluster c{3, {.nodes = {{}, {.weight = 0}, {.weight = 0}}}};
+  auto bank = c.spawn_region("bank", account, eight);
+  CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 5);
 }

@@ -2,6 +2,9 @@
 #include "accounts.hpp"
 
 #include <atomic>
+#include <memory>
+
+#include <troupe/actors/coordinator/standbys.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -75,4 +78,74 @@ TEST_CASE("standby: crashes at any time lose and double nothing",
       REQUIRE(has <= sum + 5);
     }
   });
+}
+
+TEST_CASE("standby: one that is made as its partition arrives does not begin "
+          "empty",
+          "[actor][durable][standby]") {
+  testing::for_each_seed(1, 6, [](std::uint64_t seed) {
+    testing::cluster_options options;
+    options.seed = seed;
+    options.disk_delay_max = 10ms;
+    cluster c{1, options};
+    auto many = ready;
+    many.partitions = 512; // more than are made at once
+    auto bank = c.spawn_region("bank", account, many);
+    c.settle();
+    auto ask_all = [&](const auto& what) {
+      std::vector<testing::answer> all;
+      for (partition_id p = 0; p < many.partitions; ++p)
+        all.push_back(bank.request(0, to_partition{p, "k"}, what));
+      for (auto& one : all)
+        REQUIRE(one.get<Total>().value() == 7);
+    };
+    ask_all(add(7));
+    c.add_node();
+    c.settle();
+    ask_all(Total{});
+  });
+}
+
+TEST_CASE("standby: large ones leave workers to others, and small ones pass "
+          "them",
+          "[actor][durable][standby]") {
+  cluster c{1};
+  std::vector<partition_id> made;
+  standbys all{{[&](partition_key key) {
+                  made.push_back(key.partition);
+                  return c.system(0).spawn([] {});
+                },
+                [](partition_key, const caf::actor&) {},
+                [](partition_key key) { return key.partition < 3; }},
+               1};
+  for (partition_id p = 0; p < 5; ++p)
+    all.want({region_id{1}, p}, true);
+  all.make_some(1s);
+  all.make_some(2s);
+  CHECK(made == std::vector<partition_id>{0, 3, 4});
+  all.loaded({region_id{1}, 0});
+  all.make_some(2s);
+  all.want({region_id{1}, 1}, false);
+  all.make_some(2s);
+  CHECK(made == std::vector<partition_id>{0, 3, 4, 1, 2});
+  CHECK(all.loading().size() == 1);
+}
+
+TEST_CASE("standby: one that has died is made again",
+          "[actor][durable][standby]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [dies = std::make_shared<int>(2)](stateful_partition<accounts>* self) {
+        if (!self->epoch() && (*dies)-- > 0)
+          throw std::runtime_error{"not now"};
+        return account(self);
+      },
+      {.partitions = 1, .durability = durability::replicated, .standby = true});
+  bank.ask<Total>(0, "alice", add(5));
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  c.crash(owner);
+  c.settle();
+  CHECK(ask(bank, (owner + 1) % 3, "alice") == 5);
 }

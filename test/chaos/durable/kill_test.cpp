@@ -7,6 +7,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <random>
 #include <set>
 
@@ -245,6 +246,78 @@ TEST_CASE("a disk is slow: the others' partitions do not wait for it, until it "
   CHECK(eventually(seconds{60}, [&] { return keeps(3) == 4; }));
   l.stop();
   l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
+          "elsewhere, and then there",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 1, {"--durable"}}};
+  c.start();
+  auto owner = c[0].partitions()[0].owner;
+  auto& heir = c[owner == "n1" ? 1 : 0];
+  REQUIRE(eventually(seconds{20}, [&] {
+    return heir.get("/v1/regions/counter")
+               .body()["partitions"][0]["keepers"]
+               .size()
+           == 3;
+  }));
+  auto send = [&](const std::string& type) {
+    return heir
+        .post("/v1/regions/counter/send?key=to-be-damaged",
+              R"({"type": "counter.)" + type + R"(", "message": {}})")
+        .body()["message"]["applied"];
+  };
+  REQUIRE(send("Add") == "1");
+  int flipped = 0;
+  for (auto& one : std::filesystem::directory_iterator{heir.data + "/events"}) {
+    std::fstream file{one.path(),
+                      std::ios::in | std::ios::out | std::ios::binary};
+    std::string head(1u << 20, '\0');
+    file.read(head.data(), std::ssize(head));
+    if (auto at = head.find("to-be-damaged"); at != head.npos) {
+      file.seekp(static_cast<std::streamoff>(at)).put('T');
+      ++flipped;
+    }
+  }
+  REQUIRE(flipped == 1);
+  auto move = [&] {
+    REQUIRE(run({TROUPECTL_PATH, "--addr", heir.http, "move", "counter", "0",
+                 "--to", heir.name},
+                seconds{20})
+                .status
+            == 0);
+    c.wait_settled();
+    CHECK(send("Get") == "1");
+    return heir.partitions()[0].owner;
+  };
+  CHECK(move() != heir.name);
+  CHECK(heir.child.output().find("damaged at byte") != std::string::npos);
+  CHECK(move() == heir.name);
+}
+
+TEST_CASE(
+    "all nodes are killed, and one comes back with an earlier copy of its "
+    "disk: every count is there",
+    "[chaos][durable][disk]") {
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  load l{fronts(c)};
+  REQUIRE(l.flows(2000)); // soon three nodes keep each partition
+  auto& stale = c[c.leader() == &c[0] ? 1 : 0];
+  stale.copy_disk();
+  REQUIRE(l.flows(500));
+  l.stop();
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.kill();
+  stale.restore_disk();
+  // Without a third node nobody is dropped, and it gets half of all.
+  stale.start();
+  c.node("n3").start();
+  c.wait_settled();
+  CHECK(stale.child.output().find("earlier copy") != std::string::npos);
+  l.verify(stale.http);
   INFO(l.summary());
   CHECK(l.problems().empty());
 }

@@ -35,6 +35,16 @@ std::string numbers_program() {
 #endif
 }
 
+std::string heavy_program() {
+  if (auto* path = std::getenv("TROUPE_HEAVY"))
+    return path;
+#ifdef CHAOS_HEAVY
+  return CHAOS_HEAVY;
+#else
+  throw std::runtime_error{"set TROUPE_HEAVY to chaos_heavy's program"};
+#endif
+}
+
 std::string witness_program() {
   if (auto* path = std::getenv("TROUPE_WITNESS"))
     return path;

@@ -18,6 +18,9 @@ std::string counter_program();
 /// That of nodes whose partitions write down when they run; see run_book.
 std::string witness_program();
 
+/// That of nodes whose durable partitions have large states.
+std::string heavy_program();
+
 /// That of nodes whose partitions check the order of numbers.
 std::string numbers_program();
 
@@ -57,6 +60,11 @@ public:
 
   std::vector<std::string> command() const;
   void start();
+
+  /// As a snapshot of its volume, while it runs.
+  void copy_disk();
+  /// Puts that in the place of its directory, while it does not.
+  void restore_disk();
 
   /// Over a connection of its own, kept from call to call.
   answer get(const std::string& target);

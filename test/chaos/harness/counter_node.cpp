@@ -1,6 +1,9 @@
 #include <test/chaos/harness/cluster.hpp>
 
+#include <filesystem>
 #include <sstream>
+
+#include <sys/wait.h>
 
 namespace troupe::chaos {
 
@@ -21,6 +24,21 @@ std::vector<std::string> counter_node::command() const {
 void counter_node::start() {
   client_.reset();
   child = process{command(), log};
+}
+
+void counter_node::copy_disk() {
+  child.signal(SIGSTOP);
+  siginfo_t how{};
+  ::waitid(P_PID, static_cast<id_t>(child.id()), &how,
+           WSTOPPED | WEXITED | WNOWAIT);
+  std::filesystem::copy(data, data + ".copy",
+                        std::filesystem::copy_options::recursive);
+  child.signal(SIGCONT);
+}
+
+void counter_node::restore_disk() {
+  std::filesystem::remove_all(data);
+  std::filesystem::rename(data + ".copy", data);
 }
 
 http_client& counter_node::client() {

@@ -79,7 +79,7 @@ auto catalogue::make(member m, input what, std::uint32_t with) -> turn {
     m.rest(out);
     break;
   case input::restart:
-    m = member{m.self(), incarnation{m.started().value + 1}, m.disk()};
+    m = m.restarted();
     break;
   }
   turn done;

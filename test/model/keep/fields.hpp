@@ -37,7 +37,7 @@ inline void add(digester& d, const keep::copies& x) {
   for (auto& [key, part] : field<copies_parts>(x)) {
     add(d, part.last);
     d.add(part.on_disk, part.kept, part.learner, part.runs, part.listed,
-          part.said, part.let_go.size(), part.copies.size());
+          part.complete, part.said, part.let_go.size(), part.copies.size());
     for (auto node : part.let_go)
       d.add(node);
     for (auto& one : part.copies)

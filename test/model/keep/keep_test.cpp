@@ -40,6 +40,7 @@ void expect_sound(const scenario& what, std::size_t most = states_max) {
 TEST_CASE("model: what a durable partition answered is never lost",
           "[model][keep]") {
   expect_sound({.name = "2 events, 1 new owner", .events = 2, .losses = 1});
+  expect_sound({.name = "2 events, 1 move", .events = 2, .moves = 1});
   expect_sound({.name = "1 event, 1 new owner, 1 cut",
                 .events = 1,
                 .losses = 1,
@@ -69,6 +70,12 @@ TEST_CASE("model: keepers leave and join, and nothing is lost",
                 .cuts = 1,
                 .drops = 1,
                 .learners = true});
+  expect_sound({.name = "the same, and it deletes its copy",
+                .events = 1,
+                .cuts = 1,
+                .drops = 1,
+                .learners = true,
+                .wanted = 2});
   expect_sound({.name = "1 keeper and learners: 2 events, 1 cut",
                 .keepers = 1,
                 .events = 2,
@@ -79,6 +86,12 @@ TEST_CASE("model: keepers leave and join, and nothing is lost",
                 .crashes = 1,
                 .drops = 1,
                 .learners = true});
+  expect_sound({.name = "the same, and it deletes its copy",
+                .events = 1,
+                .crashes = 1,
+                .drops = 1,
+                .learners = true,
+                .wanted = 2});
   expect_sound({.name = "1 keeper and learners: 1 event, 1 new owner",
                 .keepers = 1,
                 .events = 1,
@@ -109,6 +122,14 @@ TEST_CASE("model: durable partitions, all of it", "[.][full]") {
                   .losses = 1,
                   .drops = 1,
                   .learners = true},
+                 states_max_full);
+  }
+  SECTION("moves") {
+    expect_sound({.name = "1 event, 1 keeper dropped, 1 move",
+                  .events = 1,
+                  .drops = 1,
+                  .learners = true,
+                  .moves = 1},
                  states_max_full);
   }
   SECTION("learners") {

@@ -216,7 +216,8 @@ void member::learn(outputs& out, const assignment& now) {
 void member::open(outputs& out, const assignment& now) {
   open_ = true;
   bool others = now.stage == stage::running && now.owner != self_ && now.keepers
-                && !now.keepers->has(self_) && now.keepers->learner != self_;
+                && !now.keepers->has(self_) && now.keepers->learner != self_
+                && now.keepers->places() >= wanted_;
   if (disk_.book().find(the_key) && others) {
     keep::write({row::kind::gone, the_key, disk_.names().last().epoch},
                 next_.rows);
@@ -240,7 +241,7 @@ void member::keep_events(outputs& out, const assignment& now) {
     copies_.drop(the_key);
   } else {
     copies_.assign(now_, the_key, now.keepers ? *now.keepers : keeper_set{},
-                   self_, now.stage == stage::running);
+                   self_, now.stage == stage::running, {.wanted = wanted_});
   }
   go_on(out);
   if (now.stage == stage::running && now.owner == self_ && actor_

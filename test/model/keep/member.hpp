@@ -47,8 +47,16 @@ struct outputs {
 /// coordinator/coordinator_actor.
 class member {
 public:
-  member(node_id self, incarnation started, shelf disk)
-      : self_(self), started_(started), disk_(std::move(disk)) {}
+  /// `wanted`: as in `keep::disk_counts`.
+  member(node_id self, incarnation started, shelf disk, std::size_t wanted)
+      : self_(self),
+        started_(started),
+        disk_(std::move(disk)),
+        wanted_(wanted) {}
+  /// The next process of the node.
+  member restarted() const {
+    return {self_, incarnation{started_.value + 1}, disk_, wanted_};
+  }
 
   // -- what it is given -------------------------------------------------------
 
@@ -140,6 +148,7 @@ private:
   node_id self_;
   incarnation started_;
   shelf disk_;
+  std::size_t wanted_;
   bool open_ = false;
   std::vector<std::pair<node_id, frame>> early_;
   batch next_;

@@ -103,7 +103,8 @@ world::world(scenario what) : scenario_(std::move(what)) {
   std::string broken;
   for (std::size_t i = 0; i < node_count; ++i) {
     s.applied[i] = s.log;
-    s.members[i] = known_.keep(member{id_of(i), incarnation{1}, {}});
+    s.members[i] =
+        known_.keep(member{id_of(i), incarnation{1}, {}, scenario_.wanted});
     act(s, i, input::open, logs_.at(s.log).row, broken);
   }
   // All that has to happen until there are so many keepers.
@@ -229,6 +230,7 @@ bool world::visit(const state& s, sink to) {
   for (std::size_t i = 0; i < node_count; ++i)
     visit_node(s, i, out);
   visit_map(s, out);
+  visit_moves(s, out);
   visit_keepers(s, out);
   for (std::size_t i = 0; i < node_count; ++i) {
     visit_wishes(s, i, out);
@@ -347,6 +349,28 @@ void world::visit_map(const state& s, stepper& to) {
   }
 }
 
+// The old owner stays a keeper, and need not even have stopped. [INV-KEEP-11]
+void world::visit_moves(const state& s, stepper& to) {
+  auto& a = logs_.row(s.log);
+  if (s.moves == scenario_.moves || a.stage != stage::running)
+    return;
+  for (auto heir : a.keepers->nodes) {
+    if (heir == a.owner || logs_.node(s.log, heir).liveness != liveness::up)
+      continue;
+    proto::MapEntry move;
+    auto& row = *move.add_commands()->mutable_assign()->add_rows();
+    set_row(row, a, heir);
+    row.set_source(heir.value);
+    row.set_source_epoch(a.epoch.value);
+    to.go(
+        [&](state& n, std::string&) {
+          ++n.moves;
+          add(n, move);
+        },
+        [&] { return "the map: it moves to " + name_of(heir); });
+  }
+}
+
 void world::visit_keepers(const state& s, stepper& to) {
   auto& a = logs_.row(s.log);
   if (s.wish != 0)
@@ -392,8 +416,7 @@ void world::visit_wishes(const state& s, std::size_t i, stepper& to) {
   };
   auto wish = [&](const keep::finding& what, bool drops) {
     auto next = keep::wish(*a.keepers, a.owner, !starts, what,
-                           map.keepers_min(*map.region(the_key.region)), stays,
-                           [](node_id, auto&) { return 0u; });
+                           map.keepers_min(*map.region(the_key.region)), stays);
     if (!next)
       return;
     auto entry = keep_entry(a, *next);
@@ -498,6 +521,7 @@ digest world::digest_of(const state& s) const {
   };
   bytes(s.events, s.losses, s.crashes, s.cuts, s.drops, s.saves, s.cleans,
         s.rests);
+  bytes(s.moves);
   d.add(std::uint64_t{s.wish} << 32 | s.seen, s.cut);
   return d.get();
 }

@@ -28,6 +28,8 @@ struct scenario {
   std::uint8_t saves = 0;   // an actor's state replaces its events
   std::uint8_t cleans = 0;  // a node writes a state of what is kept
   std::uint8_t rests = 0;   // a partition rests for a second
+  std::uint8_t moves = 0;   // to a keeper, whatever the owner does
+  std::uint8_t wanted = 3;  // with so many others a dropped copy is deleted
 };
 
 /// Three nodes, their links, and the log of the map: every order of steps. A
@@ -53,6 +55,7 @@ public:
     std::uint8_t saves = 0;
     std::uint8_t cleans = 0;
     std::uint8_t rests = 0;
+    std::uint8_t moves = 0;
   };
 
   explicit world(scenario what);
@@ -75,6 +78,7 @@ private:
   /// True: nothing more has to happen.
   bool visit(const state& s, sink to);
   void visit_map(const state& s, stepper& to);
+  void visit_moves(const state& s, stepper& to);
   void visit_keepers(const state& s, stepper& to);
   void visit_wishes(const state& s, std::size_t i, stepper& to);
   void visit_node(const state& s, std::size_t i, stepper& to);

@@ -162,6 +162,10 @@ TEST_CASE("http: what a body asks for may need more than its route",
   }
   std::string move = R"({"region":"counter","partition":0,"to":"n2")";
   CHECK(ask("/v1/moves", move + R"(,"empty":true})") == "forbidden");
+  CHECK(ask("/v1/moves", move + R"(,"accept_loss":true})") == "forbidden");
+  CHECK(ask("/v1/moves", move + R"(,"accept_loss":1})") == "malformed");
+  CHECK(ask("/v1/moves", move + R"(,"empty":true,"accept_loss":true})")
+        == "malformed");
   CHECK(ask("/v1/moves", move + "}") != "forbidden");
 }
 

@@ -38,13 +38,33 @@ TEST_CASE("copies: who keeps a partition no longer hears so once it is reached",
              node_id{1}, true);
   record(all, 1);
   CHECK(sent_to(all, node_id{2}) == std::vector{row::kind::events});
-  all.assign(boot_time{0}, key, {{node_id{1}, node_id{2}}, {}, {}}, node_id{1},
-             true);
+  all.assign(boot_time{0}, key, {{node_id{1}, node_id{2}}, node_id{4}, {}},
+             node_id{1}, true);
   CHECK(sent_to(all, node_id{3}).empty());
   all.connected(node_id{3});
   CHECK(sent_to(all, node_id{3}) == std::vector{row::kind::gone});
   all.connected(node_id{3});
   CHECK(sent_to(all, node_id{3}).empty());
+}
+
+TEST_CASE("copies: who was dropped keeps its copy until another has its place",
+          "[unit][keep]") {
+  copies all;
+  all.connected(node_id{3});
+  keeper_set now{{node_id{1}, node_id{2}, node_id{3}}, {}, {}};
+  auto then = [&] {
+    all.assign(boot_time{0}, key, now, node_id{1}, true);
+    return sent_to(all, node_id{3});
+  };
+  then();
+  record(all, 1);
+  CHECK(then() == std::vector{row::kind::events});
+  now.nodes.pop_back();
+  CHECK(then().empty());
+  now.learner = node_id{GENERATE(3u, 4u)};
+  CHECK(then()
+        == std::vector{now.learner == node_id{3} ? row::kind::ask
+                                                 : row::kind::gone});
 }
 
 TEST_CASE("copies: an answer waits for all keepers, and for a learner that has "
@@ -102,20 +122,24 @@ TEST_CASE("copies: a disk that had little to write is not called slow for it",
           "[unit][keep]") {
   using namespace std::chrono_literals;
   disk_paces all;
-  auto is_slow = [&, now = boot_time{1s}]() mutable {
-    for (int i = 0; i < 300; ++i) // 30 s
+  // `takes`: each write of the next 30 s; zero: there is none.
+  auto is_slow = [&, now = boot_time{1s}](boot_time takes) mutable {
+    bool ever = false;
+    for (int i = 0; i < 300; ++i) {
+      all.wrote(node_id{2}, 500us);
+      if (takes > 0s)
+        all.wrote(node_id{1}, takes);
       all.look(now += 100ms);
-    return all.is_slow(node_id{1});
+      ever = ever || all.is_slow(node_id{1});
+    }
+    return ever;
   };
-  all.wrote(node_id{2}, 500us);
   all.wrote(node_id{1}, 100ms); // the first one, which made the file
-  CHECK_FALSE(is_slow());
-  for (int i = 0; i < 20; ++i)
-    all.wrote(node_id{1}, 500us);
-  CHECK_FALSE(is_slow());
-  for (int i = 0; i < 20; ++i)
-    all.wrote(node_id{1}, 100ms);
-  CHECK(is_slow());
+  CHECK_FALSE(is_slow(0s));
+  CHECK_FALSE(is_slow(500us));
+  CHECK(is_slow(100ms));
+  (void)is_slow(0s);
+  CHECK_FALSE(all.is_slow(node_id{1}));
 }
 
 TEST_CASE("copies: nobody waits for a disk that is much slower than others, "
@@ -171,7 +195,19 @@ TEST_CASE("copies: nobody waits for a disk that is much slower than others, "
     if (one.to == node_id{2})
       all.kept(now, one.to, one.number, {});
   CHECK(all.kept(key) == row); // without node 3
-  go_on(30s, 1ms);
+  SECTION("it is faster") {
+    go_on(30s, 1ms);
+  }
+  SECTION("too few disks have the partition without it") {
+    all.assign(now, key, {{node_id{1}, node_id{2}}, node_id{3}, {}}, node_id{1},
+               true, {.least = 3});
+    go_on(1s, 20ms);
+  }
+  SECTION("nothing is written any more") {
+    go_on(1s, 20ms);
+    CHECK_FALSE(level());
+    now += 10s;
+  }
   CHECK(level());
 }
 
@@ -270,10 +306,90 @@ TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
 
 TEST_CASE("wish: a learner that answers wait for is given up", "[unit][keep]") {
   keeper_set now{{node_id{1}, node_id{2}}, node_id{3}, {}};
-  auto next = wish(
-      now, node_id{1}, true, {key, {node_id{3}}, false}, 2,
-      [](node_id) { return true; }, [](node_id, auto&) { return 0u; });
+  auto next = wish(now, node_id{1}, true, {key, {node_id{3}}, false}, 2,
+                   [](node_id) { return true; });
   REQUIRE(next);
   CHECK(next->nodes == now.nodes);
   CHECK_FALSE(next->learner);
+}
+
+TEST_CASE(
+    "copies: a large gap leaves as it is taken, and other rows go between",
+    "[unit][keep]") {
+  constexpr std::size_t mib = 1u << 20;
+  constexpr partition_key other{region_id{1}, 3};
+  node_id learner{2};
+  copies all;
+  all.connected(learner);
+  all.assign(boot_time{0}, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  all.assign(boot_time{0}, other, {{node_id{1}, learner}, {}, {}}, node_id{1},
+             true);
+  record(all, 9);
+  all.written(key, {epoch{5}, 9});
+  all.kept(boot_time{1}, learner, all.take_shipments(boot_time{1}).at(0).number,
+           {{key, {}}});
+  all.fill(all.take_gaps().at(0), std::vector(200, std::string(mib / 4, 's')));
+  auto is_level = [&] {
+    auto found = all.look(boot_time{std::chrono::seconds{2}}, boot_time{0},
+                          [](node_id) { return false; });
+    return std::ranges::any_of(found, &finding::level);
+  };
+  std::size_t bytes = 0;
+  for (std::uint64_t number = 1; bytes < 50 * mib; ++number) {
+    REQUIRE_FALSE(is_level());
+    all.add({row::kind::events, other, epoch{5}, number}, "r");
+    all.written(other, {epoch{5}, number});
+    auto sent = all.take_shipments(boot_time{1});
+    REQUIRE(all.unkept_bytes() <= 9 * mib);
+    for (auto& one : sent)
+      bytes += one.rows.size();
+    all.kept(boot_time{1}, learner, sent.back().number, {});
+    REQUIRE(all.kept(other) == number);
+    REQUIRE(number < 20);
+  }
+  CHECK(is_level());
+}
+
+TEST_CASE("taker: a new owner that lacks what was kept is refused at once "
+          "[INV-KEEP-6]",
+          "[unit][keep]") {
+  taker one{[](partition_key) { return outline{}; }};
+  std::string first, next, written;
+  for (std::uint64_t number = 1; number <= 3; ++number)
+    write({row::kind::events, key, epoch{5}, number,
+           number > 1 ? epoch{5} : epoch{}, number - 1},
+          first);
+  REQUIRE(one.take(node_id{2}, first, written).value().empty());
+  auto number = GENERATE(2u, 3u);
+  write({row::kind::events, key, epoch{6}, number, epoch{5}}, next);
+  auto misfits = one.take(node_id{3}, next, written).value();
+  CHECK(std::ranges::count(misfits, true, &misfit::late) == (number == 2));
+}
+
+TEST_CASE("copies: a learner that refuses the beginning of a large gap gets no "
+          "more of it",
+          "[unit][keep]") {
+  node_id learner{2};
+  copies all;
+  all.connected(learner);
+  all.assign(boot_time{0}, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  record(all, 9);
+  auto answer = [&](bool late) {
+    all.kept(boot_time{1}, learner,
+             all.take_shipments(boot_time{1}).back().number, {{key, {}, late}});
+  };
+  answer(false);
+  all.fill(all.take_gaps().at(0), std::vector(50, std::string(1u << 20, 's')));
+  answer(true);
+  CHECK(all.take_shipments(boot_time{1}).empty());
+}
+
+TEST_CASE("taker: an actor that was replaced records nothing more [INV-KEEP-5]",
+          "[unit][keep]") {
+  taker one{[](partition_key) { return outline{}; }};
+  one.learn(key, node_id{1}, epoch{5});
+  CHECK(one.record(node_id{1}, {row::kind::events, key, epoch{5}, 1}));
+  one.learn(key, node_id{2}, epoch{6});
+  CHECK_FALSE(
+      one.record(node_id{1}, {row::kind::events, key, epoch{5}, 2, epoch{5}}));
 }

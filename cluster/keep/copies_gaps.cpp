@@ -1,0 +1,83 @@
+// How an owner sends a node the rows that it lacks.
+#include <troupe/cluster/keep/copies.hpp>
+
+namespace troupe::keep {
+
+// With more on its way to a node, gaps wait: new rows go behind it.
+static constexpr std::size_t before_gap_bytes = 4u << 20;
+
+bool copies::may_fill(const stream& to) {
+  return !to.gaps.empty() && !to.fills && to.read.empty()
+         && to.sent_bytes < before_gap_bytes;
+}
+
+std::vector<gap> copies::take_gaps() {
+  std::vector<gap> out;
+  for (auto& [node, to] : streams_)
+    if (may_fill(to)) {
+      to.fills = true;
+      out.push_back(std::move(to.gaps.front()));
+      to.gaps.pop_front();
+    }
+  return out;
+}
+
+void copies::fill(const gap& what,
+                  std::optional<std::vector<std::string>> rows) {
+  auto& to = streams_[what.node];
+  to.fills = false;
+  if (!rows)
+    return;
+  auto& all = to.read.emplace_back(filling{what, std::move(*rows)});
+  for (auto& part : all.parts)
+    all.bytes += part.size();
+  pour(to);
+}
+
+bool copies::may_pour(const stream& to) {
+  return !to.read.empty() && to.sent_bytes < before_gap_bytes;
+}
+
+// The copy lacks rows until the last ones have left. If it refuses some before,
+// it refuses those too.
+void copies::pour(stream& to) {
+  if (!may_pour(to))
+    return;
+  auto& from = to.read.front();
+  auto& what = from.what;
+  auto* found = parts_.find(what.key);
+  auto* copy = found ? find(*found, what.node) : nullptr;
+  if (!copy || copy->now != copy::stage::lacks
+      || copy->since != what.shipment) // it lacks others by now
+    return to.read.pop_front();
+  if (from.bytes <= before_gap_bytes || from.next + 1 == from.parts.size()) {
+    end_fill(from, *found, *copy);
+    return to.read.pop_front();
+  }
+  for (auto bytes = to.sent_bytes;
+       bytes < before_gap_bytes && from.next + 1 < from.parts.size();) {
+    auto part = std::move(from.parts[from.next++]);
+    put(what.node, what.key, 0, part);
+    bytes += part.size();
+    from.bytes -= part.size();
+  }
+}
+
+void copies::end_fill(filling& from, part& of, copy& whom) {
+  auto& what = from.what;
+  whom.since = begin_shipment(streams_[what.node]);
+  if (from.parts.empty() && !whom.parked)
+    return ask(what.key, of, whom);
+  whom.now = copy::stage::level;
+  for (auto i = from.next; i < from.parts.size(); ++i)
+    put(what.node, what.key, i + 1 == from.parts.size() ? what.upto : 0,
+        from.parts[i]);
+  // Row by row: all of them may be more than a frame takes.
+  if (whom.parked)
+    each_row(*whom.parked, [&](const row& one, std::string_view bytes) {
+      put(what.node, what.key, one.number, bytes);
+    });
+  whom.parked.reset();
+}
+
+} // namespace troupe::keep

@@ -1,0 +1,89 @@
+// Durable partitions of which no keeper is up.
+#include "accounts.hpp"
+
+#include <algorithm>
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+/// Nodes 4 to 6 may keep the partition, and four others hold the majority.
+/// Alice has 1 on the disk of node 4, 2 on that of node 5 and 3 on the last.
+struct dwindling {
+  static testing::cluster_options options() {
+    testing::node_traits vault{.roles = {"vault"}};
+    return {.nodes = {{}, {}, {}, {}, vault, vault, vault}};
+  }
+
+  dwindling() {
+    c.spawn_region("other", account); // who hosts nothing does not vote
+    c.settle();
+    c.run_for(10s);
+    for (std::size_t node : {4, 5, 6}) {
+      bank.ask<Total>(3, "alice", add(1));
+      c.run_for(2s); // the logs know that it is kept
+      c.crash(node);
+      c.run_for(3s);
+    }
+    c.start(4);
+    c.start(5);
+    c.run_for(8s);
+    REQUIRE_FALSE(bank.owner(0));
+  }
+
+  cluster c{7, options()};
+  testing::region bank = c.spawn_region("bank", account,
+                                        {.partitions = 1,
+                                         .roles = {"vault"},
+                                         .durability = durability::replicated,
+                                         .copies_min = 1});
+};
+
+} // namespace
+
+TEST_CASE("stranded: nodes say whose disk is missed, and it goes on with that",
+          "[actor][durable][stranded]") {
+  dwindling d;
+  auto told = d.c.local_events(3);
+  std::erase_if(
+      told, [](auto& one) { return one.kind() != proto::EVENT_KIND_STRANDED; });
+  REQUIRE(told.size() == 1);
+  CHECK(told[0].region() == "bank");
+  CHECK(told[0].text().ends_with("kept by n6"));
+  CHECK_THROWS_WITH(d.bank.move(0, 4), has_text("--accept-loss"));
+  d.c.start(6);
+  CHECK(ask(d.bank, 3, "alice") == 3);
+}
+
+TEST_CASE("stranded: who accepts the loss gets the newest copy that is left, "
+          "and what was given up stays so",
+          "[actor][durable][stranded]") {
+  dwindling d;
+  d.bank.accept_loss(0, GENERATE(4u, 5u));
+  CHECK(d.bank.ask<Total>(3, "alice", add(10)).value() == 12);
+  auto lost = std::ranges::find(d.c.events(), proto::EVENT_KIND_STATE_LOST,
+                                &event::kind);
+  REQUIRE(lost != d.c.events().end());
+  CHECK(lost->text().ends_with("on n5"));
+  d.c.start(6);
+  d.c.run_until([&] { return d.bank.keepers(0).size() == 3; }, 10s);
+  d.c.crash(4);
+  d.c.run_for(3s);
+  d.c.crash(5);
+  d.c.run_until([&] { return d.bank.owner(0) == 6; }, 10s);
+  CHECK(ask(d.bank, 3, "alice") == 12);
+}
+
+TEST_CASE("stranded: without any copy no loss is accepted",
+          "[actor][durable][stranded]") {
+  dwindling d;
+  auto fresh = d.c.add_node({.roles = {"vault"}});
+  for (std::size_t node : {4, 5}) {
+    d.c.crash(node);
+    d.c.run_for(3s);
+  }
+  CHECK_THROWS_WITH(d.bank.accept_loss(0, fresh), has_text("--empty"));
+}
