@@ -1,11 +1,12 @@
 // How long the partitions of a killed node are gone, by the size of their
 // states. Three processes, each with a third of them.
 //
-//   bench_failover [MIB ROUNDS standby|fast|wide...]   default: 256 3
+//   bench_failover [MIB ROUNDS standby|fast|wide|moves...]   default: 256 3
 //
 // The states are maps of 100 bytes an entry, in 64 durable partitions; `wide`:
 // of 4 KiB, which take half the memory. From kill -9 of a node to the first
-// answer of each of its partitions.
+// answer of each of its partitions. `moves`: nobody is killed; from the pause
+// of one partition that moves to its first answer.
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -16,7 +17,7 @@
 #include <vector>
 
 #include <caf/event_based_actor.hpp>
-#include <test/bench/wait_for_copies.hpp>
+#include <test/chaos/harness/http_client.hpp>
 #include <test/protos/payload.pb.h>
 #include <troupe/troupe.hpp>
 
@@ -98,7 +99,52 @@ struct plan {
   int rounds = 3;
   bool standby = false;
   bool fast = false;
+  bool moves = false;
 };
+
+std::string http_of(int number) {
+  return "127.0.0.1:" + std::to_string(7471 + number);
+}
+
+// Nothing is to move, to be copied or to be loaded, for a second.
+void wait_for_rest(bool balanced) {
+  auto rests = [&](int number) {
+    chaos::http_client asked{http_of(number)};
+    auto metrics = asked.get("/metrics").text;
+    auto plan = asked.post("/v1/plan", "").body();
+    auto says = [&](const std::string& line) {
+      return metrics.find('\n' + line + '\n') != std::string::npos;
+    };
+    auto all = "} " + std::to_string(partitions);
+    return says("troupe_standbys_loading 0")
+           && says(R"(troupe_partitions{region="bench",stage="running")" + all)
+           && says(R"(troupe_durable_partitions{region="bench",disks="3")"
+                   + all)
+           && plan.is_object() && plan.contains("moves")
+           && (!balanced || plan["moves"].empty());
+  };
+  for (int tries = 0, good = 0; good < 5; ++tries) {
+    if (tries == 1500) {
+      std::cerr << "the cluster is not at rest after five minutes\n";
+      std::exit(1);
+    }
+    good = rests(0) && rests(1) && rests(2) ? good + 1 : 0;
+    std::this_thread::sleep_for(200ms);
+  }
+}
+
+// Returns when the map has the pause.
+void begin_move(partition_id which) {
+  chaos::http_client asked{http_of(3)};
+  auto before = asked.get("/v1/regions/bench").body()["partitions"][which];
+  chaos::json move{{"region", "bench"},
+                   {"partition", which},
+                   {"to", before["owner"] == "n0" ? "n1" : "n0"}};
+  if (auto answer = asked.post("/v1/moves", move.dump()); !answer.good()) {
+    std::cerr << answer.text << "\n";
+    std::exit(1);
+  }
+}
 
 node_options options_for(const plan& how, int number,
                          const std::filesystem::path& directory) {
@@ -110,10 +156,9 @@ node_options options_for(const plan& how, int number,
   out.expect = 3;
   out.name = "n" + std::to_string(number);
   out.listen = "127.0.0.1:" + std::to_string(7461 + number);
+  out.http = http_of(number);
   if (number < 3)
     out.data = directory / out.name;
-  else
-    out.http = "127.0.0.1:0";
   out.log = "error";
   return out;
 }
@@ -161,6 +206,8 @@ int main(int argc, char** argv) {
       how.standby = true;
     else if (word == "wide")
       entry_bytes = 4096;
+    else if (word == "moves")
+      how.moves = true;
     else if (word == "fast")
       how.fast = true;
     else
@@ -189,16 +236,19 @@ int main(int argc, char** argv) {
     ask_all(client, bench, chunk);
   std::vector<double> took;
   for (int round = 0; round < how.rounds; ++round) {
-    wait_for_copies(client.http_address(), 3);
-    std::this_thread::sleep_for(10s); // for standbys, and for moves back
-    wait_for_copies(client.http_address(), 3);
+    wait_for_rest(!how.moves);
     auto victim = round % 3;
+    if (how.moves)
+      begin_move(static_cast<partition_id>(round) % partitions);
     auto began = clock_type::now();
-    kill(nodes[static_cast<std::size_t>(victim)], SIGKILL);
+    if (!how.moves)
+      kill(nodes[static_cast<std::size_t>(victim)], SIGKILL);
     ask_all(client, bench, test::Total{});
     took.push_back(
         std::chrono::duration<double>{clock_type::now() - began}.count());
     std::cout << took.back() << " s\n" << std::flush;
+    if (how.moves)
+      continue;
     waitpid(nodes[static_cast<std::size_t>(victim)], nullptr, 0);
     nodes[static_cast<std::size_t>(victim)] = start(argv, victim);
   }
@@ -207,6 +257,7 @@ int main(int argc, char** argv) {
             << (how.fast ? ", fast" : "") << ": median "
             << took[took.size() / 2] << " s, longest " << took.back() << " s\n"
             << std::flush;
+  client.stop(node::stop_kind::now);
   for (auto one : nodes)
     kill(one, SIGKILL);
   std::filesystem::remove_all(directory);

@@ -1,5 +1,7 @@
-// Nodes that count in a durable region, while they are killed, stopped, halted,
-// drained, restarted and cut off, one at a time and all at once.
+// Nodes that count in a durable region with large states, while they are
+// killed, stopped, halted, drained, restarted and cut off, one at a time and
+// all at once, and lose their disks or get earlier copies of them. Each second
+// seed has standbys.
 //
 // It takes a quarter of a minute. TROUPE_SOAK_SECONDS=<n> lets it last that
 // long, and TROUPE_SOAK_SEED=<n> draws the same faults again:
@@ -9,9 +11,11 @@
 #include <test/chaos/harness/cluster.hpp>
 #include <test/chaos/harness/load.hpp>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <random>
 #include <thread>
 
@@ -31,9 +35,12 @@ public:
 
   /// One fault, over when it returns but for what the nodes make of it.
   void next() {
+    for (std::size_t i = 0; i < c_.size(); ++i)
+      if (!c_[i].child.running())
+        FAIL(c_[i].name << " has ended by itself; " << c_.picture());
     auto& node = c_[any(c_.size())];
     auto span = milliseconds{20 + any(any(3) == 0 ? 4000 : 400)};
-    switch (any(8)) {
+    switch (any(10)) {
     case 0:
     case 1:
       say("is killed", node, span);
@@ -79,12 +86,46 @@ public:
                                  + std::to_string(any(12)) + R"(, "to": ")"
                                  + node.name + "\"}");
       break;
+    case 8:
+      wait_until_whole();
+      say("loses its disk", node, span);
+      node.child.kill();
+      std::filesystem::remove_all(node.data);
+      come_back(span);
+      wait_until_whole();
+      break;
+    case 9:
+      wait_until_whole();
+      say("gets back an earlier copy of its disk", node, span);
+      node.copy_disk();
+      std::this_thread::sleep_for(span);
+      node.child.kill();
+      node.restore_disk();
+      come_back(span);
+      wait_until_whole();
+      break;
     }
   }
 
   std::size_t any(std::uint64_t below) { return random_() % below; }
 
 private:
+  // Each partition is on three disks, and three nodes vote.
+  static bool is_whole(counter_node& by) {
+    auto rows = by.get("/v1/regions/counter").body()["partitions"];
+    auto votes = [](auto& one) { return one.second["member"] == "voter"; };
+    return std::ranges::count_if(by.nodes(), votes) >= 3 && !rows.empty()
+           && std::all_of(rows.begin(), rows.end(),
+                          [](auto& row) { return row["keepers"].size() >= 3; });
+  }
+
+  // One disk at a time may be lost.
+  void wait_until_whole() {
+    c_.wait_settled(seconds{60});
+    if (!eventually(seconds{60}, [&] { return is_whole(*c_.running().at(0)); }))
+      FAIL("copies or votes are missing; " << c_.picture());
+  }
+
   void say(const char* what, const counter_node& node, milliseconds span) {
     std::printf("%s %s, %d ms\n", node.name.c_str(), what,
                 static_cast<int>(span.count()));
@@ -134,11 +175,10 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   auto seed = number_from("TROUPE_SOAK_SEED", std::random_device{}());
   auto end = clock::now() + seconds{number_from("TROUPE_SOAK_SECONDS", 15)};
   std::printf("TROUPE_SOAK_SEED=%llu\n", static_cast<unsigned long long>(seed));
-  cluster c{{4,
-             12,
-             {"--durable", "--set", "keeper_replaced_after=2000"},
-             counter_program(),
-             true}};
+  std::vector<std::string> flags{"--set", "keeper_replaced_after=2000"};
+  if (seed % 2 == 0)
+    flags.emplace_back("--standby");
+  cluster c{{4, 12, flags, heavy_program(), true}};
   c.start();
   std::vector<std::string> all;
   for (auto* one : c.running())

@@ -10,7 +10,7 @@ if(TARGET counter)
     CHAOS_COUNTER="$<TARGET_FILE:counter>")
 endif()
 
-# Nodes whose partitions write down when they run.
+# Nodes that count: whose partitions write down when they run, or have ballast.
 set(out ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${out})
 add_custom_command(OUTPUT ${out}/counter.pb.cc ${out}/counter.pb.h
@@ -18,14 +18,19 @@ add_custom_command(OUTPUT ${out}/counter.pb.cc ${out}/counter.pb.h
           --proto_path=${PROJECT_SOURCE_DIR}/samples/counter
           ${PROJECT_SOURCE_DIR}/samples/counter/counter.proto
   DEPENDS ${PROJECT_SOURCE_DIR}/samples/counter/counter.proto VERBATIM)
-add_executable(chaos_witness witness/main.cpp ${out}/counter.pb.cc
+add_library(chaos_counts STATIC ${out}/counter.pb.cc
   ${PROJECT_SOURCE_DIR}/samples/counter/counter.cpp)
-target_include_directories(chaos_witness SYSTEM PRIVATE ${out})
-target_include_directories(chaos_witness PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(chaos_witness PRIVATE troupe_runtime CLI11::CLI11)
-add_dependencies(test_chaos_harness chaos_witness)
-target_compile_definitions(test_chaos_harness PRIVATE
-  CHAOS_WITNESS="$<TARGET_FILE:chaos_witness>")
+target_include_directories(chaos_counts SYSTEM PUBLIC ${out})
+target_include_directories(chaos_counts PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(chaos_counts PUBLIC troupe_runtime CLI11::CLI11)
+foreach(program witness heavy)
+  add_executable(chaos_${program} ${program}/main.cpp)
+  target_link_libraries(chaos_${program} PRIVATE chaos_counts)
+  add_dependencies(test_chaos_harness chaos_${program})
+  string(TOUPPER CHAOS_${program} path)
+  target_compile_definitions(test_chaos_harness PRIVATE
+    ${path}="$<TARGET_FILE:chaos_${program}>")
+endforeach()
 
 # Nodes whose partitions take numbers, and check their order.
 add_executable(chaos_numbers numbers/main.cpp)
