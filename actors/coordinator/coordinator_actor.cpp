@@ -331,7 +331,7 @@ void coordinator_actor::on(const region_changed& x) {
 }
 
 void coordinator_actor::relink() {
-  links_.set_peers(neighbours_.update(now(), core_->map()));
+  links_.set_peers(neighbours_.update(now(), core_->map(), core_->joined()));
   let_go();
 }
 

@@ -71,6 +71,10 @@ public:
   void listens(const node_record& node, std::string address) {
     neighbours_.listens(node, std::move(address));
   }
+  /// As `peers::is_member`.
+  void is_member(node_id id, std::string uuid, std::string address) {
+    neighbours_.is_member(id, std::move(uuid), std::move(address));
+  }
   void relink();
   /// Performs what the core decided. Called after each change of it.
   void perform();

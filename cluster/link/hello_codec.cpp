@@ -43,6 +43,7 @@ std::string encode(const hello& x) {
   out.set_name(x.from.name);
   out.set_address(x.from.address);
   out.set_to(x.to.value);
+  out.set_up(x.up);
   auto& resume = *out.mutable_resume();
   resume.set_attempt(x.resume.attempt);
   resume.set_attempt_seen(x.resume.attempt_seen);
@@ -65,6 +66,7 @@ std::optional<hello> decode_hello(std::string_view bytes) {
   x.from.name = in.name();
   x.from.address = in.address();
   x.to = node_id{in.to()};
+  x.up = in.up();
   x.resume = {.attempt = in.resume().attempt(),
               .attempt_seen = in.resume().attempt_seen(),
               .session = in.resume().session(),

@@ -70,6 +70,9 @@ public:
   /// it was a later one, and is not linked any more, was none.
   virtual bool runs(const identity&) { return false; }
 
+  /// Has this node come so far that its own map shows it up? Its hellos say so.
+  virtual bool is_up() { return false; }
+
   /// A handshake was refused, here or by the peer, or a peer cannot be reached.
   /// For the log and the status, so the same is not said twice in a minute;
   /// dialling goes on, more slowly.

@@ -111,6 +111,7 @@ struct hello {
   identity from;
   node_id to;
   resume_claim resume;
+  bool up = false; // as `transport_handler::is_up`
 
   friend bool operator==(const hello&, const hello&) = default;
 };

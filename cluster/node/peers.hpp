@@ -22,16 +22,22 @@ public:
   /// A node that left is let go after `farewell`: until then it answers.
   peers(node_id self, boot_time farewell) : self_(self), farewell_(farewell) {}
 
-  /// All who are to be linked now.
-  std::vector<link::peer_address> update(boot_time now, const shard_map& map);
+  /// All who are to be linked now. `up`: the map shows this start so.
+  std::vector<link::peer_address> update(boot_time now, const shard_map& map,
+                                         bool up = true);
   /// Those whose links end now, each once.
   std::vector<node_id> let_go(boot_time now);
 
   /// Where it listens; good until the map has a newer start of it.
   void listens(const node_record& node, std::string address);
+  /// Others know a member there that the map may lack, or have an earlier
+  /// bearer of its id. It is dialled until this node is up: it may be the
+  /// leader, and not know where this one is.
+  void is_member(node_id id, std::string uuid, std::string address);
 
 private:
   struct place {
+    std::string uuid;
     incarnation known;
     std::string address;
   };
@@ -44,8 +50,9 @@ private:
 };
 
 /// Why who says hello is not let in. `known`: who has its id in the map; null:
-/// nobody, since the map is behind a newcomer.
+/// nobody, since the map is behind a newcomer. `up`: as its hello says.
 std::optional<link::refusal> refuse_stranger(const link::identity& who,
-                                             const node_record* known);
+                                             const node_record* known,
+                                             bool up = false);
 
 } // namespace troupe

@@ -25,6 +25,14 @@ std::optional<refusal> peer_link::refuse_copy(const hello& x) {
                      + ": this one was started from a copied data directory"};
 }
 
+// With the lock held.
+void peer_link::forget_starts() {
+  end_session(end_reason::new_incarnation);
+  known_ = gone_ = incarnation{};
+  if (wanted_)
+    begin_session();
+}
+
 void peer_link::on_hello(const std::shared_ptr<connection>& from,
                          const hello& x) {
   auto no = [&](const refusal& why) {
@@ -44,12 +52,8 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   if (outlived)
     session_.forget_peer();
   std::unique_lock guard{mutex_};
-  if (session_.forget_other(x.from) || outlived) {
-    end_session(end_reason::new_incarnation);
-    known_ = gone_ = incarnation{};
-    if (wanted_)
-      begin_session();
-  }
+  if (session_.forget_other(x.from) || outlived)
+    forget_starts();
   auto verdict = session_.judge(x, *in_.self.load(), known_, gone_);
   if (auto* why = std::get_if<refusal>(&verdict)) {
     guard.unlock();
@@ -87,7 +91,8 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   hello answer{{chosen, chosen},
                self,
                peer_,
-               session_.claim(x.resume.attempt, inbox_.received())};
+               session_.claim(x.resume.attempt, inbox_.received()),
+               in_.handler.is_up()};
   std::string frame;
   append_frame(frame, piece_type::welcome, encode(answer));
   connection_->send(std::move(frame));
@@ -188,7 +193,7 @@ void peer_link::greet(line reached) {
   auto attempt = in_.next_serial();
   session_.greeting(attempt);
   hello x{in_.what.protocol, *in_.self.load(), peer_,
-          session_.claim(attempt, inbox_.received())};
+          session_.claim(attempt, inbox_.received()), in_.handler.is_up()};
   std::string frame;
   append_frame(frame, piece_type::hello, encode(x));
   connection_->send(std::move(frame));
@@ -261,6 +266,8 @@ void peer_link::on_welcome(const hello& x) {
     return no(*why);
   }
   std::unique_lock guard{mutex_};
+  if (session_.forget_other(x.from))
+    forget_starts(); // and dial again, for the new session
   if (out_.serial() != session_.serial()) {
     guard.unlock();
     disconnect(close_reason::ended);

@@ -92,6 +92,7 @@ private:
   void end_session(end_reason why, bool keep_connection = false);
   void begin_session();
   void know(incarnation started);
+  void forget_starts();
 
   bool write_directly();
   void sender_is_through();

@@ -15,18 +15,23 @@ namespace troupe {
 namespace {
 
 // All nodes may have come back at other addresses than the map has. Each says
-// its own, and who knows a leader has the others' from it.
+// its own, and who knows a leader has the others' from it, also those of nodes
+// that this map lacks.
 void hear_addresses(coordinator_actor& self,
                     const boot::member_introduction& from) {
   for (auto& m : from.members) {
-    auto* known = self.core().map().node(m.node);
-    if (!known
-        || known->uuid != std::string{m.uuid.bytes.begin(), m.uuid.bytes.end()})
+    bool itself = m.uuid == from.uuid;
+    if (!itself && !from.can_forward_joins)
       continue;
-    if (m.uuid == from.uuid)
-      self.listens(*known, from.address);
-    else if (from.can_forward_joins && m.address != known->address)
-      self.listens(*known, m.address);
+    auto& address = itself ? from.address : m.address;
+    auto* known = self.core().map().node(m.node);
+    std::string uuid{m.uuid.bytes.begin(), m.uuid.bytes.end()};
+    if (known && known->uuid == uuid) {
+      if (itself || address != known->address)
+        self.listens(*known, address);
+    } else if (from.can_forward_joins) {
+      self.is_member(m.node, std::move(uuid), address);
+    }
   }
   self.relink();
 }

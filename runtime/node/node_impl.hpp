@@ -81,6 +81,7 @@ public:
   void on_session_ended(const link::session_end& end) override;
   std::optional<link::refusal> on_hello(const link::hello& from) override;
   bool runs(const link::identity& who) override;
+  bool is_up() override { return mirror_.state().joined; }
   void on_refused(const link::refused_link& what) override;
   void on_restored(const link::identity& peer) override;
   void on_malformed(std::string_view remote,

@@ -85,7 +85,7 @@ std::optional<link::refusal> node::impl::on_hello(const link::hello& from) {
                                "this cluster's map: start the newer one",
                          static_cast<std::uint32_t>(errc::conflict)};
   auto known = mirror_.node(from.from.node);
-  return refuse_stranger(from.from, known ? &*known : nullptr);
+  return refuse_stranger(from.from, known ? &*known : nullptr, from.up);
 }
 
 bool node::impl::runs(const link::identity& who) {

@@ -338,6 +338,13 @@ failure node::impl::open_core() {
   member_->start({*this, *disk_, *links_, {boot_now, wall_ms}},
                  std::move(config), std::move(disk), self, first);
   member_->post([](auto&) { run_soon(5); });
+  if (admitted)
+    member_->post([all = admitted->members](coordinator_actor& c) {
+      for (auto& m : all)
+        c.is_member(m.node, {m.uuid.bytes.begin(), m.uuid.bytes.end()},
+                    m.address);
+      c.relink();
+    });
   for (auto& [name, region] : regions_)
     member_->host(region);
   return {};

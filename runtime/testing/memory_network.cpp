@@ -50,7 +50,8 @@ void memory_network::dial(memory_link& who, node_id to, boot_time in) {
 
 void memory_network::shake_hands(memory_link& a, memory_link& b) {
   auto refused = [&](memory_link& by, memory_link& other) {
-    auto why = by.handler_.on_hello({{}, other.self_, by.self_.node, {}});
+    auto why = by.handler_.on_hello(
+        {{}, other.self_, by.self_.node, {}, other.handler_.is_up()});
     if (!why)
       return false;
     by.handler_.on_refused(

@@ -278,8 +278,8 @@ void process::on_session_ended(const link::session_end& end) {
 }
 
 std::optional<link::refusal> process::on_hello(const link::hello& from) {
-  return refuse_stranger(from.from,
-                         core_ ? core_->map().node(from.from.node) : nullptr);
+  return refuse_stranger(
+      from.from, core_ ? core_->map().node(from.from.node) : nullptr, from.up);
 }
 
 } // namespace troupe::testing

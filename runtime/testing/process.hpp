@@ -121,6 +121,7 @@ public:
   void on_disconnected(node_id peer, link::close_reason why) override;
   void on_session_ended(const link::session_end& end) override;
   std::optional<link::refusal> on_hello(const link::hello& from) override;
+  bool is_up() override { return core_ && core_->joined(); }
   void on_refused(const link::refused_link&) override {}
   void on_malformed(std::string_view, link::malformed_reason) override {}
   void on_introduction(std::string, std::string, introduction_reply) override {}

@@ -158,3 +158,41 @@ TEST_CASE("nodes without a disk of their own never vote, and their going ends "
     return add(c[0], 1)["message"].value("applied", "0") != "0";
   }));
 }
+
+TEST_CASE("a node comes back when all that it knew were replaced, and others "
+          "have their ids",
+          "[chaos][disks]") {
+  bool leader_has_old_id = GENERATE(true, false);
+  cluster c;
+  c.start();
+  auto& away = c.add();
+  away.start();
+  c.wait_settled();
+  away.child.kill();
+  auto votes = [](auto& one) {
+    return one.second["member"] == "voter" && one.second["status"] == "up";
+  };
+  for (std::size_t i = 0; i < 3; ++i) {
+    c[i].child.kill();
+    fs::remove_all(c[i].data);
+    c[i].start();
+    c.wait_settled();
+    REQUIRE(eventually(seconds{30}, [&] {
+      return std::ranges::count_if(c[i].nodes(), votes) == 3;
+    }));
+  }
+  for (;;) {
+    counter_node* leader = nullptr;
+    REQUIRE(eventually(seconds{30},
+                       [&] { return (leader = c.leader()) != nullptr; }));
+    if ((leader->nodes()[leader->name]["id"] <= 3) == leader_has_old_id)
+      break;
+    leader->child.kill();
+    REQUIRE(eventually(seconds{30}, [&] { return c.leader() != nullptr; }));
+    leader->start();
+    c.wait_settled();
+  }
+  away.address = away.host() + ':' + free_ports(1).front();
+  away.start();
+  c.wait_settled();
+}

@@ -116,6 +116,7 @@ struct bystanders {
 TEST_CASE("link: the next bearer of an id is not held against the last one's "
           "starts",
           "[unit][link]") {
+  bool dials = GENERATE(true, false);
   test_node a{who(1)};
   auto last = who(2, 5);
   last.uuid.fill(1);
@@ -127,8 +128,14 @@ TEST_CASE("link: the next bearer of an id is not held against the last one's "
   auto next = who(2, 3);
   next.uuid.fill(2);
   test_node c{next};
-  c.transport.set_peers({a.at()});
+  if (dials)
+    c.transport.set_peers({a.at()});
+  else
+    a.transport.set_peers({{next.node, incarnation{6}, c.address}});
   CHECK(c.wait_connected(a));
+  REQUIRE(a.wait([&] { return a.connections[next.node] == 2; }));
+  REQUIRE(a.send(c, "welcome") == send_result::accepted);
+  CHECK(c.wait([&] { return !c.frames.empty(); }));
 }
 
 TEST_CASE("stranger: random bytes are closed and counted, nobody notices "

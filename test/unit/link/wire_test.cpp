@@ -210,6 +210,8 @@ TEST_CASE("wire: append_frame fragments what is longer than a piece",
 TEST_CASE("wire: hellos and refusals survive the wire", "[unit][link]") {
   auto x = some_hello();
   CHECK(decode_hello(encode(x)) == x);
+  x.up = true;
+  CHECK(decode_hello(encode(x)) == x);
   sent_refusal no{{refusal_code::cluster, "another cluster", 17},
                   incarnation{4}};
   auto back = decode_refusal(encode(no));

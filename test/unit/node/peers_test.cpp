@@ -29,11 +29,33 @@ struct peers_lab {
     make(*entry.add_commands());
     map.apply(log_index{++at}, entry);
   }
-  std::string dialled(boot_time now) {
+  std::string dialled(boot_time now, bool up = true) {
     std::string out;
-    for (auto& one : all.update(now, map))
+    for (auto& one : all.update(now, map, up))
       out += one.address + " ";
     return out;
+  }
+  /// Node 2 was up once, and is replaced by node 4; "n5" gets its id.
+  void pass_id_on() {
+    change([](proto::MapCommand& to) {
+      auto& cmd = *to.mutable_node_down();
+      cmd.set_node(2);
+      cmd.set_incarnation(1);
+    });
+    admit(4, "n2");
+    raft::configuration members;
+    members.voters = {node_id{1}, node_id{3}, node_id{4}};
+    map.apply_members(log_index{++at}, members);
+    admit(5, "n5");
+    REQUIRE(map.node(node_id{2})->name == "n5");
+  }
+  void admit(char number, const std::string& name) {
+    change([&](proto::MapCommand& to) {
+      auto& cmd = *to.mutable_admit_node();
+      cmd.set_uuid(std::string(16, number));
+      cmd.set_name(name);
+      cmd.set_address("h" + std::to_string(number) + ":1");
+    });
   }
   void leave(std::uint64_t id) {
     change([&](proto::MapCommand& to) {
@@ -73,6 +95,35 @@ TEST_CASE("peers: an address that is heard is used until the node starts anew",
   CHECK(l.dialled(1s) == "h8:1 h3:1 ");
 }
 
+TEST_CASE("peers: the next bearer of an id has neither the address nor the "
+          "start of the last one",
+          "[unit][node]") {
+  peers_lab l;
+  l.change([](proto::MapCommand& to) {
+    auto& cmd = *to.mutable_node_up();
+    cmd.set_node(2);
+    cmd.set_incarnation(1);
+    cmd.set_address("h2:1");
+  });
+  l.all.listens(*l.map.node(node_id{2}), "h9:1");
+  l.pass_id_on();
+  CHECK(l.dialled(1s) == "h5:1 h3:1 h4:1 ");
+  CHECK(l.all.update(1s, l.map).front().incarnation == incarnation{2});
+}
+
+TEST_CASE("peers: members that the map lacks are dialled until this node is up",
+          "[unit][node]") {
+  peers_lab l;
+  l.all.is_member(node_id{1}, std::string(16, 1), "h1:1");
+  l.all.is_member(node_id{2}, std::string(16, 5), "h5:1");
+  l.all.is_member(node_id{4}, std::string(16, 4), "h4:1");
+  CHECK(l.dialled(1s, false) == "h5:1 h4:1 h3:1 ");
+  CHECK(l.all.let_go(1s).empty());
+  CHECK(l.dialled(2s) == "h2:1 h3:1 ");
+  CHECK(l.all.let_go(2s) == std::vector{node_id{4}});
+  CHECK(l.dialled(3s, false) == "h2:1 h3:1 ");
+}
+
 TEST_CASE("peers: who says hello is the one in the map, or a newcomer",
           "[unit][node]") {
   peers_lab l;
@@ -91,6 +142,8 @@ TEST_CASE("peers: who says hello is the one in the map, or a newcomer",
   };
   who.uuid.fill(7);
   CHECK(code() == errc::foreign_node); // it was replaced, and has to end
+  CHECK(refuse_stranger(who, known, true));
   ++who.incarnation.value;
   CHECK(code() == errc::none); // perhaps it replaces that one: it asks again
+  CHECK_FALSE(refuse_stranger(who, known, true)); // it has, by its own map
 }
