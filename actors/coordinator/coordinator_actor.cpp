@@ -326,8 +326,7 @@ void coordinator_actor::on(const region_changed& x) {
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end())
     here->second.context->keep_running = region->settings.keep_running;
   ports_.region_changed(*region);
-  for (auto key : std::exchange(silent_, {}))
-    let_speak(key);
+  let_silent_speak();
 }
 
 void coordinator_actor::relink() {
@@ -351,8 +350,7 @@ void coordinator_actor::on(const nodes_changed&) {
              && !a->keepers->has(self) && a->keepers->learner != self
              && a->keepers->places() >= region_settings::copies;
     });
-  for (auto key : std::exchange(silent_, {}))
-    let_speak(key);
+  let_silent_speak();
   ports_.nodes_changed(*core_);
 }
 

@@ -110,6 +110,7 @@ private:
   caf::actor stand_by(partition_key key);
   void keep_events(partition_key key, const assignment& now);
   void let_speak(partition_key key);
+  void let_silent_speak();
   void abandon_failed(partition_key key);
   void wish_for_keepers();
   void look_at_remnants();

@@ -72,6 +72,11 @@ void coordinator_actor::let_speak(partition_key key) {
     as_partition(caf::actor_cast<caf::strong_actor_ptr>(actor))->owns();
 }
 
+void coordinator_actor::let_silent_speak() {
+  for (auto key : std::exchange(silent_, {}))
+    let_speak(key);
+}
+
 // For somebody who gives up on the keepers of a partition.
 void coordinator_actor::look_at_remnants() {
   if (now() < look_at_remnants_)
@@ -106,8 +111,7 @@ void coordinator_actor::wish_for_keepers() {
   proto::CommandRequest request;
   auto& wishes = *request.mutable_map()->mutable_keep();
   auto stays = [&](node_id id) {
-    auto* node = core_->map().node(id);
-    return node && node->liveness == liveness::up
+    return core_->map().is_up(id)
            && !keeper_places::goes(core_->map().nodes(), id);
   };
   for (auto& one : found) {

@@ -221,7 +221,7 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
   for (auto id : what.lost) {
     reports_.lost(id);
     // Who asked to leave and was started anew since does not go.
-    if (auto* node = map.node(id); node && node->liveness == liveness::up)
+    if (map.is_up(id))
       forget_leave(id);
   }
   if (!what.nodes)

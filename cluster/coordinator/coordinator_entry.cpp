@@ -220,7 +220,7 @@ void coordinator::add_facts(builder& b) {
   auto& facts = reports_.facts();
   proto::Failed failed;
   proto::Failed unreadable; // no other start is of use, and none begins empty
-  auto add_failed = [&](proto::Failed& to, const auto& rows) {
+  auto add_failed = [&](const auto& rows, bool damaged) {
     for (auto& row : rows) {
       auto* a = b.map.find(key_of(row));
       if (!a || a->epoch.value != row.epoch() || a->stage == stage::unassigned
@@ -228,15 +228,15 @@ void coordinator::add_facts(builder& b) {
         continue;
       // Other disks have a durable one.
       bool others = a->keepers && a->keepers->nodes.size() > 1;
-      if (others && &to == &unreadable)
+      if (others && damaged)
         damaged_.emplace(key_of(row), node_id{row.node()});
-      *(others ? failed : to).add_rows() = row;
+      *(damaged && !others ? unreadable : failed).add_rows() = row;
     }
   };
   for (auto& [node, said] : facts)
-    add_failed(unreadable, said.unreadable());
+    add_failed(said.unreadable(), true);
   for (auto& [node, said] : facts)
-    add_failed(failed, said.failed());
+    add_failed(said.failed(), false);
   proto::Started started;
   for (auto& [node, said] : facts)
     for (auto& row : said.started())

@@ -64,6 +64,22 @@ static node_id spare(const keeper_places& places, partition_id p,
   });
 }
 
+// Of each node, those that it is getting too.
+static std::map<node_id, std::size_t> count_copies(const shard_map& map) {
+  std::map<node_id, std::size_t> out;
+  for (auto& [id, node] : map.nodes())
+    out[id] = 0;
+  for (auto& [id, region] : map.regions())
+    if (region.settings.durable())
+      for (auto& a : region.partitions)
+        if (a.keepers) {
+          for (auto node : a.keepers->nodes)
+            ++out[node];
+          ++out[a.keepers->learner];
+        }
+  return out;
+}
+
 // An owner with too few keepers that leaves out one which is up has waited for
 // its disk, and one that gives up its learner does not reach it.
 void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
@@ -116,17 +132,7 @@ void coordinator::add_learners(builder& b) {
     return away == away_.down.end()
            || b.now - away->second < settings_.keeper_replaced_after;
   };
-  std::map<node_id, std::size_t> copies;
-  for (auto& [id, node] : b.map.nodes())
-    copies[id] = 0;
-  for (auto& [id, region] : b.map.regions())
-    if (region.settings.durable())
-      for (auto& a : region.partitions)
-        if (a.keepers) {
-          for (auto node : a.keepers->nodes)
-            ++copies[node];
-          ++copies[a.keepers->learner];
-        }
+  auto copies = count_copies(b.map);
   std::erase_if(copies, [&](auto& one) {
     return !one.first || slow_keepers_.rests(b.now, one.first);
   });

@@ -392,9 +392,11 @@ coordinator::add_moves(builder& b, const region_record& region,
   };
   if (region.settings.durable()) { // copies are made ahead of their turn
     again = b.now + settings_.heartbeat / 2;
+    constexpr std::size_t copies_per_move = 8; // that are made ahead
     for (auto& [way, partitions] : run.moves)
       for (std::size_t i = 0;
-           i < partitions.size() && i / 8 < settings_.moves_max; ++i)
+           i < partitions.size() && i / copies_per_move < settings_.moves_max;
+           ++i)
         if (runs_at(way.first, partitions[i]))
           (void)awaits_copy(b, {id, partitions[i]}, way.second);
   }

@@ -11,8 +11,7 @@ static bool is_passed_over(const assignment& a, node_id node,
                            const shard_map& map) {
   return a.stage == stage::unassigned && a.target == node && !a.quarantined
          && a.keepers && std::ranges::any_of(a.keepers->nodes, [&](node_id id) {
-              auto* other = map.node(id);
-              return id != node && other && other->liveness == liveness::up;
+              return id != node && map.is_up(id);
             });
 }
 

@@ -154,7 +154,7 @@ row_name book::last(partition_key key) const {
 std::vector<partition_key> book::partitions() const {
   std::vector<partition_key> out;
   for (auto& [key, one] : entries_)
-    if (one.chain.names.last().number > 0) // not just half a state
+    if (find(key)) // not just half a state
       out.push_back(key);
   return out;
 }

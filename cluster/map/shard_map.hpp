@@ -82,6 +82,10 @@ public:
 
   const std::map<node_id, node_record>& nodes() const { return nodes_; }
   const node_record* node(node_id id) const;
+  bool is_up(node_id id) const {
+    auto* found = node(id);
+    return found && found->liveness == liveness::up;
+  }
   const node_record* node(std::string_view name) const;
   /// The name, or "node 7" for one that is not known any more.
   std::string name_of(node_id id) const;

@@ -40,10 +40,7 @@ void node_core::watch_disks(boot_time now) {
 
 std::vector<partition_key> node_core::stranded(boot_time now,
                                                boot_time since) const {
-  auto is_up = [&](node_id id) {
-    auto* node = map_.node(id);
-    return node && node->liveness == liveness::up;
-  };
+  auto is_up = [&](node_id id) { return map_.is_up(id); };
   std::vector<partition_key> out;
   for (auto& [key, at] : coordinator_.ownerless()) {
     if (out.size() == config_.settings.heartbeat_facts_max)

@@ -17,42 +17,32 @@
 
 namespace troupe::chaos {
 
+// The variable may name that of another build.
+static std::string program(const char* variable, const char* built) {
+  auto* path = std::getenv(variable);
+  return path ? path : built;
+}
+
 std::string counter_program() {
+#ifdef CHAOS_COUNTER
+  return program("TROUPE_COUNTER", CHAOS_COUNTER);
+#else // a build without samples
   if (auto* path = std::getenv("TROUPE_COUNTER"))
     return path;
-#ifdef CHAOS_COUNTER
-  return CHAOS_COUNTER;
-#else
   throw std::runtime_error{"set TROUPE_COUNTER to the counter's program"};
 #endif
 }
 
 std::string numbers_program() {
-#ifdef CHAOS_NUMBERS
   return CHAOS_NUMBERS;
-#else
-  throw std::runtime_error{"this build has no chaos_numbers"};
-#endif
 }
 
 std::string heavy_program() {
-  if (auto* path = std::getenv("TROUPE_HEAVY"))
-    return path;
-#ifdef CHAOS_HEAVY
-  return CHAOS_HEAVY;
-#else
-  throw std::runtime_error{"set TROUPE_HEAVY to chaos_heavy's program"};
-#endif
+  return program("TROUPE_HEAVY", CHAOS_HEAVY);
 }
 
 std::string witness_program() {
-  if (auto* path = std::getenv("TROUPE_WITNESS"))
-    return path;
-#ifdef CHAOS_WITNESS
-  return CHAOS_WITNESS;
-#else
-  throw std::runtime_error{"set TROUPE_WITNESS to the witness's program"};
-#endif
+  return program("TROUPE_WITNESS", CHAOS_WITNESS);
 }
 
 std::string own_host(unsigned number) {
