@@ -1,7 +1,7 @@
 // Nodes that count in a durable region with large states, while they are
 // killed, stopped, halted, drained, restarted and cut off, one at a time and
-// all at once, and lose their disks or get earlier copies of them. Each second
-// seed has standbys.
+// all at once, and lose their disks or get earlier copies of them. One disk
+// is full at times. Each second seed has standbys.
 //
 // It takes a quarter of a minute. TROUPE_SOAK_SECONDS=<n> lets it last that
 // long, and TROUPE_SOAK_SEED=<n> draws the same faults again:
@@ -10,6 +10,7 @@
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 #include <test/chaos/harness/load.hpp>
+#include <test/chaos/harness/small_disk.hpp>
 
 #include <algorithm>
 #include <csignal>
@@ -30,8 +31,9 @@ std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
 
 class faults {
 public:
-  faults(cluster& on, load& under, std::uint64_t seed)
-      : c_(on), load_(under), random_(seed) {}
+  /// `small`: the first node's disk; null: there is none that could be full.
+  faults(cluster& on, load& under, small_disk* small, std::uint64_t seed)
+      : c_(on), load_(under), small_(small), random_(seed) {}
 
   /// One fault, over when it returns but for what the nodes make of it.
   void next() {
@@ -40,7 +42,7 @@ public:
         FAIL(c_[i].name << " has ended by itself; " << c_.picture());
     auto& node = c_[any(c_.size())];
     auto span = milliseconds{20 + any(any(3) == 0 ? 4000 : 400)};
-    switch (any(10)) {
+    switch (any(small_ ? 11 : 10)) {
     case 0:
     case 1:
       say("is killed", node, span);
@@ -104,12 +106,32 @@ public:
       come_back(span);
       wait_until_whole();
       break;
+    case 10:
+      fill_disk(4 * span);
+      break;
     }
   }
 
   std::size_t any(std::uint64_t below) { return random_() % below; }
 
 private:
+  // Meanwhile a node may be killed, that one too.
+  void fill_disk(milliseconds span) {
+    say("has a full disk", c_[0], span);
+    small_->fill();
+    std::this_thread::sleep_for(span);
+    if (!c_[0].child.running())
+      FAIL("a full disk has ended its node; " << c_.picture());
+    if (auto killed = any(2 * c_.size()); killed < c_.size()) {
+      say("is killed", c_[killed], span / 4);
+      c_[killed].child.kill();
+      use();
+      std::this_thread::sleep_for(span / 4);
+    }
+    small_->make_room();
+    come_back(milliseconds{0});
+  }
+
   // Each partition is on three disks, and three nodes vote.
   static bool is_whole(counter_node& by) {
     auto rows = by.get("/v1/regions/counter").body()["partitions"];
@@ -165,6 +187,7 @@ private:
 
   cluster& c_;
   load& load_;
+  small_disk* small_;
   std::mt19937_64 random_;
 };
 
@@ -179,13 +202,15 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   if (seed % 2 == 0)
     flags.emplace_back("--standby");
   cluster c{{4, 12, flags, heavy_program(), true}};
+  small_disk small{c.directory() + "/small", 1024};
+  c[0].data = c.directory() + "/small/n1";
   c.start();
   std::vector<std::string> all;
   for (auto* one : c.running())
     all.push_back(one->http);
   load l{all};
   REQUIRE(l.flows(200));
-  faults fault{c, l, seed};
+  faults fault{c, l, small.skipped() ? nullptr : &small, seed};
   unsigned count = 0;
   while (clock::now() < end) {
     fault.next();
