@@ -321,3 +321,57 @@ TEST_CASE(
   INFO(l.summary());
   CHECK(l.problems().empty());
 }
+
+TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
+          "an older copy, also when that keeper returns",
+          "[chaos][durable]") {
+  cluster c{{3, 1, {"--durable"}}};
+  for (std::size_t i = 0; i < 3; ++i) // they vote, and keep nothing
+    c[i].flags.insert(c[i].flags.end(), {"--weight", "0"});
+  auto& last = c.add();
+  auto& earlier = c.add();
+  for (std::size_t i = 0; i < 4; ++i)
+    c[i].start();
+  c.wait_settled();
+  auto send = [&](const std::string& type) {
+    return c[0].post("/v1/regions/counter/send?key=k",
+                     R"({"type": "counter.)" + type + R"(", "message": {}})");
+  };
+  auto count = [&] { return send("Get").body()["message"]["applied"]; };
+  auto keepers = [&] {
+    return c[0].get("/v1/regions/counter").body()["partitions"][0]["keepers"];
+  };
+  earlier.start();
+  c.wait_settled();
+  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  REQUIRE(c[0].post("/v1/regions/counter", R"({"copies_min": 1})").good());
+  REQUIRE(send("Add").good());
+  auto older = count();
+  earlier.child.kill();
+  REQUIRE(send("Add").good());
+  REQUIRE(count() != older);
+  REQUIRE(keepers() == json::array({last.name}));
+  last.child.kill();
+  earlier.start();
+  auto move = R"({"region": "counter", "partition": 0, "accept_loss": true, )"
+              R"("to": ")"
+              + earlier.name + "\"}";
+  REQUIRE(eventually(seconds{30}, [&] {
+    return c[0].partitions()[0].stage == "unassigned"
+           && c[0].post("/v1/moves", move).good();
+  }));
+  c.wait_settled();
+  CHECK(count() == older);
+  CHECK(std::ranges::count(c[0].events(), "state_lost",
+                           [](auto& x) { return x["event"]; })
+        == 1);
+
+  REQUIRE(send("Add").good());
+  REQUIRE(send("Add").good());
+  auto newer = count();
+  last.start();
+  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  earlier.child.kill();
+  c.wait_settled();
+  CHECK(count() == newer);
+}
