@@ -73,6 +73,7 @@ public:
   }
   /// As `peers::is_member`.
   void is_member(node_id id, std::string uuid, std::string address) {
+    core_->hears_of(id);
     neighbours_.is_member(id, std::move(uuid), std::move(address));
   }
   void relink();

@@ -44,6 +44,8 @@ public:
   /// of one say nothing about the other's, and are forgotten.
   bool forget_other(const identity& x);
   void forget_peer();
+  /// A process of the peer has taken up our session.
+  bool met() const { return peer_session_ != 0; }
 
   /// The connection.
   void dialling();                      // not heard of by the peer yet

@@ -194,6 +194,8 @@ public:
   const node_config& config() const { return config_; }
   /// The map holds this node, up, in its present incarnation.
   bool joined() const;
+  /// Others know that member: a node that is not up may have to ask it.
+  void hears_of(node_id id) { heard_of_.insert(id); }
   /// The partition waits for what was saved at this epoch, and an earlier start
   /// of this node may have it on the disk. Zero: it need not be looked for.
   epoch sought_on_disk(partition_key key) const;
@@ -336,6 +338,7 @@ private:
   std::map<std::string, announcement> announced_;
   boot_time announce_at_{0};
   boot_time level_refused_{0}; // since when durable regions wait for it
+  std::set<node_id> heard_of_; // until it is up
   node_id knocked_;            // last
   node_id knock_at_;           // somebody named it as the leader
   std::int64_t wall_us_ = 0;   // wall clock less the cluster's

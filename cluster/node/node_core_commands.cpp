@@ -211,15 +211,15 @@ proto::CommandRequest node_core::node_up() const {
 // it, nor to one that was cut off for so long that another has its name. It
 // tells one node after the other that it is up, and whom these name.
 void node_core::knock() {
-  auto& nodes = map_.nodes();
-  auto next = nodes.upper_bound(knocked_);
-  if (knock_at_)
-    next = nodes.find(std::exchange(knock_at_, node_id{}));
-  if (next == nodes.end())
-    next = nodes.begin();
-  if (next == nodes.end())
+  auto all = heard_of_;
+  for (auto& [id, node] : map_.nodes())
+    all.insert(id);
+  if (all.empty())
     return;
-  knocked_ = next->first;
+  auto next = all.upper_bound(knocked_);
+  knocked_ = knock_at_           ? std::exchange(knock_at_, node_id{})
+             : next == all.end() ? *all.begin()
+                                 : *next;
   if (knocked_ == config_.self)
     return;
   auto request = node_up();
@@ -259,6 +259,7 @@ void node_core::announce_all(boot_time now) {
       || self->address != config_.address)
     say(node_up());
   if (joined()) {
+    heard_of_.clear();
     auto needs = config_.reserved ? map_level_wishes : 1;
     for (auto& [name, one] : announced_) {
       auto* region = map_.region(name);

@@ -25,14 +25,16 @@ std::vector<link::peer_address> peers::update(boot_time now,
     ends_.erase(to.id);
     out.push_back(std::move(to));
   };
-  std::erase_if(heard_, [&](auto& one) {
-    auto& [id, heard] = one;
-    if (auto* node = map.node(id); node && node->uuid == heard.uuid)
-      return false;
-    if (!up)
+  for (auto i = heard_.begin(); i != heard_.end();) {
+    auto& [id, heard] = *i;
+    auto* node = map.node(id);
+    bool same = node && node->uuid == heard.uuid;
+    bool lacks = !same && !up && !heard.mapped;
+    heard.mapped = same;
+    if (lacks)
       link({id, {}, heard.address});
-    return up;
-  });
+    i = same || lacks ? std::next(i) : heard_.erase(i);
+  }
   for (auto& [id, node] : map.nodes()) {
     if (id == self_ || node.liveness == liveness::removed
         || node.liveness == liveness::left || linked_.contains(id))
@@ -62,7 +64,7 @@ std::vector<node_id> peers::let_go(boot_time now) {
 }
 
 void peers::listens(const node_record& node, std::string address) {
-  heard_[node.id] = {node.uuid, node.incarnation, std::move(address)};
+  heard_[node.id] = {node.uuid, node.incarnation, std::move(address), true};
 }
 
 void peers::is_member(node_id id, std::string uuid, std::string address) {

@@ -40,6 +40,7 @@ private:
     std::string uuid;
     incarnation known;
     std::string address;
+    bool mapped = false; // once: so another bearer in the map is a later one
   };
 
   node_id self_;

@@ -33,6 +33,14 @@ void peer_link::forget_starts() {
     begin_session();
 }
 
+// The same, if that is the next bearer of the id. A session that was begun for
+// this very start, and that nobody else has taken up, stays.
+void peer_link::forget_other(const identity& x) {
+  bool its_own = !session_.met() && known_ == x.incarnation && gone_ < known_;
+  if (session_.forget_other(x) && !its_own)
+    forget_starts();
+}
+
 void peer_link::on_hello(const std::shared_ptr<connection>& from,
                          const hello& x) {
   auto no = [&](const refusal& why) {
@@ -52,8 +60,9 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   if (outlived)
     session_.forget_peer();
   std::unique_lock guard{mutex_};
-  if (session_.forget_other(x.from) || outlived)
+  if (outlived)
     forget_starts();
+  forget_other(x.from);
   auto verdict = session_.judge(x, *in_.self.load(), known_, gone_);
   if (auto* why = std::get_if<refusal>(&verdict)) {
     guard.unlock();
@@ -266,8 +275,7 @@ void peer_link::on_welcome(const hello& x) {
     return no(*why);
   }
   std::unique_lock guard{mutex_};
-  if (session_.forget_other(x.from))
-    forget_starts(); // and dial again, for the new session
+  forget_other(x.from);
   if (out_.serial() != session_.serial()) {
     guard.unlock();
     disconnect(close_reason::ended);

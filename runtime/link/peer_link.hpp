@@ -93,6 +93,7 @@ private:
   void begin_session();
   void know(incarnation started);
   void forget_starts();
+  void forget_other(const identity& x);
 
   bool write_directly();
   void sender_is_through();

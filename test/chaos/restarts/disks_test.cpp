@@ -162,13 +162,15 @@ TEST_CASE("nodes without a disk of their own never vote, and their going ends "
 TEST_CASE("a node comes back when all that it knew were replaced, and others "
           "have their ids",
           "[chaos][disks]") {
-  bool leader_has_old_id = GENERATE(true, false);
+  auto [leader_has_old_id, signal] = GENERATE(
+      table<bool, int>({{true, SIGKILL}, {false, SIGKILL}, {false, SIGTERM}}));
   cluster c;
   c.start();
   auto& away = c.add();
   away.start();
   c.wait_settled();
-  away.child.kill();
+  away.child.signal(signal);
+  REQUIRE(away.child.wait(seconds{30}));
   auto votes = [](auto& one) {
     return one.second["member"] == "voter" && one.second["status"] == "up";
   };

@@ -138,6 +138,26 @@ TEST_CASE("link: the next bearer of an id is not held against the last one's "
   CHECK(c.wait([&] { return !c.frames.empty(); }));
 }
 
+TEST_CASE("link: what waits for the next bearer of an id gets there",
+          "[unit][link]") {
+  test_node a{who(1)};
+  auto last = who(2, 5);
+  last.uuid.fill(1);
+  {
+    test_node b{last};
+    b.transport.set_peers({a.at()});
+    REQUIRE(a.wait_connected(b));
+  }
+  REQUIRE(a.wait([&] { return !a.closed.empty(); }));
+  auto next = who(2, 6);
+  next.uuid.fill(2);
+  test_node c{next};
+  a.transport.set_peers({{next.node, next.incarnation, "127.0.0.1:0"}});
+  REQUIRE(a.send(c, "early") == send_result::accepted);
+  a.transport.set_peers({c.at()});
+  CHECK(c.wait([&] { return !c.frames.empty(); }));
+}
+
 TEST_CASE("stranger: random bytes are closed and counted, nobody notices "
           "[R-21]",
           "[unit][link]") {

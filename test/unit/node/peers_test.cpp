@@ -107,7 +107,7 @@ TEST_CASE("peers: the next bearer of an id has neither the address nor the "
   });
   l.all.listens(*l.map.node(node_id{2}), "h9:1");
   l.pass_id_on();
-  CHECK(l.dialled(1s) == "h5:1 h3:1 h4:1 ");
+  CHECK(l.dialled(1s, GENERATE(true, false)) == "h5:1 h3:1 h4:1 ");
   CHECK(l.all.update(1s, l.map).front().incarnation == incarnation{2});
 }
 
