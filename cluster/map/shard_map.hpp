@@ -132,8 +132,9 @@ private:
   command_result on(apply_context&, const proto::RaiseLevel&);
   command_result on(apply_context&, const proto::Rest&);
 
-  void unassign(apply_context& ctx, assignment& a,
-                const region_record& region) const;
+  static void unassign(assignment& a, const region_record& region);
+  void drop_keeper(apply_context& ctx, assignment& a,
+                   const region_record& region, node_id keeper) const;
   static std::uint64_t since(const apply_context&, std::uint64_t us);
   static void set_liveness(apply_context&, node_record&, liveness next);
   void retire(apply_context&, node_id id);

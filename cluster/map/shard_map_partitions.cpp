@@ -7,28 +7,28 @@
 
 namespace troupe {
 
+// Unless the others that are up are too few. [INV-KEEP-8]
+void shard_map::drop_keeper(apply_context& ctx, assignment& a,
+                            const region_record& region, node_id keeper) const {
+  if (!a.keepers || !a.keepers->has(keeper))
+    return;
+  auto& all = a.keepers->nodes;
+  auto others = std::count_if(all.begin(), all.end(), [&](node_id id) {
+    return id != keeper && (level_ < 4 || is_up(id));
+  });
+  if (static_cast<std::size_t>(others) >= keepers_min(region)) {
+    std::erase(all, keeper);
+    a.keepers->changed_at = ctx.at;
+  }
+}
+
 // What is known of a saved state stays: the next owner may still get it. What a
-// durable partition has done is on its keepers' disks, however it ended. Its
-// owner is none any more, as it may have what the others do not, unless they
-// are too few. [INV-KEEP-8]
-void shard_map::unassign(apply_context& ctx, assignment& a,
-                         const region_record& region) const {
+// durable partition has done is on its keepers' disks, however it ended.
+void shard_map::unassign(assignment& a, const region_record& region) {
   bool durable = region.settings.durable();
   if (a.stage == stage::pausing || (durable && a.stage == stage::running)) {
     a.source = durable ? a.owner : node_id{};
     a.source_epoch = a.epoch;
-  }
-  if (a.keepers && a.keepers->has(a.owner)) {
-    auto& all = a.keepers->nodes;
-    auto others = std::count_if(all.begin(), all.end(), [&](node_id id) {
-      auto* node = this->node(id);
-      return id != a.owner
-             && (level_ < 4 || (node && node->liveness == liveness::up));
-    });
-    if (static_cast<std::size_t>(others) >= keepers_min(region)) {
-      std::erase(all, a.owner);
-      a.keepers->changed_at = ctx.at;
-    }
   }
   a.stage = stage::unassigned;
   a.owner = {};
@@ -63,7 +63,10 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
       if (now.owner != owner || (keep_restarting && now.awaits_restart()))
         continue;
       auto& a = region.partitions.change(p);
-      unassign(ctx, a, region);
+      // The others may be dead too, and it the first to be back.
+      if (level_ < map_level_returns)
+        drop_keeper(ctx, a, region, owner);
+      unassign(a, region);
       a.version = ctx.at;
       a.stage_time_us = ctx.time_us;
       ctx.out.partitions.push_back({id, p});
@@ -164,6 +167,12 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
         a->keepers = keeper_set{{has}, {}, ctx.at};
       }
     }
+    // The start would wait for those that are away.
+    if (a->keepers && a->stage == stage::unassigned
+        && level_ >= map_level_returns)
+      for (auto id : std::vector{a->keepers->nodes})
+        if (!is_up(id))
+          drop_keeper(ctx, *a, *region(region_id{row.region()}), id);
     a->stage = stage::starting;
     a->owner = owner->id;
     a->owner_incarnation = owner->incarnation;
@@ -205,7 +214,9 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
     emit(ctx, proto::EVENT_KIND_PARTITION_FAILED, row, *a)
         .set_cause(row.text());
     auto failed_at = a->owner;
-    unassign(ctx, *a, *region(region_id{row.region()}));
+    auto& region = *this->region(region_id{row.region()});
+    drop_keeper(ctx, *a, region, failed_at); // its copy may be the cause
+    unassign(*a, region);
     a->target = failed_at;
     a->failure = row.text();
     if (!row.unstarted())

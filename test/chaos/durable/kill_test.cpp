@@ -375,3 +375,41 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
   c.wait_settled();
   CHECK(count() == newer);
 }
+
+TEST_CASE("all of five nodes are killed, and the last owner is back before "
+          "other keepers",
+          "[chaos][durable][disk]") {
+  bool restores = GENERATE(false, true);
+  cluster c{{5, 5, {"--durable"}}};
+  c.start();
+  load l{fronts(c)};
+  REQUIRE(l.flows(500));
+  json first;
+  REQUIRE(eventually(seconds{20}, [&] {
+    first = c[0].get("/v1/regions/counter").body()["partitions"][0];
+    return first["keepers"].size() == 3
+           && std::ranges::count(c[0].nodes(), "voter", [](auto& one) {
+                return one.second["member"];
+              }) == 5;
+  }));
+  std::vector<counter_node*> late;
+  for (std::string name : first["keepers"])
+    if (name != first["owner"])
+      late.push_back(&c.node(name));
+  late.back()->copy_disk();
+  REQUIRE(l.flows(500));
+  l.stop();
+  for (std::size_t i = 0; i < c.size(); ++i)
+    c[i].child.kill();
+  if (restores) { // one of them comes along, with an earlier copy of its disk
+    late.back()->restore_disk();
+    late.pop_back();
+  }
+  for (std::size_t i = 0; i < c.size(); ++i)
+    if (std::ranges::count(late, &c[i]) == 0)
+      c[i].start();
+  c.wait_settled();
+  l.verify(c.running().front()->http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}

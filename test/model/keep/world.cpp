@@ -339,7 +339,6 @@ void world::visit_map(const state& s, stepper& to) {
   if (s.losses < scenario_.losses && a.owner) {
     proto::MapEntry lost;
     add_down(lost, logs_.node(s.log, a.owner));
-    add_up(lost, a.owner, logs_.node(s.log, a.owner).incarnation);
     to.go(
         [&](state& n, std::string&) {
           ++n.losses;

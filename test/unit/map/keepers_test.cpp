@@ -13,12 +13,12 @@ struct kept_partition {
   std::uint64_t at = 1;
   proto::MapEntry entry;
 
-  kept_partition() {
+  explicit kept_partition(std::uint32_t level = map_level_newest) {
     std::vector<founder> all;
     for (std::uint64_t id = 1; id <= 4; ++id)
       all.push_back({node_id{id}, "u" + std::to_string(id),
                      "n" + std::to_string(id), ""});
-    map = shard_map::found("c", all, log_index{1});
+    map = shard_map::found("c", all, log_index{1}, 4096, level);
     for (std::uint64_t id = 1; id <= 4; ++id) {
       auto& up = *entry.add_commands()->mutable_node_up();
       up.set_node(id);
@@ -35,8 +35,7 @@ struct kept_partition {
       host.set_hosts(true);
     }
     apply();
-    row(*entry.add_commands()->mutable_assign()->add_rows(), 1);
-    apply();
+    assign(1);
     row(*entry.add_commands()->mutable_started()->add_rows(), 1);
     apply();
     keep({1, 2, 3});
@@ -53,6 +52,10 @@ struct kept_partition {
     auto out = map.apply(log_index{++at}, entry);
     entry.Clear();
     return out;
+  }
+  void assign(std::uint64_t node) {
+    row(*entry.add_commands()->mutable_assign()->add_rows(), node);
+    apply();
   }
   void keep(std::initializer_list<std::uint64_t> nodes) {
     auto& keep = *entry.add_commands()->mutable_keep()->add_rows();
@@ -80,9 +83,26 @@ std::vector<node_id> ids(std::initializer_list<std::uint64_t> all) {
 
 } // namespace
 
-TEST_CASE("keepers: a lost owner is none any more if enough others are up",
-          "[unit][map][keepers]") {
+TEST_CASE(
+    "keepers: a lost owner is one until there is another, and enough are up",
+    "[unit][map][keepers]") {
   kept_partition r;
+  r.down(1);
+  CHECK(r.keepers() == ids({1, 2, 3}));
+  SECTION("the others are up") {
+    r.assign(2);
+    CHECK(r.keepers() == ids({2, 3}));
+  }
+  SECTION("another one was dead too") {
+    r.down(3);
+    r.assign(2);
+    CHECK(r.keepers() == ids({1, 2, 3}));
+  }
+}
+
+TEST_CASE("keepers: earlier levels drop a lost owner at once",
+          "[unit][map][keepers]") {
+  kept_partition r{map_level_returns - 1};
   REQUIRE(r.keepers() == ids({1, 2, 3}));
   r.down(1);
   CHECK(r.keepers() == ids({2, 3}));
@@ -92,7 +112,7 @@ TEST_CASE("keepers: a lost owner is none any more if enough others are up",
 
 TEST_CASE("keepers: where the others are down a lost owner stays one",
           "[unit][map][keepers]") {
-  kept_partition r;
+  kept_partition r{map_level_returns - 1};
   r.down(2);
   r.down(3);
   r.down(1);
@@ -111,6 +131,7 @@ TEST_CASE("keepers: a region says how many are left at least",
   };
   CHECK(least(3) == 3);
   r.down(1);
+  r.assign(2);
   CHECK(r.keepers() == ids({1, 2, 3})); // what it had is waited for
   r.keep({2, 3});
   CHECK(r.keepers() == ids({1, 2, 3}));
