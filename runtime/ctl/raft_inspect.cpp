@@ -19,6 +19,7 @@
 #include <troupe/runtime/ctl/raft_recover.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
+#include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 #include <troupe/runtime/log/overlay_file_system.hpp>
 #include <troupe/runtime/log/raft_store.hpp>
@@ -165,6 +166,16 @@ void verify(const disk::opened_store& opened, node_id self, bool of_group) {
   }
 }
 
+void verify_events(const disk::directory_lock& lock,
+                   const disk::identity& who) {
+  auto log = disk::event_log::open(lock, who, false);
+  if (!log)
+    refuse(log.error());
+  if (auto& read = (*log)->report(); read.segments > 0)
+    line("events", "of " + number((*log)->partitions().size()) + " partitions, "
+                       + number(read.bytes) + " bytes");
+}
+
 void show_log(const disk::opened_store& opened, bool begun) {
   auto& state = opened.state;
   line("term", number(state.hard.term.value));
@@ -221,6 +232,7 @@ void inspect(const wishes& what) {
   settings.self = (*who)->self;
   settings.reserve_bytes = 0;
   settings.background = false;
+  settings.marks_end = !of_group;
   auto opened = disk::raft_store::open(*lock, settings);
   if (!opened)
     refuse(opened.error());
@@ -234,6 +246,8 @@ void inspect(const wishes& what) {
   if (!what.verify)
     return;
   verify(*opened, (*who)->node, of_group);
+  if (!of_group)
+    verify_events(*lock, **who);
   line("verified", "all checksums hold, and a start would go well");
 }
 

@@ -114,6 +114,19 @@ event_log::open(file_system& fs, const std::string& directory,
   return out;
 }
 
+result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
+                                                   const identity& who,
+                                                   bool background) {
+  return open(lock.fs(), lock.directory() + "/events",
+              {.cluster = who.events_cluster(),
+               .node = who.node,
+               .self = who.self,
+               .segment_bytes = 16u << 20,
+               .background = background,
+               .begins_late = true,
+               .marks_end = true});
+}
+
 result<void> event_log::append(std::string_view rows) {
   records_.clear(); // of a try that found no room
   auto* to = records_.add(record_type::rows, rows.size());

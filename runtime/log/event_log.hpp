@@ -35,6 +35,10 @@ public:
   static result<std::unique_ptr<event_log>>
   open(file_system& fs, const std::string& directory,
        const segment_log_settings& settings);
+  /// That of a node, in its data directory. `background`: files are made ahead
+  /// by a thread.
+  static result<std::unique_ptr<event_log>>
+  open(const directory_lock& lock, const identity& who, bool background);
 
   /// Rows in the form of keep::write, one behind the other.
   result<void> append(std::string_view rows);

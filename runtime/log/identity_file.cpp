@@ -132,11 +132,10 @@ result<std::optional<identity>> identity_file::load() const {
     std::vector<std::string> names;
     auto log = lock_->directory() + "/raft";
     if (lock_->fs().list(log, names) == 0 && !names.empty())
-      return refusal{errc::corrupt,
-                     path_
-                         + ": the file is missing, but there is a log; "
-                           "restore it, or remove this node, wipe its data "
-                           "directory and let it join as a new one"};
+      return refusal{
+          errc::corrupt,
+          path_ + ": the file is missing, but there is a log; restore it"
+              + or_join_anew};
     return std::optional<identity>{};
   }
   if (!text)
@@ -153,9 +152,7 @@ result<std::optional<identity>> identity_file::load() const {
   if (first.substr(magic.size()) == version && decode(*text, to))
     return std::optional<identity>{std::move(to)};
   return refusal{errc::corrupt,
-                 path_
-                     + ": is damaged; restore it, or remove this node, wipe "
-                       "its data directory and let it join as a new one"};
+                 path_ + ": is damaged; restore it" + or_join_anew};
 }
 
 result<void> identity_file::store(const identity& what) const {

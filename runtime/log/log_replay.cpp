@@ -26,10 +26,8 @@ bool parse(std::string_view from, Message& to) {
 }
 
 refusal nonsense(const std::string& what) {
-  return {errc::corrupt,
-          what
-              + "; no version of troupe writes this: report it, remove this "
-                "node, wipe its data directory and let it join as a new one"};
+  return {errc::corrupt, what + "; no version of troupe writes this: report it"
+                             + or_join_anew};
 }
 
 } // namespace

@@ -21,8 +21,13 @@ raft_store::raft_store(file_system& fs, std::string directory,
       directory_(std::move(directory)),
       settings_(settings),
       log_(fs, directory_,
-           {settings.cluster, settings.node, settings.self,
-            settings.segment_bytes, settings.background, settings.event},
+           {.cluster = settings.cluster,
+            .node = settings.node,
+            .self = settings.self,
+            .segment_bytes = settings.segment_bytes,
+            .background = settings.background,
+            .event = settings.event,
+            .marks_end = settings.marks_end},
            [this](record_buffer& to) {
              if (hard_ != raft::hard_state{})
                add_hard_state(to, hard_);
@@ -70,11 +75,9 @@ result<opened_store> raft_store::open(const directory_lock& lock,
     return opened;
   auto& store = *opened->store;
   if (opened->report.segments == 0 && who.has_log)
-    return refusal{errc::corrupt,
-                   store.directory_
-                       + ": the log is missing; restore it, or remove this "
-                         "node, wipe its data directory and let it join as a "
-                         "new one"};
+    return refusal{errc::corrupt, store.directory_
+                                      + ": the log is missing; restore it"
+                                      + or_join_anew};
   if (opened->report.segments == 0) {
     store.hard_waits_ = true;
     if (auto ok = store.flush(); !ok)
@@ -127,11 +130,9 @@ result<void> raft_store::recover_snapshots() {
     return reader->verify();
   if (reader.error().code != errc::not_found)
     return reader.error();
-  return refusal{
-      errc::corrupt,
-      directory_ + "/" + current
-          + ": the file is missing; restore it, or remove this node, "
-            "wipe its data directory and let it join as a new one"};
+  return refusal{errc::corrupt, directory_ + "/" + current
+                                    + ": the file is missing; restore it"
+                                    + or_join_anew};
 }
 
 result<void> raft_store::refill_reserve() {

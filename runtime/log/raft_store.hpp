@@ -21,8 +21,8 @@ namespace troupe::disk {
 
 struct store_settings {
   uuid cluster{};
-  node_id node;
-  incarnation self; // of this start; see identity_file
+  node_id node{};
+  incarnation self{}; // of this start; see identity_file
 
   std::uint64_t segment_bytes = 16u << 20; // a multiple of 512
   std::uint64_t reserve_bytes = 1u
@@ -33,6 +33,7 @@ struct store_settings {
   /// An eventfd that counts the ends of what `begin_write` began. -1: it begins
   /// nothing.
   int event = -1;
+  bool marks_end = false; // see segment_log_settings
 };
 
 class raft_store;

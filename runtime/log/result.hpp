@@ -37,6 +37,11 @@ struct refusal {
   std::string what;
 };
 
+/// How such a sentence ends when files are beyond repair.
+inline constexpr const char* or_join_anew =
+    "; or, if other members work without this one, start it with an empty "
+    "data directory: it joins as a new one";
+
 inline std::ostream& operator<<(std::ostream& to, const refusal& x) {
   return to << x.what;
 }

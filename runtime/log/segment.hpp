@@ -46,7 +46,8 @@
 /// (b) in an older segment, or before a valid record of a later batch: the
 ///     later batch was written after the next one was durable, so durable
 ///     bytes were damaged. The store refuses to start.
-/// Damage to the newest batch alone looks like (a) and cannot be told from it.
+/// Damage to the newest batch alone looks like (a), and so does a log that has
+/// lost its end: only an `end_mark` tells them from it.
 namespace troupe::disk {
 
 constexpr std::uint64_t sector_bytes = 512;

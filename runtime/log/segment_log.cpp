@@ -28,6 +28,8 @@ segment_log::segment_log(file_system& fs, std::string directory,
       settings_(settings),
       make_checkpoint_(std::move(make_checkpoint)),
       supply_(fs, directory_, settings.segment_bytes, settings.background) {
+  if (settings.marks_end)
+    mark_.emplace(fs, directory_ + ".end", settings.cluster, settings.node);
 }
 
 std::string segment_log::path(std::uint64_t seq) const {
@@ -37,18 +39,17 @@ std::string segment_log::path(std::uint64_t seq) const {
 refusal segment_log::damaged(std::uint64_t seq, std::uint64_t offset,
                              std::uint64_t first, std::uint64_t last,
                              std::string_view how) const {
-  return {
-      errc::corrupt,
-      path(seq) + ": damaged at byte " + std::to_string(offset) + " ("
-          + std::string{how} + "); " + entries(first, last)
-          + " cannot be read, and others may rely on them; restore the file, "
-            "or remove this node, wipe its data directory and let it join as "
-            "a new one"};
+  return {errc::corrupt,
+          path(seq) + ": damaged at byte " + std::to_string(offset) + " ("
+              + std::string{how} + "); " + entries(first, last)
+              + " cannot be read, and others may rely on them; restore the file"
+              + or_join_anew};
 }
 
 // -- recovery ----------------------------------------------------------------
 
 result<void> segment_log::recover(const visitor& visit) {
+  auto marked = mark_ ? mark_->read() : std::nullopt; // before the log
   auto found = find_segments();
   if (!found)
     return found.error();
@@ -59,6 +60,9 @@ result<void> segment_log::recover(const visitor& visit) {
     return damaged(
         out_seq_, newest_.kept, end_.last_index + 1, newest_.later_index,
         "a valid record follows at byte " + std::to_string(*newest_.later));
+  if (marked)
+    if (auto ok = check_extent(*marked); !ok)
+      return ok;
   if (!segments_.empty()) {
     auto out = open_segment(out_seq_);
     if (!out)
@@ -72,6 +76,27 @@ result<void> segment_log::recover(const visitor& visit) {
     return ok;
   if (out_ || !settings_.begins_late)
     supply_.request(out_seq_ + 1);
+  return {};
+}
+
+result<void> segment_log::check_extent(end_mark::extent marked) const {
+  auto lacks = [&](const std::string& what) {
+    return refusal{errc::corrupt,
+                   what + or_join_anew
+                       + "; only to go on without what is lost, delete "
+                       + mark_->path()};
+  };
+  if (segments_.empty())
+    return lacks(directory_ + ": the log is missing; restore it");
+  if (end_.next_batch < marked.next_batch)
+    return lacks(path(out_seq_) + ": the log ends at byte "
+                 + std::to_string(at_) + ", but "
+                 + std::to_string(marked.next_batch - end_.next_batch)
+                 + " more writes were acknowledged: files were cut, damaged, "
+                   "deleted, or copied while in use; restore them");
+  // A mark that is behind may be of before a segment was dropped.
+  if (end_.next_batch == marked.next_batch && oldest() > marked.oldest)
+    return lacks(path(marked.oldest) + ": the file is missing; restore it");
   return {};
 }
 
@@ -89,11 +114,9 @@ result<std::vector<std::uint64_t>> segment_log::find_segments() {
   std::sort(seqs.begin(), seqs.end());
   for (std::size_t i = 1; i < seqs.size(); ++i)
     if (seqs[i] != seqs[i - 1] + 1)
-      return refusal{errc::corrupt,
-                     path(seqs[i - 1] + 1)
-                         + ": the file is missing; restore it, or remove this "
-                           "node, wipe its data directory and let it join as a "
-                           "new one"};
+      return refusal{errc::corrupt, path(seqs[i - 1] + 1)
+                                        + ": the file is missing; restore it"
+                                        + or_join_anew};
   return seqs;
 }
 
@@ -114,8 +137,8 @@ result<void> segment_log::check_header(const segment_header& header,
             + std::to_string(header.maker.value)
             + " of this node, and this is start "
             + std::to_string(settings_.self.value)
-            + ": the identity file is an old copy; remove this node, "
-              "wipe its data directory and let it join as a new one"};
+            + ": the identity file is an old copy; restore the newest"
+            + or_join_anew};
   if (header.seq != seq)
     return damaged(seq, 0, header.last_index + 1, 0,
                    "it is a copy of segment " + std::to_string(header.seq));
@@ -290,6 +313,8 @@ result<void> segment_log::settle(record_buffer& records) {
     segments_.push_back({out_seq_, 0});
   segments_.back().index_max =
       std::max(segments_.back().index_max, end_.last_index);
+  if (mark_)
+    mark_->write({oldest(), end_.next_batch});
   if (batch_.first)
     supply_.request(out_seq_ + 1);
   return {};
@@ -382,6 +407,8 @@ result<void> segment_log::drop_older() {
 
 // One at a time and synced, so that a crash leaves no hole in the chain.
 result<void> segment_log::drop_oldest() {
+  if (mark_)
+    mark_->write_durably({segments_[1].seq, end_.next_batch});
   auto oldest = path(segments_.front().seq);
   auto rc =
       settings_.uses_again ? supply_.use_again(oldest) : fs_.unlink(oldest);

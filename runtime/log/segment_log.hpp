@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <troupe/runtime/log/end_mark.hpp>
 #include <troupe/runtime/log/record.hpp>
 #include <troupe/runtime/log/segment.hpp>
 #include <troupe/runtime/log/segment_supply.hpp>
@@ -26,6 +27,8 @@ struct segment_log_settings {
   bool begins_late = false;
   /// Uses the files of dropped segments again.
   bool uses_again = false;
+  /// Keeps an `end_mark`, `<directory>.end`, and refuses a log that has less.
+  bool marks_end = false;
 };
 
 /// What a write that was begun without waiting for the disk has become.
@@ -118,6 +121,7 @@ private:
                                const visitor& visit);
   result<void> recover_unused(std::uint64_t seq, std::string_view bytes);
   result<void> check_header(const segment_header& header, std::uint64_t seq);
+  result<void> check_extent(end_mark::extent marked) const;
   result<void> cut(std::uint64_t seq, file& in, std::uint64_t from,
                    std::uint64_t to);
   result<std::unique_ptr<file>> open_segment(std::uint64_t seq);
@@ -136,6 +140,7 @@ private:
   segment_log_settings settings_;
   checkpoint make_checkpoint_;
   segment_supply supply_;
+  std::optional<end_mark> mark_;
 
   std::vector<segment> segments_; // with a header; the last is written to
   // Before the file, which waits for what it still writes from there.

@@ -27,10 +27,8 @@ std::string trailer(const snapshot_file& of) {
 
 refusal damaged(const std::string& path) {
   return {errc::corrupt,
-          path
-              + ": is not the snapshot that was written; restore the file, or "
-                "remove this node, wipe its data directory and let it join as "
-                "a new one"};
+          path + ": is not the snapshot that was written; restore the file"
+              + or_join_anew};
 }
 
 } // namespace

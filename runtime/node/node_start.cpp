@@ -82,7 +82,7 @@ failure node::impl::open_directory() {
   if (data_.empty() && keeps) {
     data_ = "troupe-data";
     logger().warn("what durable regions keep is in {}: name another directory "
-                  "with node_options::data",
+                  "with --data, or node_options::data",
                   std::filesystem::absolute(data_).string());
   }
   if (data_.empty()) {
@@ -231,7 +231,7 @@ failure node::impl::begin_as_founder(disk::raft_store& store,
 
 failure node::impl::open_core() {
   auto who = identity_.copy();
-  auto opened = disk::raft_store::open(*lock_, {}, who);
+  auto opened = disk::raft_store::open(*lock_, {.marks_end = true}, who);
   if (!opened)
     return from_disk(opened.error());
   auto& recovered = opened->state;
@@ -267,10 +267,7 @@ failure node::impl::open_core() {
   auto states = disk::partition_state_files::open(*lock_);
   if (!states)
     return from_disk(states.error());
-  auto events =
-      disk::event_log::open(lock_->fs(), lock_->directory() + "/events",
-                            {identity_.events_cluster(), identity_.node,
-                             identity_.self, 16u << 20, true, -1, true});
+  auto events = disk::event_log::open(*lock_, who, true);
   if (!events)
     return from_disk(events.error());
 

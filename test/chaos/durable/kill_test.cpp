@@ -117,9 +117,7 @@ TEST_CASE("a node that was replaced as a keeper deletes what it has",
   REQUIRE(lock);
   auto who = disk::identity_file{*lock}.load();
   REQUIRE((who && *who));
-  auto log = disk::event_log::open(
-      lock->fs(), node.data + "/events",
-      {(*who)->events_cluster(), (*who)->node, (*who)->self, 16u << 20, false});
+  auto log = disk::event_log::open(*lock, **who, false);
   REQUIRE(log);
   auto there = (*log)->partitions();
   CHECK(there.size() <= kept.size());
@@ -411,5 +409,46 @@ TEST_CASE("all of five nodes are killed, and the last owner is back before "
   c.wait_settled();
   l.verify(c.running().front()->http);
   INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("a log that has lost its end, or all, is named and not served",
+          "[chaos][durable][disk]") {
+  namespace fs = std::filesystem;
+  auto log = GENERATE(as<std::string>{}, "events", "raft");
+  cluster c{{1, 4, {"--durable"}}};
+  auto& node = c[0];
+  c.start();
+  load l{fronts(c)};
+  REQUIRE(l.flows(200));
+  l.stop();
+  node.copy_disk();
+  node.child.kill();
+  auto verify = [&] {
+    return run({TROUPECTL_PATH, "raft", "inspect", node.data, "--verify"},
+               seconds{20})
+        .status;
+  };
+  CHECK(verify() == 0);
+  auto directory = node.data + '/' + log;
+  std::string named;
+  SECTION("a file is cut") {
+    fs::resize_file(directory + "/0000000001.log", 1024);
+    named = directory + "/0000000001.log: the log ends at byte";
+  }
+  SECTION("all files are gone") {
+    fs::remove_all(directory);
+    named = directory + ": the log is missing";
+  }
+  CHECK(verify() == 1);
+  node.start();
+  auto status = node.child.wait(seconds{20});
+  REQUIRE(status);
+  CHECK(*status != 0);
+  CHECK_THAT(node.child.output(), Catch::Contains(named));
+  node.restore_disk();
+  node.start();
+  c.wait_settled();
+  l.verify(node.http);
   CHECK(l.problems().empty());
 }

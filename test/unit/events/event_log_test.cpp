@@ -24,6 +24,7 @@ segment_log_settings small_files() {
   to.self = incarnation{1};
   to.segment_bytes = 8192;
   to.background = false;
+  to.marks_end = true;
   return to;
 }
 
@@ -305,6 +306,49 @@ TEST_CASE("event_log: a power cut at any call loses nothing acknowledged",
       REQUIRE(run.step());
     REQUIRE(run.verify() == "");
   }
+}
+
+TEST_CASE("event_log: what is missing at either end is named, until the mark "
+          "is deleted",
+          "[unit][log]") {
+  sim_fs fs{3};
+  REQUIRE(make_directory(fs, "/d"));
+  auto open = [&] { return event_log::open(fs, "/d/events", small_files()); };
+  {
+    auto opened = open();
+    REQUIRE(opened);
+    std::string body(3000, 'x');
+    for (partition_id p = 0; p < 6; ++p) { // two in each file
+      keep::row row{keep::row::kind::events, {region_id{1}, p}, epoch{3}, 1};
+      row.body = body;
+      std::string rows;
+      keep::write(row, rows);
+      REQUIRE((*opened)->append(rows));
+    }
+    REQUIRE((*opened)->files() == 3);
+  }
+  std::string named;
+  SECTION("the oldest file") {
+    fs.unlink("/d/events/0000000001.log");
+    named = "/d/events/0000000001.log: the file is missing";
+  }
+  SECTION("the newest files") {
+    fs.unlink("/d/events/0000000003.log");
+    fs.unlink("/d/events/0000000004.log");
+    named = "/d/events/0000000002.log: the log ends at byte";
+  }
+  SECTION("the last write") {
+    auto file = fs.open("/d/events/0000000003.log", open_mode::write).handle;
+    REQUIRE(write_fully(*file, "", "y", 5000));
+    REQUIRE(file->fdatasync() == 0);
+    named = "but 1 more writes were acknowledged";
+  }
+  auto refused = open();
+  REQUIRE(!refused);
+  CHECK_THAT(refused.error().what, Catch::Contains(named));
+  CHECK(!open()); // nothing was changed
+  fs.unlink("/d/events.end");
+  CHECK(open());
 }
 
 TEST_CASE("event_log: bytes that changed on the disk are not served",
