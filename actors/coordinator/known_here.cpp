@@ -134,7 +134,7 @@ void coordinator_actor::wish_for_keepers() {
                            core_->map().keepers_min(region), stays);
     for (auto id : one.missed)
       if ((next ? *next : *a->keepers).has(id))
-        core_->waits_for_disk(now(), region.id, id);
+        core_->waits_for_disk(now(), one.key, id);
     if (!next)
       continue;
     auto& row = *wishes.add_rows();

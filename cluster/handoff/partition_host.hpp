@@ -148,6 +148,11 @@ public:
     bool starts = false;
   };
   std::vector<overrun> overruns(boot_time now, boot_time limit);
+  /// The actor waits for another node's disk: its time begins anew.
+  void excuse(partition_key key) {
+    if (auto i = watched_.find(key); i != watched_.end())
+      i->second.since = boot_time{0};
+  }
   /// How many were told to end that long ago, as far as `overruns` saw, and
   /// have not: by where their partitions go.
   std::map<node_id, std::uint32_t> lingering(boot_time now,

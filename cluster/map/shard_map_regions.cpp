@@ -154,12 +154,16 @@ failure other_settings(const region_settings& mine,
                 + std::to_string(*before) + " of region '" + mine.name
                 + "', and this one has number " + std::to_string(*now),
             "give each number a directory of its own"};
+  bool fixed = mine.durable() != theirs.durable()
+               || (theirs.durable() && mine.partitions != theirs.partitions);
   return {errc::conflict,
           "region '" + mine.name
               + "' has other settings: " + difference(mine, theirs),
-          "start this node with the cluster's settings, or change those "
-          "first: "
-              + command_for(mine, theirs)};
+          "start this node with the cluster's settings, or "
+              + (fixed ? "give the region another name: durability never "
+                         "changes, nor "
+                         "does the number of durable partitions"
+                       : "change those first: " + command_for(mine, theirs))};
 }
 
 bool region_record::agrees(const region_settings& mine,

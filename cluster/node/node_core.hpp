@@ -85,9 +85,9 @@ public:
   void acknowledges(boot_time now, node_id node) {
     coordinator_.acknowledges(node, now);
   }
-  /// Answers of the region's partitions here wait for a keeper that cannot be
-  /// given up. Said each second for as long as that is so.
-  void waits_for_disk(boot_time now, region_id region, node_id keeper);
+  /// Answers of a partition here, or its start or stop, wait for a keeper that
+  /// cannot be given up. Said each second for as long as that is so.
+  void waits_for_disk(boot_time now, partition_key key, node_id keeper);
   /// What this node's program names, for the leader.
   void names_keys(named_keys::fingerprints keys) { keys_ = std::move(keys); }
   /// The same: partitions that are not to move here before their standbys have

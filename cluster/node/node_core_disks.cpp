@@ -7,8 +7,10 @@
 
 namespace troupe {
 
-void node_core::waits_for_disk(boot_time now, region_id region,
+void node_core::waits_for_disk(boot_time now, partition_key key,
                                node_id keeper) {
+  host_.excuse(key);
+  auto region = key.region;
   auto [at, is_new] = blocked_.try_emplace({region, keeper});
   auto& [event, since, last] = at->second;
   last = now;

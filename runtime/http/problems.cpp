@@ -76,6 +76,7 @@ std::string any_of_names(const std::vector<std::string>& names) {
 
 void add_partitions(std::vector<problem>& to, const region_view& region) {
   std::uint32_t free = 0;
+  std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
   for (auto& p : region.partitions) {
     if (p.stage != partition_stage::unassigned || p.wants == wished_elsewhere)
@@ -88,19 +89,32 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
       waits[any_of_names(p.keepers)].push_back(p.partition);
     else if (!p.state_on.empty())
       waits[p.state_on].push_back(p.partition);
+    else if (p.epoch && region.settings.durability != "none")
+      orphans.push_back(p.partition);
     else
       ++free;
   }
+  auto or_lose = [&](partition_id first) {
+    return "; only if that disk is gone for good, let each go on from an older "
+           "copy: troupectl move "
+           + region.region + " " + std::to_string(first)
+           + " --to NODE --accept-loss; without one, --empty";
+  };
+  if (!orphans.empty())
+    to.push_back(
+        {true,
+         std::to_string(orphans.size()) + " partitions of region "
+             + region.region
+             + " wait for the disk of a node that is no member any more",
+         "'troupectl raft recover DIR --with OTHER' takes them from its "
+         "directory"
+             + or_lose(orphans.front())});
   for (auto& [node, partitions] : waits)
     to.push_back({true,
                   std::to_string(partitions.size()) + " partitions of region "
                       + region.region + " wait for what " + node
                       + " has on its disk",
-                  "start " + node
-                      + "; only if that disk is gone for good, let each go on "
-                        "from an older copy: troupectl move "
-                      + region.region + " " + std::to_string(partitions.front())
-                      + " --to NODE --accept-loss; without one, --empty"});
+                  "start " + node + or_lose(partitions.front())});
   if (free > 0 && region.hosts.empty())
     to.push_back({false, "region " + region.region + " is in no node's program",
                   "start one that hosts it, unless it is of no use any more"});
@@ -149,9 +163,10 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
     });
   };
   std::map<std::string, std::size_t> waits; // partitions, by who is away
+  // As shard_map::keepers_min.
+  auto least = region.settings.copies_min - (region.hosts.size() > 2 ? 0 : 1);
   for (auto& p : region.partitions)
-    if (p.stage == partition_stage::running
-        && p.keepers.size() == region.settings.copies_min)
+    if (p.stage != partition_stage::unassigned && p.keepers.size() <= least)
       for (auto& name : p.keepers)
         waits[name] += !serves(name);
   for (auto& [node, partitions] : waits)

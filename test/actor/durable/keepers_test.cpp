@@ -334,3 +334,26 @@ TEST_CASE("durable: first answers do not wait for nodes that can take no copy",
   auto bank = c.spawn_region("bank", account, eight);
   CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 5);
 }
+
+TEST_CASE("durable: a start that waits for a disk is no handler that hangs",
+          "[actor][durable][keepers]") {
+  cluster c{3};
+  auto options = eight;
+  options.copies_min = 3;
+  options.overrun = overrun_policy::fence;
+  auto bank = c.spawn_region("bank", account, options);
+  bank.ask<Total>(0, "alice", add(5));
+  auto owner = *bank.owner("alice");
+  c.crash(owner);
+  c.run_for(120s);
+  CHECK(std::ranges::count(c.events(), proto::EVENT_KIND_PARTITION_FAILED,
+                           &event::kind)
+        == 0);
+  for (auto other : {(owner + 1) % 3, (owner + 2) % 3})
+    CHECK(std::ranges::count(c.local_events(other), proto::EVENT_KIND_OVERRUN,
+                             &event::kind)
+          == 0);
+  c.start(owner);
+  c.settle();
+  CHECK(ask(bank, owner, "alice") == 5);
+}

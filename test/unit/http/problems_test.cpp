@@ -37,13 +37,20 @@ struct sick_backend : fake_backend {
     if (!out)
       return out;
     out->other_keys = other_keys;
-    for (auto& p : out->partitions)
+    for (auto& p : out->partitions) {
       p.keepers = keepers;
+      if (starting)
+        p.stage = partition_stage::starting;
+    }
+    if (two_hosts)
+      out->hosts.pop_back();
     return out;
   }
 
   std::map<std::size_t, node_state> states;
   std::uint32_t unassigned = 0;
+  bool starting = false;
+  bool two_hosts = false;
   bool elsewhere = false; // they run in other processes
   std::vector<std::string> keepers;
   std::vector<std::string> other_keys;
@@ -111,8 +118,12 @@ TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
   x.keepers = {"n1", "n2", "n3"};
   CHECK(problems_of(x).empty());
   x.states[1] = node_state::down;
+  x.starting = GENERATE(false, true);
   auto before = problems_of(x).size();
   x.keepers.pop_back();
+  x.two_hosts = true; // one keeper is enough then
+  CHECK(problems_of(x).size() == before);
+  x.two_hosts = false;
   auto all = problems_of(x);
   REQUIRE(all.size() == before + 1);
   std::string text;
