@@ -44,7 +44,12 @@ wish(const keeper_set& now, node_id owner, bool runs, const finding& what,
   };
   if (missed(next.learner))
     next.learner = {};
-  drop(missed, least);
+  // A start that waits anyway lets none go that is down: if that comes back
+  // first, it can tell that the owner's disk is an earlier copy.
+  auto is_away = [&](node_id x) { return missed(x) && !stays(x); };
+  auto away = static_cast<std::size_t>(std::ranges::count_if(nodes, is_away));
+  if (runs || nodes.size() - away >= least)
+    drop(missed, least);
   drop([&](node_id x) { return !stays(x); }, region_settings::copies);
   if (nodes == now.nodes && next.learner == now.learner)
     return std::nullopt;

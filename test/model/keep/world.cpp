@@ -339,6 +339,9 @@ void world::visit_map(const state& s, stepper& to) {
   if (s.losses < scenario_.losses && a.owner) {
     proto::MapEntry lost;
     add_down(lost, logs_.node(s.log, a.owner));
+    // Of three keepers it is dropped unless it is up again in time.
+    if (!a.keepers || a.keepers->nodes.size() < node_count)
+      add_up(lost, a.owner, logs_.node(s.log, a.owner).incarnation);
     to.go(
         [&](state& n, std::string&) {
           ++n.losses;

@@ -304,6 +304,18 @@ TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
   CHECK(one.take(node_id{2}, sent, written).value().empty() == (lost == 3));
 }
 
+TEST_CASE(
+    "wish: a start drops keepers that are down only if that ends its waiting",
+    "[unit][keep]") {
+  node_id owner{1}, a{2}, b{3}, learner{4};
+  auto is_up = [&](node_id x) { return x != a && x != b; };
+  keeper_set now{{owner, a, b}, learner, {}};
+  CHECK_FALSE(wish(now, owner, false, {key, {a, b}, false}, 2, is_up));
+  auto next = wish(now, owner, false, {key, {a, b}, true}, 2, is_up);
+  REQUIRE(next);
+  CHECK(next->nodes == std::vector{owner, learner});
+}
+
 TEST_CASE("wish: a learner that answers wait for is given up", "[unit][keep]") {
   keeper_set now{{node_id{1}, node_id{2}}, node_id{3}, {}};
   auto next = wish(now, node_id{1}, true, {key, {node_id{3}}, false}, 2,
