@@ -20,8 +20,17 @@ void take_from(proto::Assignment& a, bool may_have_state) {
 
 } // namespace
 
+bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
+  // Nothing is answered between one owner that ran and the next.
+  bool runs = a.stage == stage::running || a.stage == stage::pausing;
+  return a.keepers && std::ranges::any_of(disks, [&](node_id id) {
+           return a.keepers->has(id) || id == (runs ? a.owner : a.source);
+         });
+}
+
 shard_map survivor_map(const shard_map& last, node_id survivor,
-                       std::string cluster_id, log_index at) {
+                       std::string cluster_id, log_index at,
+                       std::set<node_id> also) {
   TROUPE_ASSERT(at > last.version(), "a map at {} after one at {}", at,
                 last.version());
   proto::MapSnapshot all;
@@ -29,6 +38,7 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
   all.set_index(at.value);
   all.set_cluster_id(std::move(cluster_id));
   all.set_rests(false);
+  also.insert(survivor);
   bool waits = false;
   for (auto& region : *all.mutable_regions()) {
     auto& hosts = *region.mutable_hosts();
@@ -39,14 +49,21 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       hosts.Add(survivor.value);
     // What is on this disk is all that is left.
     bool durable = region.settings().durability() != 0;
+    partition_id p = 0;
     for (auto& a : *region.mutable_partitions()) {
+      auto& was = *last.find({region_id{region.id()}, p++});
       a.clear_keepers();
       bool pausing = a.stage() == proto::STAGE_PAUSING;
       bool saved = pausing && a.target() == a.owner();
       if (saved && a.owner() == survivor.value)
         waits = true;
+      else if (durable && a.stage() == proto::STAGE_STARTING)
+        take_from(a, a.source_epoch() == 0); // no disk may have its new epoch
       else if (a.stage() != proto::STAGE_UNASSIGNED)
         take_from(a, pausing || durable || a.source() != 0);
+      // What a dropped keeper has may be of the last epoch, but not all of it.
+      if (durable && was.keepers && !is_whole_on(was, also))
+        a.set_source_epoch(at.value);
     }
   }
   google::protobuf::RepeatedPtrField<proto::NodeRecord> nodes;

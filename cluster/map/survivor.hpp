@@ -1,10 +1,14 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include <troupe/cluster/map/shard_map.hpp>
 
 namespace troupe {
+
+/// One of these nodes' disks has all that the durable partition has answered.
+bool is_whole_on(const assignment& a, const std::set<node_id>& disks);
 
 /// The map of a new cluster that begins with one node of an earlier one, whose
 /// majority is lost. The node is down until it says that it is up; regions keep
@@ -12,8 +16,10 @@ namespace troupe {
 /// other partition the state is gone, or on disks that belong to no member any
 /// more: the leader says so when it starts them.
 ///
-/// `at`: greater than every epoch of the earlier cluster.
+/// `at`: greater than every epoch of the earlier cluster. `also`: nodes whose
+/// copies of durable partitions the survivor has got.
 shard_map survivor_map(const shard_map& last, node_id survivor,
-                       std::string cluster_id, log_index at);
+                       std::string cluster_id, log_index at,
+                       std::set<node_id> also = {});
 
 } // namespace troupe

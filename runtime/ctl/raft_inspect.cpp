@@ -278,6 +278,13 @@ void add_raft_commands(CLI::App& app) {
                   "troupectl raft recover data");
   auto directory = std::make_shared<std::string>();
   other->add_option("DIR", *directory, "its data directory")->required();
+  auto others = std::make_shared<std::vector<std::string>>();
+  other
+      ->add_option("--with", *others,
+                   "The data directory of another node: its durable partitions "
+                   "go on too")
+      ->type_name("DIR")
+      ->allow_extra_args(false);
   other->footer(
       "For when the majority of the voters is lost for good. Stop all of "
       "them;\n"
@@ -286,7 +293,7 @@ void add_raft_commands(CLI::App& app) {
       "was there before is kept in DIR.\n\n"
       "Exit codes: 0 done, 1 refused, 2 wrong usage.\n\n"
       "Example:\n  troupectl raft recover data");
-  other->callback([directory] { recover(*directory); });
+  other->callback([directory, others] { recover(*directory, *others); });
 }
 
 } // namespace troupe::ctl

@@ -89,7 +89,8 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
       waits[any_of_names(p.keepers)].push_back(p.partition);
     else if (!p.state_on.empty())
       waits[p.state_on].push_back(p.partition);
-    else if (p.epoch && region.settings.durability != "none")
+    else if (p.epoch && p.failure.empty()
+             && region.settings.durability != "none")
       orphans.push_back(p.partition);
     else
       ++free;
@@ -106,8 +107,8 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
          std::to_string(orphans.size()) + " partitions of region "
              + region.region
              + " wait for the disk of a node that is no member any more",
-         "'troupectl raft recover DIR --with OTHER' takes them from its "
-         "directory"
+         "if the cluster was just recovered, do that again, with that node's "
+         "directory behind --with"
              + or_lose(orphans.front())});
   for (auto& [node, partitions] : waits)
     to.push_back({true,

@@ -452,3 +452,45 @@ TEST_CASE("a log that has lost its end, or all, is named and not served",
   l.verify(node.http);
   CHECK(l.problems().empty());
 }
+
+TEST_CASE(
+    "a cluster of five begins anew from several disks together, and every "
+    "count is there",
+    "[chaos][durable]") {
+  cluster c{{5, 12, {"--durable"}}};
+  c.start();
+  load l{fronts(c)};
+  REQUIRE(l.flows(2000));
+  REQUIRE(eventually(seconds{20}, [&] {
+    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
+    return std::all_of(rows.begin(), rows.end(),
+                       [](auto& row) { return row["keepers"].size() >= 3; });
+  }));
+  c[2].child.kill(); // its map and its copies fall behind
+  l.set_targets(fronts(c));
+  c.wait_settled();
+  REQUIRE(l.flows(500));
+  l.stop();
+  for (std::size_t i : {1, 3, 4, 0}) // the first one's log is the newest
+    c[i].child.kill();
+  std::filesystem::copy(c[0].data, c[0].data + ".copy",
+                        std::filesystem::copy_options::recursive);
+  auto alone = run({TROUPECTL_PATH, "raft", "recover", c[0].data}, seconds{20});
+  CHECK_THAT(alone.output, Catch::Contains("whole on other disks only: n"));
+  c[0].restore_disk();
+  auto behind =
+      run({TROUPECTL_PATH, "raft", "recover", c[2].data, "--with", c[0].data},
+          seconds{20});
+  CHECK_THAT(behind.output, Catch::Contains("has a newer log"));
+  auto together = run({TROUPECTL_PATH, "raft", "recover", c[0].data, "--with",
+                       c[2].data, "--with", c[1].data, "--with", c[3].data},
+                      seconds{20});
+  REQUIRE(together.status == 0);
+  CHECK_THAT(together.output, !Catch::Contains("other disks"));
+  c[0].start();
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].ready(); }));
+  c.wait_settled();
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}

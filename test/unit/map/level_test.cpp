@@ -228,6 +228,27 @@ TEST_CASE("map: one node goes on with regions, weights and what it saved; "
   // Others may get the ids of those that had copies.
   for (partition_id p = 0; p < 4; ++p)
     CHECK_FALSE(r.partitions[p].keepers);
+
+  // Node 1 was dropped as a keeper of a durable one, perhaps in its last epoch.
+  kept.mutable_regions(0)->mutable_settings()->set_durability(1);
+  auto& keepers =
+      *kept.mutable_regions(0)->mutable_partitions(3)->mutable_keepers();
+  keepers.mutable_nodes()->erase(keepers.nodes().begin());
+  REQUIRE(map.restore(kept));
+  auto sought = [&](std::set<node_id> also) {
+    return survivor_map(map, node_id{1}, "d", log_index{1000}, std::move(also))
+        .region("r")
+        ->partitions[3]
+        .source_epoch.value;
+  };
+  CHECK(sought({}) == 1000);
+  CHECK(sought({node_id{3}}) == 3);
+  auto& last = *kept.mutable_regions(0)->mutable_partitions(3);
+  last.set_stage(proto::STAGE_STARTING);
+  last.set_source(2);
+  last.set_source_epoch(2);
+  REQUIRE(map.restore(kept));
+  CHECK(sought({node_id{3}}) == 2);
 }
 
 TEST_CASE("map: below level 6 no node is reserved", "[unit][map]") {

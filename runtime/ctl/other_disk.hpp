@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include <troupe/runtime/log/directory_lock.hpp>
+#include <troupe/runtime/log/event_log.hpp>
+#include <troupe/runtime/log/identity_file.hpp>
+#include <troupe/runtime/log/overlay_file_system.hpp>
+
+namespace troupe::ctl {
+
+/// The data directory of a node that does not run, as a start would find it.
+/// Nothing in it is changed.
+///
+/// Errors: throws `failure`.
+class other_disk {
+public:
+  explicit other_disk(const std::string& directory);
+
+  const disk::directory_lock& lock() const { return lock_; }
+  const disk::identity& who() const { return who_; }
+
+  /// Gives the log what it lacks of each partition of which there is more here.
+  /// Returns how many those are. If it fails, the log has lost nothing that was
+  /// kept.
+  std::size_t give_newer(disk::event_log& to) const;
+
+private:
+  disk::result<disk::directory_lock> unused_; // none if it cannot be written
+  disk::overlay_file_system files_{disk::posix_file_system()};
+  disk::directory_lock lock_;
+  disk::identity who_;
+};
+
+} // namespace troupe::ctl
