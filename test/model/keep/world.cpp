@@ -155,8 +155,9 @@ std::string world::write(state& s, const note& x) {
     return "UNDONE: a saved state of " + x.events;
   if (x.what == note::kind::senseless)
     return "SENSELESS: " + x.events;
+  // Who was replaced before it began never runs.
   if (x.what == note::kind::began)
-    return x.events.starts_with(seen)
+    return x.events.starts_with(seen) || logs_.row(s.log).epoch > x.epoch
                ? ""
                : "LOST: clients saw " + in_quotes(seen) + ", and epoch "
                      + std::to_string(x.epoch.value) + " begins with "
