@@ -126,7 +126,7 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
                       + " is known: another process runs as it, or this data "
                         "directory is an old copy",
                   "stop one of the two; if no other runs, put back the newest "
-                  "copy of the directory");
+                  "copy of the directory, or start with an empty one");
   bool fresh = started > node.incarnation;
   bool was_up = node.liveness == liveness::up;
   node.incarnation = started;

@@ -175,10 +175,15 @@ recovered_disk recover_node(const disk::opened_store& last,
       count_partitions(map, [](auto& a) { return a.awaits_restart(); });
   auto kept =
       count_partitions(newest, [&](auto& a) { return is_whole_on(a, disks); });
+  auto* self = newest.node(next.node);
+  std::string left = self && self->liveness == liveness::left
+                         ? "It had left its cluster: what others did after "
+                           "that is not on this disk.\n"
+                         : "";
   return {"from the map at " + std::to_string(newest.version().value)
               + ", with the saved states of " + std::to_string(saved)
               + " partitions and the events of " + std::to_string(kept),
-          warning_of(newest, disks)};
+          left + warning_of(newest, disks)};
 }
 
 recovered_disk recover_member(const disk::opened_store& last,
@@ -239,7 +244,7 @@ void recover(const std::string& directory,
   std::printf(
       "%s goes on alone, %s.\n"
       "Start it as before. The others %s with empty data directories; "
-      "with their old ones they are refused.\n"
+      "with their old ones they are refused, or go on as a second whole.\n"
       "What it had before is in %s.\n%s",
       who.name.empty() ? directory.c_str() : who.name.c_str(), told.has.c_str(),
       of_group ? "ask it to let them in (group_options::join)" : "join it",

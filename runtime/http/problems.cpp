@@ -164,12 +164,24 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
     });
   };
   std::map<std::string, std::size_t> waits; // partitions, by who is away
+  std::map<std::string, std::size_t> saved; // for the return of their owner
   // As shard_map::keepers_min.
   auto least = region.settings.copies_min - (region.hosts.size() > 2 ? 0 : 1);
   for (auto& p : region.partitions)
-    if (p.stage != partition_stage::unassigned && p.keepers.size() <= least)
+    if (p.stage == partition_stage::pausing && p.next == p.owner)
+      saved[p.owner] += !serves(p.owner);
+    else if (p.stage != partition_stage::unassigned
+             && p.keepers.size() <= least)
       for (auto& name : p.keepers)
         waits[name] += !serves(name);
+  for (auto& [node, partitions] : saved)
+    if (partitions > 0)
+      to.push_back({true,
+                    std::to_string(partitions) + " partitions of region "
+                        + region.region + " wait for the return of " + node,
+                    "start it; if it is gone for good, other keepers go on "
+                    "after: troupectl forget "
+                        + node});
   for (auto& [node, partitions] : waits)
     if (partitions > 0)
       to.push_back(

@@ -81,10 +81,10 @@ result<void> segment_log::recover(const visitor& visit) {
 
 result<void> segment_log::check_extent(end_mark::extent marked) const {
   auto lacks = [&](const std::string& what) {
-    return refusal{errc::corrupt,
-                   what + or_join_anew
-                       + "; only to go on without what is lost, delete "
-                       + mark_->path()};
+    return refusal{errc::corrupt, what + or_join_anew
+                                      + "; only if no other node has what is "
+                                        "lost, go on without it: delete "
+                                      + mark_->path()};
   };
   if (segments_.empty())
     return lacks(directory_ + ": the log is missing; restore it");

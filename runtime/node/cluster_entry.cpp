@@ -286,12 +286,15 @@ void cluster_entry::on_member(coordinator_actor& c, const std::string& from,
         return bytes_as<disk::uuid>(m.uuid.bytes) == self.node_uuid;
       });
       (listed ? known_ : unknown_) = true;
+      led_[{member.uuid.bytes.begin(), member.uuid.bytes.end()}] = member.name;
     }
     if (!own && !strangers_.insert(from).second)
       return;
   }
-  if (own)
-    return hear_addresses(c, member);
+  if (own) {
+    hear_addresses(c, member);
+    return end_if_outgrown(c.core());
+  }
   auto text = "'" + member.name + "' at " + from + " belongs to cluster "
               + disk::to_string(bytes_as<disk::uuid>(member.cluster.bytes))
               + ", this node to " + disk::to_string(self.cluster);
@@ -325,7 +328,30 @@ void cluster_entry::warn_of_strangers() {
                  node_.self.name, list);
 }
 
+// The only voter has all entries, so it knows each member. And it would not
+// wait for those that could tell it better.
+void cluster_entry::end_if_outgrown(const node_core& core) {
+  if (!core.joined()
+      || core.members().voters != std::vector{core.config().self})
+    return;
+  std::unique_lock guard{mutex_};
+  auto others = std::exchange(led_, {});
+  guard.unlock();
+  for (auto& [id, node] : core.map().nodes())
+    others.erase(node.uuid);
+  if (!others.empty())
+    node_.stop({errc::foreign_node,
+                "its cluster has a leader and members that this node does not "
+                "know, such as '"
+                    + others.begin()->second
+                    + "': this data directory is a copy from when it was alone",
+                "put back the newest copy, or start with an empty data "
+                "directory to join as a new node"});
+}
+
 void cluster_entry::is_up() {
+  node_.actors.post(
+      [this](coordinator_actor& c) { end_if_outgrown(c.core()); });
   std::lock_guard guard{mutex_};
   outlived_ = false; // most of the others were there after all
 }

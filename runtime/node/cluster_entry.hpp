@@ -3,6 +3,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -36,6 +37,8 @@ public:
     const std::atomic<int>& stop_asked; // negative: not yet
     /// Ends a process that still starts.
     std::function<void(const failure&)> give_up;
+    /// Or one that has started.
+    std::function<void(const failure&)> stop;
   };
 
   explicit cluster_entry(parts node) : node_(std::move(node)) {}
@@ -77,6 +80,7 @@ private:
   void on_member(coordinator_actor& c, const std::string& from,
                  const boot::member_introduction& member);
   void warn_of_strangers();
+  void end_if_outgrown(const node_core& core);
   boot::member_view view(const node_core& core) const;
   void answer_join(coordinator_actor& self, const boot::join_request& request,
                    introduction_reply reply);
@@ -93,11 +97,12 @@ private:
   boot::effects effects_; // not performed yet
   boot::progress waits_for_;
   // What is heard of others while it waits to be up.
-  std::set<std::string> strangers_; // of other clusters
-  bool friends_ = false;            // there were others of its own
-  bool outlived_ = false;           // its cluster began anew without it
-  bool known_ = false;              // to one that sees a leader, in this round
-  bool unknown_ = false;            // the same, but it is no member there
+  std::set<std::string> strangers_;        // of other clusters
+  std::map<std::string, std::string> led_; // who see a leader: names, by uuid
+  bool friends_ = false;                   // there were others of its own
+  bool outlived_ = false;                  // its cluster began anew without it
+  bool known_ = false;   // to one that sees a leader, in this round
+  bool unknown_ = false; // the same, but it is no member there
 };
 
 } // namespace troupe

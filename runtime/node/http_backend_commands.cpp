@@ -204,7 +204,8 @@ void http_backend::forget(const http::caller& by, std::string node,
   if (auto known = node_.map.node(node))
     for (auto& region : node_.map.regions())
       for (auto& a : region.partitions)
-        waiting += a.awaits_restart() && a.owner == known->id;
+        waiting += a.awaits_restart() && a.owner == known->id
+                   && !region.settings.durable();
   command(by, std::move(what),
           [this, node, waiting, done](const proto::CommandReply& r) {
             if (r.code() != 0)

@@ -104,6 +104,8 @@ void node::impl::on_refused(const link::refused_link& what) {
   // As long as it has a lease it is, and who refuses it is wrong.
   using link::refusal_code;
   auto code = what.what.code;
+  if (code == refusal_code::cluster && !what.dialled)
+    foreign_dialled_ = boot_now();
   bool serves =
       phase_ == phase::started && boot_now() < mirror_.state().lease_end;
   if (what.by_peer

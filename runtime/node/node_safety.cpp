@@ -48,6 +48,15 @@ std::vector<http::problem> node::impl::own_problems() const {
                          + " wait for the disk of " + keeper->name,
                      "see whether that disk works and has room, and whether "
                      "the two nodes reach each other"});
+  // Links tell of it once a minute.
+  if (auto last = foreign_dialled_.load();
+      last != boot_time{0} && boot_now() - last < std::chrono::seconds{90})
+    out.push_back({false,
+                   "a node of another cluster expects a member of its own at "
+                   "the address of "
+                       + identity_.name,
+                   "see in the log which it is: if both were one cluster, two "
+                   "run now, and one has to be stopped"});
   if (slow_disk_)
     out.push_back({false,
                    "the disk of " + identity_.name

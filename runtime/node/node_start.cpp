@@ -130,18 +130,21 @@ failure node::impl::open_links() {
   settings.protocol.max = protocol_of_level_2;
   links_ =
       std::make_unique<link::asio_transport>(settings, options_.listen, *this);
-  entry_.emplace(cluster_entry::parts{.options = options_,
-                                      .address = address_,
-                                      .self = identity_,
-                                      .directory = *lock_,
-                                      .links = *links_,
-                                      .actors = *member_,
-                                      .map = mirror_,
-                                      .stop_asked = stop_asked_,
-                                      .give_up = [this](const failure& why) {
-                                        if (phase_ == phase::starting)
-                                          stop_process(why);
-                                      }});
+  entry_.emplace(cluster_entry::parts{
+      .options = options_,
+      .address = address_,
+      .self = identity_,
+      .directory = *lock_,
+      .links = *links_,
+      .actors = *member_,
+      .map = mirror_,
+      .stop_asked = stop_asked_,
+      .give_up =
+          [this](const failure& why) {
+            if (phase_ == phase::starting)
+              stop_process(why);
+          },
+      .stop = [this](const failure& why) { stop_process(why); }});
   // The host as it was written: so it stands in join lists.
   address_ = options_.advertise.empty() ? options_.listen : options_.advertise;
   keys_.emplace(*links_);

@@ -65,6 +65,33 @@ TEST_CASE("a node returns though another cluster has an address of its own",
   c.wait_settled();
   CHECK(says(c[1].child.output(), "belongs to cluster"));
   CHECK_FALSE(says(c[1].child.output(), "empty data directory"));
+  CHECK(eventually(seconds{10}, [&] {
+    return says(other[0].get("/v1/health").text, "another cluster");
+  }));
+}
+
+TEST_CASE("a copy from when a node was alone ends, and is no second cluster",
+          "[chaos][start]") {
+  cluster c{{1, 12, {}}};
+  c.start();
+  c[0].copy_disk();
+  for (int i = 0; i < 2; ++i)
+    c.add().start();
+  c.wait_settled();
+  REQUIRE(eventually(seconds{30}, [&] {
+    return std::ranges::count(c[1].nodes(), "voter",
+                              [](auto& one) { return one.second["member"]; })
+           == 3;
+  }));
+  c[0].child.kill();
+  c.wait_settled();
+  c[0].restore_disk();
+  c[0].flags.insert(c[0].flags.end(), {"--join", c[1].address});
+  c[0].start();
+  auto status = c[0].child.wait(seconds{20});
+  REQUIRE(status);
+  CHECK(*status != 0);
+  CHECK(says(c[0].child.output(), "a copy from when it was alone"));
 }
 
 TEST_CASE("a copied data directory is refused while its node runs [AR-9]",

@@ -39,6 +39,10 @@ struct sick_backend : fake_backend {
     out->other_keys = other_keys;
     for (auto& p : out->partitions) {
       p.keepers = keepers;
+      if (!saved_on.empty()) {
+        p.stage = partition_stage::pausing;
+        p.owner = p.next = saved_on;
+      }
       if (starting)
         p.stage = partition_stage::starting;
     }
@@ -49,6 +53,7 @@ struct sick_backend : fake_backend {
 
   std::map<std::size_t, node_state> states;
   std::uint32_t unassigned = 0;
+  std::string saved_on;
   bool starting = false;
   bool two_hosts = false;
   bool elsewhere = false; // they run in other processes
@@ -134,6 +139,19 @@ TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
           "4 partitions of region counter record nothing until n2 is back, or "
           "another disk has them")
       != std::string::npos);
+}
+
+TEST_CASE("problems: durable partitions that wait for their owner's return",
+          "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1", "n2"};
+  x.saved_on = "n2";
+  CHECK(problems_of(x).empty());
+  x.states[1] = node_state::down;
+  auto first = problems_of(x).at(0);
+  CHECK(first.what
+        == "4 partitions of region counter wait for the return of n2");
+  CHECK(first.step.ends_with("troupectl forget n2"));
 }
 
 TEST_CASE("problems: programs that name different keys", "[unit][http]") {
