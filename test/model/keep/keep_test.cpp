@@ -99,7 +99,7 @@ TEST_CASE("model: keepers leave and join, and nothing is lost",
                 .learners = true});
 }
 
-// The large ones, by name: up to a minute and a gigabyte each.
+// The large ones, by name: up to some minutes and gigabytes each.
 TEST_CASE("model: durable partitions, all of it", "[.][full]") {
   SECTION("crash") {
     expect_sound({.name = "1 event, 1 new owner, 1 crash",
