@@ -41,7 +41,12 @@ void load::set_targets(std::vector<std::string> targets) {
 
 bool load::flows(std::uint64_t more, milliseconds limit) {
   auto goal = acknowledged_ + more;
-  return eventually(limit, [&] { return acknowledged_ >= goal; });
+  while (acknowledged_ < goal) {
+    auto next = std::min<std::uint64_t>(goal, acknowledged_ + 200);
+    if (!eventually(limit, [&] { return acknowledged_ >= next; }))
+      return false;
+  }
+  return true;
 }
 
 std::uint64_t load::refresh(std::vector<http_client>& clients) {

@@ -51,7 +51,8 @@ public:
   /// Sends through these from now on; returns once no thread uses another.
   void set_targets(std::vector<std::string> targets);
 
-  /// Waits until so many more were acknowledged.
+  /// Waits until so many more were acknowledged. The limit is for each 200 of
+  /// them: a busy machine may be slow.
   bool flows(std::uint64_t more, milliseconds limit = seconds{20});
 
   void stop();
