@@ -31,10 +31,7 @@ public:
     return !node || node->liveness == liveness::left
            || node->liveness == liveness::removed || leaving_.count(id) != 0;
   }
-  bool serves(node_id id) const {
-    auto* node = map_.node(id);
-    return node && node->liveness == liveness::up;
-  }
+  bool serves(node_id id) const { return map_.is_up(id); }
   /// What it votes would be gone with its process. Where nobody has a disk that
   /// is so of all.
   bool forgets(node_id id) const {
@@ -111,10 +108,8 @@ bool keeps_vote(const shard_map& map, const raft::configuration& members,
 bool majority_without(const shard_map& map, const raft::configuration& members,
                       node_id id) {
   auto& voters = members.voters;
-  auto stay = std::count_if(voters.begin(), voters.end(), [&](node_id x) {
-    auto* node = map.node(x);
-    return x != id && node && node->liveness == liveness::up;
-  });
+  auto stay = std::count_if(voters.begin(), voters.end(),
+                            [&](node_id x) { return x != id && map.is_up(x); });
   return 2 * static_cast<std::size_t>(stay) > voters.size();
 }
 

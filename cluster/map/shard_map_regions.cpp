@@ -161,8 +161,7 @@ failure other_settings(const region_settings& mine,
               + "' has other settings: " + difference(mine, theirs),
           "start this node with the cluster's settings, or "
               + (fixed ? "give the region another name: durability never "
-                         "changes, nor "
-                         "does the number of durable partitions"
+                         "changes, nor does the number of durable partitions"
                        : "change those first: " + command_for(mine, theirs))};
 }
 

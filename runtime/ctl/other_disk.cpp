@@ -16,7 +16,7 @@ disk::result<disk::directory_lock> keep_unused(const std::string& directory) {
   auto out =
       disk::directory_lock::acquire(disk::posix_file_system(), directory);
   if (!out && out.error().code == disk::errc::locked)
-    throw failure{exit_code::refused, out.error().what};
+    refuse(out.error());
   return out;
 }
 

@@ -15,7 +15,7 @@
 #include <troupe/cluster/group/entry_codec.hpp>
 #include <troupe/cluster/raft/settings.hpp>
 #include <troupe/runtime/ctl/commands.hpp>
-#include <troupe/runtime/ctl/failure.hpp>
+#include <troupe/runtime/ctl/disk_refusals.hpp>
 #include <troupe/runtime/ctl/raft_recover.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
@@ -40,10 +40,6 @@ void line(const char* name, const std::string& value) {
 
 std::string number(std::uint64_t x) {
   return std::to_string(x);
-}
-
-[[noreturn]] void refuse(const disk::refusal& why) {
-  throw failure{exit_code::refused, why.what};
 }
 
 // Who uses the directory, without keeping anybody from starting there.
@@ -126,8 +122,7 @@ void show_snapshot(const disk::raft_store& store, bool of_group, bool verify) {
            + ", " + number(reader->digest().bytes) + " bytes, crc32c " + crc);
   line("", to_text(meta.conf));
   if (verify)
-    if (auto ok = reader->verify(); !ok)
-      refuse(ok.error());
+    check(reader->verify());
   if (!of_group)
     return;
   auto opened = raft::open_snapshot(std::move(*reader));
@@ -168,11 +163,9 @@ void verify(const disk::opened_store& opened, node_id self, bool of_group) {
 
 void verify_events(const disk::directory_lock& lock,
                    const disk::identity& who) {
-  auto log = disk::event_log::open(lock, who, false);
-  if (!log)
-    refuse(log.error());
-  if (auto& read = (*log)->report(); read.segments > 0)
-    line("events", "of " + number((*log)->partitions().size()) + " partitions, "
+  auto log = take(disk::event_log::open(lock, who, false));
+  if (auto& read = log->report(); read.segments > 0)
+    line("events", "of " + number(log->partitions().size()) + " partitions, "
                        + number(read.bytes) + " bytes");
 }
 

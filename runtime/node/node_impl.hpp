@@ -143,11 +143,11 @@ public:
   std::atomic<bool> little_room_{false}; // as it saw last
   std::optional<disk_watch> disk_watch_; // the coordinator's thread
   std::atomic<boot_time> disk_hangs_{};  // since then, as it saw last
-  std::atomic<boot_time>
-      foreign_dialled_{};              // when a node of another cluster did
-  std::atomic<bool> slow_disk_{false}; // the same
-  std::optional<http_guests> guests_;  // of HTTP
-  std::vector<open_port> open_ports_;  // guarded by mutex_
+  std::atomic<bool> slow_disk_{false};   // the same
+  // When a node of another cluster last dialled this one.
+  std::atomic<boot_time> foreign_dialled_{};
+  std::optional<http_guests> guests_; // of HTTP
+  std::vector<open_port> open_ports_; // guarded by mutex_
   std::unique_ptr<http_backend> http_;
   file_watch files_{std::chrono::seconds{5}}; // last: it looks at the others
 

@@ -341,8 +341,7 @@ failure node::impl::open_core() {
   if (admitted)
     member_->post([all = admitted->members](coordinator_actor& c) {
       for (auto& m : all)
-        c.is_member(m.node, {m.uuid.bytes.begin(), m.uuid.bytes.end()},
-                    m.address);
+        c.is_member(m.node, to_text(m.uuid.bytes), m.address);
       c.relink();
     });
   for (auto& [name, region] : regions_)

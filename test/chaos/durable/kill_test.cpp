@@ -385,10 +385,7 @@ TEST_CASE("all of five nodes are killed, and the last owner is back before "
   json first;
   REQUIRE(eventually(seconds{20}, [&] {
     first = c[0].get("/v1/regions/counter").body()["partitions"][0];
-    return first["keepers"].size() == 3
-           && std::ranges::count(c[0].nodes(), "voter", [](auto& one) {
-                return one.second["member"];
-              }) == 5;
+    return first["keepers"].size() == 3 && c[0].voters() == 5;
   }));
   std::vector<counter_node*> late;
   for (std::string name : first["keepers"])

@@ -135,8 +135,7 @@ private:
   // Each partition is on three disks, and three nodes vote.
   static bool is_whole(counter_node& by) {
     auto rows = by.get("/v1/regions/counter").body()["partitions"];
-    auto votes = [](auto& one) { return one.second["member"] == "voter"; };
-    return std::ranges::count_if(by.nodes(), votes) >= 3 && !rows.empty()
+    return by.voters() >= 3 && !rows.empty()
            && std::all_of(rows.begin(), rows.end(),
                           [](auto& row) { return row["keepers"].size() >= 3; });
   }

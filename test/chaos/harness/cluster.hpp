@@ -74,6 +74,8 @@ public:
   json status();
   /// By name: status, member and so on, as GET /v1/nodes has them.
   std::map<std::string, json> nodes();
+  /// How many of those vote, whether they run or not.
+  std::size_t voters();
   std::vector<partition_view> partitions(const std::string& region = "counter");
   std::vector<json> events(std::uint64_t since = 0);
   double metric(const std::string& metric_name);

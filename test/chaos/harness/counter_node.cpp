@@ -77,6 +77,13 @@ std::map<std::string, json> counter_node::nodes() {
   return out;
 }
 
+std::size_t counter_node::voters() {
+  std::size_t out = 0;
+  for (auto& [whose, row] : nodes())
+    out += row["member"] == "voter";
+  return out;
+}
+
 std::vector<partition_view>
 counter_node::partitions(const std::string& region) {
   std::vector<partition_view> out;

@@ -78,11 +78,7 @@ TEST_CASE("a copy from when a node was alone ends, and is no second cluster",
   for (int i = 0; i < 2; ++i)
     c.add().start();
   c.wait_settled();
-  REQUIRE(eventually(seconds{30}, [&] {
-    return std::ranges::count(c[1].nodes(), "voter",
-                              [](auto& one) { return one.second["member"]; })
-           == 3;
-  }));
+  REQUIRE(eventually(seconds{30}, [&] { return c[1].voters() == 3; }));
   c[0].child.kill();
   c.wait_settled();
   c[0].restore_disk();

@@ -111,6 +111,16 @@ struct bystanders {
   test_node b{who(2)};
 };
 
+/// Start 5 of a node 2 is linked to `a`, and says goodbye.
+void last_bearer_visits(test_node& a) {
+  auto last = who(2, 5);
+  last.uuid.fill(1);
+  test_node b{last};
+  b.transport.set_peers({a.at()});
+  REQUIRE(b.wait_connected(a));
+  REQUIRE(a.wait_connected(b));
+}
+
 } // namespace
 
 TEST_CASE("link: the next bearer of an id is not held against the last one's "
@@ -118,13 +128,7 @@ TEST_CASE("link: the next bearer of an id is not held against the last one's "
           "[unit][link]") {
   bool dials = GENERATE(true, false);
   test_node a{who(1)};
-  auto last = who(2, 5);
-  last.uuid.fill(1);
-  {
-    test_node b{last};
-    b.transport.set_peers({a.at()});
-    REQUIRE(b.wait_connected(a));
-  }
+  last_bearer_visits(a);
   auto next = who(2, 3);
   next.uuid.fill(2);
   test_node c{next};
@@ -141,13 +145,7 @@ TEST_CASE("link: the next bearer of an id is not held against the last one's "
 TEST_CASE("link: what waits for the next bearer of an id gets there",
           "[unit][link]") {
   test_node a{who(1)};
-  auto last = who(2, 5);
-  last.uuid.fill(1);
-  {
-    test_node b{last};
-    b.transport.set_peers({a.at()});
-    REQUIRE(a.wait_connected(b));
-  }
+  last_bearer_visits(a);
   REQUIRE(a.wait([&] { return !a.closed.empty(); }));
   auto next = who(2, 6);
   next.uuid.fill(2);
