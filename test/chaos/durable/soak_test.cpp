@@ -1,7 +1,8 @@
-// Nodes that count in a durable region with large states, while they are
+// Five nodes that count in a durable region with large states, while they are
 // killed, stopped, halted, drained, restarted and cut off, one at a time and
-// all at once, and lose their disks or get earlier copies of them. One disk
-// is full at times. Each second seed has standbys.
+// all at once, and lose their disks or get earlier copies of them. Some come
+// back long after the others. One disk is full at times. Each second seed has
+// standbys.
 //
 // It takes a quarter of a minute. TROUPE_SOAK_SECONDS=<n> lets it last that
 // long, and TROUPE_SOAK_SEED=<n> draws the same faults again:
@@ -17,6 +18,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <numeric>
 #include <random>
 #include <thread>
 
@@ -42,7 +44,7 @@ public:
         FAIL(c_[i].name << " has ended by itself; " << c_.picture());
     auto& node = c_[any(c_.size())];
     auto span = milliseconds{20 + any(any(3) == 0 ? 4000 : 400)};
-    switch (any(small_ ? 11 : 10)) {
+    switch (any(small_ ? 14 : 13)) {
     case 0:
     case 1:
       say("is killed", node, span);
@@ -51,8 +53,7 @@ public:
       break;
     case 2:
       say("is killed, like all others", node, span);
-      for (std::size_t i = 0; i < c_.size(); ++i)
-        c_[i].child.kill();
+      kill_all();
       come_back(span);
       break;
     case 3: // leaves, and joins again
@@ -107,6 +108,20 @@ public:
       wait_until_whole();
       break;
     case 10:
+      say("is killed, and another one", node, span);
+      node.child.kill();
+      c_[any(c_.size())].child.kill();
+      come_back(2 * span);
+      break;
+    case 11:
+      say("is killed, like all others; they come back one by one", node, span);
+      kill_all();
+      come_back_one_by_one(span);
+      break;
+    case 12:
+      restore_after_crash_of_all(node, span);
+      break;
+    case 13:
       fill_disk(4 * span);
       break;
     }
@@ -115,6 +130,39 @@ public:
   std::size_t any(std::uint64_t below) { return random_() % below; }
 
 private:
+  void kill_all() {
+    for (std::size_t i = 0; i < c_.size(); ++i)
+      c_[i].child.kill();
+  }
+
+  void come_back_one_by_one(milliseconds apart) {
+    std::vector<std::size_t> order(c_.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::shuffle(order.begin(), order.end(), random_);
+    for (auto i : order) {
+      c_[i].start();
+      use();
+      std::this_thread::sleep_for(apart);
+    }
+  }
+
+  // One node is late. Of each partition, a keeper is left that can tell what
+  // the copy lacks.
+  void restore_after_crash_of_all(counter_node& node, milliseconds late) {
+    wait_until_whole();
+    say("is killed, like all others, and gets an earlier disk", node, late);
+    node.copy_disk();
+    REQUIRE(load_.flows(200));
+    kill_all();
+    node.restore_disk();
+    auto away = any(c_.size());
+    for (std::size_t i = 0; i < c_.size(); ++i)
+      if (i != away)
+        c_[i].start();
+    come_back(2 * late);
+    wait_until_whole();
+  }
+
   // Meanwhile a node may be killed, that one too.
   void fill_disk(milliseconds span) {
     say("has a full disk", c_[0], span);
@@ -177,10 +225,7 @@ private:
 
   // A client asks who runs.
   void use() {
-    std::vector<std::string> out;
-    for (auto* one : c_.running())
-      out.push_back(one->http);
-    if (!out.empty())
+    if (auto out = c_.fronts(); !out.empty())
       load_.set_targets(out);
   }
 
@@ -200,14 +245,11 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   std::vector<std::string> flags{"--set", "keeper_replaced_after=2000"};
   if (seed % 2 == 0)
     flags.emplace_back("--standby");
-  cluster c{{4, 12, flags, heavy_program(), true}};
+  cluster c{{5, 12, flags, heavy_program(), true}};
   small_disk small{c.directory() + "/small", 1024};
   c[0].data = c.directory() + "/small/n1";
   c.start();
-  std::vector<std::string> all;
-  for (auto* one : c.running())
-    all.push_back(one->http);
-  load l{all};
+  load l{c.fronts()};
   REQUIRE(l.flows(200));
   faults fault{c, l, small.skipped() ? nullptr : &small, seed};
   unsigned count = 0;

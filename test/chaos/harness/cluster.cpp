@@ -160,6 +160,13 @@ std::vector<counter_node*> cluster::running() {
   return out;
 }
 
+std::vector<std::string> cluster::fronts() {
+  std::vector<std::string> out;
+  for (auto* one : running())
+    out.push_back(one->http);
+  return out;
+}
+
 namespace {
 
 std::string leader_of(counter_node& node) {

@@ -115,6 +115,8 @@ public:
 
   /// Those whose process runs.
   std::vector<counter_node*> running();
+  /// Where those take HTTP.
+  std::vector<std::string> fronts();
 
   /// The leader as a majority of the running nodes sees it; null: none.
   counter_node* leader();

@@ -1,0 +1,162 @@
+// What an operator does when disks of a durable region are gone for good.
+#include <test/catch.hpp>
+#include <test/chaos/harness/cluster.hpp>
+#include <test/chaos/harness/load.hpp>
+
+#include <csignal>
+#include <filesystem>
+
+using namespace troupe::chaos;
+
+TEST_CASE(
+    "all nodes are stopped and any one disk is lost: every count is there",
+    "[chaos][durable]") {
+  auto lost = GENERATE(0u, 1u, 2u);
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(2000));
+  l.stop();
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.signal(SIGTERM);
+  for (std::size_t i = 0; i < 3; ++i)
+    REQUIRE(c[i].child.wait(seconds{30}) == 0);
+  std::filesystem::remove_all(c[lost].data);
+  for (std::size_t i = 0; i < 3; ++i)
+    if (i != lost)
+      c[i].start();
+  auto& one = c[(lost + 1) % 3];
+  REQUIRE(eventually(seconds{20}, [&] { return one.ready(); }));
+  REQUIRE(eventually(seconds{20}, [&] {
+    return one.post("/v1/nodes/" + c[lost].name + "/forget").good();
+  }));
+  c.wait_settled();
+  l.verify(one.http);
+  for (auto& text : l.problems())
+    UNSCOPED_INFO(text);
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE(
+    "two of three disks are lost: the cluster begins anew from the third, "
+    "and every count is there",
+    "[chaos][durable]") {
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(2000)); // soon three nodes keep each partition
+  l.stop();
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.kill();
+  for (std::size_t i = 1; i < 3; ++i)
+    std::filesystem::remove_all(c[i].data);
+  REQUIRE(
+      run({TROUPECTL_PATH, "raft", "recover", c[0].data}, seconds{20}).status
+      == 0);
+  c[0].start();
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].ready(); }));
+  c.wait_settled();
+  for (std::size_t i = 1; i < 3; ++i)
+    c[i].start();
+  c.wait_settled();
+  l.verify(c[0].http);
+  for (auto& text : l.problems())
+    UNSCOPED_INFO(text);
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
+          "an older copy, also when that keeper returns",
+          "[chaos][durable]") {
+  cluster c{{3, 1, {"--durable"}}};
+  for (std::size_t i = 0; i < 3; ++i) // they vote, and keep nothing
+    c[i].flags.insert(c[i].flags.end(), {"--weight", "0"});
+  auto& last = c.add();
+  auto& earlier = c.add();
+  for (std::size_t i = 0; i < 4; ++i)
+    c[i].start();
+  c.wait_settled();
+  auto send = [&](const std::string& type) {
+    return c[0].post("/v1/regions/counter/send?key=k",
+                     R"({"type": "counter.)" + type + R"(", "message": {}})");
+  };
+  auto count = [&] { return send("Get").body()["message"]["applied"]; };
+  auto keepers = [&] {
+    return c[0].get("/v1/regions/counter").body()["partitions"][0]["keepers"];
+  };
+  earlier.start();
+  c.wait_settled();
+  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  REQUIRE(c[0].post("/v1/regions/counter", R"({"copies_min": 1})").good());
+  REQUIRE(send("Add").good());
+  auto older = count();
+  earlier.child.kill();
+  REQUIRE(send("Add").good());
+  REQUIRE(count() != older);
+  REQUIRE(keepers() == json::array({last.name}));
+  last.child.kill();
+  earlier.start();
+  auto move = R"({"region": "counter", "partition": 0, "accept_loss": true, )"
+              R"("to": ")"
+              + earlier.name + "\"}";
+  REQUIRE(eventually(seconds{30}, [&] {
+    return c[0].partitions()[0].stage == "unassigned"
+           && c[0].post("/v1/moves", move).good();
+  }));
+  c.wait_settled();
+  CHECK(count() == older);
+  CHECK(std::ranges::count(c[0].events(), "state_lost",
+                           [](auto& x) { return x["event"]; })
+        == 1);
+
+  REQUIRE(send("Add").good());
+  REQUIRE(send("Add").good());
+  auto newer = count();
+  last.start();
+  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  earlier.child.kill();
+  c.wait_settled();
+  CHECK(count() == newer);
+}
+
+TEST_CASE(
+    "a cluster of five begins anew from several disks together, and every "
+    "count is there",
+    "[chaos][durable]") {
+  cluster c{{5, 12, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(2000));
+  REQUIRE(eventually(seconds{20}, [&] {
+    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
+    return std::all_of(rows.begin(), rows.end(),
+                       [](auto& row) { return row["keepers"].size() >= 3; });
+  }));
+  c[2].child.kill(); // its map and its copies fall behind
+  l.set_targets(c.fronts());
+  c.wait_settled();
+  REQUIRE(l.flows(500));
+  l.stop();
+  for (std::size_t i : {1, 3, 4, 0}) // the first one's log is the newest
+    c[i].child.kill();
+  std::filesystem::copy(c[0].data, c[0].data + ".copy",
+                        std::filesystem::copy_options::recursive);
+  auto alone = run({TROUPECTL_PATH, "raft", "recover", c[0].data}, seconds{20});
+  CHECK_THAT(alone.output, Catch::Contains("whole on other disks only: n"));
+  c[0].restore_disk();
+  auto behind =
+      run({TROUPECTL_PATH, "raft", "recover", c[2].data, "--with", c[0].data},
+          seconds{20});
+  CHECK_THAT(behind.output, Catch::Contains("has a newer log"));
+  auto together = run({TROUPECTL_PATH, "raft", "recover", c[0].data, "--with",
+                       c[2].data, "--with", c[1].data, "--with", c[3].data},
+                      seconds{20});
+  REQUIRE(together.status == 0);
+  CHECK_THAT(together.output, !Catch::Contains("other disks"));
+  c[0].start();
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].ready(); }));
+  c.wait_settled();
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
