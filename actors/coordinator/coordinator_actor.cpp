@@ -287,6 +287,7 @@ void coordinator_actor::keep_events(partition_key key, const assignment& now) {
   if (here == hosted_.end() || !here->second.make
       || !here->second.context->standby || now.owner == core_->config().self)
     return;
+  core_->stands_by(key.region);
   if (now.stage == stage::running)
     standbys_.want(key, now.keepers && now.keepers->has(core_->config().self));
 }

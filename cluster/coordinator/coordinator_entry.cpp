@@ -44,7 +44,8 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
 }
 
 // A node that starts anew waits for the end of its old lease; one that is
-// silent for longer than any lease is down.
+// silent for longer than any lease is down. One that only stands still gets
+// more time, unless nothing would be gained by that.
 void coordinator::add_nodes(builder& b) {
   // Of a node that is up. Its restart may have been called off when it had gone
   // already, and an earlier leader be the only one that it told so.
@@ -54,11 +55,14 @@ void coordinator::add_nodes(builder& b) {
       add_intent(b, node, proto::INTENT_RESTART, "stopped");
     add_down(b, node, cause);
   };
+  auto is_heard = [&](node_id id) { return !suspected(id, b.now, b.map); };
   for (auto& [id, node] : b.map.nodes()) {
     auto up = starting_nodes_.find(id);
     auto lease = node.lease + node.margin;
     if (up == starting_nodes_.end()) {
-      if (node.liveness == liveness::up && detector_.lost(id, b.now, lease))
+      if (node.liveness == liveness::up && detector_.expired(id, b.now, lease)
+          && (detector_.lost(id, b.now, lease)
+              || reports_.has_stand_ins(id, b.map, is_heard)))
         gone(node, detector_.is_released(id) ? "stopped" : "silent");
     } else {
       auto& cmd = up->second.command.node_up();

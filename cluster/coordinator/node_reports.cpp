@@ -24,6 +24,9 @@ bool node_reports::heard(node_id from, log_index applied,
   last.hanging.clear();
   for (auto& row : facts.hanging())
     last.hanging.insert(key_of(row));
+  last.standbys.clear();
+  for (auto region : facts.standbys())
+    last.standbys.insert(region_id{region});
   last.loading.clear();
   for (auto& row : facts.loading())
     last.loading.insert(key_of(row));
@@ -115,6 +118,32 @@ auto node_reports::newest_remnant(partition_key key) const
         out = {node, epoch{end.first}, true};
       }
   return out;
+}
+
+bool node_reports::has_stand_ins(
+    node_id node, const shard_map& map,
+    const std::function<bool(node_id)>& is_heard) const {
+  if (std::ranges::all_of(by_node_,
+                          [](auto& kv) { return kv.second.standbys.empty(); }))
+    return false; // without a look at each partition
+  bool owns = false;
+  for (auto& [id, region] : map.regions())
+    for (partition_id p = 0; p < region.partitions.size(); ++p) {
+      auto& a = region.partitions[p];
+      bool runs = a.stage == stage::running;
+      if (a.owner != node && (runs || a.source != node))
+        continue;
+      auto is_ready = [&, key = partition_key{id, p}](node_id keeper) {
+        auto& said = of(keeper);
+        return keeper != node && said.standbys.contains(key.region)
+               && !said.loading.contains(key) && is_heard(keeper);
+      };
+      if (!runs || !a.keepers
+          || std::ranges::none_of(a.keepers->nodes, is_ready))
+        return false;
+      owns = true;
+    }
+  return owns;
 }
 
 std::optional<node_id> node_reports::source_of(partition_key key,

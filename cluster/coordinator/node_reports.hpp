@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,7 +31,8 @@ public:
     facts_told told;
     std::map<node_id, std::uint32_t> lingering; // do not end, by where they go
     std::set<partition_key> hanging;            // had to begin or end by now
-    std::set<partition_key> loading;            // standbys that are not ready
+    std::set<region_id> standbys;               // of what it keeps of these
+    std::set<partition_key> loading;            // those that are not ready
     std::map<partition_key, proto::Remnant> remnants;
   };
   struct holder {
@@ -76,6 +78,10 @@ public:
   /// Of the nodes that are up, the one whose disk has the most of a durable
   /// partition without an owner, and the epoch of its last row.
   std::optional<holder> newest_remnant(partition_key key) const;
+  /// The node owns partitions, and each of them could go on at once elsewhere:
+  /// another keeper, which `is_heard`, has its standby ready.
+  bool has_stand_ins(node_id node, const shard_map& map,
+                     const std::function<bool(node_id)>& is_heard) const;
   /// From whom a partition without an owner gets its state: no id if that is
   /// lost, nothing while a node that may hold it has not said whether it does.
   /// `long_ago`: who has said nothing since is not waited for.

@@ -90,6 +90,8 @@ public:
   void waits_for_disk(boot_time now, partition_key key, node_id keeper);
   /// What this node's program names, for the leader.
   void names_keys(named_keys::fingerprints keys) { keys_ = std::move(keys); }
+  /// The same: it has standbys of what it keeps of this region.
+  void stands_by(region_id region) { standbys_.insert(region); }
   /// The same: partitions that are not to move here before their standbys have
   /// loaded them.
   void loads(std::vector<partition_key> keys) { loading_ = std::move(keys); }
@@ -306,6 +308,7 @@ private:
   std::set<region_id> stranded_; // as was told
   boot_time look_at_stranded_{0};
   std::vector<proto::Remnant> remnants_;
+  std::set<region_id> standbys_;
   std::vector<partition_key> loading_;
   named_keys::fingerprints keys_;
   named_keys::others other_keys_;

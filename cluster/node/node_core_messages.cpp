@@ -174,6 +174,8 @@ void node_core::heartbeat(boot_time now) {
   };
   for (auto key : host_.hanging(now, config_.settings.stop_deadline))
     name(*beat.mutable_facts()->add_hanging(), key);
+  for (auto region : standbys_)
+    beat.mutable_facts()->add_standbys(region.value);
   for (auto key : loading_)
     name(*beat.mutable_facts()->add_loading(), key);
   for (auto& one : remnants_)

@@ -1120,6 +1120,13 @@ mutant(what_is_under_way_is_looked_at_too_late unit_coordinator
 mutant(voter_goes_whose_vote_is_needed sim_cluster
   cluster/coordinator/voter_plan.cpp
   "if (!group.serves(id) || enough_without(id))" "if (true)" "*another one goes*")
+mutant(standby_that_loads_is_ready unit_coordinator
+  cluster/coordinator/node_reports.cpp "!said.loading.contains(key)" "true"
+  "stand-ins*")
+mutant(states_in_memory_are_not_waited_for unit_coordinator
+  cluster/coordinator/node_reports.cpp
+  "if (a.owner != node && (runs || a.source != node))"
+  "if (a.owner != node || !a.keepers)" "stand-ins*")
 
 # -- the run queue -------------------------------------------------------------
 mutant(another_thread_puts_where_nobody_looks actor_scheduling

@@ -3,6 +3,7 @@
 #include <test/chaos/harness/cluster.hpp>
 #include <test/chaos/harness/load.hpp>
 
+#include <csignal>
 #include <random>
 
 using namespace troupe::chaos;
@@ -122,6 +123,40 @@ TEST_CASE("all of five nodes are killed, and the last owner is back before "
       c[i].start();
   c.wait_settled();
   l.verify(c.running().front()->http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("a node stands still: standbys go on without waiting for it",
+          "[chaos][durable]") {
+  cluster c{
+      {3, 6, {"--standby", "--set", "slow_grace=3600000"}, heavy_program()}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(500));
+  REQUIRE(eventually(seconds{20}, [&] {
+    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
+    return std::all_of(rows.begin(), rows.end(),
+                       [](auto& row) { return row["keepers"].size() == 3; });
+  }));
+  auto* leader = c.leader();
+  REQUIRE(leader);
+  auto& other = c[leader == &c[0] ? 1 : 0];
+  bool leads = GENERATE(false, true);
+  auto& still = leads ? *leader : other;
+  auto& asked = leads ? other : *leader;
+  l.set_targets({asked.http});
+  still.child.signal(SIGSTOP);
+  CHECK(eventually(seconds{30}, [&] {
+    return std::ranges::all_of(asked.partitions(), [&](auto& p) {
+      return p.owner != still.name && p.stage == "running";
+    });
+  }));
+  still.child.signal(SIGCONT);
+  c.wait_settled();
+  REQUIRE(l.flows(100));
+  l.stop();
+  l.verify(c[0].http);
   INFO(l.summary());
   CHECK(l.problems().empty());
 }
