@@ -8,6 +8,7 @@
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message_extra.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/reply_gate.hpp>
 

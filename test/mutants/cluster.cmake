@@ -332,7 +332,8 @@ mutant(lost_owner_leaves_too_few unit_map cluster/map/shard_map_partitions.cpp
 mutant(lost_owner_leaves_at_once unit_map cluster/map/shard_map_partitions.cpp
   "level_ < map_level_returns" "true")
 mutant(waiting_start_drops_a_witness unit_keep cluster/keep/wish.hpp
-  "runs || nodes.size() - away >= least" "runs || away < 99")
+  "runs || nodes.size() - away >= least" "runs || away < 99"
+  test/unit/keep/copies_test.cpp)
 mutant(state_has_what_may_be_undone actor_durable actors/partition/journal.cpp
   [==[  say([this, state, upto = row_name{last_, number_}] {
     to_->write_state(owner_.key(), upto, state, false);
