@@ -38,6 +38,11 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
     return too_early("partitions can want nothing");
   if (map.level() < map_level_copies && what.copies_min() > 0)
     return too_early("copies_min cannot be changed");
+  if (auto* region = map.region(what.region());
+      region && region->settings.durable() && what.keep_running())
+    return {errc::invalid_setting,
+            "a durable region cannot keep running without its cluster",
+            "an owner that is cut off would answer from an old state"};
   if (what.overrun() > static_cast<std::uint32_t>(overrun_policy::exit))
     return {errc::invalid_setting,
             "there is no overrun policy " + std::to_string(what.overrun()),

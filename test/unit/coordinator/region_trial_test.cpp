@@ -96,3 +96,15 @@ TEST_CASE("coordinator: options that an older release does not know wait for "
   CHECK(reply.hint() == "finish the upgrade first: troupectl upgrade finish");
   CHECK(l.leader.try_region(cmd, l.map).reply.hint() == reply.hint());
 }
+
+TEST_CASE("coordinator: a durable region does not keep running when cut off",
+          "[unit][coordinator]") {
+  coordinator_lab l{3, 6, {}, {}, "balanced", {}, durability::replicated};
+  proto::ConfigureRegion cmd;
+  cmd.set_region("r");
+  cmd.set_keep_running(true);
+  CHECK(ask(l, cmd).code()
+        == static_cast<std::uint32_t>(errc::invalid_setting));
+  cmd.set_keep_running(false);
+  CHECK(ask(l, cmd).code() == 0);
+}
