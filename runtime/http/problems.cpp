@@ -74,22 +74,65 @@ std::string any_of_names(const std::vector<std::string>& names) {
   return out;
 }
 
-void add_partitions(std::vector<problem>& to, const region_view& region) {
+const node_row* find(const std::vector<node_row>& nodes,
+                     const std::string& name) {
+  auto found = std::ranges::find(nodes, name, &node_row::name);
+  return found == nodes.end() ? nullptr : &*found;
+}
+
+bool runs(const std::vector<node_row>& nodes, const std::string& name) {
+  auto* node = find(nodes, name);
+  return node != nullptr && runs(node->state);
+}
+
+// Of the hosts that run.
+struct idle_hosts {
+  idle_hosts(const region_view& region, const std::vector<node_row>& nodes) {
+    for (auto& name : region.hosts) {
+      auto* node = find(nodes, name);
+      if (node == nullptr || !runs(node->state))
+        continue;
+      auto has = [&](auto& role) {
+        return std::ranges::count(node->roles, role) > 0;
+      };
+      auto* why = node->state != node_state::up ? " is drained"
+                  : node->weight == 0           ? " has the weight 0"
+                  : !std::ranges::all_of(region.settings.roles, has)
+                      ? " lacks a role"
+                      : nullptr;
+      if (why == nullptr)
+        all = false;
+      else
+        text += (text.empty() ? "" : ", ") + name + why;
+    }
+  }
+
+  std::string text; // who gets neither partitions nor copies, and why
+  bool all = true;
+};
+
+void add_partitions(std::vector<problem>& to, const region_view& region,
+                    const std::vector<node_row>& nodes) {
+  idle_hosts idle{region, nodes};
   std::uint32_t free = 0;
   std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
   for (auto& p : region.partitions) {
     if (p.stage != partition_stage::unassigned || p.wants == wished_elsewhere)
       continue;
+    auto away = p.keepers;
+    auto up = std::erase_if(away, [&](auto& x) { return runs(nodes, x); });
     if (p.quarantined)
       to.push_back(problem_of(region.region, p));
     else if (p.parked && !p.unmet.empty())
-      continue;                  // see add_unmet
-    else if (!p.keepers.empty()) // its last owner may be none of them
-      waits[any_of_names(p.keepers)].push_back(p.partition);
-    else if (!p.state_on.empty())
+      continue; // see add_unmet
+    else if (up > 0 && (idle.all || away.empty()))
+      ++free;
+    else if (!away.empty()) // its last owner may be none of them
+      waits[any_of_names(away)].push_back(p.partition);
+    else if (find(nodes, p.state_on) != nullptr && !runs(nodes, p.state_on))
       waits[p.state_on].push_back(p.partition);
-    else if (p.epoch && p.failure.empty()
+    else if (p.epoch && (p.failure.empty() || !p.state_on.empty())
              && region.settings.durability != "none")
       orphans.push_back(p.partition);
     else
@@ -119,6 +162,11 @@ void add_partitions(std::vector<problem>& to, const region_view& region) {
   if (free > 0 && region.hosts.empty())
     to.push_back({false, "region " + region.region + " is in no node's program",
                   "start one that hosts it, unless it is of no use any more"});
+  else if (free > 0 && idle.all && !idle.text.empty())
+    to.push_back({true,
+                  std::to_string(free) + " partitions of region "
+                      + region.region + " have no owner: " + idle.text,
+                  "start or undrain a node that may take them"});
   else if (free > 0)
     to.push_back({true,
                   std::to_string(free) + " partitions of region "
@@ -156,13 +204,7 @@ void add_unmet(std::vector<problem>& to, const region_view& region) {
 // So many disks are never given up: answers wait for the one that is away.
 void add_keepers(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes) {
-  auto serves = [&](const std::string& name) {
-    return std::any_of(nodes.begin(), nodes.end(), [&](auto& node) {
-      return node.name == name
-             && (node.state == node_state::up
-                 || node.state == node_state::draining);
-    });
-  };
+  auto serves = [&](const std::string& name) { return runs(nodes, name); };
   std::map<std::string, std::size_t> waits; // partitions, by who is away
   std::map<std::string, std::size_t> saved; // for the return of their owner
   // As shard_map::keepers_min.
@@ -174,6 +216,23 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
              && p.keepers.size() <= least)
       for (auto& name : p.keepers)
         waits[name] += !serves(name);
+  auto idle = idle_hosts{region, nodes}.text;
+  auto too_few = std::ranges::count_if(region.partitions, [&](auto& p) {
+    return p.stage == partition_stage::running && p.keepers.size() < least
+           && p.learner.empty();
+  });
+  if (too_few > 0 && !idle.empty())
+    to.push_back({false,
+                  std::to_string(too_few) + " partitions of region "
+                      + region.region + " are on fewer than "
+                      + std::to_string(least) + " disks: " + idle,
+                  "such nodes get no copies: change that, or start another"});
+  auto or_fewer = idle.empty() || least < 2
+                      ? ""
+                      : " (" + idle
+                            + "); or go on with fewer disks: troupectl region "
+                            + region.region + " --copies-min "
+                            + std::to_string(region.settings.copies_min - 1);
   for (auto& [node, partitions] : saved)
     if (partitions > 0)
       to.push_back({true,
@@ -184,12 +243,12 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
                         + node});
   for (auto& [node, partitions] : waits)
     if (partitions > 0)
-      to.push_back(
-          {true,
-           std::to_string(partitions) + " partitions of region " + region.region
-               + " record nothing until " + node
-               + " is back, or another disk has them",
-           "start " + node + ", or another node that hosts " + region.region});
+      to.push_back({true,
+                    std::to_string(partitions) + " partitions of region "
+                        + region.region + " record nothing until " + node
+                        + " is back, or another disk has them",
+                    "start " + node + ", or another node that hosts "
+                        + region.region + or_fewer});
 }
 
 // Each partition works on the keys that its own node names.
@@ -267,7 +326,7 @@ std::vector<problem> problems_of(api_backend& of) {
     if (row.unassigned == 0 && row.unmet == 0 && !durable && !row.other_keys)
       continue;
     if (auto region = of.region(row.region)) {
-      add_partitions(out, *region);
+      add_partitions(out, *region, nodes);
       add_unmet(out, *region);
       add_keys(out, *region);
       if (durable)

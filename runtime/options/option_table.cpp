@@ -99,8 +99,9 @@ const option_row rows[] = {
                          "that placement may go by"),
     text_row<&n::reserved>("reserved", "true or false",
                            "for partitions that want one of its labels"),
-    row_of<&n::weight>("weight", "", 0, 1000000, here,
-                       "capacity: 100 is normal, 0 takes no partitions"),
+    row_of<&n::weight>(
+        "weight", "", 0, 1000000, here,
+        "capacity: 100 is normal, 0 takes no partitions or copies"),
     row_of<&n::log>("log", "level", 0, 0, at_once, "of what is logged",
                     "debug, info, warn, error, off"),
     text_row<&n::http_advertise>("http.advertise", "host:port",

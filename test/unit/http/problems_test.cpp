@@ -13,12 +13,14 @@ struct sick_backend : fake_backend {
     auto out = fake_backend::nodes();
     for (auto& [i, state] : states)
       out.at(i).state = state;
+    for (auto i : weightless)
+      out.at(i).weight = 0;
     return out;
   }
   std::vector<region_row> regions() override {
     auto out = fake_backend::regions();
     out[0].unassigned = unassigned;
-    if (!keepers.empty())
+    if (durable || !keepers.empty())
       out[0].settings.durability = "replicated";
     out[0].other_keys = !other_keys.empty();
     return out;
@@ -37,12 +39,17 @@ struct sick_backend : fake_backend {
     if (!out)
       return out;
     out->other_keys = other_keys;
+    if (durable)
+      out->settings.durability = "replicated";
     for (auto& p : out->partitions) {
       p.keepers = keepers;
       if (!saved_on.empty()) {
         p.stage = partition_stage::pausing;
         p.owner = p.next = saved_on;
       }
+      if (ownerless)
+        p.stage = partition_stage::unassigned;
+      p.state_on = state_on;
       if (starting)
         p.stage = partition_stage::starting;
     }
@@ -55,6 +62,10 @@ struct sick_backend : fake_backend {
   std::uint32_t unassigned = 0;
   std::string saved_on;
   bool starting = false;
+  std::vector<std::size_t> weightless;
+  bool ownerless = false;
+  bool durable = false; // though nobody keeps it
+  std::string state_on;
   bool two_hosts = false;
   bool elsewhere = false; // they run in other processes
   std::vector<std::string> keepers;
@@ -154,6 +165,40 @@ TEST_CASE("problems: durable partitions that wait for their owner's return",
   CHECK(first.step.ends_with("troupectl forget n2"));
 }
 
+TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1", "n2"};
+  x.states[1] = node_state::drained;
+  CHECK(problems_of(x).empty());
+  x.ownerless = true;
+  x.weightless = {0, 2};
+  auto all = problems_of(x);
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].what
+        == "4 partitions of region counter have no owner: n1 has the weight 0, "
+           "n2 is drained, n3 has the weight 0");
+  CHECK(all[0].step.find("loss") == std::string::npos);
+  x.states[0] = x.states[1] = node_state::down;
+  CHECK(problems_of(x).at(0).step.starts_with("start n1 or n2; only if"));
+}
+
+TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1"};
+  CHECK(problems_of(x).empty()); // it is about to get learners
+  x.weightless = {1, 2};
+  CHECK(problems_of(x).at(0).what
+        == "4 partitions of region counter are on fewer than 2 disks: n2 has "
+           "the weight 0, n3 has the weight 0");
+  x.keepers = {"n1", "n2"};
+  x.weightless = {2};
+  CHECK(problems_of(x).empty());
+  x.states[1] = node_state::down;
+  CHECK(problems_of(x).at(0).step.ends_with(
+      "(n3 has the weight 0); or go on with fewer disks: troupectl region "
+      "counter --copies-min 1"));
+}
+
 TEST_CASE("problems: programs that name different keys", "[unit][http]") {
   sick_backend x;
   x.other_keys = {"n2"};
@@ -194,4 +239,12 @@ TEST_CASE("http: views of the cluster say how old they are", "[unit][http]") {
   auto x = parsed(f.get("/v1/health"));
   CHECK(x.at("healthy") == false);
   CHECK(x.at("problems")[0].at("urgent") == true);
+}
+
+TEST_CASE("problems: the only keeper was replaced", "[unit][http]") {
+  sick_backend x;
+  x.ownerless = x.durable = true;
+  x.state_on =
+      GENERATE("n2", "node 7"); // its successor runs, or it has no name
+  CHECK(problems_of(x).at(0).what.ends_with("that is no member any more"));
 }
