@@ -209,6 +209,9 @@ private:
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
   bool awaits_copy(const builder&, partition_key, node_id to);
+  node_id stand_in(const builder&, const region_record&, partition_id,
+                   const std::set<node_id>& unfit,
+                   const std::map<node_id, std::size_t>& given) const;
   bool is_early(const builder&, queued&);
   way_out way_out_of(const builder&, partition_key, const assignment&,
                      boot_time since) const;
@@ -308,8 +311,9 @@ private:
   slow_keepers slow_keepers_;
   std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart
-  boot_time nodes_changed_{0}; // last join or announced leave
-  log_index nodes_at_;         // the map of any change of nodes
+  boot_time next_stand_ins_{0};
+  boot_time nodes_changed_{0};               // last join or announced leave
+  log_index nodes_at_;                       // the map of any change of nodes
   std::map<node_id, command_origin> leaves_; // who waits to be let go
   std::set<node_id> leaving_;                // of them, who has given all away
   boot_time wished_at_{0};                   // when the last of them asked

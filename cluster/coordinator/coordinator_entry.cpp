@@ -55,14 +55,23 @@ void coordinator::add_nodes(builder& b) {
       add_intent(b, node, proto::INTENT_RESTART, "stopped");
     add_down(b, node, cause);
   };
-  auto is_heard = [&](node_id id) { return !suspected(id, b.now, b.map); };
+  auto has_stand_ins = [&, looks = b.now >= next_stand_ins_](node_id silent) {
+    if (!looks)
+      return false;
+    std::size_t seen = 0;
+    for (auto& [id, region] : b.map.regions())
+      seen += region.partitions.size();
+    next_stand_ins_ = b.now + pause_after(seen);
+    return reports_.has_stand_ins(silent, b.map, [&](node_id id) {
+      return id != silent && !suspected(id, b.now, b.map);
+    });
+  };
   for (auto& [id, node] : b.map.nodes()) {
     auto up = starting_nodes_.find(id);
     auto lease = node.lease + node.margin;
     if (up == starting_nodes_.end()) {
       if (node.liveness == liveness::up && detector_.expired(id, b.now, lease)
-          && (detector_.lost(id, b.now, lease)
-              || reports_.has_stand_ins(id, b.map, is_heard)))
+          && (detector_.lost(id, b.now, lease) || has_stand_ins(id)))
         gone(node, detector_.is_released(id) ? "stopped" : "silent");
     } else {
       auto& cmd = up->second.command.node_up();
@@ -190,7 +199,7 @@ void coordinator::refuse_without_state(command_origin from,
 
 // Partitions of a node that is about to restart move to where they are: they
 // stop, wait on its disk, and start when it is back. Where the majority is
-// about to go, those of all nodes do.
+// about to go, those of all nodes do. Durable ones may go to a keeper instead.
 void coordinator::add_restarts(builder& b) {
   if (b.now < next_restarts_)
     return;
@@ -201,22 +210,31 @@ void coordinator::add_restarts(builder& b) {
       who.insert(id);
   if (who.empty())
     return;
-  proto::Pause pause;
+  bool hands_over = settings_.restart_hands_over && !resting_;
+  proto::Pause stay;
+  proto::Pause go;
+  std::map<node_id, std::size_t> given;
   std::size_t seen = 0;
-  for (auto& [region, record] : b.map.regions())
+  for (auto& [region, record] : b.map.regions()) {
+    auto unfit = hands_over ? keyless(record, b.map) : std::set<node_id>{};
     for (partition_id p = 0; p < record.partitions.size() && !b.full();
          ++p, ++seen) {
       auto& a = record.partitions[p];
-      if (a.stage == stage::running && who.count(a.owner) != 0
-          && b.claim({region, p}))
-        set_row(*pause.add_rows(), {region, p}, a, a.owner);
+      if (a.stage != stage::running || who.count(a.owner) == 0
+          || !b.claim({region, p}))
+        continue;
+      auto to = hands_over ? stand_in(b, record, p, unfit, given) : node_id{};
+      ++given[to];
+      set_row(*(to ? go : stay).add_rows(), {region, p}, a, to ? to : a.owner);
     }
-  if (pause.rows().empty()) {
-    next_restarts_ = b.now + pause_after(seen);
-    return;
   }
-  pause.set_cause(resting_ ? "no majority stays" : "restart");
-  *b.add().mutable_pause() = std::move(pause);
+  if (given.empty())
+    next_restarts_ = b.now + pause_after(seen);
+  stay.set_cause(resting_ ? "no majority stays" : "restart");
+  go.set_cause(assignment::handed_over);
+  for (auto* pause : {&stay, &go})
+    if (!pause->rows().empty())
+      *b.add().mutable_pause() = std::move(*pause);
 }
 
 // What nodes report about moves becomes the next stage.

@@ -206,6 +206,42 @@ void coordinator::add_learners(builder& b) {
     *b.add().mutable_keep() = std::move(out);
 }
 
+// The keeper that goes on while the owner restarts: of those that suit the
+// partition as well, one that loads nothing, and was `given` the fewest. None:
+// there is none, or answers would wait for the owner's disk all the same.
+node_id
+coordinator::stand_in(const builder& b, const region_record& region,
+                      partition_id p, const std::set<node_id>& unfit,
+                      const std::map<node_id, std::size_t>& given) const {
+  auto& a = region.partitions[p];
+  if (!a.keepers)
+    return {};
+  auto stays = [&](node_id id) {
+    auto* node = b.map.node(id);
+    return node && node->available() && !suspected(id, b.now, b.map);
+  };
+  auto others = a.keepers->nodes;
+  std::erase_if(others, std::not_fn(stays));
+  if (others.size() + (stays(a.keepers->learner) ? 1 : 0)
+      < b.map.keepers_min(region))
+    return {};
+  partition_key key{region.id, p};
+  keeper_places places{b.map.nodes(), region};
+  std::erase_if(others, [&](node_id id) {
+    return unfit.contains(id)
+           || !shard_map::can_take(region, p, *b.map.node(id))
+           || places.fit_of(id, p) > places.fit_of(a.owner, p)
+           || damaged_.contains({key, id})
+           || under_way_.closed_until(a.owner, id) > b.now;
+  });
+  auto best = std::ranges::min_element(others, {}, [&](node_id id) {
+    auto count = given.find(id);
+    return std::pair{reports_.of(id).loading.contains(key),
+                     count == given.end() ? 0 : count->second};
+  });
+  return best == others.end() ? node_id{} : *best;
+}
+
 // Whether a move of the running partition is to wait for the node's copy.
 bool coordinator::awaits_copy(const builder& b, partition_key key, node_id to) {
   auto& a = *b.map.find(key);

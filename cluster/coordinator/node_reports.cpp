@@ -127,7 +127,8 @@ bool node_reports::has_stand_ins(
                           [](auto& kv) { return kv.second.standbys.empty(); }))
     return false; // without a look at each partition
   bool owns = false;
-  for (auto& [id, region] : map.regions())
+  for (auto& [id, region] : map.regions()) {
+    auto least = static_cast<std::ptrdiff_t>(map.keepers_min(region));
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
       auto& a = region.partitions[p];
       bool runs = a.stage == stage::running;
@@ -135,14 +136,16 @@ bool node_reports::has_stand_ins(
         continue;
       auto is_ready = [&, key = partition_key{id, p}](node_id keeper) {
         auto& said = of(keeper);
-        return keeper != node && said.standbys.contains(key.region)
-               && !said.loading.contains(key) && is_heard(keeper);
+        return is_heard(keeper) && said.standbys.contains(key.region)
+               && !said.loading.contains(key);
       };
       if (!runs || !a.keepers
+          || std::ranges::count_if(a.keepers->nodes, is_heard) < least
           || std::ranges::none_of(a.keepers->nodes, is_ready))
         return false;
       owns = true;
     }
+  }
   return owns;
 }
 

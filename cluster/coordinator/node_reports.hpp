@@ -78,8 +78,8 @@ public:
   /// Of the nodes that are up, the one whose disk has the most of a durable
   /// partition without an owner, and the epoch of its last row.
   std::optional<holder> newest_remnant(partition_key key) const;
-  /// The node owns partitions, and each of them could go on at once elsewhere:
-  /// another keeper, which `is_heard`, has its standby ready.
+  /// The node, which is silent, owns partitions, and each of them could go on
+  /// at once without it: enough keepers are heard, and one has its standby.
   bool has_stand_ins(node_id node, const shard_map& map,
                      const std::function<bool(node_id)>& is_heard) const;
   /// From whom a partition without an owner gets its state: no id if that is

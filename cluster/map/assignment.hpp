@@ -59,6 +59,11 @@ struct assignment {
   bool awaits_restart() const {
     return stage == troupe::stage::pausing && target == owner;
   }
+  /// It is on its way to a keeper instead.
+  bool is_handed_over() const {
+    return stage != troupe::stage::unassigned && cause && *cause == handed_over;
+  }
+  static constexpr const char* handed_over = "owner restarts";
 };
 
 } // namespace troupe

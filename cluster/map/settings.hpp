@@ -98,6 +98,9 @@ struct cluster_settings {
   std::size_t state_window_bytes = 4u << 20;
   std::uint64_t snapshot_every = 20000; // applied entries
   std::uint64_t keep_tail = 2000;       // entries kept for slow followers
+  /// Durable partitions of a node that announces a restart move to others that
+  /// keep them, and do not wait for it.
+  bool restart_hands_over = false;
 };
 
 /// The same, with a shorter heartbeat where the usual one does not fit the
@@ -118,6 +121,7 @@ inline cluster_settings adjusted(cluster_settings running,
   running.drain = next.drain;
   running.stabilisation = next.stabilisation;
   running.restart_grace = next.restart_grace;
+  running.restart_hands_over = next.restart_hands_over;
   running.rest_grace = next.rest_grace;
   running.forget_after = next.forget_after;
   running.crash_grace = next.crash_grace;

@@ -82,6 +82,17 @@ bool is_saved(const node_core& core) {
   return core.host().alive() == 0 && unsaved(core) == 0;
 }
 
+// A partition that was handed over has not begun. It may need this disk for its
+// first row, or this vote: that is so when all restart at once.
+bool any_is_handed_over(const node_core& core) {
+  return std::ranges::any_of(core.map().regions(), [](auto& kv) {
+    auto& rows = kv.second.partitions;
+    return kv.second.settings.durable()
+           && std::any_of(rows.begin(), rows.end(),
+                          [](auto& a) { return a.is_handed_over(); });
+  });
+}
+
 // But for those that wait on this disk until the node is back, if all that ran
 // here `is_saved`.
 std::uint32_t owned(const node_core& core, const region_record& region,
@@ -348,7 +359,7 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
     return departing{departing::stage::no_room};
   }
   complete_ = shows_intent(core) && is_saved(core);
-  if (complete_ || now >= until_)
+  if ((complete_ && !any_is_handed_over(core)) || now >= until_)
     begin(stage::handing_over, now, hand_over_max);
   return std::nullopt;
 }

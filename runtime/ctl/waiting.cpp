@@ -69,6 +69,7 @@ private:
 struct tally {
   std::size_t done = 0;
   std::size_t elsewhere = 0;
+  std::size_t astray = 0;          // of those, but for durable ones
   std::vector<std::string> failed; // too often: nobody starts them any more
   std::set<std::string> from;      // nodes that have yet to give
 
@@ -110,12 +111,30 @@ tally count_moves(session& with, const json& moves, const epoch_table& before) {
                              + " failed to start: " + text_of(p, "failure"));
       else if (text_of(p, "owner") == text_of(move, "to"))
         ++out.done;
-      else
+      else {
         ++out.elsewhere;
+        out.astray += move.value("durable", false) ? 0 : 1;
+      }
     }
     if (ended == out.ended())
       out.from.insert(text_of(move, "from"));
   }
+  return out;
+}
+
+/// Durable partitions of which the node is getting a copy; with `or_may`, also
+/// those that have room for one more.
+std::size_t count_copying(session& with, const std::string& node, bool or_may) {
+  std::size_t out = 0;
+  for (auto& region : rows_of(with.get("/v1/regions"), "regions"))
+    for (auto& p :
+         rows_of(read_region(with, text_of(region, "region")), "partitions")) {
+      auto keepers = rows_of(p, "keepers");
+      bool room =
+          !keepers.empty() && keepers.size() < 3
+          && std::find(keepers.begin(), keepers.end(), node) == keepers.end();
+      out += text_of(p, "learner") == node || (or_may && room) ? 1 : 0;
+    }
   return out;
 }
 
@@ -247,10 +266,12 @@ restart_plan plan_restart(session& with, const std::string& node) {
     auto name = text_of(region, "region");
     for (auto& p : rows_of(read_region(with, name), "partitions"))
       if (text_of(p, "owner") == node)
-        out.partitions.push_back(json{{"region", name},
-                                      {"partition", number_of(p, "partition")},
-                                      {"from", node},
-                                      {"to", node}});
+        out.partitions.push_back(
+            json{{"region", name},
+                 {"partition", number_of(p, "partition")},
+                 {"from", node},
+                 {"to", node},
+                 {"durable", !rows_of(p, "keepers").empty()}});
   }
   return out;
 }
@@ -259,6 +280,7 @@ void wait_for_restart(session& with, const std::string& node,
                       const restart_plan& before) {
   auto start = clock::now();
   bool began = false;
+  std::optional<clock::time_point> back;
   tally now;
   std::string said;
   auto say = [&](const std::string& line) {
@@ -283,9 +305,16 @@ void wait_for_restart(session& with, const std::string& node,
     if (state != "up") // or who answers has no map yet
       return false;
     now = count_moves(with, before.partitions, {});
+    back = back.value_or(clock::now());
+    auto copying =
+        count_copying(with, node, clock::now() - *back < known_everywhere);
+    auto handed = now.elsewhere - now.astray;
     say(node + " is back, with " + std::to_string(now.done) + " of "
-        + std::to_string(before.partitions.size()) + " partitions");
-    return now.ended() >= before.partitions.size();
+        + std::to_string(before.partitions.size()) + " partitions"
+        + (handed > 0 ? "; other keepers run " + std::to_string(handed) : "")
+        + (copying > 0 ? "; it lacks events of " + std::to_string(copying)
+                       : ""));
+    return now.ended() >= before.partitions.size() && copying == 0;
   };
   poll(with, "the restart", [&] {
     try {
@@ -296,9 +325,9 @@ void wait_for_restart(session& with, const std::string& node,
     }
   });
   check_failed(now);
-  if (now.elsewhere)
+  if (now.astray)
     throw failure{exit_code::refused,
-                  std::to_string(now.elsewhere) + " partitions of " + node
+                  std::to_string(now.astray) + " partitions of " + node
                       + " run elsewhere now",
                   "it was away for too long, or they were moved: troupectl "
                   "events shows why"};

@@ -57,6 +57,7 @@ void run(std::uint64_t seed) {
   auto any = [&](std::uint64_t n) { return random() % n; };
   testing::cluster_options options;
   options.seed = seed;
+  options.settings.restart_hands_over = seed % 5 < 3;
   auto nodes = 1 + any(5);
   auto traits = [&] { // each third cluster has zones
     testing::node_traits out;

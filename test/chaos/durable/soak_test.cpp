@@ -245,6 +245,8 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   std::vector<std::string> flags{"--set", "keeper_replaced_after=2000"};
   if (seed % 2 == 0)
     flags.emplace_back("--standby");
+  if (seed % 3 != 0)
+    flags.insert(flags.end(), {"--set", "restart_hands_over=true"});
   cluster c{{5, 12, flags, heavy_program(), true}};
   small_disk small{c.directory() + "/small", 1024};
   c[0].data = c.directory() + "/small/n1";

@@ -71,8 +71,8 @@ TEST_CASE("stand-ins: a node whose partitions have standbys gets its lease, "
   CHECK(l.until_down() == after_lease);
 }
 
-TEST_CASE("stand-ins: it is waited for if one partition would have to be "
-          "loaded",
+TEST_CASE("stand-ins: it is waited for if one partition could not go on at "
+          "once",
           "[unit][coordinator]") {
   standby_lab l;
   auto p = l.owned_by(3);
@@ -88,8 +88,11 @@ TEST_CASE("stand-ins: it is waited for if one partition would have to be "
     for (auto& [id, facts] : l.says)
       l.fill(*facts.add_loading(), p);
   }
-  SECTION("who has standbys does not keep it") {
+  SECTION("one has none, and the other is loading it") {
     l.says[node_id{1}].clear_standbys();
+    l.fill(*l.says[node_id{2}].add_loading(), p);
+  }
+  SECTION("too few keepers would be left") {
     l.keep(p, {1, 3});
   }
   SECTION("it has states in memory besides") {

@@ -1,0 +1,77 @@
+// Announced restarts of processes that hand their durable partitions over.
+#include <test/catch.hpp>
+#include <test/chaos/harness/cluster.hpp>
+#include <test/chaos/harness/load.hpp>
+
+#include <future>
+#include <thread>
+
+using namespace troupe::chaos;
+
+namespace {
+
+cluster_options handing_over() {
+  return {3, 12, {"--durable", "--set", "restart_hands_over=true"}};
+}
+
+void wait_for_three_copies(cluster& c) {
+  REQUIRE(eventually(seconds{30}, [&] {
+    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
+    return std::all_of(rows.begin(), rows.end(),
+                       [](auto& row) { return row["keepers"].size() == 3; });
+  }));
+}
+
+} // namespace
+
+TEST_CASE("a node restarts, and all partitions answer while it is away",
+          "[chaos][durable][restart]") {
+  cluster c{handing_over()};
+  c.start();
+  wait_for_three_copies(c);
+  load l{{c[0].http}};
+  REQUIRE(l.flows(200));
+  auto waited = std::async([&] {
+    return run({TROUPECTL_PATH, "--addr", c[0].http, "restart", "n2", "--wait"},
+               seconds{60});
+  });
+  CHECK(c[1].child.wait(seconds{30}) == 0);
+  for (auto& p : c[0].partitions())
+    CHECK(p.owner != "n2");
+  REQUIRE(l.flows(200));
+  c[1].start();
+  auto said = waited.get();
+  INFO(said.output);
+  CHECK(said.status == 0);
+  CHECK_THAT(said.output, Catch::Contains("other keepers run 4"));
+  c.wait_balanced();
+  l.stop();
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+  CHECK(l.failed() + l.unknown() == 0);
+}
+
+TEST_CASE("all nodes restart at about the same time, and each ends in order",
+          "[chaos][durable][restart]") {
+  auto apart = milliseconds{GENERATE(0, 5, 20)};
+  cluster c{handing_over()};
+  c.start();
+  wait_for_three_copies(c);
+  load l{c.fronts()};
+  REQUIRE(l.flows(200));
+  l.stop();
+  for (auto* one : c.running()) {
+    REQUIRE(one->post("/v1/nodes/" + one->name + "/restart").good());
+    std::this_thread::sleep_for(apart);
+  }
+  for (std::size_t i = 0; i < c.size(); ++i) {
+    auto status = c[i].child.wait(seconds{30});
+    INFO(c[i].child.output());
+    CHECK(status == 0);
+  }
+  c.start();
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
