@@ -1128,6 +1128,9 @@ mutant(states_in_memory_are_not_waited_for unit_coordinator
   cluster/coordinator/node_reports.cpp
   "if (a.owner != node && (runs || a.source != node))"
   "if (a.owner != node || !a.keepers)" "stand-ins*")
+mutant(restart_hands_over_what_needs_its_disk actor_durable
+  cluster/coordinator/coordinator_keepers.cpp "< b.map.keepers_min(region))"
+  "< 1)" "*no keeper is to take*")
 
 # -- the run queue -------------------------------------------------------------
 mutant(another_thread_puts_where_nobody_looks actor_scheduling
