@@ -20,7 +20,9 @@ TEST_CASE("a lost node and a lost majority are told at once, and requests are "
   auto& one = c[0];
   auto problems = [&] { return one.get("/v1/health").body()["problems"]; };
   CHECK(problems().empty());
-  CHECK(says(one, c.leader()->name + " leads, term"));
+  auto* leader = c.leader();
+  REQUIRE(leader);
+  CHECK(says(one, leader->name + " leads, term"));
   c[2].child.kill();
   CHECK(eventually(seconds{10}, [&] {
     return says(one, "n3 is lost") && says(one, "their owner is lost");

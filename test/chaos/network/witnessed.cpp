@@ -85,12 +85,9 @@ std::optional<double> witnessed::healed_ms(milliseconds limit) {
 }
 
 bool witnessed::ask_move(unsigned partition, counter_node& to) {
-  return leader()
-      ->post(
-          "/v1/moves",
-          json{{"region", "counter"}, {"partition", partition}, {"to", to.name}}
-              .dump())
-      .good();
+  json move{{"region", "counter"}, {"partition", partition}, {"to", to.name}};
+  auto* asked = leader();
+  return asked != nullptr && asked->post("/v1/moves", move.dump()).good();
 }
 
 std::string witnessed::story() {
