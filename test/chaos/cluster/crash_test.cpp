@@ -45,7 +45,7 @@ TEST_CASE("a node that dies is replaced, the leader too, and returns as itself "
           "[chaos][crash]") {
   cluster c;
   c.start();
-  load l{https(c), with_crashes()};
+  load l{c.fronts(), with_crashes()};
   REQUIRE(l.flows(200));
 
   // [SF-6] A follower; nothing else moves or restarts.
@@ -139,7 +139,7 @@ TEST_CASE("a node that dies is replaced, the leader too, and returns as itself "
     c.wait_settled();
     CHECK(sleeper.status()["node"]["incarnation"]
           == c.running()[0]->nodes()[sleeps]["incarnation"]);
-    l.set_targets(https(c));
+    l.set_targets(c.fronts());
     c.wait_balanced();
     REQUIRE(l.flows(200));
   }
@@ -153,7 +153,7 @@ TEST_CASE("a cluster killed as a whole serves again, with the same ids "
           "[chaos][crash]") {
   cluster c;
   c.start();
-  load l{https(c), with_crashes()};
+  load l{c.fronts(), with_crashes()};
   REQUIRE(l.flows(200));
   std::map<std::string, json> ids;
   for (auto& [name, row] : c[0].nodes())

@@ -40,7 +40,7 @@ TEST_CASE("planned moves under load lose nothing "
           "[chaos][moves]") {
   cluster c{{3, 12, {}}};
   c.start();
-  load l{https(c)};
+  load l{c.fronts()};
   REQUIRE(l.flows(200));
 
   // [R-10] [SF-7] Twenty moves, one after another.
@@ -100,7 +100,7 @@ TEST_CASE("planned moves under load lose nothing "
                                       "partition_started"});
   }
   CHECK(moved == 3);
-  l.set_targets(https(c));
+  l.set_targets(c.fronts());
   REQUIRE(l.flows(200));
   CHECK(l.failed() == 0);
 

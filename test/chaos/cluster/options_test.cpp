@@ -96,7 +96,7 @@ TEST_CASE("a running cluster goes from plain links to TLS by reloads",
     write_options(*n, "");
   }
   c.start();
-  load l{https(c)};
+  load l{c.fronts()};
   REQUIRE(l.flows(200));
   auto plain = [&] {
     double sum = 0;

@@ -16,14 +16,6 @@ inline bool says(counter_node& node, const std::string& what) {
   return says(node.child.output(), what);
 }
 
-/// Where those that run speak HTTP.
-inline std::vector<std::string> https(cluster& c) {
-  std::vector<std::string> out;
-  for (auto* one : c.running())
-    out.push_back(one->http);
-  return out;
-}
-
 /// Its number.
 inline std::uint64_t last_event(counter_node& node) {
   auto all = node.events();

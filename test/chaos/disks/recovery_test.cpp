@@ -127,11 +127,7 @@ TEST_CASE(
   c.start();
   load l{c.fronts()};
   REQUIRE(l.flows(2000));
-  REQUIRE(eventually(seconds{20}, [&] {
-    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
-    return std::all_of(rows.begin(), rows.end(),
-                       [](auto& row) { return row["keepers"].size() >= 3; });
-  }));
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3); }));
   c[2].child.kill(); // its map and its copies fall behind
   l.set_targets(c.fronts());
   c.wait_settled();

@@ -134,11 +134,7 @@ TEST_CASE("a node stands still: standbys go on without waiting for it",
   c.start();
   load l{c.fronts()};
   REQUIRE(l.flows(500));
-  REQUIRE(eventually(seconds{20}, [&] {
-    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
-    return std::all_of(rows.begin(), rows.end(),
-                       [](auto& row) { return row["keepers"].size() == 3; });
-  }));
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3, 3); }));
   auto* leader = c.leader();
   REQUIRE(leader);
   auto& other = c[leader == &c[0] ? 1 : 0];

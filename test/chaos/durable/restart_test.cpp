@@ -15,11 +15,7 @@ cluster_options handing_over() {
 }
 
 void wait_for_three_copies(cluster& c) {
-  REQUIRE(eventually(seconds{30}, [&] {
-    auto rows = c[0].get("/v1/regions/counter").body()["partitions"];
-    return std::all_of(rows.begin(), rows.end(),
-                       [](auto& row) { return row["keepers"].size() == 3; });
-  }));
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3, 3); }));
 }
 
 } // namespace

@@ -146,8 +146,7 @@ private:
     }
   }
 
-  // One node is late. Of each partition, a keeper is left that can tell what
-  // the copy lacks.
+  // One node is late, so another keeper of each partition is up.
   void restore_after_crash_of_all(counter_node& node, milliseconds late) {
     wait_until_whole();
     say("is killed, like all others, and gets an earlier disk", node, late);
@@ -182,10 +181,7 @@ private:
 
   // Each partition is on three disks, and three nodes vote.
   static bool is_whole(counter_node& by) {
-    auto rows = by.get("/v1/regions/counter").body()["partitions"];
-    return by.voters() >= 3 && !rows.empty()
-           && std::all_of(rows.begin(), rows.end(),
-                          [](auto& row) { return row["keepers"].size() >= 3; });
+    return by.all_have_keepers(3) && by.voters() >= 3;
   }
 
   // One disk at a time may be lost.

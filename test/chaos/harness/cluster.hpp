@@ -76,6 +76,8 @@ public:
   std::map<std::string, json> nodes();
   /// How many of those vote, whether they run or not.
   std::size_t voters();
+  /// It shows partitions, and each of them has so many.
+  bool all_have_keepers(std::size_t least, std::size_t most = ~std::size_t{0});
   std::vector<partition_view> partitions(const std::string& region = "counter");
   std::vector<json> events(std::uint64_t since = 0);
   double metric(const std::string& metric_name);

@@ -84,6 +84,14 @@ std::size_t counter_node::voters() {
   return out;
 }
 
+bool counter_node::all_have_keepers(std::size_t least, std::size_t most) {
+  auto rows = get("/v1/regions/counter").body()["partitions"];
+  for (auto& row : rows)
+    if (auto count = row["keepers"].size(); count < least || count > most)
+      return false;
+  return !rows.empty();
+}
+
 std::vector<partition_view>
 counter_node::partitions(const std::string& region) {
   std::vector<partition_view> out;

@@ -34,7 +34,7 @@ TEST_CASE(
   c.start();
   load_options crashing;
   crashing.crashes = true;
-  load l{c.https(), crashing};
+  load l{c.fronts(), crashing};
   REQUIRE(l.flows(100));
   auto id = full.status()["node"]["id"];
 

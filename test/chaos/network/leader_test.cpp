@@ -35,7 +35,7 @@ TEST_CASE("the leader is killed while it moves partitions to a node whose link "
   load_options crashing;
   crashing.threads = 6;
   crashing.crashes = true;
-  load l{c.https(), crashing};
+  load l{c.fronts(), crashing};
   REQUIRE(l.flows(200));
 
   auto map = leader->partitions();

@@ -51,7 +51,7 @@ TEST_CASE("one way between two owners is cut while partitions move between "
   REQUIRE(leader);
   auto& a = c.other_than({leader});
   auto& b = c.other_than({leader, &a});
-  load l{c.https(), busy(false)};
+  load l{c.fronts(), busy(false)};
   REQUIRE(l.flows(200));
   for (auto [from, to] : {std::pair{&a, &b}, std::pair{&b, &a}}) {
     CAPTURE(from->name, to->name);
@@ -100,7 +100,7 @@ TEST_CASE("one way between two owners is cut for longer than their link is "
   auto& a = c.other_than({leader});
   auto& b = c.other_than({leader, &a});
   auto before = leader->partitions();
-  load l{c.https(), busy(false)};
+  load l{c.fronts(), busy(false)};
   REQUIRE(l.flows(200));
   c.cut(a, b);
   CHECK(always(milliseconds{4500}, [&] { return a.ready() && b.ready(); }));
@@ -126,7 +126,7 @@ TEST_CASE("one way between the leader and others is cut: what they own goes on "
   REQUIRE(leader);
   auto& a = c.other_than({leader});
   auto& b = c.other_than({leader, &a});
-  load l{c.https(), busy(true)};
+  load l{c.fronts(), busy(true)};
   REQUIRE(l.flows(200));
   auto began = clock::now();
   bool alone = what == kind::to_nobody || what == kind::from_nobody;
@@ -166,7 +166,7 @@ TEST_CASE("links that break all the time lose nothing, not even in moves "
   c.start();
   auto* leader = c.leader();
   REQUIRE(leader);
-  load l{c.https(), busy(false)};
+  load l{c.fronts(), busy(false)};
   REQUIRE(l.flows(200));
   auto term = leader->status()["term"];
   unsigned rounds = 0;
@@ -207,7 +207,7 @@ TEST_CASE("100 ms more on every way: nobody is taken for dead, and moves lose "
   c.start();
   auto* leader = c.leader();
   REQUIRE(leader);
-  load l{c.https(), busy(false)};
+  load l{c.fronts(), busy(false)};
   REQUIRE(l.flows(200));
   auto before = leader->partitions();
   auto term = leader->status()["term"];

@@ -26,13 +26,6 @@ witnessed::witnessed(witnessed_options options)
     : cluster(with_book(options, path)) {
 }
 
-std::vector<std::string> witnessed::https() {
-  std::vector<std::string> out;
-  for (auto* one : running())
-    out.push_back(one->http);
-  return out;
-}
-
 counter_node&
 witnessed::other_than(std::initializer_list<const counter_node*> some) {
   for (auto* one : running())

@@ -25,7 +25,6 @@ public:
   explicit witnessed(witnessed_options options = {});
 
   std::vector<partition_run> runs() const { return read_runs(path); }
-  std::vector<std::string> https();
 
   /// One that is none of these, and runs.
   counter_node& other_than(std::initializer_list<const counter_node*> some);
