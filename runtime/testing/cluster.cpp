@@ -116,6 +116,18 @@ void cluster::fill_disk(std::size_t node, bool full) {
   impl_->at(node).disk.fill(full);
 }
 
+void cluster::copy_disk(std::size_t node) {
+  impl_->at(node).disk.copy();
+}
+
+void cluster::restore_disk(std::size_t node) {
+  auto& m = impl_->at(node);
+  if (m.running)
+    throw std::logic_error{m.name + " runs: crash or stop it first"};
+  if (!m.disk.restore())
+    throw std::logic_error{m.name + " has no backup: copy_disk() makes one"};
+}
+
 void cluster::cut(std::size_t a, std::size_t b) {
   impl_->net_.cut(impl_->at(a).id, impl_->at(b).id);
 }

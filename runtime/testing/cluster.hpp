@@ -156,6 +156,10 @@ public:
   /// There is too little room on its disk for new events of durable partitions,
   /// or enough again.
   void fill_disk(std::size_t node, bool full = true);
+  /// Makes a backup of its disk, in place of the last one.
+  void copy_disk(std::size_t node);
+  /// Puts that back while the node does not run: it has forgotten all since.
+  void restore_disk(std::size_t node);
 
   // -- the network ------------------------------------------------------------
 

@@ -6,6 +6,8 @@
 
 namespace troupe::testing {
 
+static const std::string rows_directory = "/events";
+
 void memory_disk::found(raft::snapshot_meta meta, std::string map) {
   snapshot_ = std::move(meta);
   snapshot_bytes_ = std::make_shared<const std::string>(std::move(map));
@@ -101,7 +103,7 @@ void memory_disk::open_rows() {
   settings.segment_bytes = 64u << 10;
   settings.background = false;
   events_.reset();
-  auto opened = disk::event_log::open(*files_, "/events", settings);
+  auto opened = disk::event_log::open(*files_, rows_directory, settings);
   TROUPE_ASSERT(opened, "events in memory: {}", opened.error().what);
   events_ = std::move(*opened);
 }
@@ -130,7 +132,7 @@ void memory_disk::write(std::vector<std::string> parts, done then) {
 }
 
 node_recovered memory_disk::recover() {
-  if (events_)
+  if (files_)
     open_rows();
   node_recovered out;
   out.log.hard = hard_;
@@ -143,6 +145,33 @@ node_recovered memory_disk::recover() {
     out.log.hard = {snapshot_.term, {}, out.log.hard.commit};
   out.snapshot = snapshot_bytes_;
   return out;
+}
+
+void memory_disk::copy() {
+  copy_ = {hard_, log_, snapshot_, snapshot_bytes_, states_, {}};
+  std::vector<std::string> names;
+  if (files_)
+    files_->list(rows_directory, names);
+  for (auto& name : names) {
+    auto path = rows_directory + '/' + name;
+    copy_->files[path] = *disk::read_file(*files_, path);
+  }
+}
+
+bool memory_disk::restore() {
+  if (!copy_)
+    return false;
+  pending_.clear();
+  hard_ = copy_->hard;
+  log_ = copy_->log;
+  snapshot_ = copy_->snapshot;
+  snapshot_bytes_ = copy_->snapshot_bytes;
+  states_ = copy_->states;
+  events_.reset();
+  files_ = copy_->files.empty() ? nullptr : disk::files_in_memory();
+  for (auto& [path, bytes] : copy_->files)
+    (void)disk::replace_file(*files_, path, bytes);
+  return true;
 }
 
 } // namespace troupe::testing

@@ -57,6 +57,11 @@ public:
   void crash() { pending_.clear(); }
   node_recovered recover();
 
+  /// Of all that is written now, as a snapshot of a volume is.
+  void copy();
+  /// Back to the last copy, while nothing runs. False: there is none.
+  bool restore();
+
 private:
   struct operation {
     std::uint64_t number;
@@ -66,6 +71,15 @@ private:
   struct kept {
     epoch at;
     partition_state state;
+  };
+
+  struct content {
+    raft::hard_state hard;
+    std::map<log_index, raft::entry> log;
+    raft::snapshot_meta snapshot;
+    std::shared_ptr<const std::string> snapshot_bytes;
+    std::map<state_name, kept> states;
+    std::map<std::string, std::string> files;
   };
 
   void enqueue(std::function<void()> effect, done then);
@@ -88,6 +102,7 @@ private:
   std::map<state_name, kept> states_;
   std::unique_ptr<disk::file_system> files_;
   bool full_ = false;
+  std::optional<content> copy_;
 };
 
 } // namespace troupe::testing
