@@ -461,7 +461,8 @@ void coordinator_actor::on(const read_from_disk& x) {
 }
 
 void coordinator_actor::read(const read_from_disk& x) {
-  if (!standbys_.has(x.key) || !core_->state_ready(now(), x.key, x.epoch))
+  if (!standbys_.has(x.key) || !disk_.rows().reach(x.key, x.epoch)
+      || !core_->state_ready(now(), x.key, x.epoch))
     disk_.perform(x, region_name(x.key.region));
 }
 

@@ -120,6 +120,10 @@ void coordinator_actor::wish_for_keepers() {
     if (!a || !a->keepers || a->owner != core_->config().self)
       continue;
     // Another keeper goes on, and none is dropped for having more. [INV-KEEP-6]
+    if (starts && one.ahead) {
+      core_->gives_way(now(), one.key, a->epoch, one.refuses);
+      continue;
+    }
     if (starts && one.refuses) {
       auto why = make_error(
           errc::conflict, core_->map().name_of(one.refuses)

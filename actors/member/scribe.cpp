@@ -372,7 +372,7 @@ void scribe::done() {
 void scribe::learn(partition_key key, const assignment& now,
                    disk_counts disks) {
   at_once_or_later([this, key, now, disks] {
-    taker_.learn(key, now.owner, now.epoch);
+    taker_.learn(key, now);
     if (now.owner == in_.self && now.stage != stage::unassigned)
       return copies_.assign(in_.now(), key,
                             now.keepers ? *now.keepers : keeper_set{}, in_.self,

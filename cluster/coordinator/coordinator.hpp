@@ -208,6 +208,8 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
+  bool add_keeper_ahead(const builder& b, proto::Assign& to,
+                        const proto::PartitionRow& failed) const;
   bool awaits_copy(const builder&, partition_key, node_id to);
   node_id stand_in(const builder&, const region_record&, partition_id,
                    const std::set<node_id>& unfit,

@@ -242,11 +242,14 @@ void coordinator::add_facts(builder& b) {
   auto& facts = reports_.facts();
   proto::Failed failed;
   proto::Failed unreadable; // no other start is of use, and none begins empty
+  proto::Assign given_way;
   auto add_failed = [&](const auto& rows, bool damaged) {
     for (auto& row : rows) {
       auto* a = b.map.find(key_of(row));
       if (!a || a->epoch.value != row.epoch() || a->stage == stage::unassigned
           || !b.claim(key_of(row)))
+        continue;
+      if (add_keeper_ahead(b, given_way, row))
         continue;
       // Other disks have a durable one.
       bool others = a->keepers && a->keepers->nodes.size() > 1;
@@ -299,6 +302,9 @@ void coordinator::add_facts(builder& b) {
     reports_.forget_facts();
   b.add_failures(std::move(failed), settings_.quarantine_after);
   b.add_failures(std::move(unreadable), 1);
+  given_way.set_cause("has more events");
+  if (!given_way.rows().empty())
+    *b.add().mutable_assign() = std::move(given_way);
   if (!started.rows().empty())
     *b.add().mutable_started() = std::move(started);
   if (!confirmed.rows().empty())

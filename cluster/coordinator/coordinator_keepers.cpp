@@ -242,6 +242,25 @@ coordinator::stand_in(const builder& b, const region_record& region,
   return best == others.end() ? node_id{} : *best;
 }
 
+// A start has ended since a keeper has more. That is usual after a crash under
+// load, and no failure, unless that keeper cannot start. [INV-KEEP-13]
+bool coordinator::add_keeper_ahead(const builder& b, proto::Assign& to,
+                                   const proto::PartitionRow& failed) const {
+  auto key = key_of(failed);
+  auto& a = *b.map.find(key);
+  node_id keeper{failed.source()};
+  if (a.stage != stage::starting || !a.keepers || !a.keepers->has(keeper)
+      || !b.map.is_up(keeper) || damaged_.contains({key, keeper})
+      || !shard_map::can_take(*b.map.region(key.region), key.partition,
+                              *b.map.node(keeper)))
+    return false;
+  auto& row = *to.add_rows();
+  set_row(row, key, a, keeper);
+  row.set_source(keeper.value);
+  row.set_source_epoch(a.source_epoch.value);
+  return true;
+}
+
 // Whether a move of the running partition is to wait for the node's copy.
 bool coordinator::awaits_copy(const builder& b, partition_key key, node_id to) {
   auto& a = *b.map.find(key);

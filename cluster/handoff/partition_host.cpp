@@ -154,6 +154,14 @@ void partition_host::failed(partition_key key, epoch at, std::string why,
   });
 }
 
+void partition_host::gives_way(partition_key key, epoch at, node_id to,
+                               std::string why) {
+  if (has_actor(key, at))
+    update(key, [&](record& r) {
+      r.failed = failed_start{at, std::move(why), false, false, to};
+    });
+}
+
 // Its handler has returned: the leader waits, and then rolls the move back.
 void partition_host::unsaved(partition_key key, epoch at) {
   if (!has_actor(key, at))

@@ -99,6 +99,8 @@ public:
   /// The actor could not start, or died. `unstarted`: there was none.
   void failed(partition_key key, epoch at, std::string why,
               bool unstarted = false);
+  /// A durable one is not to go on starting: that keeper has more of it.
+  void gives_way(partition_key key, epoch at, node_id to, std::string why);
   /// The actor is to stop, and cannot save: its state is in it alone.
   void unsaved(partition_key key, epoch at);
   void continues(partition_key key, epoch from, epoch at);
@@ -191,6 +193,7 @@ private:
     std::string why;
     bool unstarted = false;  // it failed before there was an actor
     bool unreadable = false; // for what the disk has: others are no help
+    node_id ahead = {};      // it is no failure if this keeper can start
   };
 
   struct record {

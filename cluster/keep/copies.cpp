@@ -218,9 +218,14 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
         || !(copy->now == copy::stage::level
              || (copy->now == copy::stage::lacks && one.late)))
       continue;
-    leave(now, *copy, one.late ? copy::stage::absent : copy::stage::lacks);
+    bool ahead = one.ahead && by != part->learner;
+    bool refuses = one.late || ahead;
+    leave(now, *copy, refuses ? copy::stage::absent : copy::stage::lacks);
     copy->since = number;
-    if (!one.late)
+    copy->ahead = ahead;
+    if (refuses)
+      part->told = boot_time{0};
+    else
       streams_[by].gaps.push_back(
           {one.key, by, one.has, part->last.number, number});
   }

@@ -33,6 +33,7 @@ struct misfit {
   partition_key key;
   std::vector<row_name> has; // the newest row of each epoch; none: nothing
   bool late = false;         // it knows of a later owner, or has kept more
+  bool ahead = false;        // not said, but found: `taker::is_ahead`
 };
 
 /// A node that lacks rows of a partition, up to the one with this number.
@@ -132,6 +133,7 @@ private:
     node_id node;
     stage now = stage::level;
     bool counts = false; // nothing is kept without it
+    bool ahead = false;  // why it takes nothing
     std::uint64_t kept = 0;
     std::uint64_t since = 0; // shipment; what is said of earlier ones is over
     boot_time away{0};       // since when it is not level

@@ -95,8 +95,10 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
       if (copy.node == part.learner)
         what.level = level && copy.counts && copy.kept >= part.kept;
       if (copy.counts && copy.now == copy::stage::absent
-          && streams_.at(copy.node).connected)
+          && streams_.at(copy.node).connected && !what.ahead) {
         what.refuses = copy.node;
+        what.ahead = copy.ahead;
+      }
       if (is_missed(part, copy))
         what.missed.push_back(copy.node);
     }

@@ -36,6 +36,16 @@ std::uint64_t outline::common(const std::vector<row_name>& ends) const {
   return out < state_.number ? 0 : out;
 }
 
+bool outline::lacks(const std::vector<row_name>& ends, troupe::epoch of) const {
+  auto last_of = [&](const std::vector<row_name>& all) {
+    std::uint64_t out = 0;
+    for (auto& one : all)
+      out = one.epoch == of ? one.number : out;
+    return out;
+  };
+  return last_of(ends) > last_of(this->ends());
+}
+
 fit outline::check(const row& what) const {
   if (what.number == 1) // a partition that begins from nothing
     return last_ > 0 && what.epoch <= last().epoch ? fit::known : fit::next;

@@ -42,6 +42,9 @@ public:
   /// 0: none, or it is only in the state.
   std::uint64_t common(const std::vector<row_name>& ends) const;
 
+  /// Whether that node has more rows of this epoch.
+  bool lacks(const std::vector<row_name>& ends, troupe::epoch of) const;
+
   /// Of a row of events.
   fit check(const row& what) const;
   /// One that is `next`. What contradicts it is cut off.

@@ -13,6 +13,18 @@ void taker::learn(partition_key key, node_id owner, epoch at) {
   }
 }
 
+// After a failure the node that has most may be the one that cannot start.
+void taker::learn(partition_key key, const assignment& now) {
+  learn(key, now.owner, now.epoch);
+  bool all = now.stage == stage::starting && now.failures == 0;
+  parts_[key].ran = all ? now.source_epoch : epoch{};
+}
+
+bool taker::is_ahead(const misfit& said) {
+  auto* found = parts_.find(said.key);
+  return found && found->ran && find(said.key).has.lacks(said.has, found->ran);
+}
+
 taker::part& taker::find(partition_key key) {
   auto& part = parts_[key];
   if (!part.known) {
@@ -61,6 +73,11 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
       return verdict::late; // its owner lacks what was kept
     if (auto fits = part.has.check(what); fits != fit::next)
       return fits == fit::known ? verdict::skip : verdict::misfit;
+    // Rows of a later epoch than its owner has are of starts that never ran.
+    // Whether others may go, the owner is to say. [INV-KEEP-13]
+    if (what.number > 1 && what.number <= part.has.last().number
+        && part.has.epoch_of(what.number) <= what.before)
+      return verdict::misfit;
     part.has.add(what);
   } else if (what.what == row::kind::gone) {
     part.has = {};
@@ -93,13 +110,11 @@ taker::take(node_id from, std::string_view rows, std::string& to) {
   auto use = [&](const row& what, std::string_view bytes) {
     auto& part = find(what.key);
     auto next = take_one(from, what, part);
-    bool late = next == verdict::late;
     taken_ += next == verdict::write;
     if (next == verdict::write)
       to += bytes;
     else if (next != verdict::skip && said.insert(what.key).second)
-      out.push_back(
-          {what.key, late ? std::vector<row_name>{} : part.has.ends(), late});
+      out.push_back({what.key, part.has.ends(), next == verdict::late});
   };
   bool sound = each_row(rows, use, [&](partition_key key) { warm(key); });
   return sound ? std::optional{std::move(out)} : std::nullopt;

@@ -26,6 +26,12 @@ public:
   /// The map says that the node owns the partition from this epoch on. Nothing
   /// of an earlier owner is taken any more.
   void learn(partition_key key, node_id owner, epoch at);
+  /// The same, and what a start here must not cut off.
+  void learn(partition_key key, const assignment& now);
+  /// Whether the node has rows of the last owner that ran which this one, as
+  /// it starts, has not. They may have been acknowledged: an earlier copy of a
+  /// disk does not know that it is one.
+  bool is_ahead(const misfit& said);
   /// The newest one that is known, from the map or from rows.
   node_id owner(partition_key key) const {
     auto* found = parts_.find(key);
@@ -50,7 +56,8 @@ public:
 private:
   struct part {
     node_id owner;
-    troupe::epoch at; // of the newest owner that is known
+    troupe::epoch at;  // of the newest owner that is known
+    troupe::epoch ran; // while it starts: of the rows that it must have
     bool known = false;
     outline has;
     row_name comes; // a state, of which so many bytes have

@@ -15,6 +15,7 @@ struct finding {
   std::vector<node_id> missed; // that its answers wait for; a silent learner
   bool level = false;          // the learner has all
   node_id refuses = {}; // a keeper: it has kept more, or knows of a later owner
+  bool ahead = false;   // that one has rows which the start would cut off
 };
 
 /// The keepers that the owner of a partition wishes for, once it `runs` itself

@@ -88,6 +88,9 @@ public:
   /// Answers of a partition here, or its start or stop, wait for a keeper that
   /// cannot be given up. Said each second for as long as that is so.
   void waits_for_disk(boot_time now, partition_key key, node_id keeper);
+  /// The keeper has events that the start at this epoch lacks: it is to start
+  /// instead.
+  void gives_way(boot_time now, partition_key key, epoch at, node_id keeper);
   /// What this node's program names, for the leader.
   void names_keys(named_keys::fingerprints keys) { keys_ = std::move(keys); }
   /// The same: it has standbys of what it keeps of this region.

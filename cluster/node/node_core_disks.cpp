@@ -26,6 +26,14 @@ void node_core::waits_for_disk(boot_time now, partition_key key,
   local_event(now, event);
 }
 
+void node_core::gives_way(boot_time now, partition_key key, epoch at,
+                          node_id keeper) {
+  host_.gives_way(key, at, keeper,
+                  map_.name_of(keeper)
+                      + " has events that this node's disk lacks");
+  pump(now);
+}
+
 void node_core::watch_disks(boot_time now) {
   constexpr boot_time over_after = std::chrono::seconds{2};
   std::erase_if(blocked_, [&](auto& one) {

@@ -363,6 +363,15 @@ mutant(silent_learner_stays actor_durable cluster/keep/copies_watch.cpp
   "now - 10 * (now - before)" "boot_time{-1}" "*makes room*")
 mutant(first_answer_has_one_copy actor_durable actors/coordinator/known_here.cpp
   "map.keepers_min(region))" "0)" "*very first answer*")
+mutant(start_cuts_off_unasked model_keep cluster/keep/taker.cpp
+  "part.has.epoch_of(what.number) <= what.before" "false" "*put back*")
+mutant(no_keeper_is_ahead actor_durable cluster/keep/taker.cpp
+  "all ? now.source_epoch : epoch{}" "all ? epoch{} : epoch{}" "*earlier copies*")
+mutant(broken_keeper_stays_ahead actor_durable cluster/keep/taker.cpp
+  " && now.failures == 0" " && true" "*cannot start holds up*")
+mutant(giving_way_is_a_failure actor_durable
+  cluster/coordinator/coordinator_entry.cpp
+  "add_keeper_ahead(b, given_way, row)" "false" "*no start fails*")
 mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
   "found && found->runs" "found" "*rows of a start*")
 

@@ -1,10 +1,11 @@
-// Crashes, moves and cuts at random: each acknowledged event is there once, in
-// its order.
+// Crashes, moves, cuts and restored disks at random: each acknowledged event is
+// there once, in its order.
 #include <test/sim/seeds.hpp>
 
 #include <algorithm>
 #include <numeric>
 #include <random>
+#include <set>
 #include <sstream>
 
 #include "accounts.hpp"
@@ -76,6 +77,42 @@ void run(std::uint64_t seed) {
   std::uint64_t next = 0;
   std::vector<std::size_t> in(nodes); // all but those that left for good
   std::iota(in.begin(), in.end(), std::size_t{0});
+  auto write = [&](std::size_t node) {
+    for (auto n = any(6); n > 0 && c.running(node); --n) {
+      auto p = static_cast<partition_id>(any(2));
+      Add what;
+      what.set_counter(std::to_string(++next));
+      auto most = seed % 16 == 1 ? 3'000'000u : 20'000u;
+      what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
+      all[p].push_back(
+          {what.counter(), book.request(node, to_partition{p, "k"}, what)});
+    }
+    c.run_for(std::chrono::microseconds{any(2000)});
+  };
+  std::set<std::size_t> copied;
+  // One disk at a time, and another keeper is there to tell what it lacks.
+  auto restore = [&](std::size_t node) {
+    for (auto n : in)
+      c.fill_disk(n, false);
+    c.run_for(2s);
+    if (copied.insert(node).second || any(2) == 0)
+      c.copy_disk(node);
+    write(in[any(nodes)]);
+    c.run_for(std::chrono::microseconds{any(8000)});
+    for (bool others = any(2) == 0; auto n : in)
+      if (others || n == node)
+        c.crash(n);
+    c.restore_disk(node);
+    auto late = nodes > 2 ? in[any(nodes)] : c.size();
+    for (auto n : in)
+      if (!c.running(n) && n != late)
+        c.start(n);
+    c.run_for(std::chrono::milliseconds{any(3000)});
+    if (late < c.size() && !c.running(late))
+      c.start(late);
+    c.settle();
+    c.run_for(2s);
+  };
   for (int step = 0; step < 80; ++step) {
     auto node = in[any(nodes)];
     auto all_run = [&] {
@@ -86,7 +123,7 @@ void run(std::uint64_t seed) {
       c.settle();
       return true;
     };
-    switch (any(19)) {
+    switch (any(21)) {
     case 0:
       if (c.running(node))
         c.crash(node);
@@ -141,19 +178,16 @@ void run(std::uint64_t seed) {
     case 6:
       c.run_for(std::chrono::milliseconds{any(3000)});
       break;
+    case 18:
+      c.copy_disk(node);
+      copied.insert(node);
+      break;
+    case 19:
+      if (nodes > 1 && all_run())
+        restore(node);
+      break;
     default:
-      for (auto n = any(6); n > 0; --n) {
-        if (!c.running(node))
-          continue;
-        auto p = static_cast<partition_id>(any(2));
-        Add what;
-        what.set_counter(std::to_string(++next));
-        auto most = seed % 16 == 1 ? 3'000'000u : 20'000u;
-        what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
-        all[p].push_back(
-            {what.counter(), book.request(node, to_partition{p, "k"}, what)});
-      }
-      c.run_for(std::chrono::microseconds{any(2000)});
+      write(node);
     }
   }
   c.heal();

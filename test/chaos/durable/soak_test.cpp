@@ -251,7 +251,8 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   REQUIRE(l.flows(200));
   faults fault{c, l, small.skipped() ? nullptr : &small, seed};
   unsigned count = 0;
-  while (clock::now() < end) {
+  // The last faults that it has named are those that led to a problem.
+  while (clock::now() < end && l.problems().empty()) {
     fault.next();
     ++count;
     if (fault.any(3) == 0)
@@ -266,7 +267,6 @@ TEST_CASE("durable partitions under faults: every count is there, once",
   l.verify(c[0].http);
   measured("faults", count, "");
   measured("acknowledged", static_cast<double>(l.acknowledged()), "");
-  INFO(l.summary());
   for (auto& one : l.problems())
     UNSCOPED_INFO(one);
   CHECK(l.problems().empty());

@@ -79,7 +79,7 @@ auto catalogue::make(member m, input what, std::uint32_t with) -> turn {
     m.rest(out);
     break;
   case input::restart:
-    m = m.restarted();
+    m = m.restarted(with);
     break;
   }
   turn done;

@@ -26,7 +26,7 @@ enum class input : std::uint8_t {
   save,
   clean,
   rest,
-  restart,
+  restart, // how many rows its disk has lost
 };
 
 /// All nodes, frames and links that were ever seen, each once, by number: equal

@@ -41,7 +41,7 @@ inline void add(digester& d, const keep::copies& x) {
     for (auto node : part.let_go)
       d.add(node);
     for (auto& one : part.copies)
-      d.add(one.node, one.now, one.counts, one.kept, one.since,
+      d.add(one.node, one.now, one.counts, one.ahead, one.kept, one.since,
             one.parked ? *one.parked : std::string_view{});
   }
   d.add(field<copies_parts>(x).size());
@@ -58,7 +58,7 @@ inline void add(digester& d, const keep::copies& x) {
 
 inline void add(digester& d, const keep::taker& x) {
   for (auto& [key, part] : field<taker_parts>(x)) {
-    d.add(part.owner, part.at, part.known, part.came);
+    d.add(part.owner, part.at, part.ran, part.known, part.came);
     if (part.known)
       add(d, part.has);
   }

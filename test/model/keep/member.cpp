@@ -168,6 +168,18 @@ void member::disk_done(outputs& out) {
     std::visit([&](auto& x) { perform(out, x); }, one);
 }
 
+member member::restarted(std::uint64_t lacks) const {
+  auto disk = disk_;
+  if (auto last = disk.names().last(); lacks > 0) {
+    std::string cut;
+    keep::write({row::kind::cut, the_key, last.epoch, last.number + 1 - lacks},
+                cut);
+    disk.write(cut);
+  }
+  return {self_, incarnation{started_.value + 1}, std::move(disk), wanted_,
+          gives_way_};
+}
+
 void member::clean() {
   disk_.write(disk_.cleaned());
 }
@@ -232,7 +244,9 @@ void member::open(outputs& out, const assignment& now) {
 }
 
 void member::keep_events(outputs& out, const assignment& now) {
-  taker_.learn(the_key, now.owner, now.epoch);
+  auto told = now;
+  told.failures = gives_way_ ? 0 : 1;
+  taker_.learn(the_key, told);
   if (now.stage == stage::unassigned) {
     copies_.drop(the_key);
     return;
@@ -277,12 +291,16 @@ void member::take(outputs& out, node_id from, const frame& what) {
 }
 
 void member::receive(outputs& out, node_id from, const frame& what) {
-  if (!what.rows)
-    copies_.kept(now_, from, what.number, what.misfits);
-  else if (open_)
+  if (!what.rows) {
+    auto misfits = what.misfits;
+    for (auto& one : misfits)
+      one.ahead = taker_.is_ahead(one);
+    copies_.kept(now_, from, what.number, misfits);
+  } else if (open_) {
     take(out, from, what);
-  else
+  } else {
     early_.emplace_back(from, what);
+  }
   go_on(out);
 }
 

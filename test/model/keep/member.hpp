@@ -47,16 +47,17 @@ struct outputs {
 /// coordinator/coordinator_actor.
 class member {
 public:
-  /// `wanted`: as in `keep::disk_counts`.
-  member(node_id self, incarnation started, shelf disk, std::size_t wanted)
+  /// `wanted`: as in `keep::disk_counts`. `gives_way`: as in `scenario`.
+  member(node_id self, incarnation started, shelf disk, std::size_t wanted,
+         bool gives_way)
       : self_(self),
         started_(started),
         disk_(std::move(disk)),
-        wanted_(wanted) {}
-  /// The next process of the node.
-  member restarted() const {
-    return {self_, incarnation{started_.value + 1}, disk_, wanted_};
-  }
+        wanted_(wanted),
+        gives_way_(gives_way) {}
+  /// The next process of the node, on a copy of its disk that `lacks` so many
+  /// of the last rows.
+  member restarted(std::uint64_t lacks) const;
 
   // -- what it is given -------------------------------------------------------
 
@@ -149,6 +150,7 @@ private:
   incarnation started_;
   shelf disk_;
   std::size_t wanted_;
+  bool gives_way_;
   bool open_ = false;
   std::vector<std::pair<node_id, frame>> early_;
   batch next_;

@@ -53,6 +53,16 @@ std::string shelf::events() const {
   return out;
 }
 
+std::uint32_t shelf::last_events() const {
+  auto* chain = book_.find(the_key);
+  if (!chain)
+    return 0;
+  auto& all = chain->rows;
+  auto began = std::find_if(all.rbegin(), all.rend(),
+                            [](auto& one) { return one.bytes == 0; });
+  return static_cast<std::uint32_t>(began - all.rbegin());
+}
+
 std::string shelf::behind(const std::vector<keep::row_name>& has,
                           std::uint64_t upto) const {
   using keep::row;

@@ -27,6 +27,8 @@ public:
   std::string events() const;
   /// Those that are in the newest state.
   std::string saved() const;
+  /// How many are behind the state, and behind the first row of an actor.
+  std::uint32_t last_events() const;
   /// As event_log::rows_behind.
   std::string behind(const std::vector<keep::row_name>& has,
                      std::uint64_t upto) const;

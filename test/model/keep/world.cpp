@@ -1,6 +1,7 @@
 #include "world.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include <troupe/cluster/keep/wish.hpp>
@@ -23,6 +24,10 @@ std::string name(std::size_t i) {
 
 std::uint8_t pair_of(std::size_t i, std::size_t j) {
   return static_cast<std::uint8_t>(1u << (i + j - 1)); // of three nodes
+}
+
+bool is_restored(std::uint8_t nodes, node_id one) {
+  return (nodes >> (one.value - 1) & 1) != 0;
 }
 
 std::string in_quotes(const std::string& events) {
@@ -103,8 +108,8 @@ world::world(scenario what) : scenario_(std::move(what)) {
   std::string broken;
   for (std::size_t i = 0; i < node_count; ++i) {
     s.applied[i] = s.log;
-    s.members[i] =
-        known_.keep(member{id_of(i), incarnation{1}, {}, scenario_.wanted});
+    s.members[i] = known_.keep(member{
+        id_of(i), incarnation{1}, {}, scenario_.wanted, scenario_.gives_way});
     act(s, i, input::open, logs_.at(s.log).row, broken);
   }
   // All that has to happen until there are so many keepers.
@@ -144,20 +149,21 @@ void world::act(state& s, std::size_t i, input what, std::uint32_t with,
     if ((s.cut & pair_of(i, to)) == 0)
       s.links[i][to] = known_.push(s.links[i][to], f);
   for (auto& x : done.notes)
-    if (auto why = write(s, x); broken.empty())
+    if (auto why = write(s, id_of(i), x); broken.empty())
       broken = why;
 }
 
 // What clients have seen is there for ever, in its order.
-std::string world::write(state& s, const note& x) {
+std::string world::write(state& s, node_id by, const note& x) {
   auto seen = texts_[s.seen];
   if (x.what == note::kind::undone)
     return "UNDONE: a saved state of " + x.events;
   if (x.what == note::kind::senseless)
     return "SENSELESS: " + x.events;
-  // Who was replaced before it began never runs.
+  // Who was replaced before it began never runs, nor who is about to be.
   if (x.what == note::kind::began)
     return x.events.starts_with(seen) || logs_.row(s.log).epoch > x.epoch
+                   || is_restored(s.restored, by)
                ? ""
                : "LOST: clients saw " + in_quotes(seen) + ", and epoch "
                      + std::to_string(x.epoch.value) + " begins with "
@@ -166,8 +172,9 @@ std::string world::write(state& s, const note& x) {
     return "FORK: clients saw " + in_quotes(seen) + " and "
            + in_quotes(x.events);
   for (std::size_t i = 0; i < node_count; ++i)
-    if (auto& later = node(s, i);
-        later.actor() > x.epoch && !later.events().starts_with(x.events))
+    if (auto& later = node(s, i); later.actor() > x.epoch
+                                  && !is_restored(s.restored, id_of(i))
+                                  && !later.events().starts_with(x.events))
       return "LOST: clients see " + in_quotes(x.events)
              + ", but a later owner has " + in_quotes(later.events());
   if (x.events.size() > seen.size())
@@ -183,6 +190,8 @@ std::string world::check(const state& s) {
     return {};
   auto& seen = texts_[s.seen];
   for (auto id : row.keepers->nodes) {
+    if (is_restored(s.restored, id))
+      continue;
     auto who = s.members[id.value - 1];
     if (on_disk_.size() <= who)
       on_disk_.resize(2 * who + 1);
@@ -319,6 +328,19 @@ void world::visit_map(const state& s, stepper& to) {
       set_row(*next.add_commands()->mutable_started()->add_rows(), a, a.owner);
       decide(next);
     }
+    // As coordinator::add_keeper_ahead.
+    if (auto found = a.stage == stage::starting && a.owner == id_of(i)
+                             && me.actor() == a.epoch
+                         ? me.look()
+                         : std::nullopt;
+        found && found->ahead) {
+      auto& row = *next.add_commands()->mutable_assign()->add_rows();
+      set_row(row, a, found->refuses);
+      row.set_source(found->refuses.value);
+      row.set_source_epoch(a.source_epoch.value);
+      if (logs_.append(s.log, next) != 0)
+        decide(next);
+    }
     // It says that it has the partition, and is one of the keepers.
     bool sees =
         me.is_open() && logs_.at(s.applied[i]).row == logs_.at(s.log).row;
@@ -448,7 +470,7 @@ void world::visit_wishes(const state& s, std::size_t i, stepper& to) {
   };
   if (found->level || !a.keepers->has(a.owner))
     wish({found->key, {}, found->level}, false);
-  if (s.drops < scenario_.drops)
+  if (s.drops < scenario_.drops && !(starts && found->refuses))
     for (auto id : found->missed)
       wish({found->key, {id}, false}, true);
 }
@@ -478,16 +500,31 @@ void world::visit_faults(const state& s, std::size_t i, stepper& to) {
   }
   if (!me.disk().cleaned().empty())
     may(&state::cleans, scenario_.cleans, input::clean, 0, "cleans its disk");
+  auto crash = [&](state& n, std::uint32_t lacks, std::string& broken) {
+    for (std::size_t j = 0; j < node_count; ++j)
+      if (j != i)
+        cut(n, i, j, broken);
+    act(n, i, input::restart, lacks, broken);
+  };
   if (s.crashes < scenario_.crashes)
     to.go(
         [&](state& n, std::string& broken) {
           ++n.crashes;
-          for (std::size_t j = 0; j < node_count; ++j)
-            if (j != i)
-              cut(n, i, j, broken);
-          act(n, i, input::restart, 0, broken);
+          crash(n, 0, broken);
         },
         [&] { return name(i) + " is killed and started again"; });
+  if (std::popcount(s.restored) < scenario_.restored
+      && !is_restored(s.restored, id_of(i)))
+    for (std::uint32_t lacks = 1; lacks <= me.disk().last_events(); ++lacks)
+      to.go(
+          [&](state& n, std::string& broken) {
+            n.restored |= static_cast<std::uint8_t>(1u << i);
+            crash(n, lacks, broken);
+          },
+          [&] {
+            return name(i) + " is started again without its last "
+                   + std::to_string(lacks) + " events";
+          });
   if (s.cuts < scenario_.cuts)
     for (auto j = i + 1; j < node_count; ++j)
       if ((s.cut & pair_of(i, j)) == 0)
@@ -524,7 +561,7 @@ digest world::digest_of(const state& s) const {
   };
   bytes(s.events, s.losses, s.crashes, s.cuts, s.drops, s.saves, s.cleans,
         s.rests);
-  bytes(s.moves);
+  bytes(s.moves, s.restored);
   d.add(std::uint64_t{s.wish} << 32 | s.seen, s.cut);
   return d.get();
 }

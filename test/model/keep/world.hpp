@@ -20,16 +20,20 @@ struct scenario {
   std::string name;
   std::uint8_t keepers = 3; // at the beginning
   std::uint8_t events = 0;
-  std::uint8_t losses = 0;  // the owner is taken for lost, and goes on
-  std::uint8_t crashes = 0; // a node is killed and started again
-  std::uint8_t cuts = 0;    // a session ends, and the next one begins
-  std::uint8_t drops = 0;   // an owner waits for a keeper no longer
-  bool learners = false;    // the leader names some
-  std::uint8_t saves = 0;   // an actor's state replaces its events
-  std::uint8_t cleans = 0;  // a node writes a state of what is kept
-  std::uint8_t rests = 0;   // a partition rests for a second
-  std::uint8_t moves = 0;   // to a keeper, whatever the owner does
-  std::uint8_t wanted = 3;  // with so many others a dropped copy is deleted
+  std::uint8_t losses = 0;   // the owner is taken for lost, and goes on
+  std::uint8_t crashes = 0;  // a node is killed and started again
+  std::uint8_t cuts = 0;     // a session ends, and the next one begins
+  std::uint8_t drops = 0;    // an owner waits for a keeper no longer
+  bool learners = false;     // the leader names some
+  std::uint8_t saves = 0;    // an actor's state replaces its events
+  std::uint8_t cleans = 0;   // a node writes a state of what is kept
+  std::uint8_t rests = 0;    // a partition rests for a second
+  std::uint8_t moves = 0;    // to a keeper, whatever the owner does
+  std::uint8_t wanted = 3;   // with so many others a dropped copy is deleted
+  std::uint8_t restored = 0; // nodes that crash to a disk without some events
+  /// A start ends if a keeper has more. Else it cuts that off, as after one
+  /// that has failed; there are a tenth of the states then.
+  bool gives_way = true;
 };
 
 /// Three nodes, their links, and the log of the map: every order of steps. A
@@ -56,6 +60,7 @@ public:
     std::uint8_t cleans = 0;
     std::uint8_t rests = 0;
     std::uint8_t moves = 0;
+    std::uint8_t restored = 0; // nodes, a bit for each
   };
 
   explicit world(scenario what);
@@ -92,7 +97,7 @@ private:
   void act(state& s, std::size_t i, input what, std::uint32_t with,
            std::string& broken);
   void cut(state& s, std::size_t i, std::size_t j, std::string& broken);
-  std::string write(state& s, const note& x);
+  std::string write(state& s, node_id by, const note& x);
   std::string check(const state& s);
   std::uint32_t text(const std::string& x);
 
