@@ -158,7 +158,8 @@ public:
   void fill_disk(std::size_t node, bool full = true);
   /// Makes a backup of its disk, in place of the last one.
   void copy_disk(std::size_t node);
-  /// Puts that back while the node does not run: it has forgotten all since.
+  /// Puts that back while the node does not run. Unlike a real one, the node is
+  /// not refused if it has started again since the backup.
   void restore_disk(std::size_t node);
 
   // -- the network ------------------------------------------------------------

@@ -161,9 +161,13 @@ void memory_network::carry(memory_link& from, node_id to, std::uint8_t kind,
                            std::string bytes) {
   auto life = from.sessions_[to].life;
   time_.after(delay(), [this, node = from.self_.node, to, life, kind,
-                        bytes = std::move(bytes)] {
+                        sender = from.life_, bytes = std::move(bytes)] {
     auto* peer = alive(to);
     if (!peer || peer->life_ != life || !reachable(node, to))
+      return;
+    // Nothing of an earlier process comes behind the hello of a later one.
+    if (auto with = peer->sessions_.find(node);
+        with != peer->sessions_.end() && with->second.life > sender)
       return;
     arrived(node, to, kind, bytes);
     peer->handler_.on_frame(node, link::lane::control, kind, bytes);

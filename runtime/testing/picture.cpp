@@ -1,6 +1,7 @@
 // The cluster for people.
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include <troupe/cluster/map/event_kind.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
@@ -85,6 +86,9 @@ std::string cluster::impl::picture() const {
                  + std::to_string(a.epoch.value);
         if (a.stage == stage::pausing)
           out += " -> " + map->name_of(a.target);
+        if (a.keepers)
+          for (auto* word = ", kept by "; auto id : a.keepers->nodes)
+            out += std::exchange(word, " ") + map->name_of(id);
         if (a.quarantined)
           out += ", quarantined";
         if (a.parked)
