@@ -119,6 +119,9 @@ void coordinator_actor::wish_for_keepers() {
     bool starts = a && a->stage == stage::starting;
     if (!a || !a->keepers || a->owner != core_->config().self)
       continue;
+    if (starts && one.of != a->epoch
+        && (one.refuses || a->keepers->learner == a->owner))
+      continue; // of the start before
     // Another keeper goes on, and none is dropped for having more. [INV-KEEP-6]
     if (starts && one.ahead) {
       core_->gives_way(now(), one.key, a->epoch, one.refuses);

@@ -120,7 +120,7 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
         misfit{{region_id{row.region()}, row.partition()}, {}, row.late()});
     for (auto& end : row.has())
       one.has.push_back({epoch{end.epoch()}, end.number()});
-    one.ahead = taker_.is_ahead(one);
+    one.ahead = taker_.is_ahead(from, one);
   }
   if (said.wrote_us() > 0)
     copies_.wrote(from, boot_time{said.wrote_us() * 1000});

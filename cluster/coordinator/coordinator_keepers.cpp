@@ -242,20 +242,21 @@ coordinator::stand_in(const builder& b, const region_record& region,
   return best == others.end() ? node_id{} : *best;
 }
 
-// A start has ended since a keeper has more. That is usual after a crash under
-// load, and no failure, unless that keeper cannot start. [INV-KEEP-13]
+// A start has ended since a keeper has more, which is usual after a crash under
+// load. That one starts, or sends what it has if it may not. False: it is gone,
+// and the start counts as failed. [INV-KEEP-13]
 bool coordinator::add_keeper_ahead(const builder& b, proto::Assign& to,
                                    const proto::PartitionRow& failed) const {
   auto key = key_of(failed);
   auto& a = *b.map.find(key);
   node_id keeper{failed.source()};
   if (a.stage != stage::starting || !a.keepers || !a.keepers->has(keeper)
-      || !b.map.is_up(keeper) || damaged_.contains({key, keeper})
-      || !shard_map::can_take(*b.map.region(key.region), key.partition,
-                              *b.map.node(keeper)))
+      || !b.map.is_up(keeper))
     return false;
+  bool takes = shard_map::can_take(*b.map.region(key.region), key.partition,
+                                   *b.map.node(keeper));
   auto& row = *to.add_rows();
-  set_row(row, key, a, keeper);
+  set_row(row, key, a, takes ? keeper : a.owner);
   row.set_source(keeper.value);
   row.set_source_epoch(a.source_epoch.value);
   return true;

@@ -6,13 +6,15 @@
 namespace troupe {
 
 // A durable partition has failed there, perhaps for what that disk has, and
-// another keeper is up.
-static bool is_passed_over(const assignment& a, node_id node,
-                           const shard_map& map) {
+// another keeper is up that has it, or has not said yet that it has not.
+bool node_reports::is_passed_over(partition_key key, const assignment& a,
+                                  node_id node, const shard_map& map) const {
+  auto may_have = [&](node_id id) {
+    return id != node && map.is_up(id)
+           && (of(id).told.all() < a.version || holder_of(key, a, id) == id);
+  };
   return a.stage == stage::unassigned && a.target == node && !a.quarantined
-         && a.keepers && std::ranges::any_of(a.keepers->nodes, [&](node_id id) {
-              return id != node && map.is_up(id);
-            });
+         && a.keepers && std::ranges::any_of(a.keepers->nodes, may_have);
 }
 
 bool node_reports::heard(node_id from, log_index applied,
@@ -57,7 +59,7 @@ void node_reports::told(node_id from, const proto::Facts& facts,
     bool last = a && a->awaits_restart() && a->owner == from;
     if (a && a->keepers && !a->keepers->has(from) && !last)
       continue;
-    if (a && is_passed_over(*a, from, map))
+    if (a && is_passed_over(key, *a, from, map))
       continue;
     auto& all = holders_[key];
     holder next{from, epoch{row.epoch()}, unreadable.count(key) == 0};

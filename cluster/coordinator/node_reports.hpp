@@ -90,6 +90,9 @@ public:
                                    node_id wished = {}) const;
 
 private:
+  bool is_passed_over(partition_key key, const assignment& a, node_id node,
+                      const shard_map& map) const;
+
   std::map<node_id, report> by_node_; // of processes that live
   std::map<node_id, proto::Facts> facts_;
   std::map<node_id, std::uint32_t> levels_;

@@ -74,6 +74,12 @@ void partition_host::learn(partition_key key, const assignment& now) {
   if (now.owner == self_ || now.target == self_ || knows(key))
     update(key, [&](record& r) {
       bool stuck = now.quarantined && !r.now.quarantined;
+      // Behind a start that came to nothing the logs may have more.
+      if (now.keepers && !stuck && r.now.stage == stage::starting
+          && (now.epoch != r.now.epoch || now.stage == stage::unassigned))
+        for (auto* kept : {&r.saved, &r.received})
+          if (*kept && !(*kept)->problem())
+            drop(key, *kept);
       r.now = {
           now.owner,          now.owner_incarnation, now.epoch, now.target,
           now.source,         now.source_epoch,      now.stage, now.quarantined,

@@ -36,6 +36,7 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
   watch(key, part);
   part.learner = keepers.learner;
   part.listed = keepers.nodes.empty() || keepers.has(self);
+  part.learns = keepers.learner == self;
   part.told = boot_time{0};
   auto before = std::exchange(part.copies, {});
   auto add = [&](node_id node, bool keeps) {

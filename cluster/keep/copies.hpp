@@ -148,6 +148,7 @@ private:
     node_id learner;
     bool runs = false;
     bool listed = false;   // this node is a keeper, by the map
+    bool learns = false;   // it is the learner
     bool complete = false; // nobody who was let go is needed again
     bool too_few = false;  // keepers
     boot_time told{0};

@@ -85,7 +85,9 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
       parked_bytes_ += copy.parked ? copy.parked->size() : 0;
     if (part.last.number == 0 || now - part.told < again)
       return;
-    finding what{key, {}, false};
+    // An owner that starts from another's state may be its own learner.
+    finding what{key, {}, part.learns && part.on_disk == part.last.number};
+    what.of = part.last.epoch;
     for (auto& copy : part.copies) {
       bool level = copy.now == copy::stage::level;
       // It was not waited for while its disk was slow.

@@ -13,16 +13,23 @@ void taker::learn(partition_key key, node_id owner, epoch at) {
   }
 }
 
-// After a failure the node that has most may be the one that cannot start.
+// The node that has most may be unable to start, or to send it. So one at which
+// it has failed does not count, and none does after two failures.
 void taker::learn(partition_key key, const assignment& now) {
   learn(key, now.owner, now.epoch);
-  bool all = now.stage == stage::starting && now.failures == 0;
-  parts_[key].ran = all ? now.source_epoch : epoch{};
+  if (now.stage == stage::starting)
+    starts_[key].ran = now.failures < 2 ? now.source_epoch : epoch{};
+  else if (now.stage == stage::unassigned && now.failures > 0)
+    starts_[key] = {{}, now.target};
+  else
+    starts_.erase(key);
 }
 
-bool taker::is_ahead(const misfit& said) {
-  auto* found = parts_.find(said.key);
-  return found && found->ran && find(said.key).has.lacks(said.has, found->ran);
+bool taker::is_ahead(node_id node, const misfit& said) {
+  auto one = starts_.find(said.key);
+  return one != starts_.end() && one->second.ran
+         && one->second.failed_at != node
+         && find(said.key).has.lacks(said.has, one->second.ran);
 }
 
 taker::part& taker::find(partition_key key) {
@@ -49,6 +56,19 @@ bool taker::record(node_id self, const row& what) {
   return true;
 }
 
+std::optional<row> taker::make_way(node_id self, partition_key key,
+                                   row_name state) {
+  auto& part = find(key);
+  auto from = part.has.last().number + 1;
+  while (from - 1 > part.has.kept()
+         && part.has.epoch_of(from - 1) > state.epoch)
+    --from;
+  if (part.owner != self || from > part.has.last().number)
+    return std::nullopt;
+  part.has.cut(from);
+  return row{row::kind::cut, key, part.at, from};
+}
+
 void taker::begin(partition_key key, row_name with) {
   (void)find(key).has.add_state(with);
 }
@@ -73,8 +93,8 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
       return verdict::late; // its owner lacks what was kept
     if (auto fits = part.has.check(what); fits != fit::next)
       return fits == fit::known ? verdict::skip : verdict::misfit;
-    // Rows of a later epoch than its owner has are of starts that never ran.
-    // Whether others may go, the owner is to say. [INV-KEEP-13]
+    // Its owner is to say whether other rows may go, unless those are of a
+    // later epoch than it has: of starts that never ran. [INV-KEEP-13]
     if (what.number > 1 && what.number <= part.has.last().number
         && part.has.epoch_of(what.number) <= what.before)
       return verdict::misfit;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,7 @@ namespace troupe::keep {
 ///
 /// In:         shipments of owners, what the map says of partitions.
 /// Out:        rows to be written, in order; what does not fit.
-/// Invariants: [INV-KEEP-5], [INV-KEEP-6] in cluster/README.md.
+/// Invariants: [INV-KEEP-5], [INV-KEEP-6], [INV-KEEP-13] in cluster/README.md.
 /// Threads:    none of its own.
 class taker {
 public:
@@ -31,7 +32,7 @@ public:
   /// Whether the node has rows of the last owner that ran which this one, as
   /// it starts, has not. They may have been acknowledged: an earlier copy of a
   /// disk does not know that it is one.
-  bool is_ahead(const misfit& said);
+  bool is_ahead(node_id node, const misfit& said);
   /// The newest one that is known, from the map or from rows.
   node_id owner(partition_key key) const {
     auto* found = parts_.find(key);
@@ -42,6 +43,9 @@ public:
   bool record(node_id self, const row& what);
   /// It is about to.
   void warm(partition_key key) const { parts_.warm(key); }
+  /// What earlier starts here have written behind the epoch of the state that
+  /// it is to begin with: a row that cuts it off, to be written first.
+  std::optional<row> make_way(node_id self, partition_key key, row_name state);
   /// As `record`, for a state that it begins with.
   void begin(partition_key key, row_name with);
   /// This node is about to have nothing of it.
@@ -56,12 +60,16 @@ public:
 private:
   struct part {
     node_id owner;
-    troupe::epoch at;  // of the newest owner that is known
-    troupe::epoch ran; // while it starts: of the rows that it must have
+    troupe::epoch at; // of the newest owner that is known
     bool known = false;
     outline has;
     row_name comes; // a state, of which so many bytes have
     std::uint64_t came = 0;
+  };
+
+  struct start {
+    troupe::epoch ran; // last; none: any rows may be cut off
+    node_id failed_at; // last
   };
 
   enum class verdict : std::uint8_t { write, skip, misfit, late };
@@ -71,6 +79,7 @@ private:
 
   std::function<outline(partition_key)> on_disk_;
   partition_map<part> parts_;
+  std::map<partition_key, start> starts_; // until they run
   std::size_t taken_ = 0;
 };
 

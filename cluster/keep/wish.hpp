@@ -16,6 +16,7 @@ struct finding {
   bool level = false;          // the learner has all
   node_id refuses = {}; // a keeper: it has kept more, or knows of a later owner
   bool ahead = false;   // that one has rows which the start would cut off
+  troupe::epoch of = {}; // the actor that has recorded last
 };
 
 /// The keepers that the owner of a partition wishes for, once it `runs` itself

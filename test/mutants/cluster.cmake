@@ -366,12 +366,19 @@ mutant(first_answer_has_one_copy actor_durable actors/coordinator/known_here.cpp
 mutant(start_cuts_off_unasked model_keep cluster/keep/taker.cpp
   "part.has.epoch_of(what.number) <= what.before" "false" "*put back*")
 mutant(no_keeper_is_ahead actor_durable cluster/keep/taker.cpp
-  "all ? now.source_epoch : epoch{}" "all ? epoch{} : epoch{}" "*earlier copies*")
+  "now.failures < 2" "false" "*earlier copies*")
 mutant(broken_keeper_stays_ahead actor_durable cluster/keep/taker.cpp
-  " && now.failures == 0" " && true" "*cannot start holds up*")
+  "one->second.failed_at != node" "node" "*cannot start holds up*")
 mutant(giving_way_is_a_failure actor_durable
   cluster/coordinator/coordinator_entry.cpp
   "add_keeper_ahead(b, given_way, row)" "false" "*no start fails*")
+mutant(failed_node_waits_for_empty_keepers actor_durable
+  cluster/coordinator/node_reports.cpp "of(id).told.all() < a.version" "true"
+  "*if no other keeper can*")
+mutant(own_failed_start_is_in_the_way actor_durable cluster/keep/taker.cpp
+  "part.owner != self || from" "part.owner == self || from" "*sends its state*")
+mutant(owner_learns_for_ever unit_keep cluster/keep/copies.cpp
+  "keepers.learner == self;" "false;" "*its own learner*")
 mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
   "found && found->runs" "found" "*rows of a start*")
 

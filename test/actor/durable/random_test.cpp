@@ -1,8 +1,9 @@
-// Crashes, moves, cuts and restored disks at random: each acknowledged event is
-// there once, in its order.
+// Crashes, moves, cuts, lost and restored disks at random: each acknowledged
+// event is there once, in its order, and no refused one.
 #include <test/sim/seeds.hpp>
 
 #include <algorithm>
+#include <array>
 #include <numeric>
 #include <random>
 #include <set>
@@ -16,6 +17,8 @@ using namespace std::chrono_literals;
 using testing::cluster;
 
 namespace {
+
+constexpr char throws = '!'; // at the end of a note, once that is recorded
 
 struct notes {
   std::string text;        // each followed by a blank
@@ -38,6 +41,8 @@ caf::behavior notebook(stateful_partition<notes>* self) {
   return {
       [=](const std::string& key, const Add& what) {
         self->persist(key, what);
+        if (what.counter().ends_with(throws))
+          throw std::runtime_error{"too late"};
         return total(static_cast<std::int64_t>(self->state.text.size()));
       },
       [=](const std::string&, const Total&) {
@@ -48,181 +53,278 @@ caf::behavior notebook(stateful_partition<notes>* self) {
   };
 }
 
-struct said {
-  std::string note;
-  testing::answer answer;
-};
+testing::node_traits traits_of(std::uint64_t seed, std::mt19937_64& random,
+                               bool suits = true) {
+  testing::node_traits out;
+  if (seed % 3 == 0)
+    out.labels["zone"] = std::to_string(random() % 3);
+  if (suits)
+    out.labels["suits"] = "yes";
+  return out;
+}
 
-void run(std::uint64_t seed) {
-  std::mt19937_64 random{seed};
-  auto any = [&](std::uint64_t n) { return random() % n; };
-  testing::cluster_options options;
-  options.seed = seed;
-  options.settings.restart_hands_over = seed % 5 < 3;
-  auto nodes = 1 + any(5);
-  auto traits = [&] { // each third cluster has zones
-    testing::node_traits out;
-    if (seed % 3 == 0)
-      out.labels["zone"] = std::to_string(any(3));
-    return out;
-  };
-  std::generate_n(std::back_inserter(options.nodes), nodes, traits);
-  cluster c{nodes, options};
-  auto book = c.spawn_region("book", notebook,
-                             {.partitions = 2,
-                              .durability = durability::replicated,
-                              .standby = seed % 2 == 0});
-  c.settle();
-  std::vector<said> all[2];
-  std::uint64_t next = 0;
-  std::vector<std::size_t> in(nodes); // all but those that left for good
-  std::iota(in.begin(), in.end(), std::size_t{0});
-  auto write = [&](std::size_t node) {
-    for (auto n = any(6); n > 0 && c.running(node); --n) {
-      auto p = static_cast<partition_id>(any(2));
-      Add what;
-      what.set_counter(std::to_string(++next));
-      auto most = seed % 16 == 1 ? 3'000'000u : 20'000u;
-      what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
-      all[p].push_back(
-          {what.counter(), book.request(node, to_partition{p, "k"}, what)});
-    }
-    c.run_for(std::chrono::microseconds{any(2000)});
-  };
-  std::set<std::size_t> copied;
-  // One disk at a time, and another keeper is there to tell what it lacks.
-  auto restore = [&](std::size_t node) {
-    for (auto n : in)
-      c.fill_disk(n, false);
-    c.run_for(2s);
-    if (copied.insert(node).second || any(2) == 0)
-      c.copy_disk(node);
-    write(in[any(nodes)]);
-    c.run_for(std::chrono::microseconds{any(8000)});
-    for (bool others = any(2) == 0; auto n : in)
-      if (others || n == node)
-        c.crash(n);
-    c.restore_disk(node);
-    auto late = nodes > 2 ? in[any(nodes)] : c.size();
-    for (auto n : in)
-      if (!c.running(n) && n != late)
-        c.start(n);
-    c.run_for(std::chrono::milliseconds{any(3000)});
-    if (late < c.size() && !c.running(late))
-      c.start(late);
-    c.settle();
-    c.run_for(2s);
-  };
-  for (int step = 0; step < 80; ++step) {
-    auto node = in[any(nodes)];
-    auto all_run = [&] {
-      for (auto n : in)
-        if (!c.running(n))
-          return false;
-      c.heal();
-      c.settle();
-      return true;
-    };
-    switch (any(21)) {
+region_options region_of(std::uint64_t seed, std::size_t nodes) {
+  region_options out{.partitions = 2,
+                     .durability = durability::replicated,
+                     .standby = seed % 2 == 0};
+  if (nodes > 3 && seed % 13 < 3)
+    out.copies_min = 3;
+  if (seed % 11 < 2) { // some keepers may not own
+    out.wants = {{"0", "suits=yes"}};
+    out.spill = never_spills;
+  }
+  return out;
+}
+
+testing::cluster_options options_of(std::uint64_t seed, std::size_t nodes,
+                                    std::mt19937_64& random) {
+  testing::cluster_options out;
+  out.seed = seed;
+  out.settings.restart_hands_over = seed % 5 < 3;
+  out.settings.keeper_replaced_after = 5s;
+  if (seed % 7 < 2) // others have a row before its owner has
+    out.disk_delay_max = 3ms;
+  for (std::size_t i = 0; i < nodes; ++i)
+    out.nodes.push_back(traits_of(seed, random, i < 2));
+  return out;
+}
+
+class ordeal {
+public:
+  explicit ordeal(std::uint64_t seed)
+      : seed_(seed),
+        random_(seed),
+        in_(1 + any(seed % 8 == 0 ? 7 : 5)),
+        c_(in_.size(), options_of(seed, in_.size(), random_)),
+        book_(c_.spawn_region("book", notebook, region_of(seed, in_.size()))) {
+    std::iota(in_.begin(), in_.end(), std::size_t{0});
+    c_.settle();
+  }
+
+  void step() {
+    auto node = any_node();
+    switch (any(24)) {
     case 0:
-      if (c.running(node))
-        c.crash(node);
-      break;
+      return crash(node);
     case 1:
-      for (auto n : in)
-        if (any(8) == 0 && c.running(n))
-          c.crash(n);
-      break;
+      for (bool all = any(3) == 0; auto n : in_)
+        if (all || any(8) == 0)
+          crash(n);
+      return;
     case 2:
     case 3:
-      if (!c.running(node))
-        c.start(node);
-      break;
+      return start(node);
     case 4:
-      if (nodes > 1 && c.running(node))
-        c.isolate(node);
-      break;
+      if (in_.size() > 1 && c_.running(node))
+        c_.isolate(node);
+      return;
     case 5:
-      c.heal();
-      break;
-    case 12: // what comes next may meet it on its way
-      if (all_run())
-        if (auto p = static_cast<partition_id>(any(2)); book.owner(p) != node)
-          book.move(p, node);
-      break;
-    case 13:
-      if (all_run())
-        c.restart(node, std::chrono::milliseconds{any(200)});
-      break;
-    case 14: // another one takes its place
-      if (nodes > 1 && c.size() < 8 && all_run()) {
-        std::erase(in, node);
-        in.push_back(c.add_node(traits()));
-        c.stop(node);
-      }
-      break;
-    case 15:
-      if (auto other = in[any(nodes)]; other != node)
-        c.cut(node, other);
-      break;
-    case 16:
-      if (c.running(node)) {
-        c.pause(node);
-        c.run_for(std::chrono::milliseconds{any(2000)});
-        c.resume(node);
-      }
-      break;
-    case 17:
-      c.fill_disk(node, any(3) == 0);
-      break;
+      return c_.heal();
     case 6:
-      c.run_for(std::chrono::milliseconds{any(3000)});
-      break;
-    case 18:
-      c.copy_disk(node);
-      copied.insert(node);
-      break;
-    case 19:
-      if (nodes > 1 && all_run())
-        restore(node);
-      break;
+      return wait(3000ms);
+    case 7: // what comes next may meet it on its way
+      if (auto p = any_partition(); all_run() && book_.owner(p) != node)
+        book_.move(p, node);
+      return;
+    case 8:
+      if (all_run())
+        c_.restart(node, std::chrono::milliseconds{any(200)});
+      return;
+    case 9:
+      return replace(node);
+    case 10:
+      if (auto other = any_node(); other != node)
+        c_.cut(node, other);
+      return;
+    case 11:
+      return pause(node);
+    case 12:
+      return c_.fill_disk(node, any(3) == 0);
+    case 13:
+      copied_.insert(node);
+      return c_.copy_disk(node);
+    case 14:
+      return restore(node);
+    case 15:
+      for (auto n : in_)
+        start(n);
+      return;
+    case 16:
+      return stop_all();
     default:
-      write(node);
+      return write(node);
     }
   }
-  c.heal();
-  for (auto n : in)
-    if (!c.running(n))
-      c.start(n);
-  c.settle();
-  auto reader = in[0];
-  if (nodes > 2) { // there are three copies soon: one node may be lost for good
-    c.run_for(2s);
-    auto lost = any(nodes);
-    reader = in[(lost + 1) % nodes];
-    c.crash(in[lost]);
-    c.settle();
+
+  void check() {
+    c_.heal();
+    for (auto n : in_)
+      start(n);
+    c_.settle();
+    if (in_.size() > 2 && !has_lost_one_) { // there are three copies soon
+      c_.run_for(2s);
+      auto lost = any_node();
+      std::erase(in_, lost);
+      c_.crash(lost);
+      c_.settle();
+    }
+    INFO(c_.picture());
+    for (partition_id p : {0u, 1u})
+      check(p);
   }
-  INFO(c.picture());
-  for (partition_id p : {0u, 1u}) {
-    auto text = book.ask<Add>(reader, to_partition{p, "k"}, Total{}).counter();
-    std::istringstream in{text};
-    std::vector<std::string> has{std::istream_iterator<std::string>{in}, {}};
-    INFO("partition " << p << " has " << text);
-    auto sorted = has;
-    std::sort(sorted.begin(), sorted.end());
-    REQUIRE(std::adjacent_find(sorted.begin(), sorted.end()) == sorted.end());
-    // How long the text was behind the note says where it must be.
-    for (auto& [note, answer] : all[p]) {
-      if (!answer.ready() || !answer.ok())
+
+private:
+  struct said {
+    std::string note; // none: it asked for all
+    testing::answer answer;
+  };
+
+  std::uint64_t any(std::uint64_t below) { return random_() % below; }
+  std::size_t any_node() { return in_[any(in_.size())]; }
+  partition_id any_partition() { return static_cast<partition_id>(any(2)); }
+  void wait(std::chrono::microseconds most) {
+    c_.run_for(std::chrono::microseconds{any(most / 1us)});
+  }
+
+  void crash(std::size_t node) {
+    if (c_.running(node))
+      c_.crash(node);
+  }
+  void start(std::size_t node) {
+    if (!c_.running(node))
+      c_.start(node);
+  }
+  void pause(std::size_t node) {
+    if (!c_.running(node))
+      return;
+    c_.pause(node);
+    wait(2s);
+    c_.resume(node);
+  }
+
+  // If so, they settle.
+  bool all_run() {
+    if (!std::ranges::all_of(in_, [&](auto n) { return c_.running(n); }))
+      return false;
+    c_.heal();
+    c_.settle();
+    return true;
+  }
+
+  // The same, and each partition gets all its copies.
+  bool all_are_whole() {
+    if (!all_run())
+      return false;
+    for (auto n : in_)
+      c_.fill_disk(n, false);
+    c_.run_for(2s);
+    return true;
+  }
+
+  void write(std::size_t node, bool may_throw = true) {
+    for (auto n = any(6); n > 0 && c_.running(node); --n) {
+      auto p = any_partition();
+      to_partition to{p, "k"};
+      if (any(8) == 0) {
+        said_[p].push_back({"", book_.request(node, to, Total{})});
         continue;
+      }
+      Add what;
+      what.set_counter(std::to_string(++notes_));
+      if (seed_ % 4 == 3 && may_throw && any(12) == 0)
+        what.set_counter(what.counter() + throws);
+      auto most = seed_ % 16 == 1 ? 3'000'000u : 20'000u;
+      what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
+      said_[p].push_back({what.counter(), book_.request(node, to, what)});
+    }
+    wait(2ms);
+  }
+
+  // Another one takes its place. Once, it is lost with its disk.
+  void replace(std::size_t node) {
+    bool lost = in_.size() > 2 && !has_lost_one_ && any(2) == 0;
+    if (in_.size() == 1 || c_.size() >= 9
+        || !(lost ? all_are_whole() : all_run()))
+      return;
+    std::erase(in_, node);
+    in_.push_back(c_.add_node(traits_of(seed_, random_)));
+    write(any_node());
+    if (!lost)
+      return c_.stop(node);
+    has_lost_one_ = true;
+    c_.crash(node);
+    write(any_node());
+    c_.run_for(8s);
+  }
+
+  // One disk at a time, and another keeper is there to tell what it lacks.
+  void restore(std::size_t node) {
+    if (in_.size() == 1 || !all_are_whole())
+      return;
+    if (copied_.insert(node).second || any(2) == 0)
+      c_.copy_disk(node);
+    write(any_node(), in_.size() > 2); // else one keeper would be left
+    wait(8ms);
+    for (bool all = any(2) == 0; auto n : in_)
+      if (all || n == node)
+        crash(n);
+    c_.restore_disk(node);
+    auto late = in_.size() > 2 ? any_node() : c_.size();
+    for (auto n : in_)
+      if (n != late)
+        start(n);
+    wait(3s);
+    for (auto n : in_)
+      start(n);
+    c_.settle();
+    c_.run_for(2s);
+  }
+
+  void stop_all() {
+    if (!all_run())
+      return;
+    write(any_node());
+    std::ranges::shuffle(in_, random_);
+    for (auto n : in_)
+      c_.stop(n, node::stop_kind::restart);
+  }
+
+  void check(partition_id p) {
+    auto text = book_.ask<Add>(in_[0], to_partition{p, "k"}, Total{}).counter();
+    INFO("partition " << p << " has " << text);
+    std::istringstream words{text};
+    std::set<std::string> has;
+    for (std::string note; words >> note;)
+      REQUIRE((has.insert(note).second && !note.ends_with(throws)));
+    for (auto& [note, answer] : said_[p])
+      if (answer.ready())
+        check(text, has.contains(note), note, answer);
+  }
+
+  static void check(const std::string& text, bool is_there,
+                    const std::string& note, const testing::answer& answer) {
+    INFO("note " << note << ' ' << answer.error());
+    if (!answer.ok()) {
+      REQUIRE((!is_there || answer.code() == errc::outcome_unknown));
+    } else if (note.empty()) {
+      REQUIRE_THAT(text, Catch::StartsWith(answer.get<Add>().counter()));
+    } else { // how long the text was behind the note says where it must be
       auto end = static_cast<std::size_t>(answer.get<Total>().value());
-      INFO("note " << note << " was to end at " << end);
       REQUIRE(end <= text.size());
-      REQUIRE(text.substr(0, end).ends_with(note + ' '));
+      REQUIRE_THAT(text.substr(0, end), Catch::EndsWith(note + ' '));
     }
   }
-}
+
+  std::uint64_t seed_;
+  std::mt19937_64 random_;
+  std::vector<std::size_t> in_; // all but those that are gone for good
+  cluster c_;
+  testing::region book_;
+  std::array<std::vector<said>, 2> said_;
+  std::uint64_t notes_ = 0;
+  std::set<std::size_t> copied_; // nodes that have a backup
+  bool has_lost_one_ = false;
+};
 
 } // namespace
 
@@ -230,6 +332,9 @@ TEST_CASE("durable: what was acknowledged is there once, whatever happened",
           "[actor][durable][random]") {
   for (auto seed : sim::seeds_of("TROUPE_DURABLE", 100, 50)) {
     INFO("TROUPE_DURABLE_SEED=" << seed << " runs this one alone");
-    run(seed);
+    ordeal one{seed};
+    for (int step = 0; step < 80; ++step)
+      one.step();
+    one.check();
   }
 }

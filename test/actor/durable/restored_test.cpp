@@ -79,6 +79,59 @@ TEST_CASE("durable: no start fails for what was on its way when all crashed",
   CHECK(given_way > 0);
 }
 
+TEST_CASE("durable: a keeper that has more and may not own sends its state",
+          "[actor][durable][restored]") {
+  cluster c{3, {.nodes = {{.labels = {{"disk", "fast"}}}}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "disk=fast"}},
+                              .spill = never_spills});
+  c.settle();
+  c.run_for(2s);
+  REQUIRE(bank.keepers(0).size() == 3);
+  c.copy_disk(0);
+  bank.ask<Total>(0, "alice", add(5));
+  c.crash(0);
+  c.restore_disk(0);
+  c.start(0);
+  c.settle();
+  CHECK(bank.owner(0) == 0);
+  CHECK(ask(bank, 0, "alice") == 5);
+  CHECK(count_failed(c) == 0);
+}
+
+TEST_CASE(
+    "durable: it starts again where it has failed, if no other keeper can",
+    "[actor][durable][restored]") {
+  cluster c{5};
+  auto bank = c.spawn_region(
+      "bank", account,
+      {.partitions = 1, .durability = durability::replicated, .copies_min = 3});
+  c.settle();
+  c.run_for(2s);
+  auto others = bank.keepers(0);
+  for (auto node : others)
+    c.copy_disk(node);
+  auto owner = *bank.owner(0);
+  std::erase(others, owner);
+  bank.move(0, others[0]); // a later epoch
+  c.settle();
+  std::swap(owner, others[0]);
+  bank.ask<Total>(owner, "alice", add(5));
+  for (auto node : others) {
+    c.crash(node);
+    c.restore_disk(node);
+  }
+  bank.tell(owner, "alice", add(-9)); // throws
+  c.run_until([&] { return count_failed(c) == 1; });
+  for (auto node : others)
+    c.start(node);
+  c.settle();
+  CHECK(count_failed(c) == 1);
+  CHECK(ask(bank, owner, "alice") == 5);
+}
+
 TEST_CASE("durable: a keeper that has more but cannot start holds up no other",
           "[actor][durable][restored]") {
   cluster c{3};

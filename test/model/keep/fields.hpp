@@ -15,6 +15,7 @@ TROUPE_FIELD(outline_state, keep::outline, state_)
 TROUPE_FIELD(copies_parts, keep::copies, parts_)
 TROUPE_FIELD(copies_streams, keep::copies, streams_)
 TROUPE_FIELD(taker_parts, keep::taker, parts_)
+TROUPE_FIELD(taker_starts, keep::taker, starts_)
 TROUPE_FIELD(taker_on_disk, keep::taker, on_disk_)
 
 inline void add(digester& d, const keep::row_name& x) {
@@ -37,7 +38,8 @@ inline void add(digester& d, const keep::copies& x) {
   for (auto& [key, part] : field<copies_parts>(x)) {
     add(d, part.last);
     d.add(part.on_disk, part.kept, part.learner, part.runs, part.listed,
-          part.complete, part.said, part.let_go.size(), part.copies.size());
+          part.learns, part.complete, part.said, part.let_go.size(),
+          part.copies.size());
     for (auto node : part.let_go)
       d.add(node);
     for (auto& one : part.copies)
@@ -58,10 +60,13 @@ inline void add(digester& d, const keep::copies& x) {
 
 inline void add(digester& d, const keep::taker& x) {
   for (auto& [key, part] : field<taker_parts>(x)) {
-    d.add(part.owner, part.at, part.ran, part.known, part.came);
+    d.add(part.owner, part.at, part.known, part.came);
     if (part.known)
       add(d, part.has);
   }
+  for (auto& [key, start] : field<taker_starts>(x))
+    if (start.ran)
+      d.add(start.ran);
 }
 
 } // namespace troupe::model

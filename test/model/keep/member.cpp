@@ -245,7 +245,7 @@ void member::open(outputs& out, const assignment& now) {
 
 void member::keep_events(outputs& out, const assignment& now) {
   auto told = now;
-  told.failures = gives_way_ ? 0 : 1;
+  told.failures = gives_way_ ? 0 : 2;
   taker_.learn(the_key, told);
   if (now.stage == stage::unassigned) {
     copies_.drop(the_key);
@@ -294,7 +294,7 @@ void member::receive(outputs& out, node_id from, const frame& what) {
   if (!what.rows) {
     auto misfits = what.misfits;
     for (auto& one : misfits)
-      one.ahead = taker_.is_ahead(one);
+      one.ahead = taker_.is_ahead(from, one);
     copies_.kept(now_, from, what.number, misfits);
   } else if (open_) {
     take(out, from, what);

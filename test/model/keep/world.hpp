@@ -31,8 +31,8 @@ struct scenario {
   std::uint8_t moves = 0;    // to a keeper, whatever the owner does
   std::uint8_t wanted = 3;   // with so many others a dropped copy is deleted
   std::uint8_t restored = 0; // nodes that crash to a disk without some events
-  /// A start ends if a keeper has more. Else it cuts that off, as after one
-  /// that has failed; there are a tenth of the states then.
+  /// A start ends if a keeper has more. Else it cuts that off, as after two
+  /// that have failed; there are a tenth of the states then.
   bool gives_way = true;
 };
 

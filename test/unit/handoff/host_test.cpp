@@ -293,3 +293,23 @@ TEST_CASE("host: a partition that is cut off its region is killed, and leaves "
   CHECK(bool(only<start_actor>(h.take())) == back);
   CHECK(h.alive() == (back ? 1 : 0));
 }
+
+TEST_CASE("host: what a start that gave way has read is not used again",
+          "[unit][host]") {
+  host_lab a{1};
+  auto start_from = [&](std::uint64_t source, std::uint64_t at) {
+    auto now = row(stage::starting, 1, at, 0, source, 5);
+    now.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
+    a.learn(now);
+  };
+  start_from(1, 6);
+  a.h.read(key, first, {state()});
+  REQUIRE(a.did() == "read5 load6 ");
+  a.h.gives_way(key, epoch{6}, node_id{2}, "it has more");
+  CHECK(a.h.facts().failed(0).source() == 2);
+  start_from(2, 7);
+  a.h.stopped(key, epoch{6}, std::nullopt);
+  CHECK_THAT(a.did(), !Catch::Contains("load"));
+  a.h.state_arrived(node_id{2}, key, first, state());
+  CHECK_THAT(a.did(), Catch::Contains("load7"));
+}

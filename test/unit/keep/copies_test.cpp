@@ -396,6 +396,22 @@ TEST_CASE("copies: a learner that refuses the beginning of a large gap gets no "
   CHECK(all.take_shipments(boot_time{1}).empty());
 }
 
+TEST_CASE("copies: an owner that is its own learner has all with its first row",
+          "[unit][keep]") {
+  copies all;
+  node_id self{1};
+  all.assign(boot_time{0}, key, {{node_id{2}, node_id{3}}, self, {}}, self,
+             false);
+  record(all, 9);
+  auto level = [&](int second) {
+    boot_time now = std::chrono::seconds{second};
+    return all.look(now, now, [](node_id) { return false; }).at(0).level;
+  };
+  CHECK_FALSE(level(2));
+  all.written(key, {epoch{5}, 9});
+  CHECK(level(4));
+}
+
 TEST_CASE("taker: an actor that was replaced records nothing more [INV-KEEP-5]",
           "[unit][keep]") {
   taker one{[](partition_key) { return outline{}; }};
