@@ -27,6 +27,17 @@ bool tells_any(const proto::Facts& x) {
   return !x.confirmed().empty() || !x.started().empty() || !x.failed().empty();
 }
 
+// Terms grow along a log, and a leader has all that was committed: unless those
+// who elected it have forgotten some.
+bool contradicts(const raft::message& what, const raft::driver& own) {
+  auto* append = std::get_if<raft::append_request>(&what.body);
+  return append && what.term >= own.current().term
+         && std::ranges::any_of(append->entries, [&](auto& one) {
+              return one.index <= own.given().index
+                     && one.term > own.given().term;
+            });
+}
+
 } // namespace
 
 void node_core::send(node_id to, frame_kind kind,
@@ -52,6 +63,15 @@ void node_core::receive(boot_time now, node_id from, frame_kind kind,
       sound = message && message->from == from && message->to == config_.self;
       if (!sound)
         return;
+      if (contradicts(*message, raft_))
+        return emit(stop_process{
+            {errc::data_directory,
+             "the leader, " + map_.name_of(from)
+                 + ", lacks entries that this node has applied: those who "
+                   "elected it run on earlier copies of their data directories",
+             "stop all nodes, and go on from this node's directory with "
+             "troupectl raft recover; or give up what only it has, and start "
+             "it with an empty one"}});
       // The voter's ticks may be longer or shorter than this node's.
       if (auto* vote = std::get_if<raft::vote_reply>(&message->body);
           vote && m.vote_reply().leader_ack_age_us() > 0)

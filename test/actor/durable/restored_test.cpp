@@ -132,6 +132,28 @@ TEST_CASE(
   CHECK(ask(bank, owner, "alice") == 5);
 }
 
+TEST_CASE("durable: a node ends, and says why, if the others have forgotten",
+          "[actor][durable][restored]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  c.copy_disk(0);
+  c.copy_disk(1);
+  bank.move(0, (*bank.owner(0) + 1) % 3);
+  c.settle();
+  crash_all(c);
+  for (std::size_t node : {0, 1}) {
+    c.restore_disk(node);
+    c.start(node);
+  }
+  c.run_for(GENERATE(2s, 10s));
+  c.start(2);
+  c.run_until([&] { return !c.running(2); }, 10s);
+  CHECK_THAT(c.picture(), Catch::Contains("earlier copies"));
+}
+
 TEST_CASE("durable: a keeper that has more but cannot start holds up no other",
           "[actor][durable][restored]") {
   cluster c{3};

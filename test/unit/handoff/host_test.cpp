@@ -295,7 +295,7 @@ TEST_CASE("host: a partition that is cut off its region is killed, and leaves "
 }
 
 TEST_CASE("host: what a start that gave way has read is not used again",
-          "[unit][host]") {
+          "[unit][move]") {
   host_lab a{1};
   auto start_from = [&](std::uint64_t source, std::uint64_t at) {
     auto now = row(stage::starting, 1, at, 0, source, 5);
