@@ -184,7 +184,8 @@ void coordinator::track(boot_time now, partition_key key,
                         const shard_map& map) {
   auto* a = map.find(key);
   loads_.changed(key.region);
-  under_way_.changed(now, key, a);
+  if (under_way_.changed(now, key, a))
+    work_[key.region].asked.clear();
   parking_.changed(now, key, a);
   reports_.changed(key, a);
   if (!a || a->stage != stage::running)

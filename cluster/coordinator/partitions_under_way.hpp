@@ -13,7 +13,7 @@
 namespace troupe {
 
 /// Partitions on their way to an owner, and the ways between two nodes on which
-/// moves were rolled back.
+/// moves were rolled back, or have failed.
 ///
 /// In:         each partition that changed.
 /// Invariants: a partition is moving, stranded or neither, as its stage says. A
@@ -25,6 +25,7 @@ public:
     troupe::stage stage; // pausing or starting
     boot_time since;
     node_id owner;
+    node_id from = {}; // starting: where it was paused; none: it was not
   };
   struct tally {
     std::size_t moving = 0;
@@ -34,19 +35,29 @@ public:
   /// `move_step`: as in the settings.
   explicit partitions_under_way(boot_time move_step) : move_step_(move_step) {}
 
-  /// What the partition became; null: it was cut off.
-  void changed(boot_time now, partition_key key, const assignment* a) {
+  /// What the partition became; null: it was cut off. True: it has moved and
+  /// could not start, which has closed that way.
+  bool changed(boot_time now, partition_key key, const assignment* a) {
     auto is = [&](stage x) { return a && a->stage == x; };
-    if (auto was = moving_.find(key);
-        is(stage::starting) && was != moving_.end())
-      closed_.erase(
-          {was->second.owner, a->owner}); // it was paused, and came over
-    moving_.erase(key);
+    step was{};
+    if (auto found = moving_.extract(key))
+      was = found.mapped();
+    auto from = was.stage == stage::pausing ? was.owner : was.from;
+    if (auto way = closed_.find({from, a ? a->owner : node_id{}});
+        way != closed_.end()) {
+      if (is(stage::running))
+        closed_.erase(way);
+      else if (is(stage::starting) && was.stage == stage::pausing)
+        way->second.until = boot_time{0}; // it came over
+    }
     stranded_.erase(key);
     if (is(stage::pausing) || is(stage::starting))
-      moving_[key] = {a->stage, now, a->owner};
+      moving_[key] = {a->stage, now, a->owner,
+                      is(stage::starting) ? from : node_id{}};
     else if (is(stage::unassigned) && a->source_epoch)
       stranded_[key] = now;
+    return was.from && was.from != was.owner && is(stage::unassigned)
+           && a->target == was.owner && close(now, was.from, was.owner);
   }
 
   const std::map<partition_key, step>& moving() const { return moving_; }

@@ -513,7 +513,7 @@ mutant(closed_way_is_tried_at_once sim_cluster
   cluster/coordinator/coordinator*.cpp "*moves to balance between*")
 mutant(way_stays_closed_when_one_comes_over unit_coordinator
   cluster/coordinator/partitions_under_way.hpp
-  "{was->second.owner, a->owner}" "{node_id{}, node_id{}}"
+  "{from, a ? a->owner : node_id{}}" "{node_id{}, node_id{}}"
   test/unit/coordinator/partitions_under_way_test.cpp "*until one comes over*")
 mutant(state_without_an_owner_goes_as_planned sim_cluster
   cluster/coordinator/coordinator_placement.cpp

@@ -226,3 +226,38 @@ TEST_CASE("durable: a learner that its owner does not reach makes room for "
   CHECK(bank.ask<Total>(owner, to_partition{p, "k"}, add(1)).value() == 1);
   c.run_until([&] { return keeps(others.at(1 - unreached), p); }, 6s);
 }
+
+TEST_CASE("a node at which nothing starts gets a partition now and then",
+          "[actor][durable][moves]") {
+  cluster c{2};
+  bool mended = false;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        self->on_start([&, self](epoch) {
+          if (!mended && c.size() > 2 && &self->home_system() == &c.system(2))
+            throw std::runtime_error{"a file is missing here"};
+        });
+        return account(self);
+      },
+      {.partitions = 6,
+       .durability = GENERATE(durability::none, durability::replicated)});
+  c.settle();
+  bank.ask<Total>(0, "alice", add(5));
+  c.add_node();
+  c.run_for(30s);
+  auto failed = std::ranges::count(
+      c.events(), proto::EVENT_KIND_PARTITION_FAILED, &event::kind);
+  CHECK(failed >= 2);
+  CHECK(failed <= 10);
+  for (partition_id p = 0; p < 6; ++p) // none is in quarantine
+    CHECK(bank.request(0, to_partition{p, "k"}, Total{}).ok());
+  mended = true;
+  c.run_until([&] {
+    for (partition_id p = 0; p < 6; ++p)
+      if (bank.owner(p) == 2 && bank.stage(p) == stage::running)
+        return true;
+    return false;
+  });
+  CHECK(ask(bank, 0, "alice") == 5);
+}

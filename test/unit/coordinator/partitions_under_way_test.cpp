@@ -103,10 +103,25 @@ TEST_CASE(
   SECTION("one comes over") {
     l.pause();
     l.start_at(2);
+    l.become(stage::running);
   }
   SECTION("nodes have changed") {
     l.open_all();
   }
   CHECK(l.close(l.now, from, to));
   CHECK(l.closed_for() == 1s);
+}
+
+TEST_CASE("under way: so is one behind which starts fail",
+          "[unit][coordinator]") {
+  under_way_lab l;
+  for (auto wait : {1s, 2s, 4s}) {
+    l.pause();
+    l.start_at(2);
+    l.become(stage::starting); // its keepers have changed
+    l.a.target = std::exchange(l.a.owner, {});
+    l.become(stage::unassigned);
+    CHECK(l.closed_for() == wait);
+    l.now += wait;
+  }
 }
