@@ -227,6 +227,14 @@ void http_backend::intend(const http::caller& by, std::string name,
   if (!node)
     return done(http::api_error{http::api_errc::unknown_node,
                                 "no node '" + name + "'"});
+  // The map would take it as meant for the process before.
+  if (auto own = node_.self.copy(); wish != proto::INTENT_UNSPECIFIED
+                                    && own.node == node->id
+                                    && own.self > node->incarnation)
+    return done(http::api_error{http::api_errc::refused,
+                                "node '" + name
+                                    + "' has just started, and is not up yet",
+                                "ask again when GET /ready says so"});
   proto::CommandRequest what;
   auto& cmd = *what.mutable_map()->mutable_set_intent();
   cmd.set_node(node->id.value);

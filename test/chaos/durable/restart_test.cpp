@@ -71,3 +71,16 @@ TEST_CASE("all nodes restart at about the same time, and each ends in order",
   INFO(l.summary());
   CHECK(l.problems().empty());
 }
+
+TEST_CASE("a node that is not up yet does not agree to a restart in vain",
+          "[chaos][durable][restart]") {
+  cluster c{handing_over()};
+  c.start();
+  auto& node = c[1];
+  node.child.kill();
+  node.start();
+  REQUIRE(eventually(seconds{30}, [&] {
+    return node.post("/v1/nodes/" + node.name + "/restart").good();
+  }));
+  CHECK(node.child.wait(seconds{40}) == 0);
+}
