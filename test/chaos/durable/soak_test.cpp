@@ -152,6 +152,8 @@ private:
     say("is killed, like all others, and gets an earlier disk", node, late);
     node.copy_disk();
     REQUIRE(load_.flows(200));
+    // A voter must not forget an entry that just a majority has.
+    REQUIRE(eventually(seconds{60}, [&] { return have_the_same_map(); }));
     kill_all();
     node.restore_disk();
     auto away = any(c_.size());
@@ -160,6 +162,14 @@ private:
         c_[i].start();
     come_back(2 * late);
     wait_until_whole();
+  }
+
+  bool have_the_same_map() {
+    auto version = c_[0].status()["map_version"];
+    std::this_thread::sleep_for(milliseconds{20}); // and no entry follows it
+    return std::ranges::all_of(c_.running(), [&](counter_node* one) {
+      return one->status()["map_version"] == version;
+    });
   }
 
   // Meanwhile a node may be killed, that one too.
