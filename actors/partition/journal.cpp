@@ -79,7 +79,12 @@ void journal::record(const std::string& key,
   if (!to)
     throw std::logic_error{"no on_event takes " + type->full_name()};
   if (durable()) {
-    if (to_->is_full())
+    // A start that fails for it would end in quarantine, and nobody could read.
+    constexpr std::size_t reserved_for_start = 4u << 10;
+    if (to_->is_full()
+        && !(owner_.phase_ == partition::phase::fresh
+             && events_.size() + key.size() + event.ByteSizeLong()
+                    <= reserved_for_start))
       throw refusal_thrown{errc::overloaded,
                            "the node of the partition has too little room on "
                            "its disk for new events"};
