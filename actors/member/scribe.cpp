@@ -158,10 +158,11 @@ void scribe::write_state(partition_key key, row_name upto,
   // What an earlier actor had not finished is of no use.
   std::erase_if(states_, [&](auto& one) { return one.bytes.key() == key; });
   behind_[key] = {};
-  if (auto cut = taker_.make_way(in_.self, key, upto))
-    next().put(*cut);
+  bool anew = taker_.begins_anew(in_.self, key, upto);
+  if (anew)
+    taker_.gone(key);
   taker_.begin(key, upto);
-  states_.push_back({{key, upto, std::move(bytes)}, true});
+  states_.push_back({{key, upto, std::move(bytes), anew}, true});
   go_on(std::move(guard));
 }
 

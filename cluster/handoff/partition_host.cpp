@@ -74,12 +74,15 @@ void partition_host::learn(partition_key key, const assignment& now) {
   if (now.owner == self_ || now.target == self_ || knows(key))
     update(key, [&](record& r) {
       bool stuck = now.quarantined && !r.now.quarantined;
-      // Behind a start that came to nothing the logs may have more.
+      // Behind a start that came to nothing the logs may have more. What has
+      // come since it gave way is from such a one.
       if (now.keepers && !stuck && r.now.stage == stage::starting
-          && (now.epoch != r.now.epoch || now.stage == stage::unassigned))
-        for (auto* kept : {&r.saved, &r.received})
-          if (*kept && !(*kept)->problem())
-            drop(key, *kept);
+          && (now.epoch != r.now.epoch || now.stage == stage::unassigned)) {
+        if (r.saved && !r.saved->problem())
+          drop(key, r.saved);
+        if (!r.has_failed() || !r.failed->ahead)
+          drop(key, r.received);
+      }
       r.now = {
           now.owner,          now.owner_incarnation, now.epoch, now.target,
           now.source,         now.source_epoch,      now.stage, now.quarantined,
@@ -164,7 +167,11 @@ void partition_host::gives_way(partition_key key, epoch at, node_id to,
                                std::string why) {
   if (has_actor(key, at))
     update(key, [&](record& r) {
+      if (r.has_failed())
+        return;
       r.failed = failed_start{at, std::move(why), false, false, to};
+      drop(key, r.saved);
+      drop(key, r.received);
     });
 }
 

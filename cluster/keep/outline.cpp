@@ -43,7 +43,9 @@ bool outline::lacks(const std::vector<row_name>& ends, troupe::epoch of) const {
       out = one.epoch == of ? one.number : out;
     return out;
   };
-  return last_of(ends) > last_of(this->ends());
+  // A state of a later start has that one's first row, at least.
+  return last_of(ends)
+         > (state_.epoch > of ? state_.number - 1 : last_of(this->ends()));
 }
 
 fit outline::check(const row& what) const {

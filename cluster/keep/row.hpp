@@ -96,14 +96,15 @@ inline constexpr std::size_t piece_bytes = 256u << 10;
 class state_in_pieces {
 public:
   state_in_pieces(partition_key key, row_name upto,
-                  std::shared_ptr<const std::string> bytes)
-      : key_(key), upto_(upto), bytes_(std::move(bytes)) {}
+                  std::shared_ptr<const std::string> bytes, bool anew = false)
+      : key_(key), upto_(upto), bytes_(std::move(bytes)), anew_(anew) {}
 
   partition_key key() const { return key_; }
   row_name upto() const { return upto_; }
   /// The next one, into the bytes. An empty state has one, too.
   row take() {
-    row out{row::kind::state, key_, upto_.epoch, upto_.number};
+    row out{anew_ ? row::kind::anew : row::kind::state, key_, upto_.epoch,
+            upto_.number};
     out.offset = taken_;
     out.total = bytes_->size();
     out.body = std::string_view{*bytes_}.substr(taken_, piece_bytes);
@@ -118,6 +119,7 @@ private:
   partition_key key_;
   row_name upto_;
   std::shared_ptr<const std::string> bytes_;
+  bool anew_;
   std::size_t taken_ = 0;
 };
 

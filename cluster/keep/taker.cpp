@@ -17,17 +17,19 @@ void taker::learn(partition_key key, node_id owner, epoch at) {
 // it has failed does not count, and none does after two failures.
 void taker::learn(partition_key key, const assignment& now) {
   learn(key, now.owner, now.epoch);
-  if (now.stage == stage::starting)
-    starts_[key].ran = now.failures < 2 ? now.source_epoch : epoch{};
-  else if (now.stage == stage::unassigned && now.failures > 0)
-    starts_[key] = {{}, now.target};
-  else
+  if (now.stage == stage::starting) {
+    starts_[key].ran = now.source_epoch;
+    starts_[key].gives_way = now.source_epoch && now.failures < 2;
+  } else if (now.stage == stage::unassigned && now.failures > 0) {
+    starts_[key] = {{}, false, now.target};
+  } else {
     starts_.erase(key);
+  }
 }
 
 bool taker::is_ahead(node_id node, const misfit& said) {
   auto one = starts_.find(said.key);
-  return one != starts_.end() && one->second.ran
+  return one != starts_.end() && one->second.gives_way
          && one->second.failed_at != node
          && find(said.key).has.lacks(said.has, one->second.ran);
 }
@@ -56,17 +58,11 @@ bool taker::record(node_id self, const row& what) {
   return true;
 }
 
-std::optional<row> taker::make_way(node_id self, partition_key key,
-                                   row_name state) {
+bool taker::begins_anew(node_id self, partition_key key, row_name with) {
   auto& part = find(key);
-  auto from = part.has.last().number + 1;
-  while (from - 1 > part.has.kept()
-         && part.has.epoch_of(from - 1) > state.epoch)
-    --from;
-  if (part.owner != self || from > part.has.last().number)
-    return std::nullopt;
-  part.has.cut(from);
-  return row{row::kind::cut, key, part.at, from};
+  auto one = starts_.find(key);
+  return part.owner == self && one != starts_.end() && one->second.ran
+         && with.epoch >= one->second.ran && part.has.last().epoch > with.epoch;
 }
 
 void taker::begin(partition_key key, row_name with) {

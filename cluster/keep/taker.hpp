@@ -43,9 +43,9 @@ public:
   bool record(node_id self, const row& what);
   /// It is about to.
   void warm(partition_key key) const { parts_.warm(key); }
-  /// What earlier starts here have written behind the epoch of the state that
-  /// it is to begin with: a row that cuts it off, to be written first.
-  std::optional<row> make_way(node_id self, partition_key key, row_name state);
+  /// Whether the state that it is to begin with replaces all that is here, as
+  /// that ends in rows of starts that never ran.
+  bool begins_anew(node_id self, partition_key key, row_name with);
   /// As `record`, for a state that it begins with.
   void begin(partition_key key, row_name with);
   /// This node is about to have nothing of it.
@@ -68,7 +68,8 @@ private:
   };
 
   struct start {
-    troupe::epoch ran; // last; none: any rows may be cut off
+    troupe::epoch ran; // last
+    bool gives_way = false;
     node_id failed_at; // last
   };
 

@@ -376,7 +376,7 @@ mutant(failed_node_waits_for_empty_keepers actor_durable
   cluster/coordinator/node_reports.cpp "of(id).told.all() < a.version" "true"
   "*if no other keeper can*")
 mutant(own_failed_start_is_in_the_way actor_durable cluster/keep/taker.cpp
-  "part.owner != self || from" "part.owner == self || from" "*sends its state*")
+  "return part.owner == self" "return part.owner != self" "*sends its state*")
 mutant(owner_learns_for_ever unit_keep cluster/keep/copies.cpp
   "keepers.learner == self;" "false;" "*its own learner*")
 mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp

@@ -20,6 +20,11 @@ namespace {
 
 constexpr char throws = '!'; // at the end of a note, once that is recorded
 
+// Clients say notes again, whatever came of them.
+bool repeats(std::uint64_t seed) {
+  return seed % 3 == 1;
+}
+
 struct notes {
   std::string text;        // each followed by a blank
   std::size_t ballast = 0; // of what it saves, which then goes in pieces
@@ -27,7 +32,15 @@ struct notes {
 
 /// Notes what it is told, and answers how many bytes it has. `Total{}` asks for
 /// all of it.
-caf::behavior notebook(stateful_partition<notes>* self) {
+caf::behavior notebook(stateful_partition<notes>* self, std::uint64_t seed) {
+  if (repeats(seed))
+    self->once([](const Add& what) { return what.counter(); });
+  if (seed % 7 > 4) // so a start that never runs has events, too
+    self->on_start([=](epoch at) {
+      Add what;
+      what.set_counter('e' + std::to_string(at.value));
+      self->persist("k", what);
+    });
   self->on_event([=](const std::string&, const Add& event) {
     self->state.text += event.counter() + ' ';
     self->state.ballast = event.blob().size();
@@ -96,7 +109,12 @@ public:
         random_(seed),
         in_(1 + any(seed % 8 == 0 ? 7 : 5)),
         c_(in_.size(), options_of(seed, in_.size(), random_)),
-        book_(c_.spawn_region("book", notebook, region_of(seed, in_.size()))) {
+        book_(c_.spawn_region(
+            "book",
+            [seed](stateful_partition<notes>* self) {
+              return notebook(self, seed);
+            },
+            region_of(seed, in_.size()))) {
     std::iota(in_.begin(), in_.end(), std::size_t{0});
     c_.settle();
   }
@@ -233,6 +251,12 @@ private:
       what.set_counter(std::to_string(++notes_));
       if (seed_ % 4 == 3 && may_throw && any(12) == 0)
         what.set_counter(what.counter() + throws);
+      if (auto& all = said_[p]; repeats(seed_) && !all.empty() && any(3) == 0)
+        if (auto& old =
+                all[all.size() - 1 - any(std::min<std::size_t>(all.size(), 8))]
+                    .note;
+            !old.empty() && !old.ends_with(throws))
+          what.set_counter(old);
       auto most = seed_ % 16 == 1 ? 3'000'000u : 20'000u;
       what.set_blob(std::string(any(4) == 0 ? any(most) : 0, 'x'));
       said_[p].push_back({what.counter(), book_.request(node, to, what)});
@@ -298,7 +322,7 @@ private:
       REQUIRE((has.insert(note).second && !note.ends_with(throws)));
     for (auto& [note, answer] : said_[p])
       if (answer.ready())
-        check(text, has.contains(note), note, answer);
+        check(text, has.contains(note) && !repeats(seed_), note, answer);
   }
 
   static void check(const std::string& text, bool is_there,

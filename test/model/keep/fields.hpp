@@ -65,7 +65,7 @@ inline void add(digester& d, const keep::taker& x) {
       add(d, part.has);
   }
   for (auto& [key, start] : field<taker_starts>(x))
-    if (start.ran)
+    if (start.gives_way)
       d.add(start.ran);
 }
 

@@ -307,9 +307,14 @@ TEST_CASE("host: what a start that gave way has read is not used again",
   REQUIRE(a.did() == "read5 load6 ");
   a.h.gives_way(key, epoch{6}, node_id{2}, "it has more");
   CHECK(a.h.facts().failed(0).source() == 2);
+  bool early = GENERATE(false, true); // its map may be ahead
+  if (early)
+    a.h.state_arrived(node_id{2}, key, first, state());
   start_from(2, 7);
   a.h.stopped(key, epoch{6}, std::nullopt);
-  CHECK_THAT(a.did(), !Catch::Contains("load"));
-  a.h.state_arrived(node_id{2}, key, first, state());
+  if (!early) {
+    CHECK_THAT(a.did(), !Catch::Contains("load"));
+    a.h.state_arrived(node_id{2}, key, first, state());
+  }
   CHECK_THAT(a.did(), Catch::Contains("load7"));
 }
