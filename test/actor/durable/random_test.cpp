@@ -20,6 +20,11 @@ namespace {
 
 constexpr char throws = '!'; // at the end of a note, once that is recorded
 
+// Some notes make the handler throw.
+bool may_fail(std::uint64_t seed) {
+  return seed % 4 == 3;
+}
+
 // Clients say notes again, whatever came of them.
 bool repeats(std::uint64_t seed) {
   return seed % 3 == 1;
@@ -249,7 +254,7 @@ private:
       }
       Add what;
       what.set_counter(std::to_string(++notes_));
-      if (seed_ % 4 == 3 && may_throw && any(12) == 0)
+      if (may_fail(seed_) && may_throw && any(12) == 0)
         what.set_counter(what.counter() + throws);
       if (auto& all = said_[p]; repeats(seed_) && !all.empty() && any(3) == 0)
         if (auto& old =
@@ -289,6 +294,9 @@ private:
       c_.copy_disk(node);
     write(any_node(), in_.size() > 2); // else one keeper would be left
     wait(8ms);
+    // A voter must not forget an entry that just a majority has.
+    if (may_fail(seed_))
+      c_.run_for(500ms);
     for (bool all = any(2) == 0; auto n : in_)
       if (all || n == node)
         crash(n);
