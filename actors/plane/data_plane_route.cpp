@@ -320,9 +320,10 @@ void data_plane::fail_requests(
     errc why) {
   here.at.requests.take_if(which, [&](open_request&& one) {
     tell(one.source, one.mid,
-         make_error(why, why == errc::stopping
-                             ? "this node is stopping"
-                             : "the owner was lost before it answered"));
+         make_error(errc::outcome_unknown,
+                    why == errc::stopping
+                        ? "this node has stopped before the owner answered"
+                        : "the owner was lost before it answered"));
     here.requests.push_back(std::move(one));
   });
 }

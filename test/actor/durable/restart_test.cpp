@@ -110,3 +110,22 @@ TEST_CASE("durable restart: regions in memory keep their owner beside it",
   c.settle();
   deposit(memory, 1, 2);
 }
+
+TEST_CASE("a node that stops does not say that nothing came of an open request",
+          "[actor][durable][restart]") {
+  testing::cluster c{3};
+  auto silent = c.spawn_region(
+      "silent",
+      [](stateful_partition<std::vector<caf::response_promise>>* self) {
+        return caf::behavior{[=](const std::string&, const Add&) {
+          return self->state.emplace_back(self->make_response_promise());
+        }};
+      },
+      {.partitions = 1});
+  c.settle();
+  auto asks = (*silent.owner(0) + 1) % 3;
+  auto open = silent.request(asks, "alice", add(1));
+  c.run_for(10ms);
+  c.stop(asks, node::stop_kind::restart);
+  CHECK(open.code() == errc::outcome_unknown);
+}

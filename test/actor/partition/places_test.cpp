@@ -14,8 +14,8 @@ namespace {
 /// Message `number` of the stream "S", by way of a node's router.
 void feed_one(world& w, std::size_t node, std::uint64_t number,
               caf::message what, std::uint64_t series = 1) {
-  feed(*w.sys, w.router(node), {"S", series, number}, std::move(what),
-       [&w](std::string x) { w.answers.push_back(std::move(x)); });
+  test::feed(*w.sys, w.router(node), {"S", series, number}, std::move(what),
+             [&w](std::string x) { w.answers.push_back(std::move(x)); });
   w.run();
 }
 caf::message number(int x) {
@@ -75,8 +75,8 @@ TEST_CASE("places: a message is not begun before the one that it names is done",
   world w;
   w.place(1, epoch{5}, plain(log));
   auto feed_after = [&](std::uint64_t before, std::uint64_t at, int what) {
-    feed(*w.sys, w.router(1), {"S", 1, at, false, before}, number(what),
-         [&w](std::string x) { w.answers.push_back(std::move(x)); });
+    test::feed(*w.sys, w.router(1), {"S", 1, at, false, before}, number(what),
+               [&w](std::string x) { w.answers.push_back(std::move(x)); });
     w.run();
   };
   feed_after(3, 5, 50);
