@@ -227,14 +227,6 @@ void http_backend::intend(const http::caller& by, std::string name,
   if (!node)
     return done(http::api_error{http::api_errc::unknown_node,
                                 "no node '" + name + "'"});
-  // The map would take it as meant for the process before.
-  if (auto own = node_.self.copy(); wish != proto::INTENT_UNSPECIFIED
-                                    && own.node == node->id
-                                    && own.self > node->incarnation)
-    return done(http::api_error{http::api_errc::refused,
-                                "node '" + name
-                                    + "' has just started, and is not up yet",
-                                "ask again when GET /ready says so"});
   proto::CommandRequest what;
   auto& cmd = *what.mutable_map()->mutable_set_intent();
   cmd.set_node(node->id.value);
@@ -244,7 +236,10 @@ void http_backend::intend(const http::caller& by, std::string name,
   cmd.set_cause(by.name().empty()
                     ? "asked for"
                     : "asked for by " + for_people(by.name(), 200));
-  cmd.set_incarnation(node->incarnation.value);
+  // Until this node is up, the map knows only its process before.
+  auto own = node_.self.copy();
+  cmd.set_incarnation(
+      (own.node == node->id ? own.self : node->incarnation).value);
   // This node may hear of the new intent later than the leader that says yes.
   node->intent = wish == proto::INTENT_DRAIN     ? intent::drain
                  : wish == proto::INTENT_RESTART ? intent::restart

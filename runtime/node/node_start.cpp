@@ -69,6 +69,8 @@ failure node::impl::start() {
     return why;
   }
   phase_ = phase::started;
+  // It may have been told to restart since it is up.
+  member_->post([this](coordinator_actor& c) { nodes_changed(c.core()); });
   return {};
 }
 

@@ -82,5 +82,8 @@ TEST_CASE("a node that is not up yet does not agree to a restart in vain",
   REQUIRE(eventually(seconds{30}, [&] {
     return node.post("/v1/nodes/" + node.name + "/restart").good();
   }));
-  CHECK(node.child.wait(seconds{40}) == 0);
+  auto status = node.child.wait(seconds{40});
+  INFO(node.child.output());
+  REQUIRE(status);
+  CHECK(*status == 0);
 }
