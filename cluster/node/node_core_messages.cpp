@@ -70,7 +70,8 @@ void node_core::receive(boot_time now, node_id from, frame_kind kind,
                  + ", lacks entries that this node has applied: those who "
                    "elected it run on earlier copies of their data directories",
              "stop all nodes, and go on from this node's directory with "
-             "troupectl raft recover; or give up what only it has, and start "
+             "troupectl raft recover DIR; or give up what only it has, and "
+             "start "
              "it with an empty one"}});
       // The voter's ticks may be longer or shorter than this node's.
       if (auto* vote = std::get_if<raft::vote_reply>(&message->body);

@@ -86,7 +86,8 @@ TEST_CASE(
   stale.start();
   c.node("n3").start();
   c.wait_settled();
-  CHECK(stale.child.output().find("earlier copy") != std::string::npos);
+  CHECK_THAT(stale.get("/v1/events?follow=0&since=0").text,
+             Catch::Contains("has more events"));
   l.verify(stale.http);
   INFO(l.summary());
   CHECK(l.problems().empty());

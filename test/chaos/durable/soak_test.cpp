@@ -154,6 +154,7 @@ private:
     REQUIRE(load_.flows(200));
     // A voter must not forget an entry that just a majority has.
     REQUIRE(eventually(seconds{60}, [&] { return have_the_same_map(); }));
+    node.child.kill(); // first: the last three could still commit one
     kill_all();
     node.restore_disk();
     auto away = any(c_.size());
