@@ -374,7 +374,8 @@ TEST_CASE("moves: a stop answers what is held, open and coming back",
   w.kill(1, epoch{5});
   w.on(1).plane->close(w.key(), epoch{5});
   w.run();
-  CHECK(w.answers == lines(3, "error stopping"));
+  CHECK(w.answers
+        == lines{"error stopping", "error outcome_unknown", "error stopping"});
   CHECK(log.empty());
 }
 
