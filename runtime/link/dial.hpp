@@ -37,7 +37,6 @@ public:
     reached_ = std::move(f);
   }
   void cancel();
-  const std::string& address() const { return address_; }
 
 private:
   void connect(std::vector<tcp::endpoint> to);

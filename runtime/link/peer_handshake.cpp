@@ -148,7 +148,8 @@ void peer_link::start_dial() {
     std::lock_guard guard{mutex_};
     greeting_ = socket_copy{x};
   });
-  dial_->start(address(), in_.what.connect_timeout, [this](dial::result x) {
+  dialled_ = address();
+  dial_->start(dialled_, in_.what.connect_timeout, [this](dial::result x) {
     dial_.reset();
     if (auto* reached = std::get_if<line>(&x))
       return greet(std::move(*reached));
@@ -221,7 +222,8 @@ void peer_link::renew() {
   }
   ++in_.renewals;
   renewal_ = std::make_shared<dial>(in_.net);
-  renewal_->start(address(), in_.what.connect_timeout, [this](dial::result x) {
+  dialled_ = address();
+  renewal_->start(dialled_, in_.what.connect_timeout, [this](dial::result x) {
     stop_renewal();
     if (auto* why = std::get_if<refusal>(&x)) {
       renew_after_ = steady_clock::now() + 10 * in_.what.refused_backoff;
@@ -327,7 +329,7 @@ void peer_link::on_refusal(const sent_refusal& x) {
 }
 
 void peer_link::report_refusal(const refusal& what, bool by_peer) {
-  in_.refused({peer_, address(), what, by_peer, true});
+  in_.refused({peer_, dialled_, what, by_peer, true});
 }
 
 std::string peer_link::address() const {

@@ -357,20 +357,20 @@ void peer_link::settle() {
   follow_session();
   if (stage_ == stage::leaving || stage_ == stage::gone)
     return;
+  bool greets = connection_ && !session_.live();
   bool wanted = false, moved = false;
   {
     std::lock_guard guard{mutex_};
     wanted = wanted_;
-    moved = dial_ && dial_->address() != address_;
+    moved = (dial_ || greets) && dialled_ != address_;
   }
-  if (!wanted || moved)
+  if (!wanted || moved) {
     stop_dial();
-  if (!wanted) {
-    if (connection_ && !session_.live())
+    if (greets)
       disconnect(close_reason::ended);
-  } else if (!connection_ && !dial_ && !retry_waits_) {
-    start_dial();
   }
+  if (wanted && !connection_ && !dial_ && !retry_waits_)
+    start_dial();
 }
 
 void peer_link::disconnect(close_reason why) {
@@ -518,7 +518,7 @@ void peer_link::on_failed(connection& from,
   if (why && greeting) {
     in_.count(*why);
     report_refusal({refusal_code::malformed,
-                    what_is_at(address(), *why) + "; see what listens there"},
+                    what_is_at(dialled_, *why) + "; see what listens there"},
                    false);
     retry(in_.what.refused_backoff);
     return give_up();
@@ -551,7 +551,7 @@ void peer_link::tick(steady_clock::time_point now) {
       return;
     disconnect(close_reason::silent);
     report_refusal({refusal_code::timed_out,
-                    address() + " takes connections, but does not answer"},
+                    dialled_ + " takes connections, but does not answer"},
                    false);
     retry_with_backoff();
   } else if (now - connection_->heard() >= in_.what.silence_timeout) {

@@ -166,6 +166,7 @@ private:
   inbox inbox_;
   std::shared_ptr<connection> connection_; // greeting or live
   std::shared_ptr<dial> dial_;
+  std::string dialled_;           // last: `address_` may have changed since
   std::shared_ptr<dial> renewal_; // beside the live connection
   steady_clock::time_point renew_after_;
   steady_timer retry_timer_;

@@ -160,11 +160,26 @@ TEST_CASE("dial: a peer's new address is tried while the old one hangs",
   what.connect_timeout = 1h;
   test_node a{who(1), what}, b{who(2)};
   a.transport.set_peers({b.at(to_string(full.acceptor.local_endpoint()))});
-  std::promise<void> dials;
-  a.transport.post([&] { dials.set_value(); });
-  dials.get_future().wait();
+  a.at_once([] {}); // it dials
   a.transport.set_peers({b.at()});
   CHECK(a.wait_connected(b));
+}
+
+TEST_CASE("dial: a peer's new address is tried while the old one does not "
+          "answer, and is not blamed for that",
+          "[unit][link]") {
+  door mute{1};
+  auto what = quick();
+  what.handshake_timeout = 1h;
+  test_node a{who(1), what}, b{who(2)};
+  a.transport.protect({}); // its hello comes first
+  a.transport.set_peers({b.at(to_string(mute.acceptor.local_endpoint()))});
+  auto greeted = mute.acceptor.accept();
+  greeted.wait(greeted.wait_read);
+  a.transport.set_peers({b.at()});
+  CHECK(a.wait_connected(b));
+  std::lock_guard guard{a.mutex};
+  CHECK(a.refused.empty());
 }
 
 TEST_CASE("dial: a port that nobody listens on is not reached from itself, and "

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -116,6 +117,25 @@ public:
 
   bool wait_connected(const test_node& to) {
     return wait([&] { return connected.count(to.self.node) > 0; });
+  }
+
+  /// Until a session has ended and the link knows that its owner was told. Till
+  /// then it takes no data for the next start.
+  bool wait_ended() {
+    if (!wait([&] { return !ended.empty(); }))
+      return false;
+    at_once([] {});
+    return true;
+  }
+
+  /// Runs `f` on the transport's thread, which does nothing else meanwhile.
+  template <class F>
+  auto at_once(F f) -> decltype(f()) {
+    auto task =
+        std::make_shared<std::packaged_task<decltype(f())()>>(std::move(f));
+    auto result = task->get_future();
+    transport.post([task] { (*task)(); });
+    return result.get();
   }
 
   /// The reasons of what could not be believed, for people.
