@@ -130,7 +130,9 @@ TEST_CASE("node: a message that holds up a stream is shown, and left out by "
   CHECK(feed()["failing"].empty());
   CHECK(feed()["oldest_s"].is_null());
   CHECK(eventually([&] { return says("held" + who + '0'); }));
-  CHECK(says(
-      R"(messages_total{region="order",stream="ORDERS",result="done"} 4)"));
+  CHECK(eventually([&] {
+    return says(
+        R"(messages_total{region="order",stream="ORDERS",result="done"} 4)");
+  }));
   CHECK(health().find("ORDERS") == std::string::npos);
 }

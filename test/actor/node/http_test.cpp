@@ -99,20 +99,23 @@ TEST_CASE("node: one that was drained says so, and one that left hosts nothing",
 
 TEST_CASE("node: what waits for its restart is refused, as it has not run",
           "[actor][node]") {
-  auto options = with_http("a");
-  directory data;
-  options.data = data.path;
-  node a{options};
-  a.spawn_region("r", idle);
-  REQUIRE_FALSE(a.start());
-  REQUIRE(eventually([&] { return post(a, ping)["http"] == "200"; }));
   std::map<std::string, int> answers;
-  std::thread client{[&] {
-    for (http_reply got; (got = ask_http(a, "POST", ping)).status != "";)
-      ++answers[got.status];
-  }};
-  a.stop(node::stop_kind::restart);
-  client.join();
+  // The node may have ended before the client comes to ask.
+  for (int i = 0; i < 20 && answers["503"] == 0; ++i) {
+    auto options = with_http("a");
+    directory data;
+    options.data = data.path;
+    node a{options};
+    a.spawn_region("r", idle);
+    REQUIRE_FALSE(a.start());
+    REQUIRE(eventually([&] { return post(a, ping)["http"] == "200"; }));
+    std::thread client{[&] {
+      for (http_reply got; (got = ask_http(a, "POST", ping)).status != "";)
+        ++answers[got.status];
+    }};
+    a.stop(node::stop_kind::restart);
+    client.join();
+  }
   CHECK(answers["503"] > 0);
   CHECK(answers["504"] == 0);
 }

@@ -100,8 +100,10 @@ TEST_CASE("node: [AR-11] a region that runs on without a lease is degraded in "
   CHECK(rows[0]["region"] == "loose");
   CHECK(rows[0]["level"] == "notice");
   CHECK(rows[0]["seconds"] >= 0);
+  CHECK(eventually([&] {
+    auto events = body_of(a, "/v1/events?local=true&follow=false&since=0");
+    return events.find("\"degraded\"") != events.npos;
+  }));
   CHECK(has_line(a, "troupe_degraded_level{region=\"loose\"} 1"));
-  auto events = body_of(a, "/v1/events?local=true&follow=false&since=0");
-  CHECK(events.find("\"degraded\"") != events.npos);
   a.stop(node::stop_kind::now);
 }

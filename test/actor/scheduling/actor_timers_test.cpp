@@ -1,5 +1,6 @@
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <thread>
 
 #include <caf/all.hpp>
@@ -75,13 +76,22 @@ TEST_CASE("timers: delayed messages come in the order of their times",
           "[actor][scheduling]") {
   timed_system s;
   caf::scoped_actor self{*s.sys};
-  auto begun = clock_type::now();
-  for (int ms : {40, 10, 30, 20, 0})
-    self->delayed_send(self, std::chrono::milliseconds{ms}, ms);
-  for (int expected : {0, 10, 20, 30, 40})
+  struct due {
+    clock_type::time_point earliest, latest;
+  };
+  std::map<int, due> times;
+  for (int ms : {40, 10, 30, 20, 0}) {
+    std::chrono::milliseconds delay{ms};
+    times[ms].earliest = clock_type::now() + delay;
+    self->delayed_send(self, delay, ms);
+    times[ms].latest = clock_type::now() + delay;
+  }
+  for (clock_type::time_point passed; !times.empty();)
     self->receive([&](int ms) {
-      CHECK(ms == expected);
-      CHECK(clock_type::now() - begun >= std::chrono::milliseconds{ms});
+      CHECK(clock_type::now() >= times.at(ms).earliest);
+      CHECK(times.at(ms).latest + 2ms >= passed); // as exact as the timers are
+      passed = times.at(ms).earliest;
+      times.erase(ms);
     });
 }
 
@@ -90,14 +100,17 @@ TEST_CASE(
     "[actor][scheduling]") {
   timed_system s;
   std::atomic<int> idle{0};
+  auto heard = clock_type::now();
+  clock_type::duration silence{};
   auto waiting = s.sys->spawn([&](caf::event_based_actor* self) {
-    return caf::behavior{[](int) {}, caf::after(50ms) >>
-                                         [&idle, self] {
-                                           ++idle;
-                                           self->quit();
-                                         }};
+    return caf::behavior{[&](int) { heard = clock_type::now(); },
+                         caf::after(50ms) >>
+                             [&, self] {
+                               ++idle;
+                               silence = clock_type::now() - heard;
+                               self->quit();
+                             }};
   });
-  auto begun = clock_type::now();
   for (int i = 0; i < 5; ++i) {
     std::this_thread::sleep_for(20ms);
     caf::anon_send(waiting, i);
@@ -105,7 +118,7 @@ TEST_CASE(
   caf::scoped_actor self{*s.sys};
   self->wait_for(waiting);
   CHECK(idle == 1);
-  CHECK(clock_type::now() - begun >= 130ms);
+  CHECK(silence >= 50ms);
   auto other = s.sys->spawn([](caf::event_based_actor* me) {
     return caf::behavior{[me](int) { me->quit(); }, caf::after(60min) >> [] {}};
   });

@@ -167,7 +167,6 @@ private:
 
   bool have_the_same_map() {
     auto version = c_[0].status()["map_version"];
-    std::this_thread::sleep_for(milliseconds{20}); // and no entry follows it
     return std::ranges::all_of(c_.running(), [&](counter_node* one) {
       return one->status()["map_version"] == version;
     });

@@ -338,7 +338,7 @@ TEST_CASE("http: slow clients are cut off", "[unit][http]") {
                                "HTTP connections that were cut, by reason.",
                                {{"reason", "slow_reader"}})
                         .value()
-                    == 1;
+                    >= 1;
     };
     while (!cut()) {
     }

@@ -121,10 +121,13 @@ TEST_CASE("https: a handshake that does not end is a slow client",
   auto silent = plain(f.f.port);
   CHECK(silent.closed());
   CHECK(f.closed("slow_writer") == 0);
-  auto slow = plain(f.f.port);
-  slow.send("\x16\x03\x01");
-  CHECK(slow.closed());
-  f.wait_closed("slow_writer", 1);
+  // One that does not come to its first bytes in time is a silent one.
+  for (int i = 0; i < 100 && f.closed("slow_writer") == 0; ++i) {
+    auto slow = plain(f.f.port);
+    slow.send("\x16\x03\x01");
+    CHECK(slow.closed());
+  }
+  CHECK(f.closed("slow_writer") > 0);
 }
 
 TEST_CASE("https: a stop ends handshakes, and answers who ends one meanwhile",

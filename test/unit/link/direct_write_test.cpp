@@ -102,7 +102,9 @@ TEST_CASE("transport: a frame now and then costs no wake-up of the sending "
 
 TEST_CASE("transport: what a sender wrote a part of is whole before a goodbye",
           "[unit][link]") {
-  test_node b{who(2)};
+  auto what = quick();
+  what.silence_timeout = 1h; // b says nothing while it waits at the gate
+  test_node b{who(2), what};
   std::counting_semaphore<> gate{0}; // shut at first
   std::uint32_t got = 0;             // under b's lock
   b.on_each = [&](node_id, lane, std::uint8_t, std::string_view x) {
@@ -114,7 +116,7 @@ TEST_CASE("transport: what a sender wrote a part of is whole before a goodbye",
   };
   std::uint32_t sent = 0;
   {
-    test_node a{who(1)};
+    test_node a{who(1), what};
     acquaint(a, b);
     REQUIRE(a.wait_connected(b));
     REQUIRE(b.wait_connected(a));

@@ -131,12 +131,11 @@ TEST_CASE("introduction: replies that outlive the transport are harmless",
   {
     test_node a{identity{}}, b{identity{}};
     b.introduce = [&](std::string, std::string, auto reply) {
+      std::lock_guard guard{b.mutex};
       kept = std::move(reply);
-      b.transport.drop_peer(node_id{5});
     };
-    CHECK(code_of(ask(a, b.address, "x", 50ms)) == refusal_code::timed_out);
-    b.transport.stop(0ms);
+    a.transport.introduce(b.address, "x", 1h, [](const auto&) {});
+    REQUIRE(b.wait([&] { return kept != nullptr; }));
   }
-  REQUIRE(kept);
   kept("too late");
 }

@@ -146,7 +146,7 @@ TEST_CASE("link: what waits for the next bearer of an id gets there",
           "[unit][link]") {
   test_node a{who(1)};
   last_bearer_visits(a);
-  REQUIRE(a.wait([&] { return !a.closed.empty(); }));
+  REQUIRE(a.wait_ended());
   auto next = who(2, 6);
   next.uuid.fill(2);
   test_node c{next};

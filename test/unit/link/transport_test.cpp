@@ -32,7 +32,7 @@ TEST_CASE("transport: three nodes that all dial each other are linked once",
       CHECK(frame.payload == "from n" + std::to_string(frame.from.value));
     REQUIRE(x->wait(
         [&] { return x->transport.metrics().unacknowledged_bytes == 0; }));
-    auto m = x->transport.metrics();
+    auto m = x->at_once([&] { return x->transport.metrics(); });
     CHECK(m.connections == 2);
     CHECK(m.sessions == 2);
     CHECK(m.data_frames_out == 2);
@@ -111,9 +111,11 @@ TEST_CASE("transport: control frames overtake a large frame on its way",
   acquaint(a, b);
   REQUIRE(a.wait_connected(b));
   std::string large(16 << 20, 'x');
-  REQUIRE(a.send(b, large) == send_result::accepted);
-  REQUIRE(a.send(b, large) == send_result::accepted);
-  REQUIRE(a.send(b, "beat", frame_class::control) == send_result::accepted);
+  auto sent = a.at_once([&] {
+    return std::vector{a.send(b, large), a.send(b, large),
+                       a.send(b, "beat", frame_class::control)};
+  });
+  REQUIRE(sent == std::vector(3, send_result::accepted));
   REQUIRE(b.wait([&] { return order.size() == 3; }));
   // At least the second large frame was behind it.
   CHECK(order.back().first == lane::data);
@@ -222,8 +224,11 @@ TEST_CASE("transport: a dropped peer's frames are void and it may come back",
   b.send(a, "2");
   REQUIRE(b.wait([&] { return b.frames.size() == 1; }));
   REQUIRE(a.wait([&] { return a.frames.size() == 1; }));
-  a.transport.drop_peer(b.self.node);
-  CHECK(a.send(b, "void") == send_result::unknown_peer);
+  auto sent = a.at_once([&] { // before b is back
+    a.transport.drop_peer(b.self.node);
+    return a.send(b, "void");
+  });
+  CHECK(sent == send_result::unknown_peer);
   REQUIRE(a.wait([&] { return a.ended.size() == 1; }));
   CHECK(a.ended[0].reason == end_reason::dropped);
   CHECK(a.ended[0].incarnation == b.self.incarnation);
@@ -318,12 +323,11 @@ TEST_CASE("transport: a node that is expected anew gets nothing before the end "
   REQUIRE(b.wait_connected(a));
   REQUIRE(a.wait_connected(b)); // else it has nobody to say goodbye to
   a.transport.stop(patience);
-  REQUIRE(b.wait([&] { return b.ended.size() == 1; }));
+  REQUIRE(b.wait_ended());
   CHECK(b.ended[0].reason == end_reason::goodbye);
   CHECK(results
         == std::vector{send_result::unknown_peer, send_result::accepted});
-  REQUIRE(b.wait(
-      [&] { return b.send(a, "for the next one") == send_result::accepted; }));
+  CHECK(b.send(a, "for the next one") == send_result::accepted);
 }
 
 TEST_CASE("transport: a port that is taken is named at the start",
