@@ -222,22 +222,19 @@ caf::behavior feed_reader::make_behavior() {
   before_stop([this] {
     core_->stop();
     report(false);
-    try {
-      if (core_->now_at() != recorded_)
-        write_record(core_->now_at());
-    } catch (const refusal_thrown&) { // no room: an old record costs repetition
+    if (core_->now_at() != recorded_ && !write_record(core_->now_at()))
       tell("stops without recording how far it is: the disk is full");
-    }
   });
   return {
       [this](caf::atom_value what, std::uint32_t beginning) {
         if (what != tick || beginning != beginnings_)
           return;
+        delayed_send(this, tick_each, tick, beginning);
         core_->send_at_once(at_once());
         core_->tick(plane_.now());
         look_for_new_actors();
+        record_losses();
         record_now();
-        delayed_send(this, tick_each, tick, beginning);
       },
       [this](caf::atom_value) { take_inbox(); },
       [this](const std::string&, const proto::GetFeed&) { return status(); },
@@ -349,10 +346,9 @@ void feed_reader::take_inbox() {
 }
 
 void feed_reader::record_losses() {
-  if (records_ || !core_->needs_record())
+  if (records_ || !core_->needs_record() || !write_record(core_->now_at()))
     return;
   records_ = true;
-  write_record(core_->now_at());
   when_kept([this, turn = beginnings_, losses = core_->losses()] {
     if (turn != beginnings_)
       return;
@@ -383,10 +379,16 @@ void feed_reader::record_now() {
     write_record(next);
 }
 
-void feed_reader::write_record(const feed::record& next) {
+// False: the disk has no room. It reads on: an old record costs repetition.
+bool feed_reader::write_record(const feed::record& next) {
   proto::FeedRecord out;
   write(next, out);
-  persist({}, out);
+  try {
+    persist({}, out);
+    return true;
+  } catch (const refusal_thrown&) {
+    return false;
+  }
 }
 
 void feed_reader::report(bool reads_here) {

@@ -54,7 +54,7 @@ private:
   void tell_done();
   void record_now();
   void record_losses();
-  void write_record(const feed::record& next);
+  bool write_record(const feed::record& next);
   void report(bool reads_here);
   std::uint64_t lag() const { return in_stream_ + core_->in_memory(); }
   proto::FeedStatus status();
