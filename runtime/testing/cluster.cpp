@@ -112,6 +112,26 @@ void cluster::resume(std::size_t node) {
   impl_->live(node).resume();
 }
 
+void cluster::drain(std::size_t node) {
+  impl_->intend(node, proto::INTENT_DRAIN, "a drain of ");
+}
+
+void cluster::undrain(std::size_t node) {
+  impl_->intend(node, proto::INTENT_UNSPECIFIED, "ending the drain of ");
+}
+
+void cluster::forget(std::size_t node) {
+  auto& m = impl_->at(node);
+  proto::CommandRequest what;
+  what.mutable_forget()->set_node(m.name);
+  impl_->command(std::move(what), "forgetting " + m.name);
+  m.left = true;
+}
+
+void cluster::slow_disk(std::size_t node, std::chrono::nanoseconds more) {
+  impl_->at(node).disk.slow_down(more);
+}
+
 void cluster::fill_disk(std::size_t node, bool full) {
   impl_->at(node).disk.fill(full);
 }

@@ -22,6 +22,7 @@
 namespace troupe::testing {
 
 class region;
+class stream;
 
 /// How a node differs from a plain one.
 struct node_traits {
@@ -153,6 +154,15 @@ public:
   void pause(std::size_t node);
   void resume(std::size_t node);
 
+  /// As `troupectl drain`: the node runs on, and gives away what it has. RUNS
+  /// until the leader has agreed, as the next two do.
+  void drain(std::size_t node);
+  void undrain(std::size_t node);
+  /// As `troupectl forget`: the node does not run, and will not again.
+  void forget(std::size_t node);
+
+  /// Each write that begins from now on takes so much longer.
+  void slow_disk(std::size_t node, std::chrono::nanoseconds more);
   /// There is too little room on its disk for new events of durable partitions,
   /// or enough again.
   void fill_disk(std::size_t node, bool full = true);
@@ -191,6 +201,7 @@ public:
 
 private:
   friend class region;
+  friend class stream;
   region host(const std::string& name, region_options options,
               partition_factory make);
 

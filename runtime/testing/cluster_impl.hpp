@@ -63,9 +63,11 @@ public:
   /// RUNS until the leader answered.
   proto::CommandReply command(process& by, proto::CommandRequest what,
                               boot_time limit);
-  /// By any node that can; asked again when a leader was lost over it.
+  /// By any node that can; asked again when a leader was lost over it. Throws
+  /// `refused`, whose text begins with `text`.
   proto::CommandReply command(proto::CommandRequest what,
                               const std::string& text);
+  void intend(std::size_t node, proto::Intent wish, const std::string& text);
   process* gate();   // a node that is not cut off from the leader
   process* leader(); // the newest one
   const shard_map* newest_map() const;

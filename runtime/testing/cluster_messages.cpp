@@ -133,13 +133,16 @@ void region::ask_to_move(partition_id p, std::size_t to,
   what.mutable_move()->set_region(name_);
   what.mutable_move()->set_partition(p);
   what.mutable_move()->set_to(all_->at(to).name);
-  auto reply =
-      all_->command(std::move(what), "a move of partition " + std::to_string(p)
-                                         + " of " + name_);
-  if (reply.code() != 0)
-    throw refused{static_cast<errc>(reply.code()),
-                  "a move of partition " + std::to_string(p) + " of " + name_
-                      + ": " + reply.detail() + "; " + reply.hint()};
+  all_->command(std::move(what),
+                "a move of partition " + std::to_string(p) + " of " + name_);
+}
+
+void region::set_copies_min(std::uint32_t copies) const {
+  proto::CommandRequest what;
+  auto& change = *what.mutable_map()->mutable_configure_region();
+  change.set_region(name_);
+  change.set_copies_min(copies);
+  all_->command(std::move(what), "a change of region " + name_);
 }
 
 // -- answer -------------------------------------------------------------------

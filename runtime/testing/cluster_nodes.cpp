@@ -166,9 +166,6 @@ std::size_t cluster::impl::add_node(node_traits traits) {
   to_proto(m->traits.labels, *admit.mutable_labels());
   admit.set_weight(m->traits.weight);
   auto reply = command(std::move(what), "letting a node in");
-  if (reply.code() != 0)
-    throw refused{static_cast<errc>(reply.code()),
-                  "letting a node in: " + reply.detail() + "; " + reply.hint()};
   m->id = node_id{reply.node()};
   m->next_incarnation = reply.incarnation();
   if (auto* lead = leader())
@@ -232,11 +229,24 @@ proto::CommandReply cluster::impl::command(proto::CommandRequest what,
               text + " found no leader");
     auto reply = command(*gate(), what, until - time_.now());
     auto code = static_cast<errc>(reply.code());
-    bool again = code == errc::not_leader || code == errc::no_quorum;
-    if (!again || time_.now() >= until)
+    if (code == errc::none)
       return reply;
+    bool again = code == errc::not_leader || code == errc::no_quorum
+                 || code == errc::outcome_unknown;
+    if (!again || time_.now() >= until)
+      throw refused{code, text + ": " + reply.detail() + "; " + reply.hint()};
     run_for(std::chrono::milliseconds{10});
   }
+}
+
+void cluster::impl::intend(std::size_t node, proto::Intent wish,
+                           const std::string& text) {
+  proto::CommandRequest what;
+  auto& set = *what.mutable_map()->mutable_set_intent();
+  set.set_node(at(node).id.value);
+  set.set_intent(wish);
+  set.set_cause("asked for");
+  command(std::move(what), text + at(node).name);
 }
 
 // -- the map ------------------------------------------------------------------

@@ -18,7 +18,7 @@ void memory_disk::enqueue(std::function<void()> effect, done then) {
   auto number = next_++;
   pending_.push_back({number, std::move(effect),
                       then ? process_(std::move(then)) : std::move(then)});
-  busy_until_ = std::max(busy_until_, time_.now())
+  busy_until_ = std::max(busy_until_, time_.now()) + slowness_
                 + time_.between(boot_time{0}, delay_max_);
   time_.after(busy_until_ - time_.now(), [this, number] {
     if (pending_.empty() || pending_.front().number != number)

@@ -54,6 +54,8 @@ public:
   bool is_full() const override { return full_; }
   void fill(bool full) { full_ = full; }
 
+  void slow_down(boot_time more) { slowness_ = more; }
+
   void crash() { pending_.clear(); }
   node_recovered recover();
 
@@ -88,6 +90,7 @@ private:
 
   timeline& time_;
   boot_time delay_max_;
+  boot_time slowness_{0};
   listener process_;
   boot_time busy_until_{0};
   std::deque<operation> pending_;

@@ -9,6 +9,7 @@
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/cluster/feed/reader_region.hpp>
+#include <troupe/runtime/testing/cluster_impl.hpp>
 
 namespace troupe::testing {
 
@@ -114,17 +115,24 @@ void stream::interrupt() {
 
 void stream::finish() {
   constexpr auto pause = std::chrono::milliseconds{10};
-  for (;;) {
-    std::size_t by = 0;
-    while (!in_.running(by))
-      ++by;
+  auto& all = *in_.impl_;
+  auto until = in_.now() + all.options_.patience;
+  for (;; in_.run_for(pause)) {
+    all.run_until([&] { return all.gate() != nullptr; }, {},
+                  "the stream found no leader");
+    auto by = all.index_of(all.gate()->core().config().self);
     auto asked = reader_.request(by, std::string{}, proto::GetFeed{});
-    if (asked.ok()) {
-      auto now = asked.get<proto::FeedStatus>();
-      if (now.position() == content_->all.size() && now.behind() == 0)
-        return;
-    }
-    in_.run_for(pause);
+    auto now =
+        asked.ok() ? asked.get<proto::FeedStatus>() : proto::FeedStatus{};
+    if (asked.ok() && now.position() == content_->all.size()
+        && now.behind() == 0)
+      return;
+    if (in_.now() >= until)
+      throw timed_out{"not all " + std::to_string(content_->all.size())
+                      + " messages of the stream were done within "
+                      + to_text(all.options_.patience) + ": "
+                      + (asked.ok() ? now.ShortDebugString() : asked.error())
+                      + "\n" + all.picture()};
   }
 }
 

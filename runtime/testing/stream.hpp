@@ -31,7 +31,7 @@ public:
   std::uint64_t publish(std::string key, Ts... xs) {
     return add(std::move(key), caf::make_message(std::move(xs)...));
   }
-  /// RUNS until every message is done.
+  /// RUNS until every message is done, for the cluster's `patience` at most.
   void finish();
   /// All readings end, as when their server was away for a moment.
   void interrupt();

@@ -79,6 +79,21 @@ TEST_CASE("feed: a message that fails holds up its partition alone",
   CHECK(ask(bank, 0, "alice") == 3);
 }
 
+TEST_CASE("feed: it goes on by itself when a full disk has room again",
+          "[actor][durable][feed]") {
+  cluster c{1};
+  auto bank = c.spawn_region("bank", account, four);
+  testing::stream paid{c, "paid", bank};
+  paid.publish("alice", add(1));
+  paid.finish();
+  c.fill_disk(0);
+  paid.publish("alice", add(2));
+  CHECK_THROWS_AS(paid.finish(), testing::timed_out);
+  c.fill_disk(0, false);
+  paid.finish();
+  CHECK(ask(bank, 0, "alice") == 3);
+}
+
 TEST_CASE("feed: whatever is lost, each message counts once and in order",
           "[actor][durable][feed]") {
   testing::for_each_seed(1, 12, [](std::uint64_t seed) {

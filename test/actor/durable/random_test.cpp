@@ -1,10 +1,12 @@
-// Crashes, moves, cuts, lost and restored disks at random: each acknowledged
-// event is there once, in its order, and no refused one.
+// Crashes, moves, drains, cuts, slow, lost and restored disks at random: each
+// acknowledged event is there once, in its order, and no refused one. So is
+// each message of a stream.
 #include <test/sim/seeds.hpp>
 
 #include <algorithm>
 #include <array>
 #include <numeric>
+#include <optional>
 #include <random>
 #include <set>
 #include <sstream>
@@ -121,12 +123,14 @@ public:
             },
             region_of(seed, in_.size()))) {
     std::iota(in_.begin(), in_.end(), std::size_t{0});
+    if (any(2) == 0)
+      stream_.emplace(c_, "notes", book_);
     c_.settle();
   }
 
   void step() {
     auto node = any_node();
-    switch (any(24)) {
+    switch (any(33)) {
     case 0:
       return crash(node);
     case 1:
@@ -146,9 +150,9 @@ public:
     case 6:
       return wait(3000ms);
     case 7: // what comes next may meet it on its way
-      if (auto p = any_partition(); all_run() && book_.owner(p) != node)
-        book_.move(p, node);
-      return;
+      if (any(2) == 0)
+        all_run();
+      return command([&] { book_.move(any_partition(), node); });
     case 8:
       if (all_run())
         c_.restart(node, std::chrono::milliseconds{any(200)});
@@ -174,7 +178,23 @@ public:
       return;
     case 16:
       return stop_all();
+    case 17:
+      return drain(node);
+    case 18:
+      return command([&] { c_.undrain(node); });
+    case 19:
+      return c_.slow_disk(node, any(2) == 0 ? 20ms : 0ms);
+    case 20:
+      return stall(node);
+    case 21:
+      return command([&] {
+        book_.set_copies_min(
+            static_cast<std::uint32_t>(1 + any(in_.size() > 3 ? 3 : 2)));
+      });
+    case 22:
+      return stream_ && any(3) == 0 ? stream_->interrupt() : publish();
     default:
+      publish();
       return write(node);
     }
   }
@@ -183,14 +203,15 @@ public:
     c_.heal();
     for (auto n : in_)
       start(n);
-    c_.settle();
-    if (in_.size() > 2 && !has_lost_one_) { // there are three copies soon
-      c_.run_for(2s);
+    all_are_whole();
+    if (in_.size() > 2 && !has_lost_one_) {
       auto lost = any_node();
       std::erase(in_, lost);
       c_.crash(lost);
       c_.settle();
     }
+    if (stream_)
+      stream_->finish();
     INFO(c_.picture());
     for (partition_id p : {0u, 1u})
       check(p);
@@ -225,6 +246,50 @@ private:
     c_.resume(node);
   }
 
+  // Its disk does nothing for a while, and the node goes on.
+  void stall(std::size_t node) {
+    c_.slow_disk(node, std::chrono::milliseconds{any(3000)});
+    write(any_node());
+    wait(50ms);
+    c_.slow_disk(node, 0ms);
+  }
+
+  // An operator's, whatever the cluster is at. One without a majority would
+  // wait for that.
+  template <class F>
+  void command(F f) {
+    auto runs =
+        std::ranges::count_if(in_, [&](auto n) { return c_.running(n); });
+    auto away = in_.size() - static_cast<std::size_t>(runs);
+    if (away > (in_.size() > 3 && !has_lost_one_ ? 1u : 0u))
+      return;
+    c_.heal();
+    try {
+      f();
+    } catch (const testing::refused&) {
+      return; // it is so already, or cannot be now
+    }
+  }
+
+  void drain(std::size_t node) {
+    command([&] { c_.drain(node); });
+    if (any(2) == 0)
+      return;
+    write(any_node());
+    wait(any(2) == 0 ? 10ms : 500ms);
+    command([&] { c_.undrain(node); });
+  }
+
+  void publish() {
+    for (auto n = any(4); n > 0 && stream_; --n) {
+      auto key = std::to_string(any(8));
+      Add what;
+      what.set_counter('s' + std::to_string(++notes_));
+      published_[book_.partition_of(key)].push_back(what.counter());
+      stream_->publish(key, what);
+    }
+  }
+
   // If so, they settle.
   bool all_run() {
     if (!std::ranges::all_of(in_, [&](auto n) { return c_.running(n); }))
@@ -238,8 +303,13 @@ private:
   bool all_are_whole() {
     if (!all_run())
       return false;
-    for (auto n : in_)
+    for (auto n : in_) {
       c_.fill_disk(n, false);
+      c_.slow_disk(n, 0ms);
+      command([&] { c_.undrain(n); });
+    }
+    book_.set_copies_min(copies_min_);
+    c_.settle();
     c_.run_for(2s);
     return true;
   }
@@ -283,7 +353,10 @@ private:
     has_lost_one_ = true;
     c_.crash(node);
     write(any_node());
-    c_.run_for(8s);
+    c_.run_for(4s);
+    if (any(2) == 0)
+      c_.forget(node);
+    c_.run_for(4s);
   }
 
   // One disk at a time, and another keeper is there to tell what it lacks.
@@ -326,8 +399,13 @@ private:
     INFO("partition " << p << " has " << text);
     std::istringstream words{text};
     std::set<std::string> has;
-    for (std::string note; words >> note;)
+    std::vector<std::string> fed;
+    for (std::string note; words >> note;) {
       REQUIRE((has.insert(note).second && !note.ends_with(throws)));
+      if (note.starts_with('s'))
+        fed.push_back(note);
+    }
+    REQUIRE(fed == published_[p]);
     for (auto& [note, answer] : said_[p])
       if (answer.ready())
         check(text, has.contains(note) && !repeats(seed_), note, answer);
@@ -352,7 +430,10 @@ private:
   std::vector<std::size_t> in_; // all but those that are gone for good
   cluster c_;
   testing::region book_;
+  std::uint32_t copies_min_ = region_of(seed_, in_.size()).copies_min;
+  std::optional<testing::stream> stream_;
   std::array<std::vector<said>, 2> said_;
+  std::array<std::vector<std::string>, 2> published_;
   std::uint64_t notes_ = 0;
   std::set<std::size_t> copied_; // nodes that have a backup
   bool has_lost_one_ = false;
