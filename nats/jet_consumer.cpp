@@ -271,6 +271,13 @@ void jet_consumer::on_message(natsSubscription* by, natsMsg* what) {
   const char* text = nullptr;
   if (natsMsgHeader_Get(what, "Status", &status) != NATS_OK)
     return;
+  // A heartbeat says how many it has sent: the last ones leave no gap.
+  if (const char* sent = nullptr;
+      natsMsgHeader_Get(what, "Nats-Last-Consumer", &sent) == NATS_OK
+      && std::strtoull(sent, nullptr, 10) > in_order_) {
+    flush();
+    return broke("messages were lost on the way");
+  }
   natsMsgHeader_Get(what, "Description", &text);
   on_status(std::atoi(status), text ? text : "");
 }

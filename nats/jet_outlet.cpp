@@ -20,19 +20,23 @@ failure jet_outlet::write(const parcel& what, letter& to) {
 
 void jet_outlet::leave(parcel what) {
   letter one;
-  if (auto why = write(what, one)) {
-    writer_.by().refused(writer_.options().subject, why.detail);
-    return what.answer.refuse(make_error(why));
-  }
+  if (auto why = write(what, one))
+    return refuse(std::move(what.answer), why);
   if (what.awaited)
     one.until = std::chrono::steady_clock::time_point::max();
   one.awaited = std::move(what.awaited);
   one.answer = std::move(what.answer);
   if (!writer_.by().take(one))
-    one.answer.refuse(
-        make_error(errc::overloaded, "the outlet has "
-                                         + std::to_string(publisher::open_max)
-                                         + " messages that no stream has yet"));
+    refuse(std::move(one.answer),
+           {errc::overloaded,
+            "the outlet has " + std::to_string(publisher::open_max)
+                + " messages that no stream has yet",
+            {}});
+}
+
+void jet_outlet::refuse(asker who, const failure& why) {
+  writer_.by().refused(writer_.options().subject, why.detail);
+  who.refuse(make_error(why));
 }
 
 } // namespace troupe::nats

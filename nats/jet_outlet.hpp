@@ -14,6 +14,7 @@ public:
 
 private:
   void leave(parcel what) override;
+  void refuse(asker who, const failure& why) override;
   failure write(const parcel& what, letter& to);
 
   letter_writer writer_;

@@ -38,7 +38,10 @@ std::uint64_t next_number() {
 bool passes(jsErrCode code) {
   return code == 0 || code == JSClusterNotAvailErr
          || code == JSClusterNotLeaderErr || code == JSInsufficientResourcesErr
-         || code == JSStreamStoreFailedErr;
+         || code == JSStreamStoreFailedErr
+         || code == JSAccountResourcesExceededErr
+         || code == JSMemoryResourcesExceededErr
+         || code == JSStorageResourcesExceededErr;
 }
 
 } // namespace
@@ -164,10 +167,13 @@ void publisher::send_all() {
       std::lock_guard guard{mutex_};
       auto found = on_their_way_.extract(which);
       std::string text = natsStatus_GetText(became);
-      if (found && became == NATS_MAX_PAYLOAD)
+      if (found && became == NATS_MAX_PAYLOAD) {
         end(found.mapped(), errc::message_too_large, text, final);
-      else if (found)
+      } else if (found) {
         came_back(found.mapped(), text);
+        sends_ = false; // the connection may be closed: `look` sees to that
+        return;
+      }
     }
     tell(std::move(final));
   }
@@ -239,7 +245,8 @@ void publisher::acknowledged(const natsMsg* which, const jsPubAckErr* why) {
     else if (passes(why->ErrCode))
       came_back(found.mapped(), why->Err == NATS_NO_RESPONDERS
                                     ? "no stream has such a subject"
-                                    : natsStatus_GetText(why->Err));
+                                : why->ErrText ? why->ErrText
+                                               : natsStatus_GetText(why->Err));
     else
       end(found.mapped(), errc::conflict,
           why->ErrText ? why->ErrText : "the stream refuses it", final);

@@ -87,6 +87,12 @@ caf::behavior queue_reader::make_behavior() {
   }};
 }
 
+// One that is killed does not stop, and NATS would go on giving it its share.
+void queue_reader::on_exit() {
+  if (line_)
+    all_->end(line_);
+}
+
 // Each second, for health and metrics.
 void queue_reader::report(bool reads_here) {
   feed_report out;

@@ -25,6 +25,7 @@ public:
   queue_reader(caf::actor_config& cfg, partition_context context,
                std::shared_ptr<lines> all, caf::actor to);
   caf::behavior make_behavior() override;
+  void on_exit() override;
 
 private:
   void pass_on();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <fstream>
 #include <string>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -14,14 +15,19 @@ struct nats_server {
   // Nobody else dials from here, or listens, while the server is away.
   static constexpr const char* host = "127.0.35.1";
 
-  explicit nats_server(const std::string& program) : program_(program) {
+  explicit nats_server(const std::string& program,
+                       const std::string& config = "")
+      : program_(program) {
+    std::ofstream{data.path() + "/config"} << "max_connections: 1000\n"
+                                           << config;
     start();
   }
 
   /// It may end at once, if something is left of the one before.
   void start() {
     do {
-      server = {{program_, "-a", host, "-p", port, "-js", "-sd", data.path()},
+      server = {{program_, "-a", host, "-p", port, "-js", "-sd", data.path(),
+                 "-c", data.path() + "/config"},
                 data.path() + "/log"};
       chaos::eventually(chaos::seconds{5},
                         [&] { return answers() || !server.running(); });

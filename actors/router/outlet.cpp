@@ -31,6 +31,10 @@ struct held_parcel {
 
 } // namespace
 
+void outlet::refuse(asker who, const failure& why) {
+  who.refuse(make_error(why));
+}
+
 void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   auto& content = what->content();
   if (content.size() < 2 || !content.match_element<std::string>(0)) {
@@ -51,7 +55,9 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   // What is awaited would be the same from the next owner.
   auto send = [self = caf::strong_actor_ptr{ctrl()}, this, by, held] {
     if (held->what.awaited || by->may_speak())
-      leave(std::move(held->what));
+      return leave(std::move(held->what));
+    refuse(std::move(held->what.answer),
+           {errc::not_owner, "the partition that sends it has no lease", {}});
   };
   if (held->what.awaited)
     by->aside_->events->say_before(std::move(send));

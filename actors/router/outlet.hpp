@@ -6,6 +6,7 @@
 #include <caf/message.hpp>
 #include <caf/monitorable_actor.hpp>
 
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/router/asker.hpp>
 
 namespace troupe {
@@ -40,6 +41,8 @@ public:
 
 protected:
   virtual void leave(parcel what) = 0;
+  /// A message does not leave. Of a plain one nobody hears that by itself.
+  virtual void refuse(asker who, const failure& why);
 };
 
 } // namespace troupe

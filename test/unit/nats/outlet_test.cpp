@@ -115,3 +115,20 @@ TEST_CASE("outlet: while the server is away messages wait, in order",
   CHECK(ask(by, self, *out, "alice", std::string{"more"}) == "overloaded");
   office.start();
 }
+
+TEST_CASE("outlet: while the account's quota is used up messages wait",
+          "[actor][nats]") {
+  post_office office{"accounts: {A: {jetstream: {max_file: 5000},"
+                     "users: [{user: a, password: a}]}}\nno_auth_user: a\n"};
+  nats::client nats{{.servers = {office.url()}}};
+  auto out = nats.publisher({.subject = "mail.{{key}}", .patience = 1h});
+  REQUIRE(out);
+  for (int i = 0; i < 8; ++i)
+    REQUIRE(out->send("alice", std::string(800, 'x')) == errc::none);
+  CHECK(out->flush(1s) > 0);
+  CHECK(out->flush(100ms) > 0); // those that are lost count once
+  CHECK(chaos::eventually(30s, [&] {
+    js_PurgeStream(office.streams, "MAIL", nullptr, nullptr);
+    return out->flush(100ms) == 0;
+  }));
+}

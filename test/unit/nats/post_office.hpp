@@ -11,7 +11,8 @@ namespace troupe::test {
 
 /// A server with the stream MAIL, of subjects "mail.>".
 struct post_office : nats_server {
-  post_office() : nats_server(NATS_SERVER) {
+  explicit post_office(const std::string& config = "")
+      : nats_server(NATS_SERVER, config) {
     natsOptions* how = nullptr;
     natsOptions_Create(&how);
     natsOptions_SetURL(how, url().c_str());

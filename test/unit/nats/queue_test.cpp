@@ -94,3 +94,25 @@ TEST_CASE("queue: who publishes and waits gets the partition's answer",
                            static_cast<int>(bytes.size()));
   by.stop();
 }
+
+TEST_CASE("queue: a reader that was killed gets no share of the messages",
+          "[actor][nats]") {
+  test::post_office office;
+  nats::client nats{{.servers = {office.url()}}};
+  auto answers = [&] { return ask(office, "sum.a.add", "", "hi") == "  hi"; };
+  node first{node_options{}}, second{node_options{}};
+  for (auto* by : {&first, &second}) {
+    auto sums = by->spawn_region("sum", adder, {.partitions = 8});
+    REQUIRE_FALSE(nats.feed(*by, sums, {.subject = "sum.{{key}}.add"}));
+  }
+  REQUIRE_FALSE(first.start());
+  REQUIRE(chaos::eventually(30s, answers));
+  first.stop(node::stop_kind::now);
+  REQUIRE_FALSE(second.start());
+  CHECK(chaos::eventually(30s, [&] {
+    int n = 0;
+    while (n < 100 && answers())
+      ++n;
+    return n == 100;
+  }));
+}

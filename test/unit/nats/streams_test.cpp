@@ -157,3 +157,29 @@ TEST_CASE("feed: whatever becomes of its stream, it goes on, or says why not",
   n.publish("mn");
   CHECK(n.has_read("abcdehijklmn"));
 }
+
+TEST_CASE("feed: the last message is missed though no other follows it",
+          "[actor][nats]") {
+  newsroom n;
+  n.add_stream();
+  n.publish("a");
+  REQUIRE(n.has_read("a"));
+  // Another one asks the same consumer, and gets a message in its turn.
+  natsSubscription* other = nullptr;
+  REQUIRE(natsConnection_SubscribeSync(&other, n.office.line, "other")
+          == NATS_OK);
+  auto next = "$JS.API.CONSUMER.MSG.NEXT.NEWS." + n.consumers().at(0);
+  natsConnection_PublishRequestString(n.office.line, next.c_str(), "other",
+                                      "1");
+  std::string all = "a";
+  natsMsg* taken = nullptr;
+  while (!taken && all.size() < 20) {
+    n.publish("b");
+    all += 'b';
+    natsSubscription_NextMsg(&taken, other, 200);
+  }
+  CHECK(taken);
+  natsMsg_Destroy(taken);
+  natsSubscription_Destroy(other);
+  CHECK(n.has_read(all));
+}
