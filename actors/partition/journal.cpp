@@ -143,6 +143,13 @@ void journal::commit(const stream_place* place) {
     passed_places_ = passed_places_ || place;
     return;
   }
+  // It has only sent something: it comes again if it is answered by an error.
+  if (place && events_.empty() && !owner_.places().is_done(*place)) {
+    if (commands_)
+      commands_->forget();
+    passed_places_ = true;
+    return write({});
+  }
   if (commands_)
     if (auto done = commands_->end(owner_.plane().now()))
       put_field(2, done->SerializeAsString(), events_);

@@ -303,6 +303,7 @@ private:
     fifo<intake<envelope>::parcel> left;  // not begun, in order
     ledger::list<ledger::request> broken; // with the promises of who throws now
     bool stopped = false;                 // `stop` has been called
+    bool unstarted = false;               // it goes on, and `start` has thrown
     bool overdue = false; // to stop, and waits for its events alone
   };
   struct collector;
@@ -364,6 +365,7 @@ private:
   void could_not_save(const char* hook);
   void on_save_again();
   void on_go_on();
+  void start_while_running();
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
                      const caf::actor_control_block* source);
   void tell_failure(std::string where, const caf::error& why) const;

@@ -80,6 +80,8 @@ void partition::begin_again_later() {
 }
 
 void partition::on_begin_again() {
+  if (phase_ == phase::running && aside_->unstarted)
+    return start_while_running();
   if (phase_ != phase::starting)
     return;
   handling_scope scope{this};
@@ -125,13 +127,21 @@ bool partition::go_on(troupe::epoch next) {
 void partition::on_go_on() {
   if (phase_ != phase::closing)
     return;
-  handling_scope scope{this};
   phase_ = phase::running;
   owed_.wait_for_last(false);
   aside_->stopped = aside_->overdue = false;
+  if (region_->durable)
+    aside_->events->goes_on();
+  start_while_running();
+  plane().report({partition_report::kind::started, key_, epoch_});
+  look_at_keys();
+}
+
+// Its state is here alone, so it does not end if the hook throws.
+void partition::start_while_running() {
+  handling_scope scope{this};
+  aside_->unstarted = false;
   try {
-    if (region_->durable)
-      aside_->events->goes_on();
     if (aside_->start)
       aside_->start(epoch_);
     commit();
@@ -139,8 +149,10 @@ void partition::on_go_on() {
     if (must_end())
       throw;
     tell_failure("on_start", error_of(std::current_exception()));
+    aside_->unstarted = true;
+    delayed_send(this, pause,
+                 partition_control{partition_control::kind::begin_again, {}});
   }
-  plane().report({partition_report::kind::started, key_, epoch_});
 }
 
 } // namespace troupe

@@ -71,6 +71,12 @@ void places::done(const stream_place& upto, bool lost) {
     at.done.number = std::max(at.done.number, upto.number);
 }
 
+bool places::is_done(const stream_place& what) {
+  std::lock_guard guard{mutex_};
+  auto& at = find(what.stream).done;
+  return at.series == what.series && at.number >= what.number;
+}
+
 std::vector<stream_place> places::all() const {
   std::vector<stream_place> out;
   std::lock_guard guard{mutex_};

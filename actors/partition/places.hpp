@@ -46,6 +46,7 @@ public:
   /// came of it is not there any more.
   void done(const stream_place& upto, bool lost = false);
 
+  bool is_done(const stream_place& what);
   std::vector<stream_place> all() const;
 
 private:

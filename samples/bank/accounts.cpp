@@ -61,7 +61,11 @@ void deliver(partition* self, const std::shared_ptr<troupe::region>& others,
           [=, from = letter.from()](const bank::Balance&) {
             bank::Arrived event;
             event.set_id(id);
-            self->persist(from, event);
+            try {
+              self->persist(from, event);
+            } catch (const troupe::refusal_thrown&) { // the disk is full
+              self->delayed_send(self, std::chrono::seconds{1}, id);
+            }
           },
           [=](const caf::error&) {
             self->delayed_send(self, std::chrono::seconds{1}, id);

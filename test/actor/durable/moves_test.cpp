@@ -261,3 +261,34 @@ TEST_CASE("a node at which nothing starts gets a partition now and then",
   });
   CHECK(ask(bank, 0, "alice") == 5);
 }
+
+TEST_CASE("durable: after a move that a full disk has stopped, on_start is "
+          "called until it returns",
+          "[actor][durable][moves]") {
+  cluster c{3};
+  std::vector<troupe::epoch> starts;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        self->before_stop([=] { self->persist("stops", add(1)); });
+        self->on_start([&, self](troupe::epoch at) {
+          self->persist("starts", add(1));
+          starts.push_back(at);
+        });
+        return account(self);
+      },
+      {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  auto first = bank.epoch(0);
+  c.fill_disk(owner);
+  bank.move(0, (owner + 1) % 3);
+  c.run_until([&] {
+    return bank.epoch(0) != first && bank.stage(0) == stage::running;
+  });
+  REQUIRE(bank.owner(0) == owner);
+  c.fill_disk(owner, false);
+  c.run_for(5s);
+  CHECK(starts == std::vector{first, bank.epoch(0)});
+}

@@ -21,6 +21,8 @@ struct post {
   std::vector<outlet::parcel> on_their_way;
   std::set<std::string> stored;
   std::size_t copies = 0;
+  std::size_t unsent = 0;
+  bool refuses = false; // who sends to it does, afterwards
 
   void arrive() {
     for (auto& one : std::exchange(on_their_way, {})) {
@@ -39,6 +41,7 @@ private:
   void leave(parcel what) override {
     to_->on_their_way.push_back(std::move(what));
   }
+  void refuse(asker, const failure&) override { ++to_->unsent; }
   std::shared_ptr<post> to_;
 };
 
@@ -54,12 +57,15 @@ struct writing_bank {
             auto out = caf::actor_cast<caf::actor>(
                 make_plain_actor<way_out>(self->system(), mail));
             auto counts = account(self);
-            return caf::behavior{[=](const std::string& who, const Add& what) {
+            return caf::behavior{[=](const std::string& who,
+                                     const Add& what) -> caf::result<Total> {
                                    if (what.by_how_much() != 0)
                                      self->persist(who, what);
                                    self->send(out, who,
                                               total(self->state.money[who]));
                                    self->send(out, who, what);
+                                   if (mail->refuses)
+                                     return make_error(errc::overloaded);
                                    if (what.by_how_much() < 0)
                                      throw std::runtime_error{"not that"};
                                    return total(self->state.money[who]);
@@ -169,6 +175,36 @@ TEST_CASE("outlet: a message that fails sends the same once more",
   CHECK(b.mail->copies == 2);
   b.all.settle();
   CHECK(ask(b.bank, 0, "alice") == 0);
+}
+
+TEST_CASE("outlet: a message that records nothing and is refused comes again",
+          "[actor][durable][places]") {
+  writing_bank b;
+  b.mail->refuses = true;
+  auto first = b.pay(1, 0);
+  b.mail->arrive();
+  b.all.run_for(100ms);
+  CHECK(*first == "overloaded");
+  b.mail->refuses = false;
+  auto second = b.pay(1, 0);
+  b.mail->arrive();
+  b.all.run_for(100ms);
+  CHECK(*second == "done");
+  CHECK(b.mail->copies == 2);
+}
+
+TEST_CASE("outlet: it hears of what stays for want of a lease",
+          "[actor][durable][outlet]") {
+  writing_bank b;
+  b.all.run_for(2s);
+  auto owner = *b.bank.owner(0);
+  b.all.slow_disk(owner, 2s);
+  b.bank.tell(owner, std::string{"alice"}, add(5));
+  b.all.run_for(100ms);
+  b.all.isolate(owner);
+  b.all.run_for(3s);
+  CHECK(b.mail->on_their_way.empty());
+  CHECK(b.mail->unsent == 2);
 }
 
 TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
