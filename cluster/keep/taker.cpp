@@ -65,8 +65,8 @@ bool taker::begins_anew(node_id self, partition_key key, row_name with) {
          && with.epoch >= one->second.ran && part.has.last().epoch > with.epoch;
 }
 
-void taker::begin(partition_key key, row_name with) {
-  (void)find(key).has.add_state(with);
+bool taker::begin(partition_key key, row_name with) {
+  return find(key).has.add_state(with);
 }
 
 auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
@@ -96,6 +96,8 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
       return verdict::misfit;
     part.has.add(what);
   } else if (what.what == row::kind::gone) {
+    if (part.has.last().epoch > what.epoch)
+      return verdict::skip; // the log would not obey it
     part.has = {};
   } else if (what.what == row::kind::kept) {
     if (part.has.epoch_of(what.number) == what.epoch)

@@ -47,7 +47,7 @@ public:
   /// that ends in rows of starts that never ran.
   bool begins_anew(node_id self, partition_key key, row_name with);
   /// As `record`, for a state that it begins with.
-  void begin(partition_key key, row_name with);
+  bool begin(partition_key key, row_name with);
   /// This node is about to have nothing of it.
   void gone(partition_key key) { find(key).has = {}; }
 

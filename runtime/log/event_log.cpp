@@ -11,19 +11,12 @@ namespace troupe::disk {
 
 namespace {
 
-constexpr std::size_t cleaned_at_once = 1u << 20;
-constexpr std::size_t files_min = 4;
 constexpr std::size_t near_bytes = 4096;
 
 // Fields of KeptState, as protobuf writes them.
 constexpr char events_tag = 2 << 3 | 2;
 constexpr char number_tag = 3 << 3;
 constexpr char epoch_tag = 4 << 3;
-
-// To write it once more: each of its rows is a read of its own.
-std::uint64_t cost_of(const keep::chain& what) {
-  return what.state.bytes + what.rows_bytes + what.rows.size() * near_bytes;
-}
 
 /// Reads places of the log: those that follow each other in growing parts.
 class place_reader {
@@ -76,6 +69,11 @@ private:
 };
 
 } // namespace
+
+// To write it once more: each of its rows is a read of its own.
+std::uint64_t event_log::cost_of(const keep::chain& what) {
+  return what.state.bytes + what.rows_bytes + what.rows.size() * near_bytes;
+}
 
 static segment_log_settings uses_again(segment_log_settings like) {
   like.uses_again = true;
@@ -200,7 +198,11 @@ auto event_log::read_whole(partition_key key, F read) const {
       return out;
     guard.lock();
     found = book_.find(key);
-    if (found && found->state.pieces == what.state.pieces)
+    auto first = [](const keep::chain& x) {
+      return x.rows.empty() ? keep::place{} : x.rows.front();
+    };
+    if (found && found->state.pieces == what.state.pieces
+        && first(*found) == first(what))
       return out;
   }
 }
@@ -210,41 +212,43 @@ result<std::optional<std::string>> event_log::state(partition_key key) const {
   return read_whole(key, [&](const keep::chain& what) -> result<found> {
     if (what.names.last().number == 0)
       return found{};
-    auto bytes = read(what, what.names.last().number);
-    return bytes ? result<found>{found{std::move(*bytes)}} : bytes.error();
+    gathering all{key, what, what.names.last().number};
+    auto budget = ~std::uint64_t{0};
+    auto done = gather(all, budget);
+    return done ? result<found>{found{std::move(all.bytes)}} : done.error();
   });
 }
 
-result<std::string> event_log::read(const keep::chain& what,
-                                    std::uint64_t upto) const {
-  std::string out;
-  out.reserve(what.state.bytes + what.rows_bytes + 8 * what.rows.size() + 32);
+// Goes on as far as the budget allows. True: it is whole.
+result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
+  auto& what = state.of;
+  auto& out = state.bytes;
+  if (state.next == 0)
+    out.reserve(what.state.bytes + what.rows_bytes + 8 * what.rows.size() + 32);
   place_reader in{fs_, directory_};
-  for (auto& piece : what.state.pieces) {
-    auto bytes = in.read(piece);
-    if (!bytes)
-      return bytes.error();
-    out += *bytes;
-  }
-  auto rows = what.rows.begin();
-  auto end =
-      rows + static_cast<std::ptrdiff_t>(upto - what.names.state_number());
-  for (; rows != end; ++rows) {
-    auto& row = *rows;
-    if (row.bytes == 0)
+  auto pieces = what.state.pieces.size();
+  auto end = pieces + state.upto - what.names.state_number();
+  for (auto& i = state.next; i < end; ++i) {
+    if (budget == 0)
+      return false;
+    auto& place = i < pieces ? what.state.pieces[i] : what.rows[i - pieces];
+    if (i >= pieces && place.bytes == 0)
       continue;
-    auto bytes = in.read(row);
+    budget -= std::min<std::uint64_t>(budget, place.bytes + near_bytes);
+    auto bytes = in.read(place);
     if (!bytes)
       return bytes.error();
-    out.push_back(events_tag);
-    put_varint(bytes->size(), out);
+    if (i >= pieces) {
+      out.push_back(events_tag);
+      put_varint(bytes->size(), out);
+    }
     out += *bytes;
   }
   out.push_back(number_tag);
-  put_varint(upto, out);
+  put_varint(state.upto, out);
   out.push_back(epoch_tag);
-  put_varint(what.names.epoch_of(upto).value, out);
-  return out;
+  put_varint(what.names.epoch_of(state.upto).value, out);
+  return true;
 }
 
 result<std::vector<std::string>>
@@ -293,112 +297,11 @@ event_log::read_behind(partition_key key, const keep::chain& what,
   for (auto number = common + 1; number <= upto; ++number) {
     row one{row::kind::events, key, names.epoch_of(number), number};
     one.before = names.epoch_of(number - 1);
+    one.kept = std::min(names.kept(), number - 1);
     if (auto read = put(one, what.rows[number - begin - 1]); !read)
       return read.error();
   }
   return out;
-}
-
-// -- cleaning -----------------------------------------------------------------
-
-// There is more than three times as much as is, or was, of use.
-bool event_log::is_crowded(std::uint64_t by) const {
-  return log_.segments() > files_min && log_.segments() * file_bytes_ > 3 * by;
-}
-
-// If little is to be written once more, or if nothing else has helped since the
-// oldest file was new.
-bool event_log::is_worth_it(const std::vector<partition_key>& keys) const {
-  std::uint64_t bytes = 0;
-  std::lock_guard guard{mutex_};
-  for (auto key : keys)
-    if (auto* chain = book_.find(key))
-      bytes += cost_of(*chain);
-  return bytes <= file_bytes_ / 8
-         || is_crowded(*std::max_element(used_.begin(), used_.end()));
-}
-
-// Whether all that it has in the oldest file can be written once more: what may
-// yet be undone goes into no state, and one whose actor writes a state just now
-// needs no other. For the thread that writes, which needs no lock to look.
-bool event_log::can_copy(partition_key key) const {
-  auto* chain = book_.find(key);
-  if (!chain || book_.writes_state(key) != 0)
-    return false;
-  auto open = chain->names.kept() - chain->names.state_number();
-  return open >= chain->rows.size() || chain->rows[open].file > log_.oldest();
-}
-
-std::vector<partition_key> event_log::in_oldest_file() const {
-  auto out = book_.in_files_through(static_cast<std::uint32_t>(log_.oldest()));
-  std::erase_if(out, [&](auto key) { return !can_copy(key); });
-  return out;
-}
-
-// A partition's state and events become one new state at the end of the log, so
-// that rows stay in order. That needs no actor.
-result<bool> event_log::clean(bool needs_room) {
-  if (needs_room)
-    log_.give_room();
-  if (!copied_ && to_copy_.empty()) {
-    std::unique_lock used{mutex_};
-    if ((written_ < look_at_ && !needs_room) || !is_crowded(book_.used()))
-      return false;
-    // The rest of them was lost with a session.
-    book_.give_up_states(static_cast<std::uint32_t>(
-        log_.oldest() + log_.segments() - files_min));
-    used.unlock();
-    auto keys = in_oldest_file();
-    if (!needs_room && !is_worth_it(keys)) {
-      look_at_ = written_ + file_bytes_ / 4;
-      return false;
-    }
-    if (keys.empty()) {
-      std::unique_lock guard{mutex_};
-      auto oldest = static_cast<std::uint32_t>(log_.oldest());
-      if (!book_.in_files_through(oldest).empty())
-        return false; // soon
-      guard.unlock();
-      auto dropped = log_.drop_oldest();
-      used_.pop_front();
-      return dropped ? result<bool>{true} : dropped.error();
-    }
-    to_copy_.assign(keys.begin(), keys.end());
-  }
-  std::uint64_t cost = 0; // new events wait meanwhile
-  while (copy_.size() < cleaned_at_once
-         && (copied_ || (!to_copy_.empty() && cost < cleaned_at_once))) {
-    if (!copied_) {
-      auto key = to_copy_.front();
-      to_copy_.pop_front();
-      if (!book_.is_in_files_through(key,
-                                     static_cast<std::uint32_t>(log_.oldest()))
-          || !can_copy(key))
-        continue;
-      auto& chain = *book_.find(key);
-      cost += cost_of(chain);
-      auto upto = chain.names.kept();
-      auto bytes = read(chain, upto);
-      if (!bytes)
-        return bytes.error();
-      copied_.emplace(key, keep::row_name{chain.names.epoch_of(upto), upto},
-                      std::make_shared<const std::string>(std::move(*bytes)));
-    }
-    keep::write(copied_->take(), copy_);
-    if (copied_->done())
-      copied_.reset();
-  }
-  if (copy_.empty())
-    return true;
-  auto written = append(copy_);
-  copy_.clear();
-  if (written)
-    return true;
-  // It begins anew: by then these pieces could end a state that others send.
-  copied_.reset();
-  std::lock_guard guard{mutex_};
-  book_.give_up_states(~std::uint32_t{0});
-  return written.error();
 }
 
 } // namespace troupe::disk

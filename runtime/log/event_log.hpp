@@ -66,25 +66,44 @@ public:
   keep::row_name last(partition_key key) const;
 
   const recovery_report& report() const { return log_.report(); }
-  bool found_no_room() const { return log_.found_no_room(); }
+  bool found_no_room() const { return log_.found_no_room() && !unreadable_; }
   const std::string& directory() const { return directory_; }
   std::size_t files() const { return log_.segments(); }
 
 private:
+  /// A KeptState of all rows up to one, while its parts are read.
+  struct gathering {
+    partition_key key;
+    keep::chain of;
+    std::uint64_t upto = 0;
+    std::size_t next = 0; // of its pieces, and then rows
+    std::string bytes{};
+  };
+
   event_log(file_system& fs, std::string directory,
             const segment_log_settings& settings);
 
+  static std::uint64_t cost_of(const keep::chain& what);
   void see_to_files();
   result<void> learn(std::string_view rows, const segment_log::location& where);
   template <class F>
   auto read_whole(partition_key key, F read) const;
-  result<std::string> read(const keep::chain& what, std::uint64_t upto) const;
+  result<bool> gather(gathering& state, std::uint64_t& budget) const;
   result<std::vector<std::string>>
   read_behind(partition_key key, const keep::chain& what,
               const std::vector<keep::row_name>& has, std::uint64_t upto) const;
+
+  // event_log_cleaning.cpp
   bool is_crowded(std::uint64_t by) const;
   bool is_worth_it(const std::vector<partition_key>& keys) const;
   bool can_copy(partition_key key) const;
+  bool has_old_kept(const keep::chain& what) const;
+  result<void> copy_open_rows(partition_key key, const keep::chain& what,
+                              std::string& to) const;
+  bool still_holds(const gathering& what) const;
+  result<void> copy_some(std::string& to);
+  result<void> begin_next(std::string& to, std::uint64_t& budget);
+  result<void> gather_on(std::uint64_t& budget);
   std::vector<partition_key> in_oldest_file() const;
 
   file_system& fs_;
@@ -94,8 +113,9 @@ private:
   record_buffer records_;
   std::uint64_t batches_ = 0;
   std::deque<partition_key> to_copy_;           // out of the oldest file
+  std::optional<gathering> gathered_;           // the next of them
   std::optional<keep::state_in_pieces> copied_; // to the end of the log
-  std::string copy_; // of it, and of others, that is to be written next
+  bool unreadable_ = false;                     // one of them was
   std::deque<std::uint64_t> used_; // bytes of use when each file began
   std::uint64_t written_ = 0;
   std::uint64_t look_at_ = 0; // once so much is written

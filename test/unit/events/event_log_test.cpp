@@ -56,7 +56,7 @@ public:
     std::string rows;
     after_ = kept_;
     for (auto& [p, one] : kept_)
-      if (one.number > 0)
+      if (one.number > 0 && p != left)
         keep::write({keep::row::kind::kept, key(p), epoch{one.at}, one.number},
                     rows);
     if (random_() % 8 == 0)
@@ -106,6 +106,9 @@ private:
     std::uint64_t since = 0; // it has been here at this epoch
   };
 
+  // It has few rows, and of the last ones nobody says that they are kept.
+  static constexpr partition_id left = 4;
+
   static partition_key key(partition_id p) { return {region_id{3}, p}; }
 
   std::string text_of(partition_id p) {
@@ -139,6 +142,8 @@ private:
 
   void put_events(std::string& rows) {
     auto p = static_cast<partition_id>(random_() % 5);
+    if (p == left && random_() % 8 != 0)
+      p = 0;
     auto& to = after_[p];
     if (random_() % 50 == 0) { // it went elsewhere
       if (to.number > 0)
@@ -161,6 +166,8 @@ private:
                   epoch{before}};
     row.kept =
         kept_[p].number == 0 ? 0 : std::min(kept_[p].number, row.number - 1);
+    if (p == left)
+      row.kept /= 2;
     row.body = body;
     keep::write(row, rows);
   }
@@ -426,4 +433,96 @@ TEST_CASE("event_log: scattered rows cost their own reads, and are cleaned a "
     REQUIRE((has && *has));
     CHECK(std::ranges::count(**has, 'v') == 120);
   }
+}
+
+TEST_CASE("event_log: one long history is cleaned a part at a time",
+          "[unit][events]") {
+  using keep::row;
+  sim_fs fs{1};
+  auto settings = small_files();
+  settings.segment_bytes = 4u << 20;
+  REQUIRE(make_directory(fs, "/d"));
+  auto opened = event_log::open(fs, "/d/events", settings);
+  REQUIRE(opened);
+  auto& log = **opened;
+  partition_key quiet{region_id{3}, 0}, busy{region_id{3}, 1};
+  std::string large(10'000, 's');
+  std::uint64_t number = 0;
+  auto append = [&] {
+    std::string rows;
+    ++number;
+    keep::write({row::kind::events, quiet, epoch{1}, number, epoch{number > 1},
+                 number - 1, 0, 0, "event"},
+                rows);
+    keep::write({row::kind::state,
+                 busy,
+                 epoch{1},
+                 number,
+                 {},
+                 0,
+                 0,
+                 large.size(),
+                 large},
+                rows);
+    REQUIRE(log.append(rows));
+  };
+  while (log.files() <= 4)
+    append();
+  for (bool more = true; more; append()) {
+    auto before = fs.bytes_read();
+    auto cleaned = log.clean(true);
+    REQUIRE(cleaned);
+    REQUIRE(fs.bytes_read() - before < 2u << 20);
+    more = *cleaned;
+  }
+  CHECK(log.files() <= 4);
+  CHECK(std::ranges::count(**log.state(quiet), 'v')
+        >= static_cast<long>(number));
+  CHECK(log.last(quiet).number == number);
+}
+
+TEST_CASE("event_log: rows that are never said to be kept hold no file, and "
+          "can still be undone",
+          "[unit][events]") {
+  using keep::row;
+  sim_fs fs{1};
+  REQUIRE(make_directory(fs, "/d"));
+  auto open = [&] { return event_log::open(fs, "/d/events", small_files()); };
+  auto log = open();
+  REQUIRE(log);
+  auto append = [&](const row& what) {
+    std::string bytes;
+    keep::write(what, bytes);
+    REQUIRE((*log)->append(bytes));
+    for (bool more = true; more;) {
+      auto cleaned = (*log)->clean();
+      REQUIRE(cleaned);
+      more = *cleaned;
+    }
+  };
+  partition_key left{region_id{1}, 0}, busy{region_id{2}, 0};
+  auto kept = GENERATE(0u, 2u);
+  for (std::uint64_t number = 1; number <= 4; ++number)
+    append({row::kind::events, left, epoch{1}, number, epoch{number > 1},
+            std::min<std::uint64_t>(kept, number - 1), 0, 0, "event"});
+  std::string state(3000, 's');
+  for (std::uint64_t number = 1; number <= 100; ++number)
+    append({row::kind::state,
+            busy,
+            epoch{1},
+            number,
+            {},
+            0,
+            0,
+            state.size(),
+            state});
+  CHECK((*log)->files() < 10);
+  log->reset();
+  log = open();
+  REQUIRE(log);
+  CHECK((*log)->last(left) == keep::row_name{epoch{1}, 4});
+  CHECK((*log)->names(left).kept() == kept);
+  CHECK(std::ranges::count(**(*log)->state(left), 'v') == 4);
+  append({row::kind::events, left, epoch{2}, 3, epoch{1}});
+  CHECK((*log)->last(left) == keep::row_name{epoch{2}, 3});
 }

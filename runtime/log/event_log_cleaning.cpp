@@ -1,0 +1,175 @@
+// How the log of events gets rid of its oldest file.
+#include <troupe/runtime/log/event_log.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::disk {
+
+static constexpr std::size_t cleaned_at_once = 1u << 20;
+static constexpr std::size_t files_min = 4;
+
+// There is more than three times as much as is, or was, of use.
+bool event_log::is_crowded(std::uint64_t by) const {
+  return log_.segments() > files_min && log_.segments() * file_bytes_ > 3 * by;
+}
+
+// If little is to be written once more, or if nothing else has helped since the
+// oldest file was new.
+bool event_log::is_worth_it(const std::vector<partition_key>& keys) const {
+  std::uint64_t bytes = 0;
+  std::lock_guard guard{mutex_};
+  for (auto key : keys)
+    if (auto* chain = book_.find(key))
+      bytes += cost_of(*chain);
+  return bytes <= file_bytes_ / 8
+         || is_crowded(*std::max_element(used_.begin(), used_.end()));
+}
+
+// Whether what it has in the oldest file can be written once more: one whose
+// actor writes a state just now needs no other. For the thread that writes,
+// which needs no lock to look.
+bool event_log::can_copy(partition_key key) const {
+  auto* chain = book_.find(key);
+  return chain && book_.writes_state(key) == 0
+         && (has_old_kept(*chain)
+             || cost_of(*chain) - chain->state.bytes <= record_bytes_max / 2);
+}
+
+// Else all that it has in the oldest file may yet be undone.
+bool event_log::has_old_kept(const keep::chain& what) const {
+  auto& pieces = what.state.pieces;
+  return what.names.kept() > what.names.state_number()
+         || (!pieces.empty() && pieces.front().file <= log_.oldest());
+}
+
+// They go into no state, and nobody may ever say that they are kept: the
+// partition does not run, or runs without this node. One append cuts them off
+// and has them again.
+result<void> event_log::copy_open_rows(partition_key key,
+                                       const keep::chain& what,
+                                       std::string& to) const {
+  auto& names = what.names;
+  keep::row_name state{names.epoch_of(names.kept()), names.kept()};
+  auto rows = read_behind(key, what, {state}, names.last().number);
+  if (!rows)
+    return rows.error();
+  keep::write({keep::row::kind::cut, key, names.last().epoch, state.number + 1},
+              to);
+  for (auto& part : *rows)
+    to += part;
+  return {};
+}
+
+std::vector<partition_key> event_log::in_oldest_file() const {
+  auto out = book_.in_files_through(static_cast<std::uint32_t>(log_.oldest()));
+  std::erase_if(out, [&](auto key) { return !can_copy(key); });
+  return out;
+}
+
+// Whether nothing has replaced or undone it while it was read.
+bool event_log::still_holds(const gathering& what) const {
+  const auto* now = book_.find(what.key);
+  return now && book_.writes_state(what.key) == 0
+         && now->state.pieces == what.of.state.pieces
+         && now->names.kept() >= what.upto
+         && now->names.epoch_of(what.upto) == what.of.names.epoch_of(what.upto);
+}
+
+// A partition's state and kept events become one new state at the end of the
+// log, so that rows stay in order. That needs no actor.
+result<void> event_log::copy_some(std::string& to) {
+  std::uint64_t budget = cleaned_at_once; // new events wait meanwhile
+  while (to.size() < cleaned_at_once) {
+    if (copied_) {
+      keep::write(copied_->take(), to);
+      if (copied_->done())
+        copied_.reset();
+    } else if (budget == 0 || (!gathered_ && to_copy_.empty())) {
+      break;
+    } else if (auto read =
+                   gathered_ ? gather_on(budget) : begin_next(to, budget);
+               !read) {
+      return read;
+    }
+  }
+  return {};
+}
+
+result<void> event_log::begin_next(std::string& to, std::uint64_t& budget) {
+  auto key = to_copy_.front();
+  to_copy_.pop_front();
+  auto oldest = static_cast<std::uint32_t>(log_.oldest());
+  if (!book_.is_in_files_through(key, oldest) || !can_copy(key))
+    return {};
+  const auto& chain = *book_.find(key);
+  if (has_old_kept(chain)) {
+    gathered_ = {key, chain, chain.names.kept()};
+    return {};
+  }
+  budget -= std::min(budget, cost_of(chain));
+  return copy_open_rows(key, chain, to);
+}
+
+result<void> event_log::gather_on(std::uint64_t& budget) {
+  auto& what = *gathered_;
+  if (still_holds(what)) {
+    auto done = gather(what, budget);
+    if (!done)
+      return done.error();
+    if (!*done)
+      return {};
+    copied_.emplace(
+        what.key, keep::row_name{what.of.names.epoch_of(what.upto), what.upto},
+        std::make_shared<const std::string>(std::move(what.bytes)));
+  }
+  gathered_.reset();
+  return {};
+}
+
+result<bool> event_log::clean(bool needs_room) {
+  if (needs_room)
+    log_.give_room();
+  if (!copied_ && !gathered_ && to_copy_.empty()) {
+    std::unique_lock used{mutex_};
+    if ((written_ < look_at_ && !needs_room) || !is_crowded(book_.used()))
+      return false;
+    // The rest of them was lost with a session.
+    book_.give_up_states(static_cast<std::uint32_t>(
+        log_.oldest() + log_.segments() - files_min));
+    used.unlock();
+    auto keys = in_oldest_file();
+    if (!needs_room && !is_worth_it(keys)) {
+      look_at_ = written_ + file_bytes_ / 4;
+      return false;
+    }
+    if (keys.empty()) {
+      std::unique_lock guard{mutex_};
+      auto oldest = static_cast<std::uint32_t>(log_.oldest());
+      if (!book_.in_files_through(oldest).empty())
+        return false; // soon
+      guard.unlock();
+      auto dropped = log_.drop_oldest();
+      used_.pop_front();
+      return dropped ? result<bool>{true} : dropped.error();
+    }
+    to_copy_.assign(keys.begin(), keys.end());
+  }
+  std::string rows;
+  if (auto read = copy_some(rows); !read) {
+    unreadable_ = true;
+    return read.error();
+  }
+  if (rows.empty())
+    return true;
+  auto written = append(rows);
+  if (written)
+    return true;
+  // It begins anew: by then these pieces could end a state that others send.
+  copied_.reset();
+  std::lock_guard guard{mutex_};
+  book_.give_up_states(~std::uint32_t{0});
+  return written.error();
+}
+
+} // namespace troupe::disk
