@@ -145,7 +145,14 @@ void coordinator::add_leaves(builder& b) {
   }
   if (std::exchange(resting_, rests) != rests)
     next_restarts_ = next_overdue_ = boot_time{0};
-  if (b.map.rests() && !rests && !under_way_.any_stranded()
+  // Not one that waits for people, or for a program that has its region.
+  auto waits_for_disk = [&](auto& one) {
+    auto* a = b.map.find(one.first);
+    return a && !a->quarantined
+           && !b.map.region(one.first.region)->hosts.empty();
+  };
+  if (b.map.rests() && !rests
+      && std::ranges::none_of(under_way_.stranded(), waits_for_disk)
       && away_.restarting.empty() && !awaits_return(b.map))
     b.add().mutable_rest()->set_begins(false);
 }

@@ -22,6 +22,15 @@ std::string cause_of(const proto::CommandRequest& what) {
   return who.empty() ? "asked for" : "asked for by " + for_people(who, 200);
 }
 
+failure settings_refusal(const proto::RegionSettings& said,
+                         const shard_map& map) {
+  auto mine = from_proto(said);
+  auto* region = map.region(mine.name);
+  if (region && !region->agrees(mine, map.level()))
+    return other_settings(mine, region->settings);
+  return {};
+}
+
 } // namespace
 
 void coordinator::request(boot_time now, command_origin from,
@@ -55,6 +64,12 @@ void coordinator::request(boot_time now, command_origin from,
       // Releases that do not know it would end.
       if (map.level() < map_level_wishes)
         entry.command.mutable_node_up()->clear_reserved();
+    } else if (what.map().has_announce_region()) {
+      // The rest is looked at when it is applied.
+      auto& said = what.map().announce_region().settings();
+      auto* region = map.region(said.name());
+      if (region && region->settings.durable() != from_proto(said).durable())
+        refused = settings_refusal(said, map);
     } else if (what.map().has_raise_level()) {
       auto& raise = *entry.command.mutable_raise_level();
       refused = level_refusal(raise, map);
@@ -124,12 +139,9 @@ failure coordinator::start_refusal(const proto::CommandRequest& what,
             "the cluster's map is at level " + std::to_string(map.level())
                 + ", which this node's release of troupe cannot read",
             "start the release that the other nodes run"};
-  for (auto& one : what.regions()) {
-    auto mine = from_proto(one);
-    auto* region = map.region(mine.name);
-    if (region && !region->agrees(mine, map.level()))
-      return other_settings(mine, region->settings);
-  }
+  for (auto& one : what.regions())
+    if (auto why = settings_refusal(one, map))
+      return why;
   return {};
 }
 

@@ -74,7 +74,6 @@ public:
   const std::map<partition_key, boot_time>& stranded() const {
     return stranded_;
   }
-  bool any_stranded() const { return !stranded_.empty(); }
   /// Since when the partition has had no owner; none: it has one.
   std::optional<boot_time> stranded_since(partition_key key) const {
     auto found = stranded_.find(key);

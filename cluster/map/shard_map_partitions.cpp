@@ -110,7 +110,7 @@ command_result shard_map::on(apply_context& ctx,
     event.set_text(std::to_string(settings.partitions) + " partitions");
   }
   auto& region = found->second;
-  if (!region.agrees(settings, level_))
+  if (!region.options_agree(settings, level_))
     return {other_settings(settings, region.settings), {}, {}};
   auto& hosts = region.hosts;
   auto at = std::lower_bound(hosts.begin(), hosts.end(), node->id);

@@ -167,6 +167,11 @@ failure other_settings(const region_settings& mine,
 
 bool region_record::agrees(const region_settings& mine,
                            std::uint32_t level) const {
+  return mine.durable() == settings.durable() && options_agree(mine, level);
+}
+
+bool region_record::options_agree(const region_settings& mine,
+                                  std::uint32_t level) const {
   if (mine == settings || (announced && mine == *announced))
     return true;
   if (level < 2 || !announced)

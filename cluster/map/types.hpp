@@ -171,6 +171,9 @@ struct region_record {
   /// this level. An option that a command has changed is not the programs' to
   /// say any more: while one release of them replaces another, they differ.
   bool agrees(const region_settings& mine, std::uint32_t level) const;
+  /// The same without durability, once a command has changed an option. So all
+  /// releases apply an entry; the leader looks at the rest before.
+  bool options_agree(const region_settings& mine, std::uint32_t level) const;
 };
 
 } // namespace troupe

@@ -87,3 +87,33 @@ TEST_CASE("stranded: without any copy no loss is accepted",
   }
   CHECK_THROWS_WITH(d.bank.accept_loss(0, fresh), has_text("--empty"));
 }
+
+TEST_CASE("stranded: one in quarantine does not keep the cluster at rest",
+          "[actor][durable][stranded]") {
+  cluster c{3};
+  bool broken = false;
+  auto bank =
+      c.spawn_region("bank",
+                     [&](stateful_partition<accounts>* self) {
+                       self->on_start([&](epoch) {
+                         if (broken)
+                           throw std::runtime_error{"not in this release"};
+                       });
+                       return account(self);
+                     },
+                     {.partitions = 1, .durability = durability::replicated});
+  auto other = c.spawn_region("other", account, {.partitions = 3});
+  c.settle();
+  c.run_for(2s);
+  broken = true;
+  for (std::size_t n : {0, 1, 2})
+    c.stop(n);
+  for (std::size_t n : {0, 1, 2})
+    c.start(n);
+  c.settle();
+  REQUIRE_FALSE(bank.owner(0));
+  auto away = *other.owner(0);
+  c.stop(away, node::stop_kind::restart);
+  c.run_for(1min); // twice the restart_grace
+  CHECK(other.stage(0) == stage::running);
+}

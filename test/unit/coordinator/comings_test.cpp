@@ -1,6 +1,8 @@
 // Nodes that come and go, first owners, and how many move at a time.
 #include "words.hpp"
 
+#include <troupe/cluster/map/codec.hpp>
+
 using namespace troupe;
 using namespace std::chrono_literals;
 using lab = coordinator_lab;
@@ -500,4 +502,26 @@ TEST_CASE("coordinator: a node that asked to leave and was started anew before "
   CHECK(std::count_if(l.rows().begin(), l.rows().end(),
                       [](auto& a) { return a.owner == node_id{2}; })
         == 2);
+}
+
+TEST_CASE("coordinator: a region of another durability is refused, also after "
+          "a command has changed an option",
+          "[unit][coordinator]") {
+  lab l{3};
+  l.run();
+  proto::MapEntry entry;
+  auto& change = *entry.add_commands()->mutable_configure_region();
+  change.set_region("r");
+  change.set_keep_running(true);
+  l.apply(entry);
+  proto::CommandRequest what;
+  auto& said = *what.mutable_map()->mutable_announce_region();
+  said.set_node(2);
+  said.set_incarnation(1);
+  auto mine = l.map.region("r")->settings;
+  mine.durability = durability::replicated;
+  to_proto(mine, *said.mutable_settings());
+  l.leader.request(l.now, {node_id{2}, 10}, what, l.map);
+  l.run();
+  CHECK(l.answer() == errc::conflict);
 }

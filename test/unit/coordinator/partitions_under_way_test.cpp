@@ -50,24 +50,24 @@ TEST_CASE("under way: a partition moves, is stranded or neither, as its stage "
   CHECK(l.count(region_id{3}).moving == 0);
   SECTION("it runs") {
     l.become(stage::running);
-    CHECK_FALSE(l.any_stranded());
+    CHECK(l.stranded().empty());
   }
   SECTION("it is cut off") {
     l.changed(l.now, l.first, nullptr);
-    CHECK_FALSE(l.any_stranded());
+    CHECK(l.stranded().empty());
   }
   SECTION("its owner is lost, and nothing is left of it") {
     l.become(stage::unassigned);
-    CHECK_FALSE(l.any_stranded());
+    CHECK(l.stranded().empty());
   }
   SECTION("its owner is lost, and somebody has its state") {
     l.a.source_epoch = epoch{5};
     l.become(stage::unassigned);
-    CHECK(l.any_stranded());
+    CHECK_FALSE(l.stranded().empty());
     CHECK_FALSE(l.is_long_stranded(l.now + 1s, l.first));
     CHECK(l.is_long_stranded(l.now + 1001ms, l.first));
     l.start_at(2);
-    CHECK_FALSE(l.any_stranded());
+    CHECK(l.stranded().empty());
     CHECK(l.count(region_id{1}).moving == 2);
     return;
   }

@@ -226,3 +226,13 @@ TEST_CASE("map: the fewest copies change by command, from level 7 on",
   REQUIRE(l.map.restore(saved));
   CHECK(l.now().copies_min == 3);
 }
+
+TEST_CASE("map: after a command another durability agrees no more than before",
+          "[unit][map]") {
+  options_lab l;
+  l.configure(change_all);
+  auto mine = l.now();
+  CHECK(l.map.region("r")->agrees(mine, l.map.level()));
+  mine.durability = durability::replicated;
+  CHECK_FALSE(l.map.region("r")->agrees(mine, l.map.level()));
+}
