@@ -186,6 +186,12 @@ region node::impl::host(const std::string& name, region_options options,
     return {name,
             member_->plane().region(name, region.settings.partitions).router};
   }
+  if (temporary_ && region.hosts && region.settings.durable())
+    logger().error(
+        "region '{}' is durable, but what it keeps here is deleted when "
+        "this node ends: name a directory with --data or "
+        "node_options::data, or spawn the region before the start",
+        for_people(name));
   return {name, member_->host(region).router};
 }
 

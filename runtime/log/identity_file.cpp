@@ -155,6 +155,13 @@ result<std::optional<identity>> identity_file::load() const {
                  path_ + ": is damaged; restore it" + or_join_anew};
 }
 
+std::string identity_file::name_in(file_system& fs,
+                                   const std::string& directory) {
+  identity found;
+  auto text = read_file(fs, directory + "/identity");
+  return text && decode(*text, found) ? found.name : std::string{};
+}
+
 result<void> identity_file::store(const identity& what) const {
   auto control = [](unsigned char c) { return c < 32 || c == 127; };
   if (what.name.size() > name_bytes_max

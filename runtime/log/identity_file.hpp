@@ -56,6 +56,10 @@ class identity_file {
 public:
   explicit identity_file(const directory_lock& lock);
 
+  /// Whose the directory is, while somebody else may use it. Empty: nobody's,
+  /// or that cannot be read.
+  static std::string name_in(file_system& fs, const std::string& directory);
+
   /// Nothing in a new directory.
   result<std::optional<identity>> load() const;
 

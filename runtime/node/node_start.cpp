@@ -81,8 +81,15 @@ failure node::impl::open_directory() {
   bool keeps = std::any_of(regions_.begin(), regions_.end(), [](auto& kv) {
     return kv.second.hosts && kv.second.settings.durable();
   });
+  // With another directory it would replace itself, and lose what it keeps.
+  constexpr auto usual = "troupe-data";
+  keeps = keeps
+          || (data_.empty() && !options_.name.empty()
+              && options_.name
+                     == disk::identity_file::name_in(disk::posix_file_system(),
+                                                     usual));
   if (data_.empty() && keeps) {
-    data_ = "troupe-data";
+    data_ = usual;
     logger().warn("what durable regions keep is in {}: name another directory "
                   "with --data, or node_options::data",
                   std::filesystem::absolute(data_).string());
