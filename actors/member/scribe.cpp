@@ -25,6 +25,7 @@ constexpr boot_time look_interval = std::chrono::milliseconds{25};
 
 scribe::scribe(surroundings in)
     : in_(std::move(in)),
+      copies_(in_.unkept_bytes_max / 4),
       taker_([this](partition_key key) { return in_.disk.names(key); }) {
 }
 
@@ -110,7 +111,9 @@ void scribe::record(caf::strong_actor_ptr who, row what) {
   }
   auto waits = behind_.find(what.key);
   auto& to = waits == behind_.end() ? next() : waits->second;
-  copies_.add(what, to.put(what));
+  auto bytes = to.put(what);
+  to.own += bytes.size();
+  copies_.add(what, bytes);
   to.parts.push_back({what.key, {what.epoch, what.number}});
 }
 
@@ -153,17 +156,34 @@ void scribe::write_state(partition_key key, row_name upto,
   if (!first)
     return later([this, key, upto, bytes = std::move(bytes)] {
       states_.push_back({{key, upto, bytes}, false});
+      states_looked_at_ = std::min(states_looked_at_, states_.size());
+      if (states_.size() > 2 * states_looked_at_)
+        drop_replaced_states();
     });
   auto guard = turn();
   // What an earlier actor had not finished is of no use.
   std::erase_if(states_, [&](auto& one) { return one.bytes.key() == key; });
-  behind_[key] = {};
+  behind_.erase(key);
   bool anew = taker_.begins_anew(in_.self, key, upto);
   if (anew)
     taker_.gone(key);
-  taker_.begin(key, upto);
+  if (!taker_.begin(key, upto))
+    return; // nor does its first row fit
+  behind_[key] = {};
   states_.push_back({{key, upto, std::move(bytes), anew}, true});
   go_on(std::move(guard));
+}
+
+// While rows never let them have their turn, actors save again.
+void scribe::drop_replaced_states() {
+  std::map<partition_key, std::uint64_t> newest;
+  for (auto& one : states_)
+    newest[one.bytes.key()] = one.bytes.upto().number;
+  std::erase_if(states_, [&](auto& one) {
+    return !one.first && !one.bytes.begun()
+           && one.bytes.upto().number < newest[one.bytes.key()];
+  });
+  states_looked_at_ = states_.size();
 }
 
 void scribe::after_all(std::function<void()> f) {
@@ -394,7 +414,10 @@ std::vector<finding> scribe::look(boot_time patience,
   if (!guard)
     guard = turn();
   overlooked_ = 0;
-  auto wait = copies_.unkept_bytes();
+  auto wait = under_way_.own;
+  for (auto& one : waiting_)
+    wait += one.own;
+  wait = std::max(wait, copies_.unkept_bytes());
   crowded_ = wait >= in_.unkept_bytes_max / (is_crowded() ? 2 : 1);
   if (in_.now() - looked_ < std::min(patience / 10, look_interval))
     return {};

@@ -61,7 +61,7 @@ public:
   bool is_full() const { return in_.disk.is_full(); }
   /// This node's disk is much slower than those of others: what it owns waits.
   bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
-  /// So much waits for other disks that no message should begin.
+  /// So much waits for disks that no message should begin.
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
 
   /// Runs `f` once all that was given until now is on the disk.
@@ -102,6 +102,7 @@ private:
     std::vector<std::string> rows;
     std::vector<told> parts;
     std::size_t count = 0;   // of rows, also those of others
+    std::size_t own = 0;     // bytes, of this node's partitions
     std::size_t room = 0;    // that a part begins with
     std::int64_t weight = 1; // as so many small ones, for the disk
     std::vector<std::function<void()>> then;
@@ -163,6 +164,7 @@ private:
   void done();
   void record(tray& from);
   void record(caf::strong_actor_ptr who, row what);
+  void drop_replaced_states();
   void add_pieces(batch& to);
   void add_rows_behind(partition_key key, batch& to);
   void end_first_state(const row& before);
@@ -196,8 +198,9 @@ private:
   boot_time began_{0}; // to write it; zero: it is empty
   boot_time took_{0};  // the last one
   std::deque<state> states_;
-  std::map<partition_key, batch> behind_;                    // of first states
-  partition_map<caf::strong_actor_ptr> owners_;              // that record here
+  std::size_t states_looked_at_ = 0;            // so many were left then
+  std::map<partition_key, batch> behind_;       // of first states
+  partition_map<caf::strong_actor_ptr> owners_; // that record here
   std::map<partition_key, caf::strong_actor_ptr> followers_; // of others' rows
   copies copies_;
   taker taker_;

@@ -53,6 +53,8 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
     auto& to = streams_[node];
     if (!to.connected)
       return leave(now, one, copy::stage::absent);
+    if (!keeps && is_flooded(to))
+      return leave(now, one, copy::stage::behind);
     one.since = begin_shipment(to); // what it kept before is not there any more
     ask(key, part, one);
   };
@@ -304,13 +306,14 @@ bool copies::has_news() const {
 }
 
 std::size_t copies::unkept_bytes() const {
-  auto out = parked_bytes_;
+  std::size_t awaited = 0, spared = 0;
   for (auto& [node, to] : streams_) {
+    auto bytes = to.sent_bytes + to.parked_bytes;
     for (auto& one : to.waiting)
-      out += one.rows.size();
-    out += to.sent_bytes;
+      bytes += one.rows.size();
+    (to.spared ? spared : awaited) += bytes;
   }
-  return out;
+  return awaited + std::min(spared, spared_max_);
 }
 
 } // namespace troupe::keep

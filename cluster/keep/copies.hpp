@@ -63,6 +63,11 @@ struct disk_counts {
 /// Threads:    none of its own.
 class copies {
 public:
+  /// `spared_max`: so many bytes wait for a slow or silent node that no answer
+  /// waits for. Then it gets nothing until it has most of them.
+  explicit copies(std::size_t spared_max = ~std::size_t{0})
+      : spared_max_(spared_max) {}
+
   /// Who else keeps the partition, by the map, and who is to. Called for each
   /// partition that this node owns, and each time when that changes.
   /// `runs`: nobody starts from what another node has any more.
@@ -102,7 +107,8 @@ public:
   /// What was sent to it and not kept is void.
   void lost(boot_time now, node_id node);
 
-  /// Of rows that other nodes have not said to be kept.
+  /// Of rows that other nodes have not said to be kept; `spared_max` at most of
+  /// all that are spared.
   std::size_t unkept_bytes() const;
 
   // -- what comes of it -------------------------------------------------------
@@ -128,6 +134,7 @@ private:
     enum class stage : std::uint8_t {
       level,  // gets each row
       lacks,  // some; what comes meanwhile is parked
+      behind, // it does not count, and too much is on its way to its node
       absent, // there is no session, or it takes nothing
     };
     node_id node;
@@ -175,12 +182,14 @@ private:
   struct stream { // to one node
     bool connected = false;
     std::uint64_t next = 1;
-    boot_time heard{0};         // when it last said what it has
-    std::size_t sent_bytes = 0; // that it has not said to have
-    bool fills = false;         // a gap
-    std::deque<gap> gaps;       // the next ones
-    std::deque<filling> read;   // for gaps, and not sent yet
-    std::size_t last_bytes = 0; // of a shipment: the next will be like it
+    boot_time heard{0};           // when it last said what it has
+    std::size_t sent_bytes = 0;   // that it has not said to have
+    std::size_t parked_bytes = 0; // at the last `look`, as the next
+    bool spared = false;          // slow or silent, and no answer waits for it
+    bool fills = false;           // a gap
+    std::deque<gap> gaps;         // the next ones
+    std::deque<filling> read;     // for gaps, and not sent yet
+    std::size_t last_bytes = 0;   // of a shipment: the next will be like it
     std::size_t last_rows = 0;
     std::deque<load> waiting;
     std::deque<under_way> sent;
@@ -189,8 +198,11 @@ private:
   static copy* find(part& in, node_id node);
   static bool may_fill(const stream& to);
   static bool may_pour(const stream& to);
+  copy* who_lacks(const gap& what);
   void pour(stream& to);
   void end_fill(filling& from, part& of, copy& whom);
+  bool is_flooded(const stream& to) const;
+  void spare(boot_time now, partition_key key, part& of);
   void watch(partition_key key, part& of);
   template <class F>
   void each_watched(F f);
@@ -209,7 +221,7 @@ private:
   disk_paces paces_;
   // Those of which there may be something to say. Others cost no time.
   std::vector<partition_key> watched_;
-  std::size_t parked_bytes_ = 0; // at the last `look`
+  std::size_t spared_max_;
   std::vector<std::pair<partition_key, std::uint64_t>> kept_;
 };
 

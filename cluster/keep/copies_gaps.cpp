@@ -11,13 +11,22 @@ bool copies::may_fill(const stream& to) {
          && to.sent_bytes < before_gap_bytes;
 }
 
+// Null: it lacks other rows by now, or none.
+copies::copy* copies::who_lacks(const gap& what) {
+  auto* found = parts_.find(what.key);
+  auto* copy = found ? find(*found, what.node) : nullptr;
+  if (!copy || copy->now != copy::stage::lacks || copy->since != what.shipment)
+    return nullptr;
+  return copy;
+}
+
 std::vector<gap> copies::take_gaps() {
   std::vector<gap> out;
   for (auto& [node, to] : streams_)
-    if (may_fill(to)) {
-      to.fills = true;
-      out.push_back(std::move(to.gaps.front()));
-      to.gaps.pop_front();
+    for (; may_fill(to); to.gaps.pop_front()) {
+      to.fills = who_lacks(to.gaps.front()) != nullptr;
+      if (to.fills)
+        out.push_back(std::move(to.gaps.front()));
     }
   return out;
 }
@@ -45,13 +54,11 @@ void copies::pour(stream& to) {
     return;
   auto& from = to.read.front();
   auto& what = from.what;
-  auto* found = parts_.find(what.key);
-  auto* copy = found ? find(*found, what.node) : nullptr;
-  if (!copy || copy->now != copy::stage::lacks
-      || copy->since != what.shipment) // it lacks others by now
+  auto* copy = who_lacks(what);
+  if (!copy)
     return to.read.pop_front();
   if (from.bytes <= before_gap_bytes || from.next + 1 == from.parts.size()) {
-    end_fill(from, *found, *copy);
+    end_fill(from, *parts_.find(what.key), *copy);
     return to.read.pop_front();
   }
   for (auto bytes = to.sent_bytes;
@@ -77,6 +84,8 @@ void copies::end_fill(filling& from, part& of, copy& whom) {
     each_row(*whom.parked, [&](const row& one, std::string_view bytes) {
       put(what.node, what.key, one.number, bytes);
     });
+  else if (what.upto < of.last.number) // it was spared those
+    ask(what.key, of, whom);
   whom.parked.reset();
 }
 

@@ -2,6 +2,7 @@
 #include <troupe/cluster/keep/copies.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace troupe::keep {
 
@@ -54,6 +55,31 @@ auto copies::take_resting(boot_time now)
   return out;
 }
 
+bool copies::is_flooded(const stream& to) const {
+  return to.spared && to.sent_bytes + to.parked_bytes > spared_max_;
+}
+
+// Else the partitions here would go no faster than that disk.
+void copies::spare(boot_time now, partition_key key, part& of) {
+  for (auto& copy : of.copies) {
+    auto& to = streams_.at(copy.node);
+    bool needed = copy.counts || of.too_few;
+    if (copy.now == copy::stage::behind) {
+      if (!copy.counts && to.sent_bytes >= spared_max_ / 4)
+        continue;
+      copy.since = begin_shipment(to);
+      ask(key, of, copy);
+    } else if (!needed && copy.now != copy::stage::absent && is_flooded(to)) {
+      // A large state would begin anew each time. The node is asked for the
+      // rest.
+      if (!to.read.empty() && to.read.front().what.key == key)
+        copy.parked.reset();
+      else
+        leave(now, copy, copy::stage::behind);
+    }
+  }
+}
+
 std::vector<finding> copies::look(boot_time now, boot_time before,
                                   const std::function<bool(node_id)>& gone) {
   constexpr boot_time again = std::chrono::seconds{1};
@@ -79,10 +105,16 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     for (auto& [key, part] : parts_)
       watch(key, part);
   std::vector<finding> out;
-  parked_bytes_ = 0;
+  std::map<node_id, std::size_t> parked;
+  std::set<node_id> awaited;
   each_watched([&](partition_key key, part& part) {
-    for (auto& copy : part.copies)
-      parked_bytes_ += copy.parked ? copy.parked->size() : 0;
+    spare(now, key, part);
+    for (auto& copy : part.copies) {
+      if (copy.parked)
+        parked[copy.node] += copy.parked->size();
+      if ((copy.counts || part.too_few) && copy.kept < part.last.number)
+        awaited.insert(copy.node);
+    }
     if (part.last.number == 0 || now - part.told < again)
       return;
     // An owner that starts from another's state may be its own learner.
@@ -109,6 +141,11 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     part.told = now;
     out.push_back(std::move(what));
   });
+  for (auto& [node, to] : streams_) {
+    to.parked_bytes = parked[node];
+    to.spared = !awaited.contains(node)
+                && (paces_.is_slow(node) || is_silent(node, before));
+  }
   return out;
 }
 

@@ -211,6 +211,68 @@ TEST_CASE("durable: what waits for other disks is bounded",
   CHECK(ask(bank, owner, "alice") == 601);
 }
 
+TEST_CASE("durable: what waits for the own disk is bounded",
+          "[actor][durable]") {
+  testing::cluster_options options;
+  options.settings.unkept_bytes_max = 1 << 20;
+  cluster c{1, options};
+  std::int64_t begun = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        auto out = account(self);
+        self->on_event([&](const std::string&, const Add&) { ++begun; });
+        return out;
+      },
+      durable);
+  c.settle();
+  c.slow_disk(0, 700ms);
+  auto large = add(1);
+  large.set_blob(std::string(10'000, 'x'));
+  for (int i = 0; i < 600; ++i) {
+    bank.tell(0, "alice", large);
+    c.run_for(1ms);
+  }
+  CHECK(begun < 250);
+  c.slow_disk(0, 0ms);
+  c.run_until([&] { return begun == 600; });
+}
+
+TEST_CASE("durable: a slow disk that nobody waits for does not set the pace",
+          "[actor][durable]") {
+  testing::cluster_options options;
+  options.settings.unkept_bytes_max = 1 << 20;
+  cluster c{3, options};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  auto slow = (owner + 1) % 3;
+  c.slow_disk(slow, 100ms);
+  std::int64_t sum = 0;
+  while (bank.keepers(0).size() == 3 && c.now() < 1min)
+    sum = bank.ask<Total>(owner, "alice", add(1)).value();
+  auto large = add(1);
+  large.set_blob(std::string(100'000, 'x'));
+  std::chrono::nanoseconds longest{};
+  for (auto end = c.now() + 3s; c.now() < end;) {
+    auto began = c.now();
+    sum = bank.ask<Total>(owner, "alice", large).value();
+    longest = std::max(longest, c.now() - began);
+  }
+  CHECK(longest < 20ms);
+  c.slow_disk(slow, 0ms);
+  while (bank.keepers(0).size() < 3) {
+    REQUIRE(c.now() < 5min);
+    sum = bank.ask<Total>(owner, "alice", add(1)).value();
+    c.run_for(20ms);
+  }
+  bank.move(0, slow);
+  c.settle();
+  CHECK(ask(bank, slow, "alice") == sum);
+}
+
 TEST_CASE("durable: answers of any size wait for the disks, and arrive whole",
           "[actor][durable]") {
   cluster c{3};

@@ -102,6 +102,8 @@ testing::cluster_options options_of(std::uint64_t seed, std::size_t nodes,
   out.seed = seed;
   out.settings.restart_hands_over = seed % 5 < 3;
   out.settings.keeper_replaced_after = 5s;
+  if (seed % 17 < 6) // so that partitions pause, and learners are spared
+    out.settings.unkept_bytes_max = 64u << 10;
   if (seed % 7 < 2) // others have a row before its owner has
     out.disk_delay_max = 3ms;
   for (std::size_t i = 0; i < nodes; ++i)

@@ -421,3 +421,35 @@ TEST_CASE("taker: an actor that was replaced records nothing more [INV-KEEP-5]",
   CHECK_FALSE(
       one.record(node_id{1}, {row::kind::events, key, epoch{5}, 2, epoch{5}}));
 }
+
+TEST_CASE("copies: a silent learner is spared new rows, and gets its large "
+          "state and then those",
+          "[unit][keep]") {
+  constexpr std::size_t mib = 1u << 20;
+  constexpr boot_time later = std::chrono::seconds{1};
+  node_id learner{2};
+  copies all{mib};
+  all.connected(learner);
+  all.assign(boot_time{0}, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  record(all, 9);
+  all.kept(boot_time{1}, learner, all.take_shipments(boot_time{1}).at(0).number,
+           {{key, {}}});
+  all.fill(all.take_gaps().at(0), std::vector(40, std::string(mib / 4, 's')));
+  std::size_t bytes = 0;
+  std::string last;
+  auto sent = all.take_shipments(boot_time{1});
+  record(all, 10);
+  for (int i = 0; i < 2; ++i)
+    all.look(later, later / 2, [](node_id) { return false; });
+  CHECK(all.unkept_bytes() == mib);
+  for (; !sent.empty(); sent = all.take_shipments(later)) {
+    for (auto& one : sent)
+      bytes += one.rows.size();
+    last = sent.back().rows;
+    all.kept(later, learner, sent.back().number, {});
+  }
+  CHECK(bytes / mib == 10);
+  std::string question;
+  write({row::kind::ask, key, epoch{5}, 10}, question);
+  CHECK(last.ends_with(question));
+}
