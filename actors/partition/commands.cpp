@@ -20,7 +20,7 @@ void commands::name(const google::protobuf::Descriptor* type, namer f) {
 
 std::optional<caf::message> commands::begin(const caf::mailbox_element& what) {
   auto& content = what.content();
-  if (content.size() != 2)
+  if (content.size() < 2)
     return std::nullopt;
   for (auto& [type, name] : namers_) {
     auto id = name(content);
@@ -89,8 +89,9 @@ void commands::add(boot_time now, proto::KeptCommand what) {
   auto& last = all_.emplace_back(
       entry{now, std::make_unique<proto::KeptCommand>(std::move(what))});
   by_name_.emplace(std::move(name), last.what.get());
-  while (all_.size() > count_max || bytes_ > bytes_max
-         || now - all_.front().since > kept)
+  while (all_.size() > 1
+         && (all_.size() > count_max || bytes_ > bytes_max
+             || now - all_.front().since > kept))
     drop_oldest();
 }
 

@@ -37,6 +37,17 @@ void put_field(char number, std::string_view bytes, std::string& to) {
   to += bytes;
 }
 
+class raised {
+public:
+  explicit raised(bool& flag) : flag_(flag) { flag_ = true; }
+  raised(const raised&) = delete;
+  raised& operator=(const raised&) = delete;
+  ~raised() { flag_ = false; }
+
+private:
+  bool& flag_;
+};
+
 } // namespace
 
 struct journal::latch {
@@ -78,38 +89,55 @@ void journal::record(const std::string& key,
   auto* to = find(type);
   if (!to)
     throw std::logic_error{"no on_event takes " + type->full_name()};
-  if (durable()) {
-    // A start that fails for it would end in quarantine, and nobody could read.
-    constexpr std::size_t reserved_for_start = 4u << 10;
-    if (to_->is_full()
-        && !(owner_.phase_ == partition::phase::fresh
-             && events_.size() + key.size() + event.ByteSizeLong()
-                    <= reserved_for_start))
-      throw refusal_thrown{errc::overloaded,
-                           "the node of the partition has too little room on "
-                           "its disk for new events"};
-    auto& name = type->full_name();
-    auto size = event.ByteSizeLong();
-    if (events_.size() + key.size() + size > events_bytes_max)
-      throw refusal_thrown{errc::message_too_large,
-                           "the events of one message may have "
-                               + std::to_string(events_bytes_max >> 20)
-                               + " MiB at most: record them with several"};
-    events_.push_back(1 << 3 | 2);
-    put_varint(field_bytes(key.size()) + field_bytes(name.size())
-                   + field_bytes(size),
-               events_);
-    put_field(1, key, events_);
-    put_field(2, name, events_);
-    events_.push_back(3 << 3 | 2);
-    put_varint(size, events_);
-    auto at = events_.size();
-    events_.resize(at + size);
-    event.SerializeWithCachedSizesToArray(
-        reinterpret_cast<std::uint8_t*>(events_.data() + at));
-    said_.store(number_ + 1, std::memory_order_release);
-  }
-  to->f(key, event);
+  // What follows from an event does so again whenever that is applied.
+  if (!durable() || applies_)
+    return to->f(key, event);
+  if (saves_)
+    throw std::logic_error{"on_save cannot persist: the event would be in the "
+                           "state, and behind it"};
+  append(key, type->full_name(), event);
+  said_.store(number_ + 1, std::memory_order_release);
+  if (loaded_) // else it comes behind all that is kept
+    apply_one(*to, key, event);
+}
+
+void journal::apply_one(const taker& to, const std::string& key,
+                        const google::protobuf::Message& event) {
+  raised meanwhile{applies_};
+  bool before = std::exchange(torn_, true);
+  to.f(key, event);
+  torn_ = before;
+}
+
+void journal::append(const std::string& key, const std::string& name,
+                     const google::protobuf::Message& event) {
+  // A start that fails for it would end in quarantine, and nobody could read.
+  constexpr std::size_t reserved_for_start = 4u << 10;
+  if (to_->is_full()
+      && !(owner_.phase_ == partition::phase::fresh
+           && events_.size() + key.size() + event.ByteSizeLong()
+                  <= reserved_for_start))
+    throw refusal_thrown{errc::overloaded,
+                         "the node of the partition has too little room on "
+                         "its disk for new events"};
+  auto size = event.ByteSizeLong();
+  if (events_.size() + key.size() + size > events_bytes_max)
+    throw refusal_thrown{errc::message_too_large,
+                         "the events of one message may have "
+                             + std::to_string(events_bytes_max >> 20)
+                             + " MiB at most: record them with several"};
+  events_.push_back(1 << 3 | 2);
+  put_varint(field_bytes(key.size()) + field_bytes(name.size())
+                 + field_bytes(size),
+             events_);
+  put_field(1, key, events_);
+  put_field(2, name, events_);
+  events_.push_back(3 << 3 | 2);
+  put_varint(size, events_);
+  auto at = events_.size();
+  events_.resize(at + size);
+  event.SerializeWithCachedSizesToArray(
+      reinterpret_cast<std::uint8_t*>(events_.data() + at));
 }
 
 void journal::name_commands(
@@ -137,6 +165,8 @@ std::shared_ptr<void> journal::await_outlet() {
 }
 
 void journal::commit(const stream_place* place) {
+  if (torn_) // each start would throw as well
+    throw std::logic_error{"on_event has thrown, and its caller went on"};
   if (events_.empty() && !latch_) {
     if (commands_)
       commands_->forget();
@@ -164,6 +194,8 @@ void journal::commit(const stream_place* place) {
 }
 
 bool journal::undo() {
+  if (undone_)
+    return true;
   if (commands_)
     commands_->forget();
   bool sent = std::exchange(latch_, nullptr) != nullptr;
@@ -178,6 +210,7 @@ bool journal::undo() {
     return false;
   }
   events_.clear();
+  undone_ = true;
   std::vector<held_output> unsaid;
   {
     std::lock_guard guard{mutex_};
@@ -199,7 +232,17 @@ void journal::write(std::string_view events) {
   row.before = last_;
   row.body = events;
   last_ = owner_.epoch();
+  auto steps = [this] { return (state_bytes_ + rows_bytes_) >> 28; };
+  auto before = steps();
   rows_bytes_ += events.size();
+  if (steps() > before && !owner_.aside_->save)
+    owner_.tell_failure(
+        "on_save",
+        make_error(
+            errc::handler_failed,
+            "there is none, and the partition has "
+                + std::to_string(steps() * 256)
+                + " MiB of events: with 2 GiB it cannot start any more"));
   said_.store(number_, std::memory_order_release);
   auto waits = std::exchange(latch_, nullptr);
   if (!waits && late_count_.load(std::memory_order_acquire) == 0)
@@ -246,7 +289,7 @@ void journal::apply_kept(proto::KeptEvents& message) {
     if (!parse_protobuf(event.data(), *to->scratch))
       throw std::runtime_error{"an event of type " + event.type()
                                + " cannot be read"};
-    to->f(event.key(), *to->scratch);
+    apply_one(*to, event.key(), *to->scratch);
   }
   if (message.has_place())
     owner_.places().done(read(message.place()));
@@ -284,7 +327,24 @@ void journal::begin(const partition_state& from,
     rows_bytes_ = 0;
     to_->write_state(owner_.key(), {last_, number_}, from.bytes, true);
   }
+  write_first();
+}
+
+// What was recorded while the actor was made, or loaded, is applied now.
+void journal::write_first() {
+  {
+    std::lock_guard guard{mutex_};
+    for (auto& one : held_) // it rests on that, which is the row after this
+      one.number = number_ + (events_.empty() ? 1 : 2);
+  }
   write({});
+  loaded_ = true;
+  if (events_.empty())
+    return;
+  said_.store(number_ + 1, std::memory_order_release);
+  proto::KeptEvents early;
+  parse_protobuf(events_, early);
+  apply_kept(early);
 }
 
 void journal::begin_ahead(const std::function<void(std::string_view)>& load) {
@@ -327,7 +387,7 @@ bool journal::take_over() {
   if (to_->last_row(owner_.key()) != row_name{last_, number_})
     return false;
   ahead_ = false;
-  write({});
+  write_first();
   return true;
 }
 
@@ -346,9 +406,11 @@ bool journal::wants_state() const {
 }
 
 // It goes there when all in it is kept: what is in a state is never undone.
-void journal::save(std::string saved) {
+void journal::save(const std::function<std::string()>& hook) {
   proto::KeptState all;
-  all.set_saved(std::move(saved));
+  rows_bytes_ = 0; // if it throws, it is asked again after as many
+  raised meanwhile{saves_};
+  all.set_saved(hook());
   all.set_number(number_);
   all.set_epoch(last_.value);
   if (commands_)
@@ -357,7 +419,6 @@ void journal::save(std::string saved) {
     for (auto& one : owner_.places().all())
       troupe::write(one, *all.add_places());
   auto state = std::make_shared<const std::string>(all.SerializeAsString());
-  rows_bytes_ = 0;
   state_bytes_ = state->size();
   say([this, state, upto = row_name{last_, number_}] {
     to_->write_state(owner_.key(), upto, state, false);

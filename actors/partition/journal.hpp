@@ -70,7 +70,7 @@ public:
   /// if a stream brought it.
   void commit(const stream_place* place = nullptr);
   /// It failed: they are not, and what was said since the first one is not
-  /// said. False: there were none.
+  /// said. False: there were none, now or before.
   bool undo();
   /// The message that is handled sends something out of the cluster: its events
   /// are not written before the last of these ends. So it takes effect as often
@@ -95,10 +95,8 @@ public:
   void goes_on() { write({}); }
   /// The events that a new state would replace outweigh it.
   bool wants_state() const;
-  /// What `on_save` returned now.
-  void save(std::string saved);
-  /// It could not be had.
-  void saves_later() { rows_bytes_ = 0; }
+  /// Replaces the events by what `on_save` returns now.
+  void save(const std::function<std::string()>& hook);
   /// The actor is about to stop: what it alone knows is recorded.
   void ends();
   /// All is on the disk and said. Otherwise the partition hears when it is.
@@ -157,6 +155,11 @@ private:
   const taker* find(const google::protobuf::Descriptor* type) const;
   void load(const partition_state& from,
             const std::function<void(std::string_view)>& load);
+  void append(const std::string& key, const std::string& name,
+              const google::protobuf::Message& event);
+  void apply_one(const taker& to, const std::string& key,
+                 const google::protobuf::Message& event);
+  void write_first();
   void apply_kept(proto::KeptEvents& message);
   void write(std::string_view events);
   void release(std::unique_lock<small_mutex> guard,
@@ -175,6 +178,11 @@ private:
   std::uint64_t state_bytes_ = 0;
   bool passed_places_ = false; // of messages that recorded nothing
   bool ahead_ = false;
+  bool loaded_ = false;  // all that is kept is applied, and it is the owner
+  bool applies_ = false; // on_event runs
+  bool saves_ = false;   // on_save runs
+  bool torn_ = false;    // on_event has thrown
+  bool undone_ = false;  // the state has events that are not kept
   std::vector<std::string> early_; // rows that came before the state
 
   std::atomic<std::uint64_t> said_{0}; // row that it waits for, if said now

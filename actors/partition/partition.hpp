@@ -124,6 +124,8 @@ public:
   /// the event is kept. All events of one message are kept, or none: a handler
   /// that throws behind one of them ends the actor, which starts again from the
   /// disk. Throws `overloaded` to who asked if the disk has too little room.
+  /// Within `on_event` it only applies; before `on_start` it is applied behind
+  /// all that is kept; within `on_save` it throws.
   void persist(const std::string& key, const google::protobuf::Message& event) {
     events().record(key, event);
   }
@@ -132,7 +134,8 @@ public:
   /// the answer that its handler gave the first time. That is so for ten
   /// minutes, for the last 65,536 commands of the partition with events, and
   /// across crashes and moves. The handler answers itself, not by a promise. An
-  /// empty id names nothing.
+  /// empty id names nothing. If the first one was no request, the answer is
+  /// empty.
   template <class F>
   void once(F id) {
     using args = typename caf::detail::get_callable_trait<F>::arg_types;
@@ -148,7 +151,8 @@ public:
         });
   }
   /// Calls `f` between two messages of this actor, once all is kept that it has
-  /// recorded until now.
+  /// recorded until now. A durable one does that before it moves, but not for
+  /// what such an `f` asks for when nothing else keeps it from moving.
   void when_kept(std::function<void()> f);
 
   // -- what CAF calls ---------------------------------------------------------
@@ -302,6 +306,8 @@ private:
     partition_state state; // the last owner's until it has begun, then its own
     fifo<intake<envelope>::parcel> left;  // not begun, in order
     ledger::list<ledger::request> broken; // with the promises of who throws now
+    std::uint32_t callbacks = 0;          // of `when_kept`, still to come
+    bool calls_back = false;              // one of them runs
     bool stopped = false;                 // `stop` has been called
     bool unstarted = false;               // it goes on, and `start` has thrown
     bool overdue = false; // to stop, and waits for its events alone
@@ -330,13 +336,19 @@ private:
   caf::invoke_message_result consume_routed(caf::mailbox_element& x);
   keep::journal& events();
   void load();
+  void load(std::string_view saved);
   void commit();
   void on_kept(const std::function<void()>& f);
   /// A handler has thrown behind an event: what the actor has is not what is
   /// kept, so it must end.
   bool must_end() { return region_->durable && aside_->events->undo(); }
   /// All that it recorded is kept and said; else it hears when it is.
-  bool is_kept() { return !region_->durable || aside_->events->settled(); }
+  bool is_kept() {
+    return !region_->durable
+           || (aside_->events->settled() && aside_->callbacks == 0);
+  }
+  /// It would have stopped by now, but for that.
+  bool only_settles() const;
   void wait_for_gate();
   bool must_wait();
   bool ending() const {

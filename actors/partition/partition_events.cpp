@@ -22,13 +22,19 @@ keep::journal& partition::events() {
   return *out;
 }
 
+// In a durable region the events before a state are gone.
+void partition::load(std::string_view saved) {
+  if (aside_->load)
+    aside_->load(saved);
+  else if (region_->durable && !saved.empty())
+    throw std::runtime_error{
+        "no on_load takes the state that this partition has kept"};
+}
+
 void partition::load() {
   if (!aside_)
     return;
-  auto take = [this](std::string_view saved) {
-    if (aside_->load)
-      aside_->load(saved);
-  };
+  auto take = [this](std::string_view saved) { load(saved); };
   if (region_->durable)
     return aside_->events->begin(aside_->state, take);
   if (!aside_->state.present)
@@ -106,10 +112,8 @@ void partition::stand_by() {
       to_element({partition_control::kind::follow,
                   {},
                   [this] {
-                    aside_->events->begin_ahead([this](auto saved) {
-                      if (aside_->load)
-                        aside_->load(saved);
-                    });
+                    aside_->events->begin_ahead(
+                        [this](auto saved) { load(saved); });
                     plane().report({partition_report::kind::loaded, key_, {}});
                   }}),
       nullptr);
@@ -173,14 +177,23 @@ void partition::commit() {
   if (!aside_->save || !events.wants_state())
     return;
   try {
-    events.save(aside_->save());
+    events.save([this] {
+      auto saved = aside_->save();
+      if (!aside_->load && !saved.empty())
+        throw std::logic_error{"there is no on_load, so the events stay"};
+      return saved;
+    });
   } catch (...) {
     tell_failure("on_save", error_of(std::current_exception()));
-    events.saves_later();
   }
 }
 
 void partition::when_kept(std::function<void()> f) {
+  if (region_->durable) {
+    if (aside_->calls_back && only_settles())
+      return; // as a message to itself: it might never end
+    ++aside_->callbacks;
+  }
   auto later = [this, f = std::move(f)] {
     enqueue(to_element({partition_control::kind::kept, {}, f}), nullptr);
   };
@@ -192,6 +205,9 @@ void partition::when_kept(std::function<void()> f) {
 
 void partition::on_kept(const std::function<void()>& f) {
   handling_scope scope{this};
+  aside_.own().calls_back = true;
+  if (region_->durable)
+    --aside_->callbacks;
   try {
     f();
     commit();
@@ -200,6 +216,8 @@ void partition::on_kept(const std::function<void()>& f) {
       throw;
     tell_failure("when_kept", error_of(std::current_exception()));
   }
+  aside_->calls_back = false;
+  finish_if_idle();
 }
 
 void partition::has_begun() {

@@ -33,6 +33,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     if (!may_begin || must_wait())
       return invoke_message_result::skipped;
   }
+  if (what.what == kind::kept && phase_ == phase::fresh)
+    return invoke_message_result::skipped;
   // What was skipped before it stays in front of it.
   if (what.what == kind::fence && !get_normal_queue().cache().empty())
     return invoke_message_result::skipped;
@@ -144,6 +146,11 @@ void partition::on_marker() {
 
 bool partition::awaits_answer() const {
   return !awaited_responses_.empty() || !multiplexed_responses_.empty();
+}
+
+bool partition::only_settles() const {
+  return phase_ == phase::closing && region_->durable && !unsaved_
+         && (aside_->overdue || (owed_.open() == 0 && !awaits_answer()));
 }
 
 // Also where the gate may have closed meanwhile: hooks wait for it.
@@ -309,7 +316,14 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   plane.close(key_, epoch_); // what comes now is parked
   collect_mailbox(reason);
   auto why = make_error(errc::handler_failed, text);
-  answer(owed_.take_open(), why);
+  // What others have recorded stays. A stream's message may be the cause, and
+  // must not come again without end.
+  auto unknown =
+      make_error(errc::outcome_unknown, "the partition ended: " + text);
+  for (auto& one : owed_.take_open()) {
+    bool is_fed = has_places() && places().is_open(one.source.get(), one.mid);
+    answer({one}, region_->durable && !is_fed ? unknown : why);
+  }
   if (aside_)
     answer(std::exchange(aside_->broken, {}), why);
   bool stopped = std::exchange(phase_, phase::done) == phase::returning;

@@ -192,8 +192,10 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   bool from_router = routed(x);
   if (!from_router && x.content().size() == 1
-      && x.content().match_element<partition_control>(0))
+      && x.content().match_element<partition_control>(0)) {
+    current_mailbox_element(&x); // hooks may use promises
     return control(x.content().get_as<partition_control>(0));
+  }
   if (killed_ && !ending())
     on_kill();
   if (from_router)
@@ -209,6 +211,9 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   if (!exits && waits_to_begin())
     return invoke_message_result::skipped; // on_load and on_start come first
   if (!exits && must_wait())
+    return invoke_message_result::skipped;
+  // Each might record more, and the partition would never move.
+  if (!exits && only_settles() && (aside_->overdue || !x.mid.is_response()))
     return invoke_message_result::skipped;
   handling_scope scope{this};
   auto result = invoke_message_result::consumed;
@@ -271,6 +276,9 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
       if (region_->on_exception == exception_policy::restart || must_end()) {
         plane.counters().processed.add(1);
         done_for(ours ? node_start{} : from, bytes);
+        if (caf::strong_actor_ptr asker;
+            mid.is_request() && end_request(source, mid, nullptr, &asker))
+          aside_.own().broken.push_back({std::move(asker), mid, {}});
         throw;
       }
       answer_thrown(x, mid, source);

@@ -71,6 +71,14 @@ void places::done(const stream_place& upto, bool lost) {
     at.done.number = std::max(at.done.number, upto.number);
 }
 
+bool places::is_open(const caf::actor_control_block* by,
+                     caf::message_id mid) const {
+  std::lock_guard guard{mutex_};
+  return std::any_of(all_.begin(), all_.end(), [&](auto& at) {
+    return at.begun != 0 && at.by == by && at.mid == mid;
+  });
+}
+
 bool places::is_done(const stream_place& what) {
   std::lock_guard guard{mutex_};
   auto& at = find(what.stream).done;

@@ -46,6 +46,8 @@ public:
   /// came of it is not there any more.
   void done(const stream_place& upto, bool lost = false);
 
+  /// The request has brought a message, and is not answered.
+  bool is_open(const caf::actor_control_block* by, caf::message_id mid) const;
   bool is_done(const stream_place& what);
   std::vector<stream_place> all() const;
 

@@ -150,3 +150,23 @@ TEST_CASE("once: who repeats after an unknown outcome has one effect",
     REQUIRE(ask(bank, 1, "alice") == 20);
   });
 }
+
+TEST_CASE("once: a command may have more values, and be larger than all that "
+          "is remembered",
+          "[actor][durable][once]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        account_with_ids(self);
+        return caf::behavior{[=](const std::string& who, const Add& what, int) {
+          self->persist(who, add(what.by_how_much()));
+          return total(self->state.money[who]);
+        }};
+      },
+      two);
+  c.settle();
+  auto id = std::string(GENERATE(1u, 17u << 20), 'x');
+  for (int i = 0; i < 2; ++i)
+    CHECK(bank.ask<Total>(0, "al", paid(id, 1), 0).value() == 1);
+}

@@ -1,0 +1,263 @@
+// Events that are recorded elsewhere than in a plain handler.
+#include "accounts.hpp"
+
+#include <memory>
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+using bank_partition = stateful_partition<accounts>;
+
+region_options only_one(bool standby = false) {
+  return {.partitions = 1,
+          .durability = durability::replicated,
+          .standby = standby};
+}
+
+void crash_owner(cluster& c, const testing::region& of) {
+  auto owner = *of.owner(0);
+  c.crash(owner);
+  c.run_for(3s);
+  c.start(owner);
+  c.settle();
+}
+
+// So many events of 1 that a state is due.
+void outweigh_a_state(const testing::region& bank) {
+  auto large = add(1);
+  large.set_blob(std::string(1000, 'x'));
+  for (int i = 0; i < 20; ++i)
+    bank.ask<Total>(0, "alice", large);
+}
+
+void move_on(cluster& c, const testing::region& bank) {
+  auto next = (*bank.owner(0) + 1) % c.size();
+  bank.move(0, next);
+  c.run_until(
+      [&] { return bank.owner(0) == next && bank.stage(0) == stage::running; },
+      1s);
+}
+
+} // namespace
+
+TEST_CASE("hooks: an event that follows from another one counts once",
+          "[actor][durable][hooks]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_event([=](const std::string& who, const Add& event) {
+          self->state.money[who] += event.by_how_much();
+          if (who != "fees")
+            self->persist("fees", add(1));
+        });
+        return out;
+      },
+      only_one(GENERATE(false, true)));
+  c.settle();
+  bank.ask<Total>(0, "alice", add(5));
+  c.run_for(2s);
+  for (int i = 0; i < 2; ++i) {
+    CHECK(ask(bank, 0, "fees") == 1);
+    crash_owner(c, bank);
+  }
+  CHECK(ask(bank, 0, "fees") == 1);
+}
+
+TEST_CASE("hooks: what is recorded while the actor is made comes behind what "
+          "is kept",
+          "[actor][durable][hooks]") {
+  cluster c{3};
+  std::int64_t kept = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        self->persist("owners", add(1));
+        self->when_kept([&, self] { kept = self->state.money["owners"]; });
+        return out;
+      },
+      only_one(GENERATE(false, true)));
+  c.settle();
+  auto before = ask(bank, 0, "owners");
+  outweigh_a_state(bank);
+  c.run_for(2s);
+  move_on(c, bank);
+  CHECK(ask(bank, 0, "owners") == before + 1);
+  CHECK(kept == before + 1);
+}
+
+TEST_CASE("hooks: on_save records nothing", "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_save([=] {
+          self->persist("alice", add(100));
+          return "alice " + std::to_string(self->state.money["alice"]);
+        });
+        return out;
+      },
+      only_one());
+  outweigh_a_state(bank);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 20);
+}
+
+TEST_CASE("hooks: without on_load nothing is lost in silence",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  bool loads = GENERATE(false, true); // at first
+  bool has_state = loads;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        if (!loads)
+          self->on_load({});
+        return out;
+      },
+      only_one());
+  outweigh_a_state(bank);
+  c.run_for(1s);
+  loads = false;
+  crash_owner(c, bank);
+  if (has_state)
+    CHECK_THAT(c.picture(), Catch::Contains("no on_load takes"));
+  else
+    CHECK(ask(bank, 0, "alice") == 20);
+}
+
+TEST_CASE("hooks: an event whose on_event has thrown is not kept, though the "
+          "handler goes on",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        self->on_event([=](const std::string& who, const Add& event) {
+          if (event.by_how_much() < 0)
+            throw std::runtime_error{"not that"};
+          self->state.money[who] += event.by_how_much();
+        });
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+          try {
+            self->persist(who, what);
+          } catch (const std::exception&) {
+            return total(-1);
+          }
+          return total(self->state.money[who]);
+        }};
+      },
+      only_one());
+  bank.ask<Total>(0, "alice", add(5));
+  CHECK_FALSE(bank.request(0, "alice", add(-1)).ok());
+  c.settle();
+  crash_owner(c, bank);
+  CHECK(bank.ask<Total>(0, "alice", add(1)).value() == 6);
+}
+
+TEST_CASE("hooks: what on_keys recorded before it threw is undone, also behind "
+          "an answer that on_start awaited",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto other = c.spawn_region("other", account, {.partitions = 1});
+  c.settle();
+  bool has_thrown = false;
+  auto bank = c.spawn_region(
+      "bank",
+      [&, router = other.router(0)](bank_partition* self) {
+        self->on_start([=](epoch) {
+          self->request(router, 1s, std::string{"x"}, Total{})
+              .await([](const Total&) {});
+        });
+        self->on_keys([&, self](const key_changes&) {
+          if (std::exchange(has_thrown, true))
+            return;
+          self->persist("alice", add(1));
+          throw std::runtime_error{"once"};
+        });
+        return account(self);
+      },
+      only_one());
+  c.run_until([&] { return has_thrown; });
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == 0);
+}
+
+TEST_CASE("hooks: an actor that records without end moves at once",
+          "[actor][durable][hooks]") {
+  cluster c{3};
+  bool by_callback = GENERATE(false, true);
+  auto bank = c.spawn_region(
+      "bank",
+      [=](bank_partition* self) {
+        account(self);
+        struct step {
+          void operator()() const {
+            self->persist("steps", add(1));
+            if (by_callback)
+              self->when_kept(*this);
+            else
+              self->delayed_send(self, 100us, 0);
+          }
+          bank_partition* self;
+          bool by_callback;
+        } next{self, by_callback};
+        self->on_start([=](epoch) { next(); });
+        return caf::behavior{[=](int) { next(); }};
+      },
+      only_one());
+  c.run_until([&] { return bank.keepers(0).size() == 3; });
+  CHECK_NOTHROW(move_on(c, bank));
+}
+
+TEST_CASE("hooks: when_kept is called though a move comes between",
+          "[actor][durable][hooks]") {
+  cluster c{3};
+  int asked = 0, called = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        self->before_stop([&, self] {
+          ++asked;
+          self->when_kept([&] { ++called; });
+        });
+        return account(self);
+      },
+      only_one());
+  c.settle();
+  c.run_for(2s);
+  move_on(c, bank);
+  CHECK(asked > 0);
+  CHECK(called == asked);
+}
+
+TEST_CASE("hooks: who waits while another message ends the actor is not told "
+          "that its own has failed",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto open = std::make_shared<caf::response_promise>();
+        caf::message_handler waits{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return *open = self->make_response_promise();
+        }};
+        return caf::behavior{waits.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  auto waits = bank.request(0, "alice", 5);
+  c.run_for(100ms);
+  CHECK(bank.request(0, "bob", add(-1)).code() == errc::handler_failed);
+  CHECK(waits.code() == errc::outcome_unknown);
+  CHECK(ask(bank, 0, "alice") == 5);
+}
