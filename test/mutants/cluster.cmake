@@ -1161,3 +1161,22 @@ mutant(nobody_helps_while_all_are_busy actor_scheduling
 mutant(jobs_of_a_blocked_worker_wait actor_scheduling
   actors/scheduling/run_queue.cpp "stuck ? size" "false ? size"
   "*may wait for one that it has caused*")
+mutant(open_rows_hold_their_file unit_events runtime/log/event_log_cleaning.cpp
+  "record_bytes_max / 2" "0" "*never said to be kept*")
+mutant(own_disk_bounds_nothing actor_durable actors/member/scribe.cpp
+  "to.own += bytes.size();" "" "*own disk is bounded*")
+mutant(slow_learner_sets_the_pace actor_durable cluster/keep/copies_watch.cpp
+  "!awaited.contains(node)" "false" "*set the pace*")
+mutant(derived_event_counts_twice actor_durable actors/partition/journal.cpp
+  "!durable() || applies_" "!durable()" "*follows from another*")
+mutant(event_that_threw_is_kept actor_durable actors/partition/journal.cpp
+  "if (torn_) //" "if (false) //" "*on_event has thrown*")
+mutant(undoing_is_forgotten actor_durable actors/partition/journal.cpp
+  "undone_ = true;" "" "*what on_keys recorded*")
+mutant(refused_message_counts_as_done actor_durable actors/partition/journal.cpp
+  "!owner_.places().is_done(*place)" "false" "*is refused comes again*")
+mutant(busy_actor_never_moves actor_durable actors/partition/partition_life.cpp
+  "phase_ == phase::closing && region_->durable" "false" "*without end*")
+mutant(quarantine_is_a_rest actor_durable
+  cluster/coordinator/coordinator_leaves.cpp "a && !a->quarantined" "a"
+  "*keep the cluster at rest*")
