@@ -17,7 +17,7 @@ endif()
 # are slower then, and so may be tests.
 set(launch)
 set(launch_nodes)
-set(time_limit 300)
+set(time_limit 900)
 if(TROUPE_SANITIZE)
   set(launch ${CMAKE_CURRENT_SOURCE_DIR}/sanitizers/run)
   set(launch_nodes ${launch})
