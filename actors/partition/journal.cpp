@@ -37,6 +37,17 @@ void put_field(char number, std::string_view bytes, std::string& to) {
   to += bytes;
 }
 
+// The events from this byte on, and then those that `use` has added.
+template <class F>
+void each_part(const std::string& events, std::size_t from, F use) {
+  while (from < events.size()) {
+    proto::KeptEvents part;
+    parse_protobuf(std::string_view{events}.substr(from), part);
+    from = events.size();
+    use(part);
+  }
+}
+
 class raised {
 public:
   explicit raised(bool& flag) : flag_(flag) { flag_ = true; }
@@ -89,16 +100,20 @@ void journal::record(const std::string& key,
   auto* to = find(type);
   if (!to)
     throw std::logic_error{"no on_event takes " + type->full_name()};
-  // What follows from an event does so again whenever that is applied.
-  if (!durable() || applies_)
+  if (!durable())
     return to->f(key, event);
+  if (applies_ && !loaded_)
+    return; // it follows from one that is kept, and is kept behind that
   if (saves_)
     throw std::logic_error{"on_save cannot persist: the event would be in the "
                            "state, and behind it"};
   append(key, type->full_name(), event);
   said_.store(number_ + 1, std::memory_order_release);
-  if (loaded_) // else it comes behind all that is kept
-    apply_one(*to, key, event);
+  if (!loaded_ || applies_)
+    return; // in its turn, as each start will apply it
+  auto end = events_.size();
+  apply_one(*to, key, event);
+  each_part(events_, end, [this](auto& more) { apply_kept(more); });
 }
 
 void journal::apply_one(const taker& to, const std::string& key,
@@ -342,9 +357,7 @@ void journal::write_first() {
   if (events_.empty())
     return;
   said_.store(number_ + 1, std::memory_order_release);
-  proto::KeptEvents early;
-  parse_protobuf(events_, early);
-  apply_kept(early);
+  each_part(events_, 0, [this](auto& early) { apply_kept(early); });
 }
 
 void journal::begin_ahead(const std::function<void(std::string_view)>& load) {

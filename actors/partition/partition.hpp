@@ -124,8 +124,8 @@ public:
   /// the event is kept. All events of one message are kept, or none: a handler
   /// that throws behind one of them ends the actor, which starts again from the
   /// disk. Throws `overloaded` to who asked if the disk has too little room.
-  /// Within `on_event` it only applies; before `on_start` it is applied behind
-  /// all that is kept; within `on_save` it throws.
+  /// One of `on_event` is applied when that has returned, one before `on_start`
+  /// behind all that is kept. Within `on_save` it throws.
   void persist(const std::string& key, const google::protobuf::Message& event) {
     events().record(key, event);
   }

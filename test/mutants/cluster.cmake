@@ -1168,7 +1168,7 @@ mutant(own_disk_bounds_nothing actor_durable actors/member/scribe.cpp
 mutant(slow_learner_sets_the_pace actor_durable cluster/keep/copies_watch.cpp
   "!awaited.contains(node)" "false" "*set the pace*")
 mutant(derived_event_counts_twice actor_durable actors/partition/journal.cpp
-  "!durable() || applies_" "!durable()" "*follows from another*")
+  "applies_ && !loaded_" "false" "*follows from another*")
 mutant(event_that_threw_is_kept actor_durable actors/partition/journal.cpp
   "if (torn_) //" "if (false) //" "*on_event has thrown*")
 mutant(undoing_is_forgotten actor_durable actors/partition/journal.cpp

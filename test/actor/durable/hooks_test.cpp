@@ -47,13 +47,16 @@ void move_on(cluster& c, const testing::region& bank) {
 TEST_CASE("hooks: an event that follows from another one counts once",
           "[actor][durable][hooks]") {
   cluster c{3};
+  bool always = GENERATE(true, false); // or only once it has started
   auto bank = c.spawn_region(
       "bank",
-      [](bank_partition* self) {
+      [=](bank_partition* self) {
         auto out = account(self);
+        auto derives = std::make_shared<bool>(always);
+        self->on_start([=](epoch) { *derives = true; });
         self->on_event([=](const std::string& who, const Add& event) {
           self->state.money[who] += event.by_how_much();
-          if (who != "fees")
+          if (who != "fees" && *derives)
             self->persist("fees", add(1));
         });
         return out;
