@@ -26,6 +26,19 @@ bool owns_nothing(const shard_map& map, node_id id) {
   return true;
 }
 
+// It has become that since it asked to leave, as a partition failed elsewhere.
+// The next owner has to get its copy first.
+bool is_last_keeper(const shard_map& map, node_id id) {
+  for (auto& [number, region] : map.regions())
+    for (partition_id p = 0; p < region.partitions.size(); ++p)
+      if (auto& a = region.partitions[p];
+          a.keepers && a.keepers->nodes.size() == 1 && a.keepers->has(id)
+          && a.owner != id && !a.quarantined && !a.parked
+          && map.has_taker_beside(id, region, p))
+        return true;
+  return false;
+}
+
 bool is_member(const raft::configuration& members, node_id id) {
   auto in = [&](const std::vector<node_id>& xs) {
     return std::binary_search(xs.begin(), xs.end(), id);
@@ -94,9 +107,10 @@ void coordinator::add_leaves(builder& b) {
     auto* node = b.map.node(id);
     // What it was given since it asked goes first, and what it saved for a rest
     // that was called off.
-    bool empty = owns_nothing(b.map, id)
-                 && (rests || !node || node->intent == intent::restart
-                     || !awaits_return(b.map, id));
+    bool empty =
+        owns_nothing(b.map, id)
+        && (rests || !node || node->intent == intent::restart
+            || !(awaits_return(b.map, id) || is_last_keeper(b.map, id)));
     if (empty)
       leaving_.insert(id);
     else

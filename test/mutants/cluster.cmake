@@ -415,7 +415,7 @@ mutant(state_is_given_up_too_soon unit_coordinator
   "node.liveness == liveness::up && !said && (sees(id) || !long_ago)" "false")
 mutant(node_is_let_go_with_its_partitions unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp
-  "bool empty = owns_nothing(b.map, id)" "bool empty = true")
+  "owns_nothing(b.map, id)" "true")
 mutant(two_voters_are_enough sim_cluster cluster/coordinator/voter_plan.cpp
   "members.voters.size() == 3" "false" "*any one disk is lost*")
 mutant(majority_goes_before_all_is_saved sim_cluster

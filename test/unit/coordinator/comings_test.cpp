@@ -525,3 +525,28 @@ TEST_CASE("coordinator: a region of another durability is refused, also after "
   l.run();
   CHECK(l.answer() == errc::conflict);
 }
+
+TEST_CASE("coordinator: the only keeper of a partition does not leave",
+          "[unit][coordinator]") {
+  lab l{4, 1, {}, {}, "balanced", {}, durability::replicated};
+  l.run();
+  auto owner = l.row(0).owner;
+  node_id other{owner.value % 4 + 1};
+  bool alone = GENERATE(true, false);
+  proto::MapEntry entry;
+  auto& change = *entry.add_commands()->mutable_configure_region();
+  change.set_region("r");
+  change.set_copies_min(1);
+  keeper_set next{{other}, {}, l.row(0).keepers->changed_at};
+  if (!alone)
+    next.nodes.push_back(owner);
+  auto& row = *entry.add_commands()->mutable_keep()->add_rows();
+  row.set_region(1);
+  row.set_epoch(l.row(0).epoch.value);
+  to_proto(next, *row.mutable_keepers());
+  l.apply(entry);
+  REQUIRE(l.row(0).keepers->has(other));
+  ask_to_leave(l, other.value);
+  l.next();
+  CHECK(l.leader.leaving().contains(other) == !alone);
+}
