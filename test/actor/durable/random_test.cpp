@@ -297,6 +297,10 @@ private:
     if (!std::ranges::all_of(in_, [&](auto n) { return c_.running(n); }))
       return false;
     c_.heal();
+    // One that is drained takes no copy in place of one that is gone.
+    if (c_.size() > in_.size())
+      for (auto n : in_)
+        command([&] { c_.undrain(n); });
     c_.settle();
     return true;
   }
