@@ -151,7 +151,10 @@ TEST_CASE("fault: an idle link lives on its pings", "[unit][link]") {
     a.transport.set_peers({b.at()});
     REQUIRE(a.wait_connected(b));
     REQUIRE(b.wait_connected(a));
-    std::this_thread::sleep_for(3 * silence);
+    // Several times the silence that would end it.
+    REQUIRE(a.wait([&] {
+      return !a.closed.empty() || a.transport.metrics().writes >= 60;
+    }));
     std::scoped_lock guard{a.mutex, b.mutex};
     return a.closed.empty() && b.closed.empty();
   };
