@@ -127,17 +127,14 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
   copies_.kept(in_.now(), from, said.shipment(), misfits);
 }
 
-// What it lacks is on this disk, once all that was recorded is.
 void scribe::fill(const gap& what) {
-  after_all([this, what] {
-    in_.disk.beside([this, what] {
-      auto rows = in_.disk.behind(what.key, what.has, what.upto);
-      auto guard = turn();
-      if (taker_.owner(what.key) != in_.self)
-        rows.reset(); // they are another's
-      copies_.fill(what, std::move(rows));
-      go_on(std::move(guard));
-    });
+  in_.disk.beside([this, what] {
+    auto rows = in_.disk.behind(what.key, what.has, what.upto);
+    auto guard = turn();
+    if (taker_.owner(what.key) != in_.self)
+      rows.reset(); // they are another's
+    copies_.fill(what, std::move(rows));
+    go_on(std::move(guard));
   });
 }
 

@@ -104,6 +104,7 @@ void copies::drop(partition_key key) {
 // Whether it has the newest row, and if not, what.
 void copies::ask(partition_key key, const part& of, copy& whom) {
   whom.now = copy::stage::level;
+  whom.parked.reset();
   if (of.last.number == 0)
     return; // the first one says it
   std::string question;
@@ -169,7 +170,7 @@ void copies::add(const row& what, std::string_view bytes) {
   for (auto& copy : part.copies)
     if (copy.now == copy::stage::level)
       put(copy.node, what.key, what.number, bytes);
-    else if (copy.now == copy::stage::lacks)
+    else if (copy.parked)
       copy.parked.own() += bytes;
 }
 
@@ -229,8 +230,7 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
     if (refuses)
       part->told = boot_time{0};
     else
-      streams_[by].gaps.push_back(
-          {one.key, by, one.has, part->last.number, number});
+      streams_[by].gaps.push_back({one.key, by, one.has, 0, number});
   }
   auto& from = streams_[by];
   from.heard = now;
@@ -305,14 +305,17 @@ bool copies::has_news() const {
             });
 }
 
+std::size_t copies::bytes_on_the_way(const stream& to) {
+  auto out = to.sent_bytes;
+  for (auto& one : to.waiting)
+    out += one.rows.size();
+  return out;
+}
+
 std::size_t copies::unkept_bytes() const {
   std::size_t awaited = 0, spared = 0;
-  for (auto& [node, to] : streams_) {
-    auto bytes = to.sent_bytes + to.parked_bytes;
-    for (auto& one : to.waiting)
-      bytes += one.rows.size();
-    (to.spared ? spared : awaited) += bytes;
-  }
+  for (auto& [node, to] : streams_)
+    (to.spared ? spared : awaited) += bytes_on_the_way(to) + to.parked_bytes;
   return awaited + std::min(spared, spared_max_);
 }
 

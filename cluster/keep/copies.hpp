@@ -115,7 +115,8 @@ public:
 
   bool has_news() const;
   std::vector<shipment> take_shipments(boot_time now);
-  /// Those to be read now: one of each node, when little is on its way there.
+  /// Those to be read now: one of each node, when little is on its way there,
+  /// and all its rows are on the own disk.
   std::vector<gap> take_gaps();
   /// Partitions of which more is kept than before, and the last row.
   std::vector<std::pair<partition_key, std::uint64_t>> take_kept() {
@@ -133,7 +134,8 @@ private:
   struct copy {
     enum class stage : std::uint8_t {
       level,  // gets each row
-      lacks,  // some; what comes meanwhile is parked
+      lacks,  // some; what comes while they are read and sent is parked
+      unread, // the same, and the log here does not give them
       behind, // it does not count, and too much is on its way to its node
       absent, // there is no session, or it takes nothing
     };
@@ -142,9 +144,9 @@ private:
     bool counts = false; // nothing is kept without it
     bool ahead = false;  // why it takes nothing
     std::uint64_t kept = 0;
-    std::uint64_t since = 0; // shipment; what is said of earlier ones is over
-    boot_time away{0};       // since when it is not level
-    rare<std::string> parked;
+    std::uint64_t since = 0;  // shipment; what is said of earlier ones is over
+    boot_time away{0};        // since when it is not level
+    rare<std::string> parked; // from when its gap has its turn
   };
   struct part {
     row_name last; // recorded
@@ -196,6 +198,7 @@ private:
   };
 
   static copy* find(part& in, node_id node);
+  static std::size_t bytes_on_the_way(const stream& to);
   static bool may_fill(const stream& to);
   static bool may_pour(const stream& to);
   copy* who_lacks(const gap& what);

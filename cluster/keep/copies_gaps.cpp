@@ -8,7 +8,7 @@ static constexpr std::size_t before_gap_bytes = 4u << 20;
 
 bool copies::may_fill(const stream& to) {
   return !to.gaps.empty() && !to.fills && to.read.empty()
-         && to.sent_bytes < before_gap_bytes;
+         && bytes_on_the_way(to) < before_gap_bytes;
 }
 
 // Null: it lacks other rows by now, or none.
@@ -20,13 +20,31 @@ copies::copy* copies::who_lacks(const gap& what) {
   return copy;
 }
 
+// A gap ends with the newest row when its turn comes. That one may be far from
+// the disk, behind a large first state: others pass it then. [INV-KEEP-7]
 std::vector<gap> copies::take_gaps() {
+  constexpr std::ptrdiff_t waiting_max = 8;
   std::vector<gap> out;
   for (auto& [node, to] : streams_)
-    for (; may_fill(to); to.gaps.pop_front()) {
-      to.fills = who_lacks(to.gaps.front()) != nullptr;
-      if (to.fills)
-        out.push_back(std::move(to.gaps.front()));
+    for (std::ptrdiff_t waiting = 0;
+         may_fill(to)
+         && waiting < std::min(waiting_max, std::ssize(to.gaps));) {
+      auto next = to.gaps.begin() + waiting;
+      if (auto* copy = who_lacks(*next)) {
+        auto& part = *parts_.find(next->key);
+        if (!copy->parked) {
+          next->upto = part.last.number;
+          if (waiting == 0 || part.on_disk >= next->upto)
+            copy->parked.own();
+        }
+        if (part.on_disk < next->upto) {
+          ++waiting;
+          continue;
+        }
+        to.fills = true;
+        out.push_back(std::move(*next));
+      }
+      to.gaps.erase(next);
     }
   return out;
 }
@@ -35,8 +53,11 @@ void copies::fill(const gap& what,
                   std::optional<std::vector<std::string>> rows) {
   auto& to = streams_[what.node];
   to.fills = false;
-  if (!rows)
+  if (!rows) {
+    if (auto* copy = who_lacks(what))
+      leave(copy->away, *copy, copy::stage::unread);
     return;
+  }
   auto& all = to.read.emplace_back(filling{what, std::move(*rows)});
   for (auto& part : all.parts)
     all.bytes += part.size();
@@ -73,7 +94,7 @@ void copies::pour(stream& to) {
 void copies::end_fill(filling& from, part& of, copy& whom) {
   auto& what = from.what;
   whom.since = begin_shipment(streams_[what.node]);
-  if (from.parts.empty() && !whom.parked)
+  if (from.parts.empty() && (!whom.parked || whom.parked->empty()))
     return ask(what.key, of, whom);
   whom.now = copy::stage::level;
   for (auto i = from.next; i < from.parts.size(); ++i)

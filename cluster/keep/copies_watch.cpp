@@ -23,7 +23,9 @@ template <class F>
 void copies::each_watched(F f) {
   auto all = std::exchange(watched_, {});
   // One that was dropped and is back stands there twice.
-  std::sort(all.begin(), all.end());
+  auto added = std::is_sorted_until(all.begin(), all.end());
+  std::sort(added, all.end());
+  std::inplace_merge(all.begin(), added, all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());
   each_warmed(
       all, [&](partition_key key) { warm(key); },
@@ -62,14 +64,16 @@ bool copies::is_flooded(const stream& to) const {
 // Else the partitions here would go no faster than that disk.
 void copies::spare(boot_time now, partition_key key, part& of) {
   for (auto& copy : of.copies) {
-    auto& to = streams_.at(copy.node);
     bool needed = copy.counts || of.too_few;
+    if (needed && copy.now != copy::stage::behind)
+      continue;
+    auto& to = streams_.at(copy.node);
     if (copy.now == copy::stage::behind) {
       if (!copy.counts && to.sent_bytes >= spared_max_ / 4)
         continue;
       copy.since = begin_shipment(to);
       ask(key, of, copy);
-    } else if (!needed && copy.now != copy::stage::absent && is_flooded(to)) {
+    } else if (copy.now != copy::stage::absent && is_flooded(to)) {
       // A large state would begin anew each time. The node is asked for the
       // rest.
       if (!to.read.empty() && to.read.front().what.key == key)
@@ -92,8 +96,9 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
   auto long_ago = now - 10 * (now - before);
   auto is_missed = [&](const part& of, const copy& one) {
     if (!one.counts)
-      return one.now == copy::stage::absent ? one.away < long_ago
-                                            : is_silent(one.node, long_ago);
+      return one.now == copy::stage::absent || one.now == copy::stage::unread
+                 ? one.away < long_ago
+                 : is_silent(one.node, long_ago);
     if (paces_.is_slow(one.node) && !of.too_few)
       return true;
     if (one.kept >= of.on_disk)

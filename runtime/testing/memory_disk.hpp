@@ -51,6 +51,7 @@ public:
   std::optional<partition_state> find(const state_name& name, epoch at) const;
 
   void write(std::vector<std::string> rows, done then) override;
+  void beside(done f) override;
   bool is_full() const override { return full_; }
   void fill(bool full) { full_ = full; }
 

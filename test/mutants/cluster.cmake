@@ -299,6 +299,8 @@ mutant(learner_has_what_it_had_before model_keep cluster/keep/copies.cpp
   "one.since = begin_shipment(to);" "(void)begin_shipment(to);")
 mutant(learner_gets_what_it_lacked_before model_keep
   cluster/keep/copies_gaps.cpp "copy->since != what.shipment" "false")
+mutant(gap_is_read_too_early unit_keep cluster/keep/copies_gaps.cpp
+  "part.on_disk < next->upto" "false" "*on the own disk*")
 mutant(learner_that_has_all_is_not_waited_for model_keep
   cluster/keep/copies.cpp
   "copy->counts = copy->counts || (upto > 0 && !paces_.is_slow(by));" ";")

@@ -9,6 +9,7 @@
 #include <test/catch.hpp>
 #include <troupe/actors/member/scribe.hpp>
 #include <troupe/cluster/keep/book.hpp>
+#include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/work_queue.hpp>
 
 using namespace troupe;
@@ -120,4 +121,51 @@ TEST_CASE("scribe: the next owner's rows go behind the state of a start that "
   while (disk.ends)
     std::exchange(disk.ends, {})();
   CHECK(disk.book.last(key) == keep::row_name{epoch{3}, 8});
+}
+
+TEST_CASE("scribe: what a node lacks is not read while a large first state is "
+          "written [INV-KEEP-7]",
+          "[actor][durable]") {
+  struct noting_disk final : test::no_rows {
+    std::size_t bytes = 0;
+    std::function<void()> ends;
+    mutable std::vector<std::size_t> read_after; // so many bytes
+
+    void write(std::vector<std::string> parts,
+               std::function<void()> done) override {
+      for (auto& part : parts)
+        bytes += part.size();
+      ends = std::move(done);
+    }
+    std::optional<std::vector<std::string>>
+    behind(partition_key, const std::vector<keep::row_name>&,
+           std::uint64_t) const override {
+      read_after.push_back(bytes);
+      return std::nullopt;
+    }
+  } disk;
+  test::quiet_links links;
+  keep::scribe scribe{
+      {node_id{1}, disk, links, [] { return boot_time{1}; }, 1u << 30}};
+  partition_key key{region_id{1}, 0};
+  assignment mine;
+  mine.stage = stage::starting;
+  mine.owner = node_id{1};
+  mine.epoch = epoch{2};
+  mine.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
+  scribe.connected(node_id{2});
+  scribe.learn(key, mine);
+  constexpr std::size_t large = 8u << 20;
+  scribe.write_state(key, {epoch{1}, 7},
+                     std::make_shared<const std::string>(large, 's'), true);
+  scribe.write(nullptr, {keep::row::kind::events, key, epoch{2}, 8, epoch{1}});
+  std::exchange(disk.ends, {})(); // the row leaves for the keeper
+  proto::Kept lacks;
+  lacks.set_shipment(1);
+  lacks.add_misfits()->set_region(1);
+  scribe.receive(node_id{2}, frame_kind::kept, lacks.SerializeAsString());
+  while (disk.ends)
+    std::exchange(disk.ends, {})();
+  REQUIRE(disk.read_after.size() == 1);
+  CHECK(disk.read_after[0] > large);
 }

@@ -29,6 +29,12 @@ inline void add(digester& d, const keep::outline& x) {
     d.add(first, epoch);
 }
 
+inline void add(digester& d, const keep::gap& x) {
+  d.add(x.node, x.upto, x.shipment, x.has.size());
+  for (auto& name : x.has)
+    add(d, name);
+}
+
 inline void add(digester& d, const keep::copies& x) {
   auto add_load = [&](auto& load) {
     d.add(std::string_view{load.rows}, load.upto.size());
@@ -44,11 +50,15 @@ inline void add(digester& d, const keep::copies& x) {
       d.add(node);
     for (auto& one : part.copies)
       d.add(one.node, one.now, one.counts, one.ahead, one.kept, one.since,
+            one.parked.has_value(),
             one.parked ? *one.parked : std::string_view{});
   }
   d.add(field<copies_parts>(x).size());
   for (auto& [node, to] : field<copies_streams>(x)) {
-    d.add(node, to.connected, to.next, to.waiting.size(), to.sent.size());
+    d.add(node, to.connected, to.next, to.waiting.size(), to.sent.size(),
+          to.gaps.size());
+    for (auto& one : to.gaps)
+      add(d, one);
     for (auto& one : to.waiting)
       add_load(one);
     for (auto& one : to.sent) {

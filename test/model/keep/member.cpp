@@ -145,7 +145,7 @@ void member::go_on(outputs& out) {
     for (auto& one : copies_.take_shipments(now_))
       out.frames.push_back({one.to, {one.number, std::move(one.rows), {}}});
   for (auto& gap : copies_.take_gaps()) {
-    next_.then.push_back(gap);
+    next_.then.push_back(read{gap, disk_.behind(gap.has, gap.upto)});
     go_on(out);
   }
   for (auto& [key, number] : copies_.take_kept())
@@ -188,11 +188,11 @@ void member::perform(outputs& out, const answer& x) {
   out.frames.push_back({x.to, x.what});
 }
 
-void member::perform(outputs& out, const keep::gap& x) {
+void member::perform(outputs& out, const read& x) {
   std::optional<std::vector<std::string>> rows;
   if (taker_.owner(the_key) == self_)
-    rows = {disk_.behind(x.has, x.upto)};
-  copies_.fill(x, rows);
+    rows = {x.rows};
+  copies_.fill(x.gap, rows);
   go_on(out);
 }
 
@@ -339,10 +339,9 @@ digest member::digest_of() const {
         d.add(said->to, model::digest_of(said->what));
       else if (auto* begins = std::get_if<start>(&one))
         d.add(begins->epoch);
-      else if (auto* gap = std::get_if<keep::gap>(&one)) {
-        d.add(gap->node, gap->upto, gap->shipment, gap->has.size());
-        for (auto& name : gap->has)
-          add(d, name);
+      else if (auto* found = std::get_if<read>(&one)) {
+        add(d, found->gap);
+        d.add(std::string_view{found->rows});
       }
     }
   };

@@ -124,7 +124,11 @@ private:
   struct start {
     troupe::epoch epoch;
   };
-  using task = std::variant<answer, keep::gap, start>;
+  struct read { // as early as can be, and handed in a batch later
+    keep::gap gap;
+    std::string rows;
+  };
+  using task = std::variant<answer, read, start>;
   struct batch {
     std::string rows;
     std::vector<keep::row_name> parts;
@@ -143,7 +147,7 @@ private:
   void release(outputs& out);
   void write_state();
   void perform(outputs& out, const answer& x);
-  void perform(outputs& out, const keep::gap& x);
+  void perform(outputs& out, const read& x);
   void perform(outputs& out, const start& x);
 
   node_id self_;

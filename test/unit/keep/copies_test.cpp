@@ -386,6 +386,7 @@ TEST_CASE("copies: a learner that refuses the beginning of a large gap gets no "
   all.connected(learner);
   all.assign(boot_time{0}, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
   record(all, 9);
+  all.written(key, {epoch{5}, 9});
   auto answer = [&](bool late) {
     all.kept(boot_time{1}, learner,
              all.take_shipments(boot_time{1}).back().number, {{key, {}, late}});
@@ -432,6 +433,7 @@ TEST_CASE("copies: a silent learner is spared new rows, and gets its large "
   all.connected(learner);
   all.assign(boot_time{0}, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
   record(all, 9);
+  all.written(key, {epoch{5}, 9});
   all.kept(boot_time{1}, learner, all.take_shipments(boot_time{1}).at(0).number,
            {{key, {}}});
   all.fill(all.take_gaps().at(0), std::vector(40, std::string(mib / 4, 's')));
@@ -452,4 +454,48 @@ TEST_CASE("copies: a silent learner is spared new rows, and gets its large "
   std::string question;
   write({row::kind::ask, key, epoch{5}, 10}, question);
   CHECK(last.ends_with(question));
+}
+
+TEST_CASE(
+    "copies: a gap is read when its rows are on the own disk, and nothing "
+    "is parked before its turn [INV-KEEP-7]",
+    "[unit][keep]") {
+  using namespace std::chrono_literals;
+  constexpr partition_key first{region_id{1}, 1};
+  node_id learner{2};
+  copies all;
+  all.connected(learner);
+  for (auto one : {first, key})
+    all.assign(0s, one, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  all.add({row::kind::events, first, epoch{5}, 4}, "row");
+  record(all, 9);
+  all.kept(1s, learner, all.take_shipments(1s).back().number,
+           {{first, {}}, {key, {}}});
+  auto missed = [&](boot_time now) {
+    auto found = all.look(now, now - 300ms, [](node_id) { return false; });
+    return std::ranges::count(found, std::vector{learner}, &finding::missed);
+  };
+  SECTION("one that is not there is passed") {
+    CHECK(all.take_gaps().empty());
+    all.written(key, {epoch{5}, 9});
+    CHECK(all.take_gaps().at(0).key == key);
+    return;
+  }
+  all.written(first, {epoch{5}, 4});
+  auto read = all.take_gaps().at(0);
+  for (std::uint64_t number = 10; number <= 1000; ++number)
+    record(all, number);
+  all.written(key, {epoch{5}, 1000});
+  CHECK(missed(2s) == 0);
+  CHECK(all.unkept_bytes() == 0);
+  SECTION("the next one has all until then") {
+    all.fill(read, std::vector<std::string>{"rows"});
+    CHECK(all.take_gaps().at(0).upto == 1000);
+  }
+  SECTION("who lacks what cannot be read is given up") {
+    all.fill(read, std::nullopt);
+    all.add({row::kind::events, first, epoch{5}, 5}, "row");
+    CHECK(missed(5s) == 1);
+    CHECK(all.unkept_bytes() == 0);
+  }
 }
