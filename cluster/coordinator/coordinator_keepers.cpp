@@ -132,10 +132,8 @@ void coordinator::add_learners(builder& b) {
     return away == away_.down.end()
            || b.now - away->second < settings_.keeper_replaced_after;
   };
-  auto copies = count_copies(b.map);
-  std::erase_if(copies, [&](auto& one) {
-    return !one.first || slow_keepers_.rests(b.now, one.first);
-  });
+  std::map<node_id, std::size_t> copies; // counted when somebody needs one
+  bool counted = false;
   proto::Keep out;
   for (auto& [id, region] : b.map.regions()) {
     if (!region.settings.durable())
@@ -157,8 +155,17 @@ void coordinator::add_learners(builder& b) {
       });
       bool enough = static_cast<std::size_t>(last) >= region_settings::copies
                     && static_cast<std::size_t>(up) >= least;
-      auto next = *a.keepers;
       auto heir = heirs_.of({id, p});
+      if (enough && nodes.size() == region_settings::copies
+          && !a.keepers->learner && !spreads && !heir)
+        continue;
+      if (!std::exchange(counted, true)) {
+        copies = count_copies(b.map);
+        std::erase_if(copies, [&](auto& one) {
+          return !one.first || slow_keepers_.rests(b.now, one.first);
+        });
+      }
+      auto next = *a.keepers;
       bool spreading = false;
       if (copies.contains(heir) && places.takes(heir, next)) {
         next.learner = heir; // in place of any other, which may be slow
