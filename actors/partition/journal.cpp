@@ -182,18 +182,15 @@ std::shared_ptr<void> journal::await_outlet() {
 void journal::commit(const stream_place* place) {
   if (torn_) // each start would throw as well
     throw std::logic_error{"on_event has thrown, and its caller went on"};
-  if (events_.empty() && !latch_) {
+  // One that has only sent something comes again if it is answered by an error.
+  if (events_.empty()
+      && (!latch_ || (place && !owner_.places().is_done(*place)))) {
     if (commands_)
       commands_->forget();
     passed_places_ = passed_places_ || place;
+    if (latch_)
+      write({});
     return;
-  }
-  // It has only sent something: it comes again if it is answered by an error.
-  if (place && events_.empty() && !owner_.places().is_done(*place)) {
-    if (commands_)
-      commands_->forget();
-    passed_places_ = true;
-    return write({});
   }
   if (commands_)
     if (auto done = commands_->end(owner_.plane().now()))
@@ -448,98 +445,6 @@ void journal::ends() {
     troupe::write(one, *row.mutable_place());
     write(row.SerializeAsString());
   }
-}
-
-bool journal::settled() {
-  std::lock_guard guard{mutex_};
-  tell_settled_ =
-      !held_.empty() || !before_.empty() || releases_ || on_disk_ < number_;
-  return !tell_settled_;
-}
-
-// -- any thread ---------------------------------------------------------------
-
-bool journal::is_crowded() const {
-  return held_count_.load(std::memory_order_relaxed) >= held_max
-         || to_->is_crowded();
-}
-
-void journal::say(held_output&& what) {
-  if (auto* answer = std::get_if<held_answer>(&what); answer && commands_)
-    commands_->heard(*answer->what);
-  std::unique_lock guard{mutex_};
-  held_.emplace_back(said_.load(std::memory_order_acquire), std::move(what));
-  held_count_.store(held_.size() - left_, std::memory_order_relaxed);
-  waits_.store(true, std::memory_order_release);
-  release(std::move(guard));
-}
-
-void journal::say_before(std::function<void()> what) {
-  std::unique_lock guard{mutex_};
-  before_.push_back({number_, std::move(what)});
-  release(std::move(guard));
-}
-
-void journal::kept(std::uint64_t number, caf::execution_unit* ctx) {
-  std::unique_lock guard{mutex_};
-  bool begins = on_disk_ < first_ && number >= first_;
-  on_disk_ = std::max(on_disk_, number); // two threads may tell it
-  if (owns_)
-    free_.store(on_disk_, std::memory_order_release);
-  release(std::move(guard), ctx);
-  if (begins)
-    owner_.has_begun();
-}
-
-void journal::give_up() {
-  std::unique_lock guard{mutex_};
-  on_disk_ = ~std::uint64_t{0}; // nothing waits any more
-  free_.store(on_disk_, std::memory_order_release);
-  release(std::move(guard));
-}
-
-void journal::owns() {
-  std::unique_lock guard{mutex_};
-  owns_ = true;
-  free_.store(on_disk_, std::memory_order_release);
-  release(std::move(guard));
-}
-
-void journal::forget_left() {
-  held_.erase(held_.begin(), held_.nth(std::exchange(left_, 0)));
-  if (held_.empty() && held_.capacity() > held_.static_capacity) {
-    std::destroy_at(&held_); // nothing else brings it back into the journal
-    std::construct_at(&held_);
-  }
-}
-
-// One thread at a time, so that all leaves in its order.
-void journal::release(std::unique_lock<small_mutex> guard,
-                      caf::execution_unit* ctx) {
-  if (releases_)
-    return;
-  releases_ = true;
-  for (;;) {
-    bool early = !before_.empty() && before_.front().number <= free_.load();
-    if (!early && (left_ == held_.size() || held_[left_].number > free_.load()))
-      break;
-    auto next =
-        early ? before_.pop_front().what : std::move(held_[left_++].what);
-    if (left_ * 2 > held_.size())
-      forget_left();
-    guard.unlock();
-    // It ends without the lock: what ends with it may come back here.
-    owner_.let_out(held_output{std::move(next)}, ctx);
-    guard.lock();
-  }
-  releases_ = false;
-  held_count_.store(held_.size() - left_, std::memory_order_relaxed);
-  waits_.store(!held_.empty(), std::memory_order_release);
-  bool tell = held_.empty() && before_.empty() && on_disk_ >= said_.load()
-              && std::exchange(tell_settled_, false);
-  guard.unlock();
-  if (tell)
-    owner_.finish_soon();
 }
 
 } // namespace troupe::keep

@@ -71,8 +71,7 @@ void node_core::receive(boot_time now, node_id from, frame_kind kind,
                    "elected it run on earlier copies of their data directories",
              "stop all nodes, and go on from this node's directory with "
              "troupectl raft recover DIR; or give up what only it has, and "
-             "start "
-             "it with an empty one"}});
+             "start it with an empty one"}});
       // The voter's ticks may be longer or shorter than this node's.
       if (auto* vote = std::get_if<raft::vote_reply>(&message->body);
           vote && m.vote_reply().leader_ack_age_us() > 0)

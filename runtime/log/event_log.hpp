@@ -66,7 +66,7 @@ public:
   keep::row_name last(partition_key key) const;
 
   const recovery_report& report() const { return log_.report(); }
-  bool found_no_room() const { return log_.found_no_room() && !unreadable_; }
+  bool found_no_room() const { return log_.found_no_room(); }
   const std::string& directory() const { return directory_; }
   std::size_t files() const { return log_.segments(); }
 
@@ -115,7 +115,6 @@ private:
   std::deque<partition_key> to_copy_;           // out of the oldest file
   std::optional<gathering> gathered_;           // the next of them
   std::optional<keep::state_in_pieces> copied_; // to the end of the log
-  bool unreadable_ = false;                     // one of them was
   std::deque<std::uint64_t> used_; // bytes of use when each file began
   std::uint64_t written_ = 0;
   std::uint64_t look_at_ = 0; // once so much is written

@@ -156,10 +156,8 @@ result<bool> event_log::clean(bool needs_room) {
     to_copy_.assign(keys.begin(), keys.end());
   }
   std::string rows;
-  if (auto read = copy_some(rows); !read) {
-    unreadable_ = true;
+  if (auto read = copy_some(rows); !read)
     return read.error();
-  }
   if (rows.empty())
     return true;
   auto written = append(rows);

@@ -20,6 +20,12 @@ static boot_time batch_interval(std::size_t rows) {
   return std::min<boot_time>(1400us, 12us * rows / processors);
 }
 
+// Then nothing was written. The log says that of its last append, also when a
+// read has failed since.
+static bool lacks_room(const disk::event_log& log, const disk::refusal& why) {
+  return why.code == disk::errc::no_space && log.found_no_room();
+}
+
 row_writer::row_writer(std::unique_ptr<disk::event_log> log,
                        std::function<void(const disk::refusal&)> failed,
                        std::function<void(boot_time, std::size_t)> written)
@@ -85,7 +91,7 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
     writes_.ended();
     if (written)
       written_(boot_now() - began_, all.size());
-    refused_ = !written && events_->found_no_room();
+    refused_ = !written && lacks_room(*events_, written.error());
     if (!refused_)
       return written;
     full_ = true;
@@ -136,7 +142,8 @@ void row_writer::run() {
       continue; // to write that
     look_for_room();
     auto cleaned = written ? events_->clean(full_) : disk::result<bool>{false};
-    if (written && (refused_ = !cleaned && events_->found_no_room())) {
+    if (written
+        && (refused_ = !cleaned && lacks_room(*events_, cleaned.error()))) {
       full_ = true;
       cleaned = false;
     }
