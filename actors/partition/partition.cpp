@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <exception>
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
@@ -25,8 +24,9 @@ partition::partition(caf::actor_config& cfg, partition_context context)
   set_default_handler(no_handler);
   set_exception_handler(
       [](caf::scheduled_actor*, std::exception_ptr& x) { return error_of(x); });
-  // A plain message of ours that could not be taken is no reason to die.
-  set_error_handler([](caf::scheduled_actor*, caf::error&) {});
+  set_error_handler([](caf::scheduled_actor* self, caf::error& why) {
+    static_cast<partition*>(self)->on_error(why);
+  });
 }
 
 partition::~partition() = default;
@@ -153,19 +153,6 @@ bool partition::end_request(const caf::actor_control_block* source,
   if (ended.last)
     enqueue(to_element({partition_control::kind::answered, {}}), nullptr);
   return ended.found;
-}
-
-// It may be that who asked has been told: an actor that has ended refuses what
-// is handed on to it. Where an exception has broken a promise nobody was. What
-// this actor still owes when it ends by itself is answered by `cleanup`.
-void partition::nobody_answers(const caf::actor_control_block* source,
-                               caf::message_id mid) {
-  if (getf(is_shutting_down_flag))
-    return;
-  caf::strong_actor_ptr asker;
-  if (end_request(source, mid, nullptr, &asker) && handling_now() == this
-      && std::uncaught_exceptions() > 0)
-    aside_.own().broken.push_back({std::move(asker), mid, {}});
 }
 
 std::vector<std::uint64_t>

@@ -72,8 +72,9 @@ public:
 
   /// Called before the first message, after `on_load`. No message begins before
   /// the answers that it awaits (`request(...).await`) are there. If it throws,
-  /// the start has failed, and the next one has the same state; if the handler
-  /// of such an answer does, it is called again a second later.
+  /// the start has failed, and the next one has the same state. If the handler
+  /// of such an answer does, or the request fails and has no handler of errors,
+  /// it is called again a second later.
   void on_start(std::function<void(troupe::epoch)> hook);
   /// Called when the actor is about to save and stop, its requests answered;
   /// not if its start is not over. If it throws, see `on_save`.
@@ -309,7 +310,7 @@ private:
     std::uint32_t callbacks = 0;          // of `when_kept`, still to come
     bool calls_back = false;              // one of them runs
     bool stopped = false;                 // `stop` has been called
-    bool unstarted = false;               // it goes on, and `start` has thrown
+    bool unstarted = false;               // `start` has failed, and comes again
     bool overdue = false; // to stop, and waits for its events alone
   };
   struct collector;
@@ -357,8 +358,8 @@ private:
   void on_begin();
   void on_follow(const std::function<void()>& what);
   void leave_standby(bool behind);
-  void begin_again_later();
-  void on_begin_again();
+  void start_later();
+  void start_again();
   void begun_if_answered();
   void look_at_keys();
   /// It has no more than its hooks to see to.
@@ -377,7 +378,8 @@ private:
   void could_not_save(const char* hook);
   void on_save_again();
   void on_go_on();
-  void start_while_running();
+  void on_error(const caf::error& why);
+  caf::error for_open(const ledger::request& what, const caf::error& why);
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
                      const caf::actor_control_block* source);
   void tell_failure(std::string where, const caf::error& why) const;

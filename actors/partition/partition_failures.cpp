@@ -65,34 +65,84 @@ void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
         told.push_back({std::move(asker), mid, {}});
     }
   }
-  answer(told, may_speak() ? why : make_error(errc::outcome_unknown));
+  if (!may_speak())
+    return answer(told, make_error(errc::outcome_unknown));
+  for (auto& one : told) { // a refusal would say that nothing was done
+    bool is_earlier = one.source.get() != source || one.mid != mid;
+    bool refuses = is_earlier && code_of(why) != errc::handler_failed;
+    answer({one}, refuses ? for_open(one, why) : why);
+  }
+}
+
+// For a request whose handler has returned: what that recorded stays. A
+// stream's message may be the cause, and must not come again without end.
+caf::error partition::for_open(const ledger::request& what,
+                               const caf::error& why) {
+  bool is_fed = has_places() && places().is_open(what.source.get(), what.mid);
+  return region_->durable && !is_fed
+             ? make_error(errc::outcome_unknown, words_for(why))
+             : why;
+}
+
+// Who asked is told after this message: an actor that has ended refuses by
+// itself what is handed on to it, and that comes first. What this actor still
+// owes when it ends is answered by `cleanup`.
+void partition::nobody_answers(const caf::actor_control_block* source,
+                               caf::message_id mid) {
+  if (getf(is_shutting_down_flag))
+    return;
+  if (handling_now() == this && std::uncaught_exceptions() > 0) {
+    if (caf::strong_actor_ptr asker; end_request(source, mid, nullptr, &asker))
+      aside_.own().broken.push_back({std::move(asker), mid, {}});
+    return;
+  }
+  auto tell = [this, source, mid] {
+    ledger::request open{{}, mid, {}};
+    if (!end_request(source, mid, nullptr, &open.source))
+      return;
+    auto why =
+        make_error(may_speak() ? errc::handler_failed : errc::outcome_unknown,
+                   "the partition's promise was dropped without an answer");
+    answer({open}, for_open(open, why));
+  };
+  enqueue(to_element({partition_control::kind::answered, {}, tell}), nullptr);
+}
+
+// Of a request that has no handler for it, or of a plain message that could not
+// be taken: neither is a reason to die.
+void partition::on_error(const caf::error& why) {
+  auto* x = current_mailbox_element();
+  if (!x || !x->mid.is_response())
+    return;
+  tell_failure("a request without a handler of errors", why);
+  if (phase_ == phase::starting)
+    start_later();
 }
 
 // -- a start ------------------------------------------------------------------
 
-// The handler of an answer that on_start awaited has thrown.
-void partition::begin_again_later() {
-  if (phase_ != phase::starting)
-    return;
-  awaited_responses_.clear();
+// on_start has thrown, or what it awaited has failed.
+void partition::start_later() {
+  if (phase_ == phase::starting)
+    awaited_responses_.clear();
+  aside_.own().unstarted = true;
   delayed_send(this, pause,
                partition_control{partition_control::kind::begin_again, {}});
 }
 
-void partition::on_begin_again() {
-  if (phase_ == phase::running && aside_->unstarted)
-    return start_while_running();
-  if (phase_ != phase::starting)
-    return;
+// Its state may be here alone, so it does not end if the hook throws.
+void partition::start_again() {
   handling_scope scope{this};
+  aside_->unstarted = false;
   try {
-    aside_->start(epoch_);
+    if (aside_->start)
+      aside_->start(epoch_);
     commit();
   } catch (...) {
     if (must_end())
       throw;
     tell_failure("on_start", error_of(std::current_exception()));
-    return begin_again_later();
+    return start_later();
   }
   begun_if_answered();
 }
@@ -132,27 +182,9 @@ void partition::on_go_on() {
   aside_->stopped = aside_->overdue = false;
   if (region_->durable)
     aside_->events->goes_on();
-  start_while_running();
+  start_again();
   plane().report({partition_report::kind::started, key_, epoch_});
   look_at_keys();
-}
-
-// Its state is here alone, so it does not end if the hook throws.
-void partition::start_while_running() {
-  handling_scope scope{this};
-  aside_->unstarted = false;
-  try {
-    if (aside_->start)
-      aside_->start(epoch_);
-    commit();
-  } catch (...) {
-    if (must_end())
-      throw;
-    tell_failure("on_start", error_of(std::current_exception()));
-    aside_->unstarted = true;
-    delayed_send(this, pause,
-                 partition_control{partition_control::kind::begin_again, {}});
-  }
 }
 
 } // namespace troupe

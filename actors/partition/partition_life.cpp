@@ -43,7 +43,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     on_begin();
     break;
   case kind::begin_again:
-    on_begin_again();
+    if (aside_->unstarted
+        && (phase_ == phase::starting || phase_ == phase::running))
+      start_again();
     break;
   case kind::marker:
     on_marker();
@@ -64,6 +66,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     finish_if_idle();
     break;
   case kind::answered:
+    if (what.call)
+      what.call();
     finish_if_idle();
     break;
   case kind::fence:
@@ -113,7 +117,8 @@ void partition::on_begin() {
 // What on_start awaits belongs to the start: until that is there, no message
 // begins, and the state that it started from is still the newest.
 void partition::begun_if_answered() {
-  if (phase_ != phase::starting || !awaited_responses_.empty())
+  if (phase_ != phase::starting || !awaited_responses_.empty()
+      || (aside_ && aside_->unstarted))
     return;
   phase_ = phase::running;
   if (!aside_)
@@ -316,14 +321,8 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   plane.close(key_, epoch_); // what comes now is parked
   collect_mailbox(reason);
   auto why = make_error(errc::handler_failed, text);
-  // What others have recorded stays. A stream's message may be the cause, and
-  // must not come again without end.
-  auto unknown =
-      make_error(errc::outcome_unknown, "the partition ended: " + text);
-  for (auto& one : owed_.take_open()) {
-    bool is_fed = has_places() && places().is_open(one.source.get(), one.mid);
-    answer({one}, region_->durable && !is_fed ? unknown : why);
-  }
+  for (auto& one : owed_.take_open())
+    answer({one}, for_open(one, why));
   if (aside_)
     answer(std::exchange(aside_->broken, {}), why);
   bool stopped = std::exchange(phase_, phase::done) == phase::returning;

@@ -226,7 +226,8 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
     if (region_->on_exception == exception_policy::restart || must_end())
       throw;
     answer_thrown(x, mid, nullptr);
-    begin_again_later();
+    if (phase_ == phase::starting)
+      start_later();
   }
   finish_if_idle();
   return result;

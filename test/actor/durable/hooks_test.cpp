@@ -264,3 +264,31 @@ TEST_CASE("hooks: who waits while another message ends the actor is not told "
   CHECK(waits.code() == errc::outcome_unknown);
   CHECK(ask(bank, 0, "alice") == 5);
 }
+
+TEST_CASE("hooks: a request that has recorded something is not refused for a "
+          "full disk later",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto other = c.spawn_region("other", account, {.partitions = 1});
+  c.settle();
+  auto bank = c.spawn_region(
+      "bank",
+      [&, router = other.router(0)](bank_partition* self) {
+        caf::message_handler twice{[=, &c](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          c.fill_disk(0, true);
+          auto promise = self->make_response_promise();
+          self->request(router, 1s, who, Total{})
+              .then([=](const Total& x) mutable {
+                self->persist(who, add(cents));
+                promise.deliver(x);
+              });
+          return promise;
+        }};
+        return caf::behavior{twice.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  CHECK(bank.request(0, "alice", 5).code() == errc::outcome_unknown);
+  CHECK(ask(bank, 0, "alice") == 5);
+}

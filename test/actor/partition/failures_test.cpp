@@ -344,3 +344,51 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.on(1).reports == lines{"started 5", "unsaved 5", "started 7"});
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
+
+TEST_CASE("partition: who waits for a promise that is dropped is told",
+          "[actor][partition]") {
+  world w{2};
+  auto silent = w.sys->spawn(hesitant);
+  w.clients.push_back(silent);
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    return {[=](const std::string& key, int) {
+      auto promise = self->make_response_promise();
+      self->request(silent, 1s, key).then([=](int x) mutable {
+        promise.deliver(x);
+      });
+      return caf::delegated<int>{};
+    }};
+  });
+  w.ask(GENERATE(1u, 2u), std::string{"a"}, 1);
+  w.run();
+  w.pass(2s);
+  w.run();
+  CHECK(w.answers == lines{"error handler_failed"});
+  REQUIRE(w.on(1).failures.size() == 1);
+  CHECK_THAT(w.on(1).failures[0], Catch::Contains("request_timeout"));
+}
+
+TEST_CASE("partition: no message begins when what on_start awaited has failed",
+          "[actor][partition]") {
+  world w;
+  auto store = w.sys->spawn(hesitant);
+  w.clients.push_back(store);
+  int loaded = 0;
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_start([&, self](epoch) {
+      self->request(store, 5s, std::string{"all"}).await([&](int x) {
+        loaded = x;
+      });
+    });
+    return {[&](const std::string&, int) { return loaded; }};
+  });
+  w.ask(1, std::string{"a"}, 1);
+  for (auto wait : {5s, 1s}) {
+    w.pass(wait);
+    w.run();
+  }
+  CHECK(w.answers.empty());
+  caf::anon_send(store, 7);
+  w.run();
+  CHECK(w.answers == lines{"7"});
+}
