@@ -112,10 +112,6 @@ void partition::begin() {
   enqueue(to_element({partition_control::kind::begin, {}}), nullptr);
 }
 
-void partition::stop() {
-  enqueue(to_element({partition_control::kind::marker, {}}), nullptr);
-}
-
 void partition::kill() {
   killed_.store(true);
   enqueue(to_element({partition_control::kind::kill, {}}), nullptr);

@@ -33,9 +33,10 @@ namespace troupe {
 /// Exactly one node runs the partition at a time. When it moves, the actor
 /// works up its mailbox, answers its open requests, saves its state and quits;
 /// on the next node another one starts with that state before its first
-/// message. If it ends in another way (it quits, its node is lost), nothing is
-/// saved, and the next one starts empty; in a durable region it starts from all
-/// that was acknowledged.
+/// message, and gets those that had not begun within `stop_deadline`. If it
+/// ends in another way (it quits, its node is lost), nothing is saved, and the
+/// next one starts empty; in a durable region it starts from all that was
+/// acknowledged.
 ///
 /// Errors: what a handler throws is the answer to its request, `handler_failed`
 ///         with the text, and what it did before stays done; the same for the
@@ -302,6 +303,7 @@ private:
     std::unique_ptr<keep::journal> events;
     std::unique_ptr<troupe::places> places;
     std::unique_ptr<listening> keys;
+    std::unique_ptr<normal_queue::cache_type> put_off; // out of the mailbox
     const stream_place* place = nullptr; // of the message that is handled
     std::uint32_t outgoing = 0;          // to outlets, by that message
     partition_state state; // the last owner's until it has begun, then its own
@@ -367,7 +369,14 @@ private:
     return phase_ == phase::fresh
            || (phase_ == phase::starting && awaited_responses_.empty());
   }
-  void on_marker();
+  boot_time time_left() const;
+  bool begins_no_more() const {
+    return last_ms_.load(std::memory_order_relaxed) != 0
+           && time_left() <= boot_time{0};
+  }
+  void put_off_unbegun();
+  void take_up_unbegun();
+  void on_marker(int turns);
   void on_deadline();
   void on_kill();
   void on_fence(const fence& f);
@@ -414,6 +423,8 @@ private:
   rare<aside> aside_;
   std::atomic<std::uint64_t> payload_here_{0}; // of messages that wait
   std::atomic<std::uint32_t> done_here_{0};
+  // It is to stop, and begins no more then: see `time_left`. 0: it is not.
+  std::atomic<std::uint32_t> last_ms_{0};
   phase phase_ = phase::fresh;
   std::atomic<bool> killed_{false};
   std::atomic<bool> gone_{false};

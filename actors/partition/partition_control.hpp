@@ -31,6 +31,7 @@ struct partition_control {
   kind what{};
   troupe::fence asked{};
   std::function<void()> call{};
+  int turns = 0; // that the marker has let others go first
 };
 
 } // namespace troupe

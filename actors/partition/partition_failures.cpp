@@ -178,6 +178,8 @@ void partition::on_go_on() {
   if (phase_ != phase::closing)
     return;
   phase_ = phase::running;
+  last_ms_ = 0;
+  take_up_unbegun();
   owed_.wait_for_last(false);
   aside_->stopped = aside_->overdue = false;
   if (region_->durable)

@@ -1,6 +1,9 @@
 // The life of a partition: begin, stop, save, kill, end.
 #include <troupe/actors/partition/partition.hpp>
 
+#include <algorithm>
+#include <chrono>
+
 #include <caf/actor_system.hpp>
 #include <caf/detail/sync_request_bouncer.hpp>
 
@@ -36,7 +39,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   if (what.what == kind::kept && phase_ == phase::fresh)
     return invoke_message_result::skipped;
   // What was skipped before it stays in front of it.
-  if (what.what == kind::fence && !get_normal_queue().cache().empty())
+  if (what.what == kind::fence
+      && (!get_normal_queue().cache().empty() || (aside_ && aside_->put_off)))
     return invoke_message_result::skipped;
   switch (what.what) {
   case kind::begin:
@@ -48,7 +52,7 @@ caf::invoke_message_result partition::control(const partition_control& what) {
       start_again();
     break;
   case kind::marker:
-    on_marker();
+    on_marker(what.turns);
     break;
   case kind::deadline:
     on_deadline();
@@ -127,7 +131,55 @@ void partition::begun_if_answered() {
   look_at_keys();
 }
 
-void partition::on_marker() {
+// The clock in 32 bits: the actor has no room for more.
+static std::uint32_t in_ms(boot_time at) {
+  return static_cast<std::uint32_t>(at / std::chrono::milliseconds{1});
+}
+
+// A stop has `stop_deadline` and `move_step` in all, of which the last half
+// step is left for the state.
+void partition::stop() {
+  auto span = std::max<boot_time>(region_->stop_deadline,
+                                  plane().cfg().settings.move_step / 2);
+  last_ms_ = std::max(in_ms(plane().now() + span), 1u);
+  enqueue(to_element({partition_control::kind::marker, {}}), nullptr);
+}
+
+boot_time partition::time_left() const {
+  return std::chrono::milliseconds{static_cast<std::int32_t>(
+      last_ms_.load(std::memory_order_relaxed) - in_ms(plane().now()))};
+}
+
+static bool is_fence(const caf::type_erased_tuple& x) {
+  return x.size() == 1 && x.match_element<partition_control>(0)
+         && x.get_as<partition_control>(0).what
+                == partition_control::kind::fence;
+}
+
+// CAF tries all that was skipped again behind each message. Both may be tens of
+// thousands.
+void partition::put_off_unbegun() {
+  auto& skipped = get_normal_queue().cache();
+  for (auto left = skipped.total_task_size(); left > 0;) {
+    auto one = skipped.next(left);
+    if (!routed(*one) && !is_fence(one->content())) {
+      skipped.push_back(std::move(one));
+      continue;
+    }
+    auto& to = aside_.own().put_off;
+    if (!to)
+      to = std::make_unique<normal_queue::cache_type>(skipped.policy());
+    to->push_back(std::move(one));
+  }
+}
+
+void partition::take_up_unbegun() {
+  if (aside_ && aside_->put_off)
+    get_normal_queue().cache().prepend(*std::exchange(aside_->put_off, {}));
+}
+
+void partition::on_marker(int turns) {
+  constexpr int turns_max = 16; // of what its handlers send to itself
   if (phase_ == phase::starting) {
     awaited_responses_.clear();
     saved_ = true;
@@ -135,6 +187,10 @@ void partition::on_marker() {
   }
   if (phase_ != phase::running)
     return;
+  if (turns < turns_max && !mailbox().empty() && !begins_no_more())
+    return enqueue(
+        to_element({partition_control::kind::marker, {}, {}, turns + 1}),
+        nullptr);
   phase_ = phase::closing;
   // What has been open for that long already may never be answered, unless this
   // actor awaits an answer itself.
@@ -144,9 +200,11 @@ void partition::on_marker() {
     answer(owed_.take_open(now - patience), moved_first());
   owed_.wait_for_last();
   finish_if_idle();
-  if (phase_ == phase::closing)
-    delayed_send(this, region_->stop_deadline,
-                 partition_control{partition_control::kind::deadline, {}});
+  if (phase_ != phase::closing)
+    return;
+  auto left = time_left() + plane().cfg().settings.move_step / 2;
+  delayed_send(this, std::clamp(left, boot_time{0}, region_->stop_deadline),
+               partition_control{partition_control::kind::deadline, {}});
 }
 
 bool partition::awaits_answer() const {
@@ -160,8 +218,8 @@ bool partition::only_settles() const {
 
 // Also where the gate may have closed meanwhile: hooks wait for it.
 void partition::finish_if_idle() {
-  if (phase_ != phase::closing)
-    return;
+  if (phase_ != phase::closing || getf(is_shutting_down_flag))
+    return; // of one that has quit nothing is saved
   bool is_late = region_->durable && aside_->overdue;
   if ((!is_late && (owed_.open() > 0 || awaits_answer())) || unsaved_
       || !is_kept())
@@ -246,6 +304,7 @@ void partition::on_kill() {
 
 void partition::give_back_rest() {
   phase_ = phase::returning;
+  take_up_unbegun();
   enqueue(to_element({partition_control::kind::end, {}}), nullptr);
 }
 
@@ -303,6 +362,7 @@ void partition::collect_mailbox(const caf::error& reason) {
   if (mailbox().closed())
     return;
   mailbox().close();
+  take_up_unbegun();
   get_normal_queue().flush_cache();
   get_urgent_queue().flush_cache();
   collector f{*this, caf::detail::sync_request_bouncer{reason}};

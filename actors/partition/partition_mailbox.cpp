@@ -182,6 +182,8 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
 caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
   auto result = consume_one(x);
   if (result == caf::invoke_message_result::consumed) {
+    if (begins_no_more() && !ending())
+      put_off_unbegun();
     get_urgent_queue().flush_cache();
     get_normal_queue().flush_cache();
   }
@@ -241,7 +243,7 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
     aside_.own().left.emplace_back(rebuild(x));
     return invoke_message_result::consumed;
   }
-  if (waits_to_begin() || must_wait())
+  if (waits_to_begin() || begins_no_more() || must_wait())
     return invoke_message_result::skipped;
   auto& plane = this->plane();
   handling_scope scope{this};

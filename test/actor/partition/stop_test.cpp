@@ -226,3 +226,95 @@ TEST_CASE("partition: while it awaits an answer itself, nobody is answered "
   CHECK(w.answers == lines{"3"});
   CHECK(w.on(1).reports == lines{"started 5", "stopped 5"});
 }
+
+TEST_CASE("partition: what has not begun at the stop deadline is the next "
+          "owner's, in its order",
+          "[actor][partition]") {
+  lines log;
+  world w{2};
+  auto slow = [&](partition* self) -> caf::behavior {
+    self->on_save([] { return std::string{"saved"}; });
+    return {[&](const std::string&, int x) {
+      log.push_back("5:" + std::to_string(x));
+      w.now += w.settings.stop_deadline / 2;
+    }};
+  };
+  w.place(1, epoch{5}, slow);
+  auto from = GENERATE(1u, 2u);
+  for (int i = 1; i <= 4; ++i)
+    w.tell(from, std::string{"a"}, i);
+  while (w.deliver_one(2, 1))
+    ;
+  w.pause(1, epoch{5});
+  w.tell(from, std::string{"a"}, 5);
+  w.run();
+  CHECK(w.on(1).saved == "saved");
+  w.place(2, epoch{6}, recorder(log));
+  w.run();
+  CHECK(log == lines{"5:1", "5:2", "6:3", "6:4", "6:5"});
+}
+
+TEST_CASE("partition: what its handlers send to itself is handled before it "
+          "saves, but not without end",
+          "[actor][partition]") {
+  world w;
+  int steps = 0, wanted = GENERATE(3, 1'000'000);
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([&] { return std::to_string(steps); });
+    return {[self](const std::string&, int x) { self->send(self, x); },
+            [&, self](int left) {
+              ++steps;
+              if (left > 1)
+                self->send(self, left - 1);
+            }};
+  });
+  w.tell(1, std::string{"a"}, wanted);
+  w.pause(1, epoch{5});
+  w.run();
+  CHECK(w.on(1).saved == std::to_string(std::min(wanted, 16)));
+}
+
+TEST_CASE("partition: what has not begun is its own again if it has to stay",
+          "[actor][partition]") {
+  world w;
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([]() -> std::string { throw std::runtime_error{"no"}; });
+    return {[&](const std::string&, int x) {
+      w.now += w.settings.stop_deadline;
+      w.answers.push_back(std::to_string(x));
+    }};
+  });
+  for (int i = 1; i <= 3; ++i)
+    w.tell(1, std::string{"a"}, i);
+  w.pause(1, epoch{5});
+  w.run();
+  CHECK(w.answers == lines{"1"});
+  w.on(1).actors[epoch{7}] = w.on(1).actors[epoch{5}];
+  REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
+  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+  w.run();
+  CHECK(w.answers == lines{"1", "2", "3"});
+}
+
+TEST_CASE(
+    "partition: nothing is saved of one that quits while it waits to stop",
+    "[actor][partition]") {
+  world w;
+  auto store = w.sys->spawn(hesitant);
+  w.clients.push_back(store);
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([] { return std::string{"wrong"}; });
+    return {[=](const std::string& key, int) {
+      self->request(store, caf::infinite, key).then([self](int) {
+        self->quit(make_error(errc::conflict, "fenced"));
+      });
+    }};
+  });
+  w.tell(1, std::string{"a"}, 1);
+  w.pause(1, epoch{5});
+  w.run();
+  caf::anon_send(store, 1);
+  w.run();
+  CHECK(w.on(1).saved.empty());
+  CHECK(w.on(1).reports == lines{"started 5", "failed 5: fenced"});
+}
