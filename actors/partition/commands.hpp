@@ -41,6 +41,7 @@ public:
 
   /// A message begins. If it has taken effect already, what it was answered.
   std::optional<caf::message> begin(const caf::mailbox_element& what);
+  bool has_begun() const { return now_.has_value(); }
   /// An answer is on its way out.
   void heard(const caf::mailbox_element& answer);
   /// The message is done, and has recorded events: what goes into their row, if

@@ -56,6 +56,7 @@ private:
 struct held_message { // to a partition
   region_plane* to;
   partition_id partition;
+  bool acted; // see envelope
   caf::mailbox_element_ptr what;
   std::vector<std::uint64_t> path;
 };

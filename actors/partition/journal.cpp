@@ -172,6 +172,10 @@ journal::known_answer(const caf::mailbox_element& what) {
   return commands_ ? commands_->begin(what) : std::nullopt;
 }
 
+bool journal::is_empty_command() const {
+  return commands_ && events_.empty() && commands_->has_begun();
+}
+
 std::shared_ptr<void> journal::await_outlet() {
   if (!latch_)
     latch_ = std::make_shared<latch>(caf::weak_actor_ptr{owner_.ctrl()});
@@ -205,7 +209,8 @@ void journal::commit(const stream_place* place) {
   events_.clear();
 }
 
-bool journal::undo() {
+bool journal::undo(const caf::actor_control_block* source,
+                   caf::message_id mid) {
   if (undone_)
     return true;
   if (commands_)
@@ -231,11 +236,21 @@ bool journal::undo() {
     for (; !held_.empty() && held_.back().number > number_; held_.pop_back())
       unsaid.push_back(std::move(held_.back().what));
   }
+  auto opens = [&](const caf::strong_actor_ptr& to, caf::message_id asked) {
+    bool same = source && to.get() == source && asked == mid;
+    if (same)
+      owner_.owed_.begin(to, mid);
+    return same;
+  };
   for (auto& one : unsaid)
-    if (auto* answer = std::get_if<held_answer>(&one))
-      reply_gate::send(owner_.ctrl(), std::move(answer->what), false, nullptr);
-    else if (auto* bytes = std::get_if<held_bytes>(&one))
-      reply_gate::send(owner_, *bytes, false);
+    if (auto* answer = std::get_if<held_answer>(&one)) {
+      if (!opens(answer->what->sender, answer->what->mid))
+        reply_gate::send(owner_.ctrl(), std::move(answer->what), false,
+                         nullptr);
+    } else if (auto* bytes = std::get_if<held_bytes>(&one)) {
+      if (!opens(bytes->to, bytes->asked))
+        reply_gate::send(owner_, *bytes, false);
+    }
   return true;
 }
 

@@ -64,14 +64,17 @@ public:
   bool has_commands() const { return commands_ != nullptr; }
   /// A message begins. If it has taken effect already, what it was answered.
   std::optional<caf::message> known_answer(const caf::mailbox_element& what);
+  /// It is a command that would take effect once, but has recorded nothing.
+  bool is_empty_command() const;
   /// Applies the event, and records it with the others of the same message.
   void record(const std::string& key, const google::protobuf::Message& event);
   /// The message is done: its events are written, all or none, with its place
   /// if a stream brought it.
   void commit(const stream_place* place = nullptr);
   /// It failed: they are not, and what was said since the first one is not
-  /// said. False: there were none, now or before.
-  bool undo();
+  /// said. If that has the answer to this request, it is open again. False:
+  /// there were none, now or before.
+  bool undo(const caf::actor_control_block* source, caf::message_id mid);
   /// The message that is handled sends something out of the cluster: its events
   /// are not written before the last of these ends. So it takes effect as often
   /// as that gets there.

@@ -74,8 +74,8 @@ void partition::deliver(envelope&& msg, caf::execution_unit* ctx) {
       ours && element->sender && remote_sender::of(element->sender);
   if (msg.path.size() == 1)
     msg.path.clear(); // goes without saying
-  message_extra extra{std::move(msg.path), msg.expires, handed_on, 0,
-                      std::move(msg.place)};
+  message_extra extra{std::move(msg.path), msg.expires, handed_on,
+                      msg.acted,           0,           std::move(msg.place)};
   if (auto* wire = exactly<wire_element>(*element)) {
     wire->extra = std::move(extra);
   } else {
@@ -89,7 +89,7 @@ void partition::deliver(envelope&& msg, caf::execution_unit* ctx) {
 
 void partition::enqueue_large(caf::mailbox_element_ptr element,
                               std::size_t payload, caf::execution_unit* ctx) {
-  message_extra extra{{}, boot_time{0}, false, payload, {}};
+  message_extra extra{{}, boot_time{0}, false, false, payload, {}};
   enqueue_counted(caf::mailbox_element_ptr{new extended_element{
                       std::move(element), std::move(extra)}},
                   true, ctx);

@@ -344,7 +344,10 @@ private:
   void on_kept(const std::function<void()>& f);
   /// A handler has thrown behind an event: what the actor has is not what is
   /// kept, so it must end.
-  bool must_end() { return region_->durable && aside_->events->undo(); }
+  bool must_end(const caf::actor_control_block* source = nullptr,
+                caf::message_id mid = {}) {
+    return region_->durable && aside_->events->undo(source, mid);
+  }
   /// All that it recorded is kept and said; else it hears when it is.
   bool is_kept() {
     return !region_->durable

@@ -272,11 +272,18 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
     try {
       if (!(extra && was_done(x, *extra)) && !answer_again(x))
         result = handle(x);
+      if (region_->durable && x.stages.size() < 2
+          && aside_->events->is_empty_command() && owed_.has(source, mid))
+        tell_failure("once",
+                     make_error(errc::handler_failed,
+                                "a command is left to a promise: what is "
+                                "recorded for it later may take effect twice"));
       commit();
       if (place() && !mid.is_request())
         places().answered(source, mid, false);
     } catch (...) {
-      if (region_->on_exception == exception_policy::restart || must_end()) {
+      if (must_end(source, mid)
+          || region_->on_exception == exception_policy::restart) {
         plane.counters().processed.add(1);
         done_for(ours ? node_start{} : from, bytes);
         if (caf::strong_actor_ptr asker;
@@ -438,6 +445,7 @@ envelope partition::rebuild(caf::mailbox_element& x) {
     out.path = std::move(extra->path);
     out.expires = extra->expires;
     handed_on = extra->handed_on;
+    out.acted = extra->acted;
     out.place = std::move(extra->place);
   }
   auto sender = std::move(x.sender);

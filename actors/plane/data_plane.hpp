@@ -327,20 +327,20 @@ private:
     return at.requests.find(sequence_of(request));
   }
   std::optional<open_request> take_asker(const envelope& msg, slot& at);
-  std::vector<std::uint64_t> take_over(caf::mailbox_element& what);
+  std::vector<std::uint64_t> take_over(caf::mailbox_element& what, bool& acted);
   bool enter(slot& at, caf::mailbox_element_ptr& what,
              caf::execution_unit* ctx);
   errc accept_locked(region_plane& to, partition_id p,
                      caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,
                      boot_time expires, overload keeps,
-                     std::vector<std::uint64_t>* path = nullptr,
+                     keep::held_message* held = nullptr,
                      rare<stream_place> place = {});
   void wait_for_owner(region_plane& region, partition_id p, slot& at,
                       node_id from, envelope& msg);
   void tell(const caf::strong_actor_ptr& source, caf::message_id mid,
-            caf::error why);
+            caf::error why, bool acted = false);
   errc refuse(caf::mailbox_element& what, const region_plane& region, errc code,
-              std::string detail);
+              std::string detail, bool acted = false);
   errc refuse_key(caf::mailbox_element& what, const region_plane& region,
                   std::size_t bytes);
   void refuse(env& here, envelope& msg, errc code);

@@ -86,6 +86,7 @@ bool data_plane::name_asker(envelope& msg, const region_plane& region,
       element.mid = who->mid;
     if (who->stages)
       element.stages = std::move(*who->stages);
+    msg.acted = who->acted;
     msg.request = msg.sender = 0;
   }
   return true;
@@ -118,8 +119,8 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
   }
   if (fresh) {
     if (element.mid.is_request()) {
-      open_request open{
-          element.sender, element.mid, {}, owner, at.core.out().started(), e};
+      open_request open{element.sender,          element.mid, {},       owner,
+                        at.core.out().started(), e,           msg.acted};
       if (!element.stages.empty())
         open.stages = std::move(element.stages);
       auto seq = at.requests.add(std::move(open));

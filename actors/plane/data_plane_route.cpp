@@ -87,16 +87,18 @@ errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
 }
 
 // A partition that hands a message on to another one is done with it. Returns
-// the nodes that the message passed.
-std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what) {
+// the nodes that the message passed; `acted` is as in an envelope.
+std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what,
+                                                 bool& acted) {
   auto& stages = what.stages;
   if (stages.size() < 2 || !exactly<reply_gate>(*stages.back()->get()))
     return {};
   stages.pop_back();
   auto previous = voucher::redeem(std::move(stages.back()));
   stages.pop_back();
-  return static_cast<partition*>(previous->get())
-      ->handed_on(what.sender, what.mid);
+  auto* by = static_cast<partition*>(previous->get());
+  acted = by->region_->durable;
+  return by->handed_on(what.sender, what.mid);
 }
 
 errc data_plane::accept_at(region_plane& to, partition_id p,
@@ -111,9 +113,10 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
   if (by && by->holds()) {
-    auto path = take_over(*what);
+    bool acted = false;
+    auto path = take_over(*what, acted);
     const_cast<partition*>(by)->say(
-        keep::held_message{&to, p, std::move(what), std::move(path)});
+        keep::held_message{&to, p, acted, std::move(what), std::move(path)});
     return errc::none;
   }
   bool plain = what->stages.empty() && expires == boot_time{0}
@@ -125,12 +128,12 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
 
 void data_plane::accept(keep::held_message&& what) {
   accept_locked(*what.to, what.partition, std::move(what.what), nullptr, {},
-                overload::is_told, &what.path);
+                overload::is_told, &what);
 }
 
 void data_plane::refuse(keep::held_message&& what) {
   refuse(*what.what, *what.to, errc::not_owner,
-         "the lease of the partition that sends it is over");
+         "the lease of the partition that sends it is over", what.acted);
 }
 
 // By the slot's door, if that is open, into the mailbox.
@@ -167,20 +170,22 @@ bool data_plane::enter(slot& at, caf::mailbox_element_ptr& what,
 errc data_plane::accept_locked(region_plane& to, partition_id p,
                                caf::mailbox_element_ptr&& what,
                                caf::execution_unit* ctx, boot_time expires,
-                               overload keeps, std::vector<std::uint64_t>* path,
+                               overload keeps, keep::held_message* held,
                                rare<stream_place> place) {
   if (!links_.load(std::memory_order_acquire))
     return refuse(*what, to, errc::wrong_state, "this node is not started");
+  auto& at = to.slots[p];
+  envelope msg;
+  msg.expires = expires;
+  msg.acted = held && held->acted;
+  msg.path = held ? std::move(held->path) : take_over(*what, msg.acted);
   if (auto only = to.only.load(std::memory_order_relaxed);
       only != region_plane::any_partition && only != p)
     return refuse(*what, to, errc::no_owner,
                   "partition " + std::to_string(p)
                       + " is another process's: this one runs "
-                      + std::to_string(only) + " alone");
-  auto& at = to.slots[p];
-  envelope msg;
-  msg.expires = expires;
-  msg.path = path ? std::move(*path) : take_over(*what);
+                      + std::to_string(only) + " alone",
+                  msg.acted);
   if (msg.path.size() > config_.settings.hop_limit)
     return refuse(*what, to, errc::hop_limit,
                   "the message passed " + std::to_string(msg.path.size())
@@ -216,14 +221,16 @@ errc data_plane::accept_locked(region_plane& to, partition_id p,
     }
   }
   if (stopped)
-    return refuse(*msg.element, to, errc::stopping, "this node is stopping");
+    return refuse(*msg.element, to, errc::stopping, "this node is stopping",
+                  msg.acted);
   if (crowded && keeps == overload::is_kept)
     return errc::overloaded;
   if (crowded)
     return refuse(*msg.element, to, errc::overloaded,
                   "region '" + to.name + "', partition " + std::to_string(p)
                       + " has more to do than mailbox_messages_max, "
-                        "mailbox_bytes_max or mailbox_node_bytes_max allow");
+                        "mailbox_bytes_max or mailbox_node_bytes_max allow",
+                  msg.acted);
   return refused;
 }
 
@@ -236,9 +243,15 @@ constexpr std::size_t key_shown_max = 256;
 } // namespace
 
 void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
-                      caf::error why) {
+                      caf::error why, bool acted) {
   if (!source || !mid.is_request())
     return; // who did not ask is told nothing
+  // It would be tried again, as if nothing was done.
+  if (acted && code_of(why) != errc::message_too_large)
+    why = make_error(errc::outcome_unknown,
+                     "a durable partition has handed it on, and then: "
+                         + std::string{to_string(code_of(why))} + ", "
+                         + text_of(why));
   ends_waiting(source, mid);
   source->enqueue(caf::make_mailbox_element(nullptr, mid.response_id(), {},
                                             caf::make_message(std::move(why))),
@@ -246,8 +259,8 @@ void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
 }
 
 errc data_plane::refuse(caf::mailbox_element& what, const region_plane& region,
-                        errc code, std::string detail) {
-  bool forwarded = !take_over(what).empty();
+                        errc code, std::string detail, bool acted) {
+  bool forwarded = !take_over(what, acted).empty();
   if (forwarded && code == errc::not_owner)
     code = errc::outcome_unknown; // its handler began
   counters_.accepted.add(1);
@@ -263,7 +276,7 @@ errc data_plane::refuse(caf::mailbox_element& what, const region_plane& region,
     letter.partition = target.partition;
   }
   letter.type = type_name_of(sys_, content, 1);
-  tell(what.sender, what.mid, make_error(code, std::move(detail)));
+  tell(what.sender, what.mid, make_error(code, std::move(detail)), acted);
   drop(std::move(letter));
   return code;
 }
@@ -294,9 +307,9 @@ void data_plane::refuse(env& here, envelope& msg, errc code) {
                 ? "no majority of the voters is heard: " + where
                 : where);
   if (msg.element->sender) {
-    tell(msg.element->sender, msg.element->mid, std::move(why));
+    tell(msg.element->sender, msg.element->mid, std::move(why), msg.acted);
   } else if (auto who = take_asker(msg, here.at)) {
-    tell(who->source, who->mid, std::move(why));
+    tell(who->source, who->mid, std::move(why), who->acted);
     here.requests.push_back(std::move(*who));
   }
   dropped(here.region.name, here.p, *msg.element, code);

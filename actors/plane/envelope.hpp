@@ -32,6 +32,8 @@ struct envelope {
   std::size_t bytes = element_bytes; // what it counts for in bounded queues
   std::vector<std::uint64_t> path;   // nodes passed; empty: the origin only
   rare<stream_place> place = {};     // none: an actor sent it
+  /// A durable partition has handed it on, and may have recorded something.
+  bool acted = false;
 };
 
 std::string_view key_of(const caf::mailbox_element& x);

@@ -20,12 +20,13 @@ struct message_extra {
   boot_time expires{0}; // when nobody may begin it any more; 0: never
   /// Accepted here, though its sender is elsewhere: a partition handed it on.
   bool handed_on = false;
-  std::size_t large = 0; // see large_payload
+  bool acted = false;            // see envelope
+  std::size_t large = 0;         // see large_payload
   rare<stream_place> place = {}; // none: an actor sent it
 
   bool any() const {
-    return handed_on || large > 0 || !path.empty() || expires != boot_time{0}
-           || place;
+    return handed_on || acted || large > 0 || !path.empty()
+           || expires != boot_time{0} || place;
   }
 };
 

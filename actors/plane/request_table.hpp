@@ -23,6 +23,7 @@ struct open_request {
   node_id owner;
   incarnation owner_started;
   troupe::epoch epoch;
+  bool acted = false; // see envelope
 };
 
 /// The open requests of one router to one partition, by numbers of its own from

@@ -138,7 +138,7 @@ TEST_CASE("durable: what is said behind an event that is undone is not said",
   c.settle();
   CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 1);
   CHECK(bank.request(0, std::string{"alice"}, add(-6)).code()
-        == errc::outcome_unknown);
+        == errc::handler_failed);
   c.settle();
   CHECK(ask(heard, 0, "alice") == 5);
 }

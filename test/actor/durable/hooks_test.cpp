@@ -160,7 +160,7 @@ TEST_CASE("hooks: an event whose on_event has thrown is not kept, though the "
       },
       only_one());
   bank.ask<Total>(0, "alice", add(5));
-  CHECK_FALSE(bank.request(0, "alice", add(-1)).ok());
+  CHECK(bank.request(0, "alice", add(-1)).code() == errc::handler_failed);
   c.settle();
   crash_owner(c, bank);
   CHECK(bank.ask<Total>(0, "alice", add(1)).value() == 6);
@@ -290,5 +290,27 @@ TEST_CASE("hooks: a request that has recorded something is not refused for a "
       only_one());
   c.settle();
   CHECK(bank.request(0, "alice", 5).code() == errc::outcome_unknown);
+  CHECK(ask(bank, 0, "alice") == 5);
+}
+
+TEST_CASE("hooks: a request that was recorded and handed on is not called "
+          "refused",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto never = c.spawn_region("never", account,
+                              {.partitions = 1, .roles = {"of nobody"}});
+  auto bank = c.spawn_region(
+      "bank",
+      [router = never.router(0)](bank_partition* self) {
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return self->delegate(router, who, add(cents));
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  auto handed_on = bank.request(0, "alice", 5);
+  CHECK(handed_on.code() == errc::outcome_unknown);
+  CHECK_THAT(handed_on.error(), Catch::Contains("expired"));
   CHECK(ask(bank, 0, "alice") == 5);
 }

@@ -126,6 +126,28 @@ TEST_CASE("once: a promise is no answer that could be given again",
   CHECK(ask(bank, 0, "al") == 0);
 }
 
+TEST_CASE("once: a command whose events are left to later is named",
+          "[actor][durable][once]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) -> caf::behavior {
+        account_with_ids(self);
+        return {[=](const std::string& who, const Add& what) {
+          auto promise = self->make_response_promise<Total>();
+          self->when_kept([=]() mutable {
+            self->persist(who, what);
+            promise.deliver(total(1));
+          });
+          return promise;
+        }};
+      },
+      two);
+  CHECK(bank.request(0, std::string{"al"}, paid("t", 5)).ok());
+  CHECK_THAT(c.local_events(0).back().cause(),
+             Catch::Contains("may take effect twice"));
+}
+
 TEST_CASE("once: who repeats after an unknown outcome has one effect",
           "[actor][durable][once]") {
   testing::for_each_seed(1, 30, [](std::uint64_t seed) {
