@@ -174,6 +174,7 @@ private:
   void take(node_id from, std::string_view bytes);
   void fill(const gap& what);
   void feed(std::string_view rows);
+  void give_up_slow_followers();
 
   surroundings in_;
   std::atomic<bool> crowded_{false};
@@ -202,6 +203,7 @@ private:
   std::map<partition_key, batch> behind_;       // of first states
   partition_map<caf::strong_actor_ptr> owners_; // that record here
   std::map<partition_key, caf::strong_actor_ptr> followers_; // of others' rows
+  std::size_t fed_ = 0; // bytes, since they were looked at
   copies copies_;
   taker taker_;
   bool opened_ = false; // the coordinator's thread

@@ -102,6 +102,28 @@ void scribe::feed(std::string_view rows) {
     }
   });
   hand_over();
+  if ((fed_ += rows.size()) > in_.unkept_bytes_max / 16)
+    give_up_slow_followers();
+}
+
+// Owners wait for this node's disk, not for its standbys. One that has more to
+// apply than a new one would have to load is replaced.
+void scribe::give_up_slow_followers() {
+  fed_ = 0;
+  auto of = [](auto& one) {
+    return static_cast<partition*>(one.second->get());
+  };
+  std::size_t waits = 0;
+  for (auto& one : followers_)
+    waits += of(one)->backlog();
+  if (waits <= in_.unkept_bytes_max)
+    return;
+  std::erase_if(followers_, [&](auto& one) {
+    if (of(one)->backlog() <= in_.disk.bytes(one.first))
+      return false;
+    of(one)->fall_behind();
+    return true;
+  });
 }
 
 void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {

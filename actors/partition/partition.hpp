@@ -241,7 +241,10 @@ private:
   void begin();       // load, start; the first message of all
   /// Loads what this node keeps, while another one owns the partition.
   void stand_by();
-  void follow(std::string rows);    // that the owner has recorded since
+  void follow(std::string rows); // that the owner has recorded since
+  /// Bytes of such rows that it has yet to apply.
+  std::size_t backlog() const { return aside_->backlog; }
+  void fall_behind();               // it is to apply no more of them
   void take_over(troupe::epoch at); // in place of `begin`
   void stand_down();                // another node will own it
   /// It could not save, and stays the owner: it goes on at this epoch. False:
@@ -309,11 +312,12 @@ private:
     partition_state state; // the last owner's until it has begun, then its own
     fifo<intake<envelope>::parcel> left;  // not begun, in order
     ledger::list<ledger::request> broken; // with the promises of who throws now
-    std::uint32_t callbacks = 0;          // of `when_kept`, still to come
-    bool calls_back = false;              // one of them runs
-    bool stopped = false;                 // `stop` has been called
-    bool unstarted = false;               // `start` has failed, and comes again
-    bool overdue = false; // to stop, and waits for its events alone
+    std::atomic<std::size_t> backlog{0};
+    std::uint32_t callbacks = 0; // of `when_kept`, still to come
+    bool calls_back = false;     // one of them runs
+    bool stopped = false;        // `stop` has been called
+    bool unstarted = false;      // `start` has failed, and comes again
+    bool overdue = false;        // to stop, and waits for its events alone
   };
   struct collector;
   enum class phase : std::uint8_t {

@@ -120,12 +120,21 @@ void partition::stand_by() {
 }
 
 void partition::follow(std::string rows) {
+  aside_->backlog += element_bytes + rows.size();
   enqueue(to_element({partition_control::kind::follow,
                       {},
                       [this, rows = std::move(rows)] {
+                        aside_->backlog -= element_bytes + rows.size();
                         aside_->events->follow(rows);
                       }}),
           nullptr);
+}
+
+void partition::fall_behind() {
+  auto word = to_element(
+      {partition_control::kind::follow, {}, [this] { leave_standby(true); }});
+  word->mid = caf::make_message_id(caf::message_priority::high);
+  enqueue(std::move(word), nullptr);
 }
 
 void partition::take_over(troupe::epoch at) {

@@ -149,3 +149,31 @@ TEST_CASE("standby: one that has died is made again",
   c.settle();
   CHECK(ask(bank, (owner + 1) % 3, "alice") == 5);
 }
+
+TEST_CASE("standby: one that has more to apply than to load is made anew",
+          "[actor][durable][standby]") {
+  testing::cluster_options options;
+  bool has_room = GENERATE(true, false);
+  options.settings.unkept_bytes_max = has_room ? 64u << 20 : 64u << 10;
+  cluster c{3, options};
+  int made = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        ++made;
+        return account(self);
+      },
+      {.partitions = 1, .durability = durability::replicated, .standby = true});
+  bank.ask<Total>(0, "alice", add(5));
+  c.run_for(2s);
+  auto before = made;
+  auto large = add(1);
+  large.set_blob(std::string(100'000, 'x'));
+  bank.ask<Total>(0, "alice", large);
+  c.run_for(2s);
+  CHECK(made - before == (has_room ? 0 : 2));
+  auto owner = *bank.owner(0);
+  c.crash(owner);
+  c.settle();
+  CHECK(ask(bank, (owner + 1) % 3, "alice") == 6);
+}
