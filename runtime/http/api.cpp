@@ -165,6 +165,10 @@ api_verdict api::handle(api_request request, respond done) {
   auto who = admit(*to, args, request);
   if (!who)
     return refuse(who.error(), to->pattern);
+  if (request.is_spare && to->needs == role::send)
+    return refuse({api_errc::too_many_connections,
+                   "this node has no connection left for messages"},
+                  to->pattern);
   api_call call{backend_,
                 limits_,
                 request,

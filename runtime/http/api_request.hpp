@@ -16,6 +16,7 @@ struct api_request {
   std::string address = {}; // of the client, for people
   bool from_here = false;   // it is, or seems to be, a process of this machine
   bool from_page = false;   // a web page may have sent it
+  bool is_spare = false;    // its connection, which is not for messages
 };
 
 } // namespace troupe::http

@@ -56,7 +56,9 @@ connection::~connection() {
 }
 
 bool connection::start() {
-  number_ = core_->enter(weak_from_this());
+  auto [number, is_spare] = core_->enter(weak_from_this());
+  number_ = number;
+  last_ = spare_ = is_spare;
   if (!number_)
     return false;
   error_code ignored;
@@ -379,6 +381,7 @@ void connection::answer() {
   auto& message = parser_->get();
   auto request = with_head(from_, parser_->get());
   request.body = std::move(message.body());
+  request.is_spare = spare_;
   auto verdict = core_->api().handle(std::move(request), answerer());
   route_ = verdict.route;
   // What holds the connection until the reply is the timer.

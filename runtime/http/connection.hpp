@@ -107,6 +107,7 @@ private:
   state state_ = state::idle;
   std::atomic<std::chrono::steady_clock::time_point> idle_since_{}; // 0: busy
   bool last_ = false;     // no request after this one
+  bool spare_ = false;    // see server_core::place
   bool stopping_ = false; // the server
   bool refused_ = false;  // the request, since the server stops
   std::string_view route_;

@@ -13,9 +13,9 @@ namespace troupe::http {
 /// How the HTTP server listens, and what it allows its clients.
 struct http_settings {
   std::string host = "127.0.0.1";
-  std::uint16_t port = 0; // zero: a free one, see http_server::port
-  int threads = 1;        // I/O threads
-  std::size_t connections_max = 1024;
+  std::uint16_t port = 0;             // zero: a free one, see http_server::port
+  int threads = 1;                    // I/O threads
+  std::size_t connections_max = 1024; // and some spare ones: see server_core
   std::size_t header_bytes_max = 256 * 1024; // a key of 64 KiB, encoded, fits
   std::size_t body_bytes_max = 16 * 1024 * 1024;        // of one request
   std::size_t body_bytes_total_max = 256 * 1024 * 1024; // of all at a time

@@ -11,13 +11,14 @@ server_core::server_core(const http_settings& settings, api_backend& backend,
       context_(settings.threads) {
 }
 
-std::uint64_t server_core::enter(std::weak_ptr<connection> x) {
+auto server_core::enter(std::weak_ptr<connection> x) -> place {
   std::lock_guard guard(mutex_);
-  if (connections_.size() >= settings_.connections_max)
-    return 0;
+  auto most = settings_.connections_max;
+  if (connections_.size() >= most + most / 8)
+    return {};
   connections_.emplace(++last_, std::move(x));
   open_.set(static_cast<double>(connections_.size()));
-  return last_;
+  return {last_, connections_.size() > most};
 }
 
 void server_core::leave(std::uint64_t number) {

@@ -38,8 +38,14 @@ public:
 
   // -- the open connections ---------------------------------------------------
 
-  /// The number of the new connection; zero when there are too many.
-  std::uint64_t enter(std::weak_ptr<connection> x);
+  /// Messages that wait for their answers may take all connections. Then an
+  /// eighth more are let in, for probes and operators: one request each, which
+  /// sends no message.
+  struct place {
+    std::uint64_t number = 0; // zero: there are too many
+    bool is_spare = false;
+  };
+  place enter(std::weak_ptr<connection> x);
 
   void leave(std::uint64_t number);
 

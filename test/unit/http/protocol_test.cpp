@@ -369,6 +369,25 @@ TEST_CASE("http: connections are bounded", "[unit][http]") {
   CHECK(second.get("/healthz").status == 200);
 }
 
+TEST_CASE("http: probes get through when all connections are taken",
+          "[unit][http]") {
+  http_settings settings;
+  settings.connections_max = 16;
+  server_fixture f(settings);
+  std::vector<std::unique_ptr<raw_client>> all;
+  while (all.size() < settings.connections_max)
+    REQUIRE(all.emplace_back(std::make_unique<raw_client>(f.port))
+                ->get("/healthz")
+                .status
+            == 200);
+  raw_client probe(f.port);
+  CHECK(probe.get("/healthz").status == 200);
+  CHECK(probe.closed());
+  auto refused =
+      raw_client(f.port).post("/v1/regions/counter/send?key=k", "{}");
+  CHECK(error_of(refused) == "too_many_connections");
+}
+
 TEST_CASE("http: the bodies of all requests together are bounded",
           "[unit][http]") {
   http_settings settings;
