@@ -269,12 +269,13 @@ std::string show_ping(const json& x, double took_ms) {
 std::string show_reply(const json& x, double took_ms) {
   auto out = way_of(x, took_ms) + '\n';
   auto type = text_of(x, "type");
-  if (type.empty())
-    return out;
-  out += printable(type) + '\n';
+  if (!type.empty())
+    out += printable(type) + '\n';
+  if (auto detail = text_of(x, "detail"); !detail.empty())
+    out += printable(detail) + '\n';
   auto& message = member(x, "message");
   if (message.is_null())
-    return out + printable(text_of(x, "detail")) + '\n';
+    return out;
   return out + message.dump(2, ' ', false, json::error_handler_t::replace)
          + '\n';
 }

@@ -236,6 +236,7 @@ struct send_reply {
   partition_id partition = 0;
   troupe::epoch epoch; // zero: not known
   std::vector<std::string> path;
+  std::string detail = {}; // why there is no payload, though an answer came
 };
 
 struct planned_move {

@@ -82,7 +82,7 @@ result<send_request> parse_send(const api_call& call) {
 /// The message is put in as protobuf wrote it, not parsed again.
 api_answer send_answer(const send_reply& x, send_mode mode) {
   std::string message = "null";
-  std::string detail;
+  auto detail = x.detail;
   if (!x.type.empty()) {
     if (auto text = proto_to_json(x.type, x.payload))
       message = std::move(*text);

@@ -7,6 +7,7 @@
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/map/unmet_wishes.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/proto/message.pb.h>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/problems.hpp>
@@ -196,15 +197,13 @@ void http_backend::send(http::send_request request,
         out.epoch = answer.at;
         out.node = path.empty() ? "" : path.back();
         out.path = std::move(path);
-        if (!content.empty()) {
-          auto* reply = as_protobuf(content.content(), 0);
-          if (!reply)
-            return done(
-                http::api_error{http::api_errc::handler_failed,
-                                "the answer is no protobuf message: "
-                                    + to_string(content).substr(0, 200)});
+        if (auto* reply =
+                content.empty() ? nullptr : as_protobuf(content.content(), 0)) {
           out.type = reply->GetTypeName();
           out.payload = reply->SerializeAsString();
+        } else if (!content.empty()) {
+          out.detail = "the answer is no protobuf message: "
+                       + for_people(to_string(content), 200);
         }
         done(std::move(out));
       });

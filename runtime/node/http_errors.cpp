@@ -26,11 +26,11 @@ http::api_errc to_api(errc code) {
     return http::api_errc::deadline;
   case errc::no_owner:
   case errc::quarantined:
-  case errc::moved:
     return http::api_errc::no_owner;
   case errc::no_quorum:
   case errc::not_leader:
     return http::api_errc::no_quorum;
+  case errc::moved: // its handler has run
   case errc::outcome_unknown:
     return http::api_errc::outcome_unknown;
   case errc::stopping:

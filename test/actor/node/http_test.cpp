@@ -8,6 +8,7 @@
 #include <thread>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <google/protobuf/source_context.pb.h>
 #include <nlohmann/json.hpp>
 
 #include <caf/scoped_actor.hpp>
@@ -73,6 +74,42 @@ TEST_CASE("node: a message over HTTP that nobody waits for is refused aloud",
   open.notify_all();
   CHECK(reply["http"] == "429");
   CHECK(reply["error"] == "overloaded");
+}
+
+TEST_CASE("node: HTTP calls no message refused whose handler has run",
+          "[actor][node]") {
+  auto options = with_http("a");
+  options.settings.stop_deadline = 100ms;
+  std::atomic<bool> begun{false};
+  node a{options};
+  a.spawn_region("r", [&](partition* self) -> caf::behavior {
+    auto open = std::make_shared<caf::response_promise>();
+    return {[&, self, open](const std::string& key,
+                            const google::protobuf::SourceContext&) {
+      auto promise = self->make_response_promise();
+      if (key == "now") {
+        promise.deliver(7);
+        return promise;
+      }
+      begun = true;
+      return *open = promise;
+    }};
+  });
+  REQUIRE_FALSE(a.start());
+  REQUIRE(eventually([&] { return post(a, ping)["http"] == "200"; }));
+  constexpr const char* asks = R"({"type":"google.protobuf.SourceContext",)"
+                               R"("message":{},"timeout_ms":60000})";
+  auto number = post(a, "/v1/regions/r/send?key=now", asks);
+  CHECK(number["http"] == "200");
+  CHECK(number["detail"] == "the answer is no protobuf message: (7)");
+  http_reply open;
+  std::jthread client{
+      [&] { open = ask_http(a, "POST", "/v1/regions/r/send?key=k", asks); }};
+  CHECK(eventually([&] { return begun.load(); }));
+  a.stop(node::stop_kind::restart);
+  client.join();
+  CHECK(open.status == "504");
+  CHECK_THAT(open.body, Catch::Contains("moved before"));
 }
 
 TEST_CASE("node: one that was drained says so, and one that left hosts nothing",
