@@ -184,6 +184,9 @@ std::string show_partitions(const json& x, bool colours) {
     if (keepers)
       cells.push_back(
           text_of(p, "keepers")
+          + (p.contains("keepers_left")
+                 ? "; left: " + text_of(p, "keepers_left")
+                 : "")
           + (p.contains("learner") ? "; soon " + text_of(p, "learner") : ""));
     if (wants) {
       cells.push_back(text_of(p, "wants"));

@@ -214,7 +214,7 @@ void wait_for_drain(session& with, const std::string& node) {
     began = began || state == "draining" || state == "drained";
     bool over =
         state == "up" && (began || clock::now() - start > known_everywhere);
-    if (left > 0 && over)
+    if (over)
       throw failure{exit_code::refused,
                     node + " is up, with " + std::to_string(left)
                         + " partitions left",
@@ -232,7 +232,7 @@ void wait_for_drain(session& with, const std::string& node) {
       if (left == 0 && state == "draining")
         with.progress("others copy what " + node + " keeps");
     }
-    return left == 0 && state != "draining";
+    return left == 0 && state != "draining" && state != "up";
   });
   with.progress(node + " is drained");
 }

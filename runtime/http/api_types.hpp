@@ -146,6 +146,7 @@ struct partition_row {
   std::string wants = {};                // the label that its node should have
   std::string unmet = {}; // why its node has not; empty: it has, or soon will
   bool parked = false;    // so it waits
+  std::vector<std::string> keepers_left = {}; // those that are no members now
 };
 
 struct region_view {

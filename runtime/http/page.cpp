@@ -80,13 +80,14 @@ function disks(partitions, nodes) {
   if (!partitions.some(p => p.keepers)) return [];
   const table = make('table'), row = (tag, cells) =>
     table.insertRow().append(...cells.map(t => make(tag, t)));
+  const is_alone = p => p.keepers.length - (p.keepers_left?.length ?? 0) === 1;
   row('th', ['disk of', 'status', 'keeps', 'the only copy of', 'lags in']);
   for (const n of nodes) {
     const kept = partitions.filter(p => p.keepers?.includes(n.name));
     const lags = partitions.filter(p => p.learner === n.name).length;
     if (kept.length || lags)
       row('td', [n.name, n.status, kept.length,
-                 kept.filter(p => p.keepers.length === 1).length, lags]);
+                 kept.filter(is_alone).length, lags]);
   }
   return [table];
 }
@@ -122,6 +123,7 @@ async function draw() {
       x.title = p.stage + ', owner ' + (p.owner || 'none') + ', epoch ' +
         (p.epoch || 'none') + (p.next ? ', moves to ' + p.next : '') +
         (p.keepers ? ', kept by ' + p.keepers.join(' ') : '') +
+        (p.keepers_left ? ', left: ' + p.keepers_left.join(' ') : '') +
         (p.learner ? ', soon by ' + p.learner : '') +
         (p.wants ? ', wants ' + p.wants : '') +
         (p.unmet ? (p.parked ? ', parked: ' : ': ') + p.unmet : '');

@@ -159,6 +159,8 @@ json to_json(const region_view& x) {
       row["state_on"] = p.state_on;
     if (!p.keepers.empty())
       row["keepers"] = p.keepers;
+    if (!p.keepers_left.empty())
+      row["keepers_left"] = p.keepers_left;
     if (!p.learner.empty())
       row["learner"] = p.learner;
     if (!p.wants.empty())

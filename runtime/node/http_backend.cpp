@@ -49,11 +49,6 @@ http::message_counts to_api(const plane_counters& from) {
   return out;
 }
 
-// The map remembers those that left.
-bool is_member(const node_record& node) {
-  return node.liveness != liveness::left && node.liveness != liveness::removed;
-}
-
 } // namespace
 
 http_backend::http_backend(parts node, http::http_settings settings)
@@ -269,8 +264,11 @@ std::optional<http::region_view> http_backend::region(std::string_view name) {
     if ((a.quarantined || waits) && a.source_epoch)
       row.state_on = name_of(a.source);
     if (a.keepers) {
-      for (auto node : a.keepers->nodes)
+      for (auto node : a.keepers->nodes) {
         row.keepers.push_back(name_of(node));
+        if (!is_member(nodes, node))
+          row.keepers_left.push_back(name_of(node));
+      }
       row.learner = name_of(a.keepers->learner);
     }
     if (a.failure)

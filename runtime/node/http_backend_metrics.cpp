@@ -34,10 +34,8 @@ std::string http_backend::metrics_text() {
                {{"region", region.region}, {"stage", stage}})
           .set(count);
   }
-  // Who has left may return with its disk, but nobody is to count on that.
-  auto is_member = [nodes = node_.map.nodes()](node_id id) {
-    auto found = nodes.find(id);
-    return found != nodes.end() && found->second.liveness != liveness::left;
+  auto counts = [nodes = node_.map.nodes()](node_id id) {
+    return is_member(nodes, id);
   };
   for (auto& region : node_.map.regions()) {
     if (!region.settings.durable())
@@ -45,9 +43,8 @@ std::string http_backend::metrics_text() {
     std::map<std::ptrdiff_t, double> copies{{0, 0}, {1, 0}, {2, 0}, {3, 0}};
     for (auto& a : region.partitions)
       ++copies[a.keepers ? std::min<std::ptrdiff_t>(
-                   3,
-                   std::count_if(a.keepers->nodes.begin(),
-                                 a.keepers->nodes.end(), std::cref(is_member)))
+                   3, std::count_if(a.keepers->nodes.begin(),
+                                    a.keepers->nodes.end(), std::cref(counts)))
                          : 0];
     for (auto& [disks, partitions] : copies)
       to.level("troupe_durable_partitions",

@@ -134,6 +134,29 @@ TEST_CASE("node: one that was drained says so, and one that left hosts nothing",
   CHECK(eventually([&] { return hosts() == json({"a"}); }));
 }
 
+TEST_CASE("node: a keeper that has left is shown as such", "[actor][node]") {
+  const region_options durable{.partitions = 1,
+                               .durability = durability::replicated};
+  directory data_a, data_b;
+  auto options = with_http("a");
+  options.data = data_a.path;
+  node a{options};
+  a.spawn_region("r", idle, durable);
+  REQUIRE_FALSE(a.start());
+  options = with_http("b");
+  options.data = data_b.path;
+  options.join = {a.address()};
+  node b{options};
+  b.spawn_region("r", idle, durable);
+  REQUIRE_FALSE(b.start());
+  REQUIRE(eventually([&] { return post(a, ping)["http"] == "200"; }));
+  auto row = [&] { return get(a, "/v1/regions/r")["partitions"][0]; };
+  REQUIRE(eventually([&] { return row()["keepers"].size() == 2; }));
+  CHECK_FALSE(row().contains("keepers_left"));
+  b.stop(node::stop_kind::drain);
+  CHECK(eventually([&] { return row()["keepers_left"] == json({"b"}); }));
+}
+
 TEST_CASE("node: what waits for its restart is refused, as it has not run",
           "[actor][node]") {
   std::map<std::string, int> answers;

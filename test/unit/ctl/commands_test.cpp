@@ -176,9 +176,10 @@ TEST_CASE("troupectl: a drain that the asked node learns late is no failure",
 TEST_CASE("troupectl: a drain that somebody takes back is a failure",
           "[unit][ctl]") {
   ctl_fixture f;
-  f.backend.delay_moves(1'000'000);
+  bool owns = GENERATE(true, false); // or only keeps what others own
+  f.backend.delay_moves(owns ? 1'000'000 : 0);
   auto take_back = [&](const std::string& out) {
-    if (contains(out, "partitions left"))
+    if (contains(out, owns ? "partitions left" : "others copy"))
       f.backend.undrain({}, "n1", [](auto) {});
   };
   auto x = f.run({"drain", "n1"}, {{}, false, take_back});
