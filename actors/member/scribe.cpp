@@ -155,12 +155,15 @@ void scribe::write_state(partition_key key, row_name upto,
                          std::shared_ptr<const std::string> bytes, bool first) {
   if (!first)
     return later([this, key, upto, bytes = std::move(bytes)] {
-      states_.push_back({{key, upto, bytes}, false});
+      states_.push_back({{key, upto, bytes}, false, begun_ + waiting_.size()});
       states_looked_at_ = std::min(states_looked_at_, states_.size());
       if (states_.size() > 2 * states_looked_at_)
         drop_replaced_states();
     });
   auto guard = turn();
+  // It has loaded for long, and would end a state that the next owner sends.
+  if (auto owner = taker_.owner(key); owner && owner != in_.self)
+    return;
   // What an earlier actor had not finished is of no use.
   std::erase_if(states_, [&](auto& one) { return one.bytes.key() == key; });
   behind_.erase(key);
@@ -170,7 +173,8 @@ void scribe::write_state(partition_key key, row_name upto,
   if (!taker_.begin(key, upto))
     return; // nor does its first row fit
   behind_[key] = {};
-  states_.push_back({{key, upto, std::move(bytes), anew}, true});
+  states_.push_back(
+      {{key, upto, std::move(bytes), anew}, true, begun_ + waiting_.size()});
   go_on(std::move(guard));
 }
 
@@ -210,7 +214,8 @@ void scribe::stop() {
 
 void scribe::add_pieces(batch& to) {
   std::size_t bytes = 0;
-  while (!states_.empty() && bytes < pieces_at_once) {
+  while (!states_.empty() && states_.front().batch <= begun_
+         && bytes < pieces_at_once) {
     auto& from = states_.front();
     // Its first piece would end a state that the next owner sends just now.
     if (!from.first && !from.bytes.begun()
@@ -265,9 +270,9 @@ void scribe::go_on(std::unique_lock<std::mutex> guard) {
     if (!waiting_.empty()) {
       under_way_ = std::move(waiting_.front());
       waiting_.pop_front();
+      ++begun_;
     }
-    if (waiting_.empty()) // older rows come before a state
-      add_pieces(under_way_);
+    add_pieces(under_way_);
     rows = std::move(under_way_.rows);
     std::size_t bytes = 0;
     for (auto& part : *rows)

@@ -127,6 +127,7 @@ private:
   struct state {
     state_in_pieces bytes;
     bool first = false;
+    std::uint64_t batch = 0; // that it may begin in: older rows come before it
   };
   /// Rows as partitions have left them, for whoever has the next turn.
   struct tray {
@@ -195,6 +196,7 @@ private:
   tray taken_;                   // the last one, for its memory
   std::size_t last_bytes_ = 0;   // of a batch: the next will be like it
   std::deque<batch> waiting_;
+  std::uint64_t begun_ = 0; // batches
   batch under_way_;
   boot_time began_{0}; // to write it; zero: it is empty
   boot_time took_{0};  // the last one

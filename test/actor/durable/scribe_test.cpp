@@ -42,6 +42,76 @@ struct slow_disk final : test::no_rows {
   }
 };
 
+using keep::row;
+using keep::row_name;
+
+constexpr partition_key key{region_id{1}, 0};
+
+/// Writes when it is told to, into a book.
+struct noting_disk final : test::no_rows {
+  keep::book book;
+  std::function<void()> ends;
+  mutable std::vector<row_name> read_at; // what it had then
+
+  void write(std::vector<std::string> parts,
+             std::function<void()> done) override {
+    ends = [this, parts = std::move(parts), done = std::move(done)] {
+      for (auto& part : parts)
+        keep::each_row(part, [&](const row& one, auto) {
+          book.add(one, {1, 0, static_cast<std::uint32_t>(one.body.size()), 0});
+        });
+      done();
+    };
+  }
+  std::optional<std::vector<std::string>> behind(partition_key of,
+                                                 const std::vector<row_name>&,
+                                                 std::uint64_t) const override {
+    read_at.push_back(book.last(of));
+    return std::nullopt;
+  }
+};
+
+/// Node 1.
+struct bench {
+  noting_disk disk;
+  test::quiet_links links;
+  boot_time now{1};
+  keep::scribe scribe{
+      {node_id{1}, disk, links, [this] { return now; }, 1u << 30}};
+
+  bench() {
+    scribe.open([](partition_key) { return false; });
+  }
+  void owner(std::uint64_t node, epoch at, partition_key of = key) {
+    assignment next;
+    next.stage = stage::running;
+    next.owner = node_id{node};
+    next.epoch = at;
+    next.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
+    scribe.learn(of, next);
+  }
+  void begin_with(row_name upto, std::size_t bytes) {
+    scribe.write_state(key, upto,
+                       std::make_shared<const std::string>(bytes, 's'), true);
+  }
+  void receive(const row& what) {
+    std::string frame(sizeof(std::uint64_t), '\0');
+    keep::write(what, frame);
+    scribe.receive(node_id{2}, frame_kind::rows, frame);
+  }
+  void write_one() { std::exchange(disk.ends, {})(); }
+  void write_all() {
+    while (disk.ends)
+      write_one();
+  }
+};
+
+keep::state_in_pieces in_two_pieces(row_name upto) {
+  return {key, upto,
+          std::make_shared<const std::string>(2 * keep::piece_bytes, 's'),
+          true};
+}
+
 } // namespace
 
 TEST_CASE("scribe: rows leave for another node in the order of their numbers",
@@ -93,79 +163,67 @@ TEST_CASE("scribe: rows leave for another node in the order of their numbers",
 TEST_CASE("scribe: the next owner's rows go behind the state of a start that "
           "failed [INV-KEEP-10]",
           "[actor][durable]") {
-  using keep::row;
-  struct noting_disk final : test::no_rows {
-    keep::book book;
-    std::function<void()> ends;
-
-    void write(std::vector<std::string> parts,
-               std::function<void()> done) override {
-      for (auto& part : parts)
-        keep::each_row(part, [&](const row& one, auto) {
-          book.add(one, {1, 0, static_cast<std::uint32_t>(one.body.size()), 0});
-        });
-      ends = std::move(done);
-    }
-  } disk;
-  test::quiet_links links;
-  keep::scribe scribe{
-      {node_id{1}, disk, links, [] { return boot_time{1}; }, 1u << 30}};
-  scribe.open([](partition_key) { return false; });
-  partition_key key{region_id{1}, 0};
-  scribe.write_state(key, {epoch{1}, 7},
-                     std::make_shared<const std::string>(5u << 20, 's'), true);
-  scribe.write(nullptr, {row::kind::events, key, epoch{2}, 8, epoch{1}});
-  std::string frame(sizeof(std::uint64_t), '\0');
-  keep::write({row::kind::events, key, epoch{3}, 8, epoch{1}}, frame);
-  scribe.receive(node_id{2}, frame_kind::rows, frame);
-  while (disk.ends)
-    std::exchange(disk.ends, {})();
-  CHECK(disk.book.last(key) == keep::row_name{epoch{3}, 8});
+  bench b;
+  b.begin_with({epoch{1}, 7}, 5u << 20);
+  b.scribe.write(nullptr, {row::kind::events, key, epoch{2}, 8, epoch{1}});
+  b.receive({row::kind::events, key, epoch{3}, 8, epoch{1}});
+  b.write_all();
+  CHECK(b.disk.book.last(key) == row_name{epoch{3}, 8});
 }
 
 TEST_CASE("scribe: what a node lacks is not read while a large first state is "
           "written [INV-KEEP-7]",
           "[actor][durable]") {
-  struct noting_disk final : test::no_rows {
-    std::size_t bytes = 0;
-    std::function<void()> ends;
-    mutable std::vector<std::size_t> read_after; // so many bytes
-
-    void write(std::vector<std::string> parts,
-               std::function<void()> done) override {
-      for (auto& part : parts)
-        bytes += part.size();
-      ends = std::move(done);
-    }
-    std::optional<std::vector<std::string>>
-    behind(partition_key, const std::vector<keep::row_name>&,
-           std::uint64_t) const override {
-      read_after.push_back(bytes);
-      return std::nullopt;
-    }
-  } disk;
-  test::quiet_links links;
-  keep::scribe scribe{
-      {node_id{1}, disk, links, [] { return boot_time{1}; }, 1u << 30}};
-  partition_key key{region_id{1}, 0};
-  assignment mine;
-  mine.stage = stage::starting;
-  mine.owner = node_id{1};
-  mine.epoch = epoch{2};
-  mine.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
-  scribe.connected(node_id{2});
-  scribe.learn(key, mine);
-  constexpr std::size_t large = 8u << 20;
-  scribe.write_state(key, {epoch{1}, 7},
-                     std::make_shared<const std::string>(large, 's'), true);
-  scribe.write(nullptr, {keep::row::kind::events, key, epoch{2}, 8, epoch{1}});
-  std::exchange(disk.ends, {})(); // the row leaves for the keeper
+  bench b;
+  b.scribe.connected(node_id{2});
+  b.owner(1, epoch{2});
+  b.begin_with({epoch{1}, 7}, 8u << 20);
+  b.scribe.write(nullptr, {row::kind::events, key, epoch{2}, 8, epoch{1}});
+  b.write_one(); // the row leaves for the keeper
   proto::Kept lacks;
   lacks.set_shipment(1);
   lacks.add_misfits()->set_region(1);
-  scribe.receive(node_id{2}, frame_kind::kept, lacks.SerializeAsString());
-  while (disk.ends)
-    std::exchange(disk.ends, {})();
-  REQUIRE(disk.read_after.size() == 1);
-  CHECK(disk.read_after[0] > large);
+  b.scribe.receive(node_id{2}, frame_kind::kept, lacks.SerializeAsString());
+  b.write_all();
+  CHECK(b.disk.read_at == std::vector{row_name{epoch{2}, 8}});
+}
+
+TEST_CASE(
+    "scribe: the state of an actor that was replaced while it loaded does "
+    "not end the one that the next owner sends [INV-KEEP-5]",
+    "[actor][durable]") {
+  bench b;
+  b.owner(2, epoch{3});
+  auto sent = in_two_pieces({epoch{3}, 150});
+  b.receive(sent.take());
+  b.begin_with({epoch{1}, 100}, 10);
+  b.write_all();
+  b.receive(sent.take());
+  b.receive({row::kind::events, key, epoch{3}, 151, epoch{3}});
+  b.write_all();
+  CHECK(b.disk.book.last(key) == row_name{epoch{3}, 151});
+}
+
+TEST_CASE("scribe: a state gets its turn though rows never end",
+          "[actor][durable]") {
+  constexpr partition_key busy{region_id{1}, 1};
+  bench b;
+  b.owner(1, epoch{2}, busy);
+  std::string large(1u << 20, 'e');
+  auto fill_a_batch = [&, number = std::uint64_t{0}]() mutable {
+    for (int i = 0; i < 3; ++i) {
+      row next{row::kind::events, busy, epoch{2}, ++number};
+      next.before = number > 1 ? epoch{2} : epoch{};
+      next.body = large;
+      b.scribe.write(nullptr, next);
+    }
+  };
+  for (int i = 0; i < 3; ++i)
+    fill_a_batch();
+  b.begin_with({epoch{1}, 7}, 10);
+  for (int i = 0; i < 5; ++i) {
+    fill_a_batch();
+    b.write_one();
+  }
+  CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
 }
