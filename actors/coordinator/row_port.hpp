@@ -27,6 +27,9 @@ public:
   virtual void gather(std::size_t, std::function<void()> done) {
     write({}, std::move(done));
   }
+  /// The rest of the partition's state will not be written. Between two writes,
+  /// on the thread that calls `done`.
+  virtual void give_up_state(partition_key) {}
   /// Those of which it has something.
   virtual std::vector<partition_key> partitions() const = 0;
   virtual row_name last(partition_key key) const = 0;

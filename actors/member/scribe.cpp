@@ -190,6 +190,29 @@ void scribe::drop_replaced_states() {
   states_looked_at_ = states_.size();
 }
 
+// Who sent the beginning may be gone, or have other learners by now. The log
+// could not drop the file with it, nor any later one.
+void scribe::give_up_half_states() {
+  constexpr boot_time interval = std::chrono::minutes{1};
+  if (in_.now() - halves_looked_at_ < interval)
+    return;
+  halves_looked_at_ = in_.now();
+  auto keys = taker_.standing_states();
+  std::erase_if(keys, [&](auto key) { // an own one may have taken its place
+    return std::ranges::any_of(
+        states_, [&](auto& one) { return one.bytes.key() == key; });
+  });
+  if (keys.empty())
+    return;
+  for (auto key : keys)
+    taker_.give_up_state(key);
+  next().then.push_back([this, keys] {
+    for (auto key : keys)
+      in_.disk.give_up_state(key);
+  });
+  waiting_.emplace_back(); // states that begin from now on come behind that
+}
+
 void scribe::after_all(std::function<void()> f) {
   auto guard = turn();
   next().then.push_back(std::move(f));
@@ -388,6 +411,7 @@ void scribe::done() {
       written.count > 0 && lately >= many_rows && waiting_.size() < 2;
   busy_ = gathers; // before it looks for what was brought: see `later`
   do_brought();
+  give_up_half_states();
   go_on(std::move(guard));
   for (auto& f : written.then)
     f();

@@ -166,6 +166,7 @@ private:
   void record(tray& from);
   void record(caf::strong_actor_ptr who, row what);
   void drop_replaced_states();
+  void give_up_half_states();
   void add_pieces(batch& to);
   void add_rows_behind(partition_key key, batch& to);
   void end_first_state(const row& before);
@@ -200,6 +201,7 @@ private:
   batch under_way_;
   boot_time began_{0}; // to write it; zero: it is empty
   boot_time took_{0};  // the last one
+  boot_time halves_looked_at_{0};
   std::deque<state> states_;
   std::size_t states_looked_at_ = 0;            // so many were left then
   std::map<partition_key, batch> behind_;       // of first states

@@ -185,6 +185,13 @@ void book::give_up_states(std::uint32_t file) {
     }
 }
 
+void book::give_up_state(partition_key key) {
+  if (auto* found = entries_.find(key)) {
+    forget(found->next.state);
+    found->next = {};
+  }
+}
+
 bool book::is_in_files_through(partition_key key, std::uint32_t file) const {
   auto begins = [&](const std::vector<place>& places) {
     return !places.empty() && places.front().file <= file;

@@ -66,6 +66,8 @@ public:
   /// Those of which nothing has come behind this file are of no use, if their
   /// rows are there.
   void give_up_states(std::uint32_t file);
+  /// The rest of this one will not be written.
+  void give_up_state(partition_key key);
 
   /// Bytes that are of use, in all files.
   std::uint64_t used() const { return used_; }

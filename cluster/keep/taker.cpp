@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace troupe::keep {
 
@@ -69,6 +70,14 @@ bool taker::begin(partition_key key, row_name with) {
   return find(key).has.add_state(with);
 }
 
+std::vector<partition_key> taker::standing_states() {
+  std::vector<partition_key> out;
+  for (auto& [key, part] : parts_)
+    if (part.came > 0 && std::exchange(part.stands, true))
+      out.push_back(key);
+  return out;
+}
+
 auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
   // A new owner says so with its first row, or when it asks.
   bool tells = what.what == row::kind::events || what.what == row::kind::ask;
@@ -108,9 +117,11 @@ auto taker::take_one(node_id from, const row& what, part& part) -> verdict {
     part.has.cut(what.number);
   } else if (what.offset > 0
              && (part.comes != name || part.came != what.offset)) {
-    return verdict::skip; // its beginning went to others
+    // Its beginning went to others, or was given up.
+    return what.what == row::kind::anew ? verdict::misfit : verdict::skip;
   } else if (what.offset + what.body.size() < what.total) {
     part.comes = name;
+    part.stands = false;
     part.came = what.offset + what.body.size();
   } else {
     part.came = 0;

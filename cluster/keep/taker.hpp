@@ -50,6 +50,11 @@ public:
   bool begin(partition_key key, row_name with);
   /// This node is about to have nothing of it.
   void gone(partition_key key) { find(key).has = {}; }
+  /// Partitions with half a state, of which nothing has come since the last
+  /// call.
+  std::vector<partition_key> standing_states();
+  /// Its rest is not taken any more.
+  void give_up_state(partition_key key) { find(key).came = 0; }
 
   /// Appends the rows that are to be written. Nothing: bytes of no writer.
   std::optional<std::vector<misfit>> take(node_id from, std::string_view rows,
@@ -62,6 +67,7 @@ private:
     node_id owner;
     troupe::epoch at; // of the newest owner that is known
     bool known = false;
+    bool stands = false; // the state that comes
     outline has;
     row_name comes; // a state, of which so many bytes have
     std::uint64_t came = 0;

@@ -48,6 +48,9 @@ public:
   /// nobody.
   result<bool> clean(bool needs_room = false);
 
+  /// As in keep::book; for the thread that writes.
+  void give_up_state(partition_key key);
+
   /// All that the partition is made from, a KeptState; none: there is nothing.
   result<std::optional<std::string>> state(partition_key key) const;
   /// What another node lacks that has rows with these ends (outline::ends), up

@@ -127,6 +127,11 @@ result<void> event_log::gather_on(std::uint64_t& budget) {
   return {};
 }
 
+void event_log::give_up_state(partition_key key) {
+  std::lock_guard guard{mutex_};
+  book_.give_up_state(key);
+}
+
 result<bool> event_log::clean(bool needs_room) {
   if (needs_room)
     log_.give_room();

@@ -29,6 +29,11 @@ logged_rows::behind(partition_key key, const std::vector<keep::row_name>& has,
   return found ? std::optional{std::move(*found)} : std::nullopt;
 }
 
+void logged_rows::give_up_state(partition_key key) {
+  if (events_)
+    events_->give_up_state(key);
+}
+
 state_on_disk logged_rows::read(partition_key key) const {
   if (!events_)
     return {};

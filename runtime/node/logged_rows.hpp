@@ -10,6 +10,7 @@ namespace troupe {
 /// Rows that an event log has. Who derives from it writes them.
 class logged_rows : public keep::row_port {
 public:
+  void give_up_state(partition_key key) override;
   std::vector<partition_key> partitions() const override;
   keep::row_name last(partition_key key) const override;
   keep::outline names(partition_key key) const override;

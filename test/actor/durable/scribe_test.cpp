@@ -69,6 +69,7 @@ struct noting_disk final : test::no_rows {
     read_at.push_back(book.last(of));
     return std::nullopt;
   }
+  void give_up_state(partition_key of) override { book.give_up_state(of); }
 };
 
 /// Node 1.
@@ -226,4 +227,35 @@ TEST_CASE("scribe: a state gets its turn though rows never end",
     b.write_one();
   }
   CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
+}
+
+TEST_CASE("scribe: half a state whose rest does not come keeps no file",
+          "[actor][durable]") {
+  using namespace std::chrono_literals;
+  bench b;
+  b.owner(2, epoch{3});
+  auto sent = in_two_pieces({epoch{3}, 150});
+  b.receive(sent.take());
+  auto pass = [&](boot_time span) {
+    b.write_all();
+    b.now += span;
+    b.scribe.after_all([] {});
+    b.write_one();
+  };
+  pass(1min);
+  pass(1s);
+  CHECK(b.disk.book.in_files_through(1) == std::vector{key});
+  pass(1min);
+  SECTION("it is given up") {
+    b.write_all();
+    CHECK(b.disk.book.in_files_through(1).empty());
+  }
+  SECTION("but not one that begins just then") {
+    auto again = in_two_pieces({epoch{3}, 150});
+    b.receive(again.take());
+    b.write_all();
+    b.receive(again.take());
+    b.write_all();
+    CHECK(b.disk.book.last(key) == row_name{epoch{3}, 150});
+  }
 }

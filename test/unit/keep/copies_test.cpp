@@ -304,6 +304,30 @@ TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
   CHECK(one.take(node_id{2}, sent, written).value().empty() == (lost == 3));
 }
 
+TEST_CASE("taker: the owner hears if the rest of a state comes too late "
+          "[INV-KEEP-7]",
+          "[unit][keep]") {
+  taker one{[](partition_key) { return outline{}; }};
+  one.learn(key, node_id{2}, epoch{5});
+  state_in_pieces state{
+      key,
+      {epoch{5}, 7},
+      std::make_shared<const std::string>(3 * piece_bytes, 's'),
+      true};
+  auto fits = [&] {
+    std::string sent, written;
+    write(state.take(), sent);
+    return one.take(node_id{2}, sent, written).value().empty();
+  };
+  for (int i = 0; i < 2; ++i) {
+    CHECK(fits());
+    CHECK(one.standing_states().empty());
+  }
+  CHECK(one.standing_states() == std::vector{key});
+  one.give_up_state(key);
+  CHECK_FALSE(fits());
+}
+
 TEST_CASE(
     "wish: a start drops keepers that are down only if that ends its waiting",
     "[unit][keep]") {
