@@ -384,6 +384,8 @@ private:
   void put_off_unbegun();
   void take_up_unbegun();
   void on_marker(int turns);
+  void grow_impatient();
+  void on_impatient();
   void on_deadline();
   void on_kill();
   void on_fence(const fence& f);

@@ -16,6 +16,7 @@ struct partition_control {
     begin,       // load the state, start
     begin_again, // what on_start awaited has not come
     marker,      // nothing of a router comes after this: work up and stop
+    impatient,   // what it has asked may wait until it has stopped
     deadline,    // open requests are waited for no longer
     save_again,  // it could not before
     go_on,       // it could not save, and stays the owner

@@ -100,6 +100,9 @@ void partition::nobody_answers(const caf::actor_control_block* source,
     ledger::request open{{}, mid, {}};
     if (!end_request(source, mid, nullptr, &open.source))
       return;
+    if (phase_ == phase::closing && begins_no_more()) // no fault of the handler
+      return answer({open},
+                    make_error(errc::moved, "the partition has to move"));
     auto why =
         make_error(may_speak() ? errc::handler_failed : errc::outcome_unknown,
                    "the partition's promise was dropped without an answer");

@@ -54,6 +54,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   case kind::marker:
     on_marker(what.turns);
     break;
+  case kind::impatient:
+    on_impatient();
+    break;
   case kind::deadline:
     on_deadline();
     break;
@@ -205,6 +208,31 @@ void partition::on_marker(int turns) {
   auto left = time_left() + plane().cfg().settings.move_step / 2;
   delayed_send(this, std::clamp(left, boot_time{0}, region_->stop_deadline),
                partition_control{partition_control::kind::deadline, {}});
+  grow_impatient();
+}
+
+void partition::grow_impatient() {
+  if (region_->durable && phase_ == phase::closing && !unsaved_)
+    delayed_send(this, std::chrono::milliseconds{100},
+                 partition_control{partition_control::kind::impatient, {}});
+}
+
+// Partitions that pause may ask each other, or themselves: routers hold that
+// until they have moved. A durable one has to do without answers in any crash.
+void partition::on_impatient() {
+  if (phase_ != phase::closing)
+    return;
+  if (awaits_answer()) {
+    for (auto asked : plane().held_in_pauses(ctrl())) {
+      auto id = asked.response_id();
+      last_ms_ = std::max(in_ms(plane().now()), 1u); // others would ask again
+      plane().ends_waiting(ctrl(), asked);
+      multiplexed_responses_.erase(id);
+      awaited_responses_.remove_if([&](auto& one) { return one.first == id; });
+    }
+    finish_if_idle();
+  }
+  grow_impatient();
 }
 
 bool partition::awaits_answer() const {

@@ -237,26 +237,32 @@ std::uint64_t data_plane::mailbox_bytes_max() const {
                                  room_.load(std::memory_order_relaxed));
 }
 
+template <class F>
+void data_plane::each_active(F f) {
+  std::vector<std::pair<region_plane*, partition_id>> all;
+  {
+    std::lock_guard guard{mutex_};
+    all.assign(active_.begin(), active_.end());
+  }
+  for (auto [region, p] : all) {
+    access a{*this, *region, p, region->slots[p]};
+    f(a.here.at, a.here);
+  }
+}
+
 void data_plane::tick() {
   auto t = now();
   second_.store(static_cast<std::uint32_t>(t / std::chrono::seconds{1}),
                 std::memory_order_relaxed);
   share_memory();
   report(t);
-  std::vector<std::pair<region_plane*, partition_id>> due;
-  {
-    std::lock_guard guard{mutex_};
-    due.assign(active_.begin(), active_.end());
-  }
-  for (auto& one : due) {
-    auto& at = one.first->slots[one.second];
-    access a{*this, *one.first, one.second, at};
-    at.core.expire(t, config_.settings.fence_deadline, a.here);
+  each_active([&](slot& at, env& e) {
+    at.core.expire(t, config_.settings.fence_deadline, e);
     if (!at.core.out().waits()) {
       std::lock_guard active{mutex_};
-      active_.erase(one);
+      active_.erase({&e.region, e.p});
     }
-  }
+  });
 }
 
 bool data_plane::rests() {
@@ -339,6 +345,23 @@ void data_plane::refuse_held(
     if (at.core.out().held() > 0 && where(e.region, at.core.out().known()))
       at.core.drop_held_if(expires, why, e);
   });
+}
+
+std::vector<caf::message_id>
+data_plane::held_in_pauses(const caf::actor_control_block* asker) {
+  std::vector<caf::message_id> out;
+  each_active([&](slot& at, env&) {
+    if (at.core.out().known().stage != stage::pausing)
+      return;
+    at.core.out().each_held([&](const envelope& x) {
+      auto* open = find_request(at, x.request); // it has come back
+      auto mid = open ? open->mid : x.element->mid;
+      if ((open ? open->source : x.element->sender).get() == asker
+          && mid.is_request())
+        out.push_back(mid);
+    });
+  });
+  return out;
 }
 
 void data_plane::note_active(region_plane& region, partition_id p) {

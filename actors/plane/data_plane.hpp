@@ -191,6 +191,10 @@ public:
       errc why,
       const std::function<bool(const region_plane&, const route&)>& where);
 
+  /// Requests of this actor that wait here for partitions which pause.
+  std::vector<caf::message_id>
+  held_in_pauses(const caf::actor_control_block* asker);
+
   /// Of a message that there is no room for: its sender is told, and it is a
   /// dead letter; or nothing happens, as who sends it keeps it.
   enum class overload : std::uint8_t { is_told, is_kept };
@@ -380,6 +384,8 @@ private:
   void end_streams(node_id node, incarnation upto, log_index at, bool in_order);
   template <class F>
   void each_slot(F f);
+  template <class F>
+  void each_active(F f);
   void fail_requests(env& here,
                      const std::function<bool(const open_request&)>& which,
                      errc why = errc::outcome_unknown);

@@ -50,6 +50,8 @@ public:
   T* end() {
     return queue_ ? queue_->items.data() + queue_->items.size() : nullptr;
   }
+  const T* begin() const { return const_cast<fifo*>(this)->begin(); }
+  const T* end() const { return const_cast<fifo*>(this)->end(); }
 
 private:
   struct queue {

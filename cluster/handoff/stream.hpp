@@ -56,6 +56,11 @@ public:
   std::size_t held() const { return held_.size() + returned_.size(); }
   /// Of them, those that `Port::hold` had room for.
   std::size_t charged() const { return held_.size(); }
+  template <class F>
+  void each_held(F f) const {
+    std::for_each(returned_.begin(), returned_.end(), f);
+    std::for_each(held_.begin(), held_.end(), f);
+  }
   /// For time to pass: `expire` has something to look at.
   bool waits() const { return held() > 0 || state_ == state::fencing; }
 

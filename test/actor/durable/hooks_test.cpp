@@ -2,6 +2,7 @@
 #include "accounts.hpp"
 
 #include <memory>
+#include <optional>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -313,4 +314,47 @@ TEST_CASE("hooks: a request that was recorded and handed on is not called "
   CHECK(handed_on.code() == errc::outcome_unknown);
   CHECK_THAT(handed_on.error(), Catch::Contains("expired"));
   CHECK(ask(bank, 0, "alice") == 5);
+}
+
+TEST_CASE(
+    "hooks: an actor that asks its own partition while it is to move does "
+    "not wait for that",
+    "[actor][durable][hooks]") {
+  cluster c{3};
+  auto nobody = c.spawn_region("nobody", account,
+                               {.partitions = 1, .roles = {"of nobody"}});
+  std::optional<testing::region> bank;
+  bool asked = false, awaits = GENERATE(false, true);
+  bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        caf::message_handler transfer{[&, self](const std::string&, int cents) {
+          auto promise = self->make_response_promise();
+          auto credit = [&, self, cents, promise] {
+            auto to_bob = self->request(bank->router(*bank->owner(0)), 30s,
+                                        std::string{"bob"}, add(cents));
+            auto done = [to = promise](const Total& x) mutable {
+              to.deliver(x);
+            };
+            if (awaits)
+              to_bob.await(done);
+            else
+              to_bob.then(done);
+          };
+          // By the time that this has failed it pauses.
+          self->request(nobody.router(*bank->owner(0)), 300ms, std::string{"k"},
+                        Total{})
+              .then([] {}, [=](const caf::error&) { credit(); });
+          asked = true;
+          return promise;
+        }};
+        return caf::behavior{transfer.or_else(account(self))};
+      },
+      only_one());
+  c.run_until([&] { return bank->keepers(0).size() == 3; });
+  auto open = bank->request(0, "alice", 5);
+  c.run_until([&] { return asked; });
+  CHECK_NOTHROW(move_on(c, *bank));
+  CHECK(open.code() == errc::moved);
+  CHECK(ask(*bank, 0, "bob") == 5);
 }
