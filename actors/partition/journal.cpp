@@ -1,6 +1,7 @@
 #include <troupe/actors/partition/journal.hpp>
 
 #include <algorithm>
+#include <climits>
 #include <stdexcept>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include <troupe/actors/member/scribe.hpp>
 #include <troupe/actors/partition/commands.hpp>
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/reply_gate.hpp>
@@ -265,11 +267,10 @@ void journal::write(std::string_view events) {
   if (steps() > before && !owner_.aside_->save)
     owner_.tell_failure(
         "on_save",
-        make_error(
-            errc::handler_failed,
-            "there is none, and the partition has "
-                + std::to_string(steps() * 256)
-                + " MiB of events: with 2 GiB it cannot start any more"));
+        make_error(errc::handler_failed,
+                   "there is none, and the partition has "
+                       + std::to_string(steps() * 256)
+                       + " MiB of events, which each start reads and applies"));
   said_.store(number_, std::memory_order_release);
   auto waits = std::exchange(latch_, nullptr);
   if (!waits && late_count_.load(std::memory_order_acquire) == 0)
@@ -324,25 +325,30 @@ void journal::apply_kept(proto::KeptEvents& message) {
 
 void journal::load(const partition_state& from,
                    const std::function<void(std::string_view)>& load) {
-  proto::KeptState state;
-  if (from.present && !state.ParseFromString(*from.bytes))
+  if (!from.present)
+    return;
+  auto saved = [&](std::string_view bytes) {
+    load(bytes);
+    state_bytes_ += bytes.size();
+  };
+  auto rest = [&](proto::KeptState& part) {
+    for (auto& command : *part.mutable_commands()) {
+      state_bytes_ += command.ByteSizeLong();
+      if (commands_)
+        commands_->add(owner_.plane().now(), std::move(command));
+    }
+    for (auto& place : part.places())
+      owner_.places().done(read(place));
+    for (auto& message : *part.mutable_events())
+      apply_kept(message);
+    if (part.number() > 0)
+      number_ = part.number();
+    if (part.epoch() > 0)
+      last_ = troupe::epoch{part.epoch()};
+  };
+  if (!read_in_parts(*from.bytes, saved, rest))
     throw std::runtime_error{"what was kept of the partition makes no sense"};
-  if (state.has_saved())
-    load(state.saved());
-  state_bytes_ = state.saved().size();
-  for (auto& command : *state.mutable_commands()) {
-    state_bytes_ += command.ByteSizeLong();
-    if (commands_)
-      commands_->add(owner_.plane().now(), std::move(command));
-  }
-  for (auto& message : *state.mutable_events())
-    apply_kept(message);
-  for (auto& place : state.places())
-    owner_.places().done(read(place));
-  number_ = state.number();
-  last_ = troupe::epoch{state.epoch()};
-  if (from.present)
-    rows_bytes_ = from.bytes->size() - state_bytes_;
+  rows_bytes_ = from.bytes->size() - state_bytes_;
 }
 
 void journal::begin(const partition_state& from,
@@ -350,10 +356,8 @@ void journal::begin(const partition_state& from,
   this->load(from, load);
   if (!durable())
     return;
-  if (from.present && to_->last_row(owner_.key()) != row_name{last_, number_}) {
-    rows_bytes_ = 0;
+  if (from.present && to_->last_row(owner_.key()) != row_name{last_, number_})
     to_->write_state(owner_.key(), {last_, number_}, from.bytes, true);
-  }
   write_first();
 }
 
@@ -443,6 +447,9 @@ void journal::save(const std::function<std::string()>& hook) {
   if (owner_.has_places())
     for (auto& one : owner_.places().all())
       troupe::write(one, *all.add_places());
+  if (all.ByteSizeLong() > INT_MAX) // protobuf would give no bytes at all
+    throw std::length_error{
+        "the state has more than 2 GiB, so the events stay"};
   auto state = std::make_shared<const std::string>(all.SerializeAsString());
   state_bytes_ = state->size();
   say([this, state, upto = row_name{last_, number_}] {
