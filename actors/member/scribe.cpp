@@ -173,7 +173,8 @@ void scribe::write_state(partition_key key, row_name upto,
   if (!taker_.begin(key, upto))
     return; // nor does its first row fit
   behind_[key] = {};
-  states_.push_back(
+  states_.insert(
+      std::ranges::find(states_, false, &state::first),
       {{key, upto, std::move(bytes), anew}, true, begun_ + waiting_.size()});
   go_on(std::move(guard));
 }
@@ -235,10 +236,17 @@ void scribe::stop() {
   followers_.clear();
 }
 
+bool scribe::has_piece() const {
+  if (states_.empty())
+    return false;
+  auto& next = states_.front();
+  return next.batch <= begun_
+         && (next.first || copies_.has_room_for_piece(next.bytes.key()));
+}
+
 void scribe::add_pieces(batch& to) {
   std::size_t bytes = 0;
-  while (!states_.empty() && states_.front().batch <= begun_
-         && bytes < pieces_at_once) {
+  while (has_piece() && bytes < pieces_at_once) {
     auto& from = states_.front();
     // Its first piece would end a state that the next owner sends just now.
     if (!from.first && !from.bytes.begun()
@@ -289,7 +297,7 @@ void scribe::go_on(std::unique_lock<std::mutex> guard) {
   if (stopped_)
     return;
   std::optional<std::vector<std::string>> rows;
-  if (!(waiting_.empty() && states_.empty()) && !busy_.exchange(true)) {
+  if ((!waiting_.empty() || has_piece()) && !busy_.exchange(true)) {
     if (!waiting_.empty()) {
       under_way_ = std::move(waiting_.front());
       waiting_.pop_front();
@@ -379,7 +387,7 @@ void scribe::ship() {
 }
 
 void scribe::go_on_elsewhere(std::unique_lock<std::mutex> guard) {
-  bool any = !waiting_.empty() || !states_.empty() || copies_.has_news();
+  bool any = !waiting_.empty() || has_piece() || copies_.has_news();
   if (stopped_ || !any)
     return;
   guard.unlock();

@@ -167,6 +167,7 @@ private:
   void record(caf::strong_actor_ptr who, row what);
   void drop_replaced_states();
   void give_up_half_states();
+  bool has_piece() const;
   void add_pieces(batch& to);
   void add_rows_behind(partition_key key, batch& to);
   void end_first_state(const row& before);
@@ -202,7 +203,7 @@ private:
   boot_time began_{0}; // to write it; zero: it is empty
   boot_time took_{0};  // the last one
   boot_time halves_looked_at_{0};
-  std::deque<state> states_;
+  std::deque<state> states_;                    // first ones in front
   std::size_t states_looked_at_ = 0;            // so many were left then
   std::map<partition_key, batch> behind_;       // of first states
   partition_map<caf::strong_actor_ptr> owners_; // that record here

@@ -184,8 +184,22 @@ void copies::add_piece(const row& what, std::string_view bytes) {
   if (!found)
     return;
   for (auto& copy : found->copies)
-    if (copy.now == copy::stage::level)
+    if (copy.now == copy::stage::level) {
       put(copy.node, what.key, 0, bytes);
+      auto& to = streams_[copy.node];
+      to.waiting.back().piece_bytes += bytes.size();
+      to.piece_bytes += bytes.size();
+    }
+}
+
+bool copies::has_room_for_piece(partition_key key) const {
+  constexpr std::size_t window = 4u << 20;
+  auto* found = parts_.find(key);
+  return !found || std::ranges::none_of(found->copies, [&](auto& one) {
+    auto& to = streams_.at(one.node);
+    return one.now == copy::stage::level && !to.spared
+           && to.piece_bytes >= window;
+  });
 }
 
 // An earlier actor of the partition may have had other rows of these numbers.
@@ -237,6 +251,7 @@ void copies::kept(boot_time now, node_id by, std::uint64_t number,
   auto& sent = from.sent;
   for (; !sent.empty() && sent.front().number <= number; sent.pop_front()) {
     from.sent_bytes -= sent.front().what.bytes;
+    from.piece_bytes -= sent.front().what.piece_bytes;
     auto has = [&](auto& one) {
       auto [key, upto] = one;
       auto [part, copy] = copy_of(key);

@@ -89,6 +89,9 @@ public:
   std::vector<std::pair<partition_key, row_name>> take_resting(boot_time now);
   /// Of a state that replaces rows which are kept. Who lacks some gets others.
   void add_piece(const row& what, std::string_view bytes);
+  /// Whether the next one is to be added now. Rows go behind them, and other
+  /// messages share the link.
+  bool has_room_for_piece(partition_key key) const;
   /// All up to this row is on the own disk.
   void written(partition_key key, row_name last);
   /// All that a shipment and those before it brought is on the node's disk, but
@@ -168,6 +171,7 @@ private:
   struct load { // of a shipment
     std::string rows;
     std::size_t bytes = 0; // once it was sent
+    std::size_t piece_bytes = 0;
     std::vector<std::pair<partition_key, std::uint64_t>> upto;
   };
   struct under_way {
@@ -186,6 +190,7 @@ private:
     std::uint64_t next = 1;
     boot_time heard{0};           // when it last said what it has
     std::size_t sent_bytes = 0;   // that it has not said to have
+    std::size_t piece_bytes = 0;  // of those, and of what waits
     std::size_t parked_bytes = 0; // at the last `look`, as the next
     bool spared = false;          // slow or silent, and no answer waits for it
     bool fills = false;           // a gap

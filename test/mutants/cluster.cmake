@@ -304,7 +304,7 @@ mutant(gap_is_read_too_early unit_keep cluster/keep/copies_gaps.cpp
 mutant(replaced_actor_writes_its_state actor_durable actors/member/scribe.cpp
   "owner && owner != in_.self" "false" "*replaced while it loaded*")
 mutant(state_waits_for_all_rows actor_durable actors/member/scribe.cpp
-  "states_.front().batch <= begun_" "waiting_.empty()" "*rows never end*")
+  "next.batch <= begun_" "waiting_.empty()" "*rows never end*")
 mutant(new_state_is_given_up actor_durable actors/member/scribe.cpp
   "waiting_.emplace_back(); //" "//" "*half a state*")
 mutant(learner_that_has_all_is_not_waited_for model_keep

@@ -88,7 +88,8 @@ struct bench {
     next.stage = stage::running;
     next.owner = node_id{node};
     next.epoch = at;
-    next.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
+    // Node 3 is not there: nothing is kept, so that nobody is to be told.
+    next.keepers = keeper_set{{node_id{1}, node_id{2}, node_id{3}}, {}, {}};
     scribe.learn(of, next);
   }
   void begin_with(row_name upto, std::size_t bytes) {
@@ -258,4 +259,30 @@ TEST_CASE("scribe: half a state whose rest does not come keeps no file",
     b.write_all();
     CHECK(b.disk.book.last(key) == row_name{epoch{3}, 150});
   }
+}
+
+TEST_CASE("scribe: a large state leaves as fast as keepers take it, and others "
+          "pass it",
+          "[actor][durable]") {
+  constexpr std::size_t mib = 1u << 20;
+  constexpr partition_key large{region_id{1}, 1};
+  bench b;
+  b.scribe.connected(node_id{2});
+  b.owner(1, epoch{2}, large);
+  b.scribe.write(nullptr, {row::kind::events, large, epoch{2}, 1});
+  b.scribe.write_state(large, {epoch{2}, 1},
+                       std::make_shared<const std::string>(32 * mib, 's'),
+                       false);
+  b.write_all();
+  CHECK(b.disk.book.used() / mib == 4);
+  b.begin_with({epoch{1}, 7}, 10);
+  b.write_all();
+  CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
+  for (int i = 0; i < 7; ++i) {
+    proto::Kept all;
+    all.set_shipment(~std::uint64_t{0});
+    b.scribe.receive(node_id{2}, frame_kind::kept, all.SerializeAsString());
+    b.write_all();
+  }
+  CHECK(b.disk.book.find(large)->state.bytes == 32 * mib);
 }
