@@ -78,6 +78,7 @@ caf::behavior coordinator_actor::make_behavior() {
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
         core_->loads(standbys_.loading());
+        core_->copies(plane_.events() && plane_.events()->copies_state());
         core_->tick(now(), clock_.wall_ms());
         wish_for_keepers();
         look_at_keys();

@@ -61,6 +61,8 @@ public:
   bool is_full() const { return in_.disk.is_full(); }
   /// This node's disk is much slower than those of others: what it owns waits.
   bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
+  /// A piece of a state that this node lacks has just come.
+  bool copies_state() const { return in_.now() < copies_until_.load(); }
   /// So much waits for disks that no message should begin.
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
 
@@ -182,6 +184,7 @@ private:
   surroundings in_;
   std::atomic<bool> crowded_{false};
   std::atomic<bool> slow_{false};
+  std::atomic<boot_time> copies_until_{};
   std::atomic<bool> busy_{false}; // the disk, until `done`
   std::atomic<bool> stopped_{false};
   std::atomic<bool> brought_any_{false};

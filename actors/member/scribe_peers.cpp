@@ -46,8 +46,11 @@ void scribe::take(node_id from, std::string_view bytes) {
   auto& end = to.end();
   auto begin = end.size();
   auto before = taker_.taken();
+  auto lacked = taker_.lacked();
   auto misfits = taker_.take(from, bytes, end);
   to.count += taker_.taken() - before;
+  if (taker_.lacked() > lacked)
+    copies_until_ = in_.now() + std::chrono::seconds{2};
   if (!followers_.empty())
     feed(std::string_view{end}.substr(begin));
   if (!misfits)

@@ -57,6 +57,8 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
     return;
   if (std::ssize(reports_.of(from).loading) > facts.loading_size())
     heirs_.has_loaded(now, from);
+  if (facts.copies())
+    heirs_.copies(now, from);
   if (reports_.heard(from, applied, facts, map))
     drop_idle_times();
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 
@@ -17,8 +18,8 @@ namespace troupe {
 /// Threads: none of its own.
 class heirs {
 public:
-  /// Moves wait for so long while their node becomes a keeper of nothing, or
-  /// has no further standby ready.
+  /// Moves wait for so long while their node gets no further piece of a state,
+  /// becomes a keeper of nothing, and has no further standby ready.
   explicit heirs(boot_time patience) : patience_(patience) {}
 
   /// The partition is to move there. False: it may now, as the node keeps it
@@ -38,7 +39,10 @@ public:
     one.learned = one.learned || learns;
     auto& node = lacking_.try_emplace(to, lack{now, now}).first->second;
     node.wanted = now;
-    return !one.given_up && now - node.since < patience_;
+    // A disk that is too slow gets one state after the other, without end.
+    constexpr int patiences_max = 40;
+    return !one.given_up && now - std::max(node.since, node.copied) < patience_
+           && now - node.since < patiences_max * patience_;
   }
 
   /// None: the partition stays, or no copy is to be made for its move.
@@ -52,6 +56,11 @@ public:
   void goes_on(boot_time now, node_id node) {
     if (auto one = lacking_.find(node); one != lacking_.end())
       one->second.since = now;
+  }
+  /// It has more of a large one.
+  void copies(boot_time now, node_id node) {
+    if (auto one = lacking_.find(node); one != lacking_.end())
+      one->second.copied = now;
   }
   /// One more of its standbys is ready.
   void has_loaded(boot_time now, node_id node) { loaded_[node] = now; }
@@ -82,6 +91,7 @@ private:
   struct lack {
     boot_time since; // its node has become a keeper of nothing
     boot_time wanted;
+    boot_time copied{0}; // a piece, last
   };
 
   boot_time patience_;

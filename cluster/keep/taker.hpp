@@ -61,6 +61,8 @@ public:
                                           std::string& to);
   /// How many those were until now.
   std::size_t taken() const { return taken_; }
+  /// Of them, pieces of states that it lacked.
+  std::size_t lacked() const { return lacked_; }
 
 private:
   struct part {
@@ -88,6 +90,7 @@ private:
   partition_map<part> parts_;
   std::map<partition_key, start> starts_; // until they run
   std::size_t taken_ = 0;
+  std::size_t lacked_ = 0;
 };
 
 } // namespace troupe::keep

@@ -99,6 +99,8 @@ public:
   /// loaded them.
   void loads(std::vector<partition_key> keys) { loading_ = std::move(keys); }
   const std::vector<partition_key>& loading() const { return loading_; }
+  /// Whether it is getting a state that it lacks: moves here wait for that.
+  void copies(bool does) { copies_ = does; }
   /// Durable partitions that have had no owner for so long, and of which no
   /// keeper is up, or this one lacks the last epoch; `heartbeat_facts_max` at
   /// most.
@@ -313,6 +315,7 @@ private:
   std::vector<proto::Remnant> remnants_;
   std::set<region_id> standbys_;
   std::vector<partition_key> loading_;
+  bool copies_ = false;
   named_keys::fingerprints keys_;
   named_keys::others other_keys_;
   std::size_t states_open_ = 0;

@@ -198,6 +198,7 @@ void node_core::heartbeat(boot_time now) {
     beat.mutable_facts()->add_standbys(region.value);
   for (auto key : loading_)
     name(*beat.mutable_facts()->add_loading(), key);
+  beat.mutable_facts()->set_copies(copies_);
   for (auto& one : remnants_)
     *beat.mutable_facts()->add_remnants() = one;
   if (tells_any(beat.facts()))

@@ -113,6 +113,7 @@ auto state_receiver::add(node_id from, proto::State& piece)
       || i->second.bytes.size() != piece.offset())
     return std::nullopt;
   auto& bytes = i->second.bytes;
+  bytes.reserve(piece.total());
   bytes += piece.data();
   if (bytes.size() < piece.total())
     return progress{bytes.size(), {}};

@@ -11,35 +11,35 @@ using testing::cluster;
 
 namespace {
 
-/// Partitions of 4 MiB each, whose hooks are counted.
+/// Partitions of so many MiB each, whose hooks are counted.
 struct heavy_region {
   struct calls {
     int saves = 0;
     int loads = 0;
   };
 
-  heavy_region(cluster& in, std::uint32_t partitions, bool standby)
+  heavy_region(cluster& in, std::uint32_t partitions, bool standby,
+               std::size_t mib = 4)
       : c(in),
-        bank(c.spawn_region("bank",
-                            [to = called](stateful_partition<accounts>* self) {
-                              auto out = account(self);
-                              self->on_save([=] {
-                                ++to->saves;
-                                auto text =
-                                    std::to_string(self->state.money["k"]);
-                                text.resize(4u << 20, ' ');
-                                return text;
-                              });
-                              self->on_load([=](std::string_view saved) {
-                                ++to->loads;
-                                self->state.money["k"] =
-                                    std::stoi(std::string{saved});
-                              });
-                              return out;
-                            },
-                            {.partitions = partitions,
-                             .durability = durability::replicated,
-                             .standby = standby})) {
+        bank(c.spawn_region(
+            "bank",
+            [to = called, mib](stateful_partition<accounts>* self) {
+              auto out = account(self);
+              self->on_save([=] {
+                ++to->saves;
+                auto text = std::to_string(self->state.money["k"]);
+                text.resize(mib << 20, ' ');
+                return text;
+              });
+              self->on_load([=](std::string_view saved) {
+                ++to->loads;
+                self->state.money["k"] = std::stoi(std::string{saved});
+              });
+              return out;
+            },
+            {.partitions = partitions,
+             .durability = durability::replicated,
+             .standby = standby})) {
     c.settle();
     auto large = add(1);
     large.set_blob(std::string(100'000, 'x')); // is worth a state
@@ -170,6 +170,21 @@ TEST_CASE("durable moves: a node that gets no copy in time gets the state",
   c.run_until([&] { return r.bank.owner(0) == to; }, 2s);
   CHECK(r.has(to, 0) == 2);
   CHECK(count_of(c, proto::EVENT_KIND_PARTITION_FAILED) == 0);
+}
+
+TEST_CASE("durable moves: a copy that takes long, and goes on, is waited for",
+          "[actor][durable][moves]") {
+  testing::cluster_options options;
+  options.settings.stop_deadline = options.settings.move_step = 1s;
+  cluster c{1, options};
+  heavy_region r{c, 1, false, 48};
+  auto to = c.add_node();
+  c.slow_disk(to, 200ms); // for each three MiB
+  c.run_until([&] { return c.leader() && c.size() == 2; });
+  c.run_for(1s);
+  c.drain(0);
+  c.run_until([&] { return r.bank.stage(0) != stage::running; }, 60s);
+  CHECK(r.keeps(to, 0));
 }
 
 TEST_CASE("durable moves: what before_stop records is kept",
