@@ -131,6 +131,7 @@ void partition_host::started(partition_key key, epoch at) {
   if (i == records_.end() || i->second.actor != life::starting
       || i->second.epoch != at)
     return;
+  any_started_ = true;
   update(key, [&](record& r) { set_life(key, r, life::running); });
 }
 
@@ -346,9 +347,14 @@ void partition_host::set_life(partition_key key, record& r, life next) {
 auto partition_host::overruns(boot_time now, boot_time limit)
     -> std::vector<overrun> {
   std::vector<overrun> out;
+  // While others start, one may just be waiting for a worker.
+  constexpr int limits_max = 40;
+  bool goes_on = std::exchange(any_started_, false);
   for (auto& [key, one] : watched_) {
     if (one.since == boot_time{0})
       one.since = now;
+    if (one.starts && goes_on && !one.told && one.excused < limits_max * limit)
+      one.excused += now - std::exchange(one.since, now);
     if (!one.told && now - one.since > limit) {
       one.told = true;
       out.push_back({key, records_.at(key).epoch, one.since, one.starts});

@@ -254,8 +254,10 @@ private:
     bool starts = false;
     boot_time since{0}; // zero: not looked at yet
     bool told = false;
+    boot_time excused{0}; // so long, as others started meanwhile
   };
   std::map<partition_key, watched> watched_; // actors told to start or to end
+  bool any_started_ = false;                 // since they were looked at
   struct awaited {
     troupe::epoch epoch;
     boot_time since{0}; // the same

@@ -126,6 +126,31 @@ TEST_CASE("host: [R-8] an actor that does not end is named once",
   CHECK(h.overruns(boot_time{9999}, boot_time{50}).empty());
 }
 
+TEST_CASE("host: a start does not overrun while others end theirs",
+          "[unit][move]") {
+  auto h = running(1);
+  for (partition_id p = 10; p < 20; ++p)
+    h.learn({region_id{1}, p}, row(stage::starting, 1, 5));
+  boot_time now{100};
+  for (partition_id p = 10; p < 19; ++p, now += boot_time{30}) {
+    h.started({region_id{1}, p}, epoch{5});
+    CHECK(h.overruns(now, boot_time{50}).empty());
+  }
+  CHECK(h.overruns(now + boot_time{30}, boot_time{50}).size() == 1);
+}
+
+TEST_CASE("host: other starts do not excuse one for ever", "[unit][move]") {
+  auto h = running(1);
+  h.learn({region_id{1}, 9}, row(stage::starting, 1, 5));
+  std::size_t late = 0;
+  for (partition_id p = 10; p < 100; ++p) {
+    h.learn({region_id{1}, p}, row(stage::starting, 1, 5));
+    h.started({region_id{1}, p}, epoch{5});
+    late += h.overruns(boot_time{30 * p}, boot_time{50}).size();
+  }
+  CHECK(late == 1);
+}
+
 TEST_CASE("host: it counts the actors that have been ending for long, by where "
           "their partitions go",
           "[unit][move]") {
