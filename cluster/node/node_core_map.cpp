@@ -81,6 +81,11 @@ void node_core::publish(boot_time now, troupe::applied what) {
       perform_host();
       continue;
     }
+    // A heartbeat may leave before `loads` tells of its standby.
+    if (a->keepers && a->keepers->changed_at == applied()
+        && a->keepers->has(config_.self) && a->owner != config_.self
+        && standbys_.contains(key.region))
+      loading_.push_back(key);
     if (routing_)
       emit(route_changed{key, route_of(*a)});
     host_.learn(key, *a);
