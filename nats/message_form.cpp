@@ -100,6 +100,8 @@ failure write_payload(const google::protobuf::Message& from, bool json,
   to.json = json;
   if (!json) {
     to.data = from.SerializeAsString();
+    if (to.data.empty() && from.ByteSizeLong() > 0)
+      return {errc::message_too_large, to.type + " has more than 2 GiB", {}};
     return {};
   }
   auto text = message_to_json(from);

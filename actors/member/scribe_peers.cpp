@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/proto/keep.pb.h>
 
@@ -28,8 +29,12 @@ void scribe::open(const std::function<bool(partition_key)>& have) {
 
 void scribe::send(node_id to, frame_kind kind,
                   std::span<const std::string_view> parts) {
-  in_.links.send(to, {link::frame_class::reserved,
-                      static_cast<std::uint8_t>(kind), order_of(kind), parts});
+  auto sent = in_.links.send(to, {link::frame_class::reserved,
+                                  static_cast<std::uint8_t>(kind),
+                                  order_of(kind), parts});
+  // The answer to the next shipment would count for this one.
+  TROUPE_ASSERT(sent != link::send_result::too_large,
+                "rows for node {} do not fit into a frame", to.value);
 }
 
 void scribe::take(node_id from, std::string_view bytes) {

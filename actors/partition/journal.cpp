@@ -39,6 +39,16 @@ void put_field(char number, std::string_view bytes, std::string& to) {
   to += bytes;
 }
 
+// A row has to fit into a frame.
+void check_size(std::size_t bytes) {
+  if (bytes > events_bytes_max)
+    throw refusal_thrown{errc::message_too_large,
+                         "the events of one message, with an answer that is "
+                         "kept, may have "
+                             + std::to_string(events_bytes_max >> 20)
+                             + " MiB at most: record them with several"};
+}
+
 // The events from this byte on, and then those that `use` has added.
 template <class F>
 void each_part(const std::string& events, std::size_t from, F use) {
@@ -138,11 +148,7 @@ void journal::append(const std::string& key, const std::string& name,
                          "the node of the partition has too little room on "
                          "its disk for new events"};
   auto size = event.ByteSizeLong();
-  if (events_.size() + key.size() + size > events_bytes_max)
-    throw refusal_thrown{errc::message_too_large,
-                         "the events of one message may have "
-                             + std::to_string(events_bytes_max >> 20)
-                             + " MiB at most: record them with several"};
+  check_size(events_.size() + key.size() + size);
   events_.push_back(1 << 3 | 2);
   put_varint(field_bytes(key.size()) + field_bytes(name.size())
                  + field_bytes(size),
@@ -199,8 +205,10 @@ void journal::commit(const stream_place* place) {
     return;
   }
   if (commands_)
-    if (auto done = commands_->end(owner_.plane().now()))
+    if (auto done = commands_->end(owner_.plane().now())) {
+      check_size(events_.size() + done->ByteSizeLong());
       put_field(2, done->SerializeAsString(), events_);
+    }
   if (place) {
     proto::StreamPlace kept;
     troupe::write(*place, kept);

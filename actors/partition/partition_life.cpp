@@ -11,6 +11,7 @@
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
+#include <troupe/cluster/node/state_transfer.hpp>
 
 namespace troupe {
 
@@ -287,6 +288,10 @@ partition_state partition::state_to_hand_over() {
   std::optional<std::string> saved;
   if (save)
     saved = save();
+  if (saved && saved->size() > state_receiver::bytes_max)
+    tell_failure("on_save", make_error(errc::message_too_large,
+                                       "a state of more than 1 GiB cannot move "
+                                       "to another node; a restart keeps it"));
   return {true,
           std::make_shared<const std::string>(put_places(
               std::move(saved),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,10 +29,15 @@ public:
   virtual std::ptrdiff_t read(std::span<char> to) = 0;
 };
 
-/// A message behind its length (four bytes, little endian).
+/// A message behind its length (four bytes, little endian). False also if it
+/// could not be read again: it has more than 2 GiB, or a `string` that is not
+/// UTF-8.
 inline bool write_message(byte_sink& to,
                           const google::protobuf::MessageLite& x) {
-  auto text = x.SerializeAsString();
+  std::string text;
+  std::unique_ptr<google::protobuf::MessageLite> again{x.New()};
+  if (!x.SerializeToString(&text) || !again->ParseFromString(text))
+    return false;
   char head[4];
   for (int i = 0; i < 4; ++i)
     head[i] = static_cast<char>(text.size() >> (8 * i));

@@ -82,8 +82,11 @@ public:
       void fail(const refusal& why) override { done_(outcome<result>{why}); }
       F done_;
     };
-    engine_.propose(what.SerializeAsString(),
-                    std::make_unique<waiting>(std::move(done)));
+    auto text = what.SerializeAsString();
+    auto waits = std::make_unique<waiting>(std::move(done));
+    if (text.empty() && what.ByteSizeLong() > 0) // beyond 2 GiB
+      return waits->fail({group_code::too_big, {}});
+    engine_.propose(text, std::move(waits));
   }
 
   std::future<outcome<result>> propose(const command& what) {

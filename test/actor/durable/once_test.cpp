@@ -148,6 +148,25 @@ TEST_CASE("once: a command whose events are left to later is named",
              Catch::Contains("may take effect twice"));
 }
 
+TEST_CASE("once: an answer that no row could take undoes its command",
+          "[actor][durable][once]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        caf::message_handler large{[=](const std::string& who, Add what) {
+          self->persist(who, what);
+          what.mutable_blob()->resize(225u << 20);
+          return what;
+        }};
+        return caf::behavior{large.or_else(account_with_ids(self))};
+      },
+      two);
+  auto refused = bank.request(0, std::string{"al"}, paid("t", 5));
+  CHECK_THAT(refused.error(), Catch::Contains("224 MiB"));
+  CHECK(ask(bank, 0, "al") == 0);
+}
+
 TEST_CASE("once: who repeats after an unknown outcome has one effect",
           "[actor][durable][once]") {
   testing::for_each_seed(1, 30, [](std::uint64_t seed) {

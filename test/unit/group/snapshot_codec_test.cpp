@@ -1,3 +1,4 @@
+#include <google/protobuf/wrappers.pb.h>
 #include <test/catch.hpp>
 
 #include <troupe/runtime/group/snapshot_codec.hpp>
@@ -75,6 +76,18 @@ TEST_CASE("snapshot: a state machine that does not save itself is refused",
                      [](byte_sink&) { return false; });
   REQUIRE_FALSE(done);
   CHECK(done.error().code == disk::errc::invalid);
+}
+
+TEST_CASE("snapshot: a message that could not be read again is not written",
+          "[unit][group]") {
+  google::protobuf::StringValue text;
+  text.set_value(GENERATE("\xc3\xa4", "\xc3"));
+  snapshot_place x;
+  auto to = x.writer();
+  auto done =
+      write_snapshot(to, roster::found({{"a:1", true}}), compression::none,
+                     [&](byte_sink& out) { return write_message(out, text); });
+  CHECK(bool{done} == (text.value().size() == 2));
 }
 
 TEST_CASE("snapshot: what another program wrote is none of a group",
