@@ -22,7 +22,7 @@ struct partition_control {
     go_on,       // it could not save, and stays the owner
     kill,        // begin nothing more
     gate_opened, // the lease holds again
-    answered,    // the last open request, while it stops; or by `call` now
+    answered,    // the last open request, while it stops
     follow,      // another node owns the partition: load, or apply its events
     keys,        // there are others
     kept,        // what `when_kept` was given may be called

@@ -11,6 +11,7 @@
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -84,31 +85,37 @@ caf::error partition::for_open(const ledger::request& what,
              : why;
 }
 
-// Who asked is told after this message: an actor that has ended refuses by
-// itself what is handed on to it, and that comes first. What this actor still
-// owes when it ends is answered by `cleanup`.
+// It may be that who asked has been told: an actor that has ended refuses what
+// is handed on to it. Or the handler means to say nothing. What this actor
+// still owes when it ends by itself is answered by `cleanup`.
 void partition::nobody_answers(const caf::actor_control_block* source,
                                caf::message_id mid) {
-  if (getf(is_shutting_down_flag))
+  ledger::request open{{}, mid, {}};
+  if (getf(is_shutting_down_flag)
+      || !end_request(source, mid, nullptr, &open.source))
     return;
-  if (handling_now() == this && std::uncaught_exceptions() > 0) {
-    if (caf::strong_actor_ptr asker; end_request(source, mid, nullptr, &asker))
-      aside_.own().broken.push_back({std::move(asker), mid, {}});
-    return;
-  }
-  auto tell = [this, source, mid] {
-    ledger::request open{{}, mid, {}};
-    if (!end_request(source, mid, nullptr, &open.source))
-      return;
-    if (phase_ == phase::closing && begins_no_more()) // no fault of the handler
+  if (handling_now() == this) {
+    auto* x = current_mailbox_element();
+    if (std::uncaught_exceptions() > 0)
+      return aside_.own().broken.push_back(std::move(open));
+    if (phase_ == phase::closing && begins_no_more())
       return answer({open},
                     make_error(errc::moved, "the partition has to move"));
-    auto why =
-        make_error(may_speak() ? errc::handler_failed : errc::outcome_unknown,
-                   "the partition's promise was dropped without an answer");
-    answer({open}, for_open(open, why));
-  };
-  enqueue(to_element({partition_control::kind::answered, {}, tell}), nullptr);
+    if (x && x->mid.is_response() && x->content().match_elements<caf::error>())
+      return answer(
+          {open},
+          for_open(open, make_error(may_speak() ? errc::handler_failed
+                                                : errc::outcome_unknown,
+                                    "a request of its handler has failed")));
+  }
+  // Another node knows of no timeout, and would remember it for ever.
+  if (remote_sender::of(open.source))
+    clock().schedule_message(
+        clock().now() + std::chrono::minutes{1}, std::move(open.source),
+        caf::make_mailbox_element(
+            nullptr, mid.response_id(), {},
+            make_error(errc::outcome_unknown,
+                       "its promise was dropped without an answer")));
 }
 
 // Of a request that has no handler for it, or of a plain message that could not

@@ -74,8 +74,6 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     finish_if_idle();
     break;
   case kind::answered:
-    if (what.call)
-      what.call();
     finish_if_idle();
     break;
   case kind::fence:
@@ -224,6 +222,7 @@ void partition::on_impatient() {
   if (phase_ != phase::closing)
     return;
   if (awaits_answer()) {
+    handling_scope scope{this}; // of promises that end with those handlers
     for (auto asked : plane().held_in_pauses(ctrl())) {
       auto id = asked.response_id();
       last_ms_ = std::max(in_ms(plane().now()), 1u); // others would ask again

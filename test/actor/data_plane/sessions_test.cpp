@@ -47,9 +47,8 @@ TEST_CASE("sessions: a request that was taken fails with a goodbye that comes "
           "[actor][session]") {
   world w{2};
   w.place(1, epoch{5}, [](partition* self) -> caf::behavior {
-    auto open = std::make_shared<caf::typed_response_promise<int>>();
-    return {[self, open](const std::string&, int) {
-      return *open = self->make_response_promise<int>(); // for ever
+    return {[self](const std::string&, int) {
+      return self->make_response_promise<int>(); // for ever
     }};
   });
   w.ask(2, std::string{"k"}, 1);

@@ -345,7 +345,7 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
 
-TEST_CASE("partition: who waits for a promise that is dropped is told",
+TEST_CASE("partition: who waits for a request that has failed is told",
           "[actor][partition]") {
   world w{2};
   auto silent = w.sys->spawn(hesitant);
@@ -391,4 +391,21 @@ TEST_CASE("partition: no message begins when what on_start awaited has failed",
   caf::anon_send(store, 7);
   w.run();
   CHECK(w.answers == lines{"7"});
+}
+
+TEST_CASE("partition: another node does not remember for ever what nobody "
+          "answers",
+          "[actor][partition]") {
+  world w{2};
+  w.place(1, epoch{5}, [](partition* self) -> caf::behavior {
+    return {[self](const std::string&, int) {
+      return self->make_response_promise<int>();
+    }};
+  });
+  w.ask(2, std::string{"a"}, 1);
+  w.run();
+  CHECK(w.answers.empty());
+  w.pass(1min);
+  w.run();
+  CHECK(w.answers == lines{"error outcome_unknown"});
 }
