@@ -240,8 +240,8 @@ bool journal::undo(const caf::actor_control_block* source,
   undone_ = true;
   std::vector<held_output> unsaid;
   {
+    // What others say for it from now on waits for that row, which never comes.
     std::lock_guard guard{mutex_};
-    said_.store(number_, std::memory_order_release);
     forget_left();
     for (; !held_.empty() && held_.back().number > number_; held_.pop_back())
       unsaid.push_back(std::move(held_.back().what));

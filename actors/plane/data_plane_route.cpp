@@ -109,10 +109,11 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
   auto* by = handling_now();
   if (!by && durable_.load(std::memory_order_relaxed))
     by = as_partition(what->sender);
+  bool waits = by && by->holds(); // first: one that is given up holds nothing
   if (by && !by->may_speak())
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
-  if (by && by->holds()) {
+  if (waits) {
     bool acted = false;
     auto path = take_over(*what, acted);
     const_cast<partition*>(by)->say(

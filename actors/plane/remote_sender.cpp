@@ -16,9 +16,10 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
   epoch at;
   if (auto* from = as_partition(what->sender)) {
     at = from->epoch();
+    bool waits = from->holds(); // first: one that is given up holds nothing
     if (!from->may_speak() && !what->mid.is_response())
       return; // answers passed the gate already
-    if (!what->mid.is_response() && from->holds())
+    if (!what->mid.is_response() && waits)
       return from->say(keep::held_word{ctrl(), std::move(what)});
   }
   send(*what, at);

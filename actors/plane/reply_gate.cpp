@@ -38,13 +38,14 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
                             answer.size() == 1
                                 && answer.match_element<caf::error>(0));
   }
+  bool waits = from->holds(); // first: one that is given up holds nothing
   auto verdict = from->answered(what->sender, what->mid);
   bool heard =
       !what->stages.empty() || (what->sender && what->mid.is_request());
   if (verdict == partition::verdict::drop || !heard)
     return keep_spare(what->stages);
   bool passes = verdict == partition::verdict::pass;
-  if (passes && from->holds())
+  if (passes && waits)
     return from->say(keep::held_answer{std::move(what)});
   send(partition_ptr, std::move(what), passes, ctx);
 }
