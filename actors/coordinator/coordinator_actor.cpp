@@ -37,7 +37,7 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
           {[this](partition_key key) { return stand_by(key); },
            [this](partition_key key, const caf::actor& who) {
              plane_.events()->follow(key, nullptr);
-             as_partition(who).stand_down();
+             dismiss(who);
            },
            [this](partition_key key) {
              return disk_.rows().bytes(key) >= keep::piece_bytes;
@@ -84,6 +84,8 @@ caf::behavior coordinator_actor::make_behavior() {
         look_at_keys();
         look_at_remnants();
         standbys_.make_some(now());
+        std::erase_if(dismissed_,
+                      [](auto& one) { return as_partition(one).gone(); });
         perform();
         watch_handlers();
         let_go();
@@ -211,7 +213,8 @@ void coordinator_actor::command(
 }
 
 std::vector<caf::actor> coordinator_actor::shut_down() {
-  auto out = standbys_.clear();
+  standbys_.clear();
+  auto out = std::exchange(dismissed_, {});
   actors_.each([&](partition_key key, const caf::actor& actor) {
     as_partition(actor).kill();
     plane_.close(key, as_partition(actor).epoch());
@@ -384,13 +387,18 @@ void coordinator_actor::on(const departing& x) {
 
 // -- partitions ---------------------------------------------------------------
 
+void coordinator_actor::dismiss(const caf::actor& standby) {
+  as_partition(standby).stand_down();
+  dismissed_.push_back(standby);
+}
+
 void coordinator_actor::on(const start_actor& x) {
   auto standby = standbys_.take(x.key);
   if (standby)
     plane_.events()->follow(x.key, nullptr);
   if (!x.ready) { // it starts with what the disk or another node gave
     if (standby)
-      as_partition(standby).stand_down();
+      dismiss(standby);
     return start(x);
   }
   if (!standby) // not any more

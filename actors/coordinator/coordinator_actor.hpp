@@ -109,6 +109,7 @@ private:
   void on_report(partition_report& report);
   void start(const start_actor& x);
   caf::actor stand_by(partition_key key);
+  void dismiss(const caf::actor& standby);
   void keep_events(partition_key key, const assignment& now);
   void let_speak(partition_key key);
   void let_silent_speak();
@@ -141,6 +142,7 @@ private:
   std::map<std::string, hosted_region> hosted_;
   by_partition<caf::actor> actors_;
   standbys standbys_;
+  std::vector<caf::actor> dismissed_; // of those; they may still read the disk
   std::map<partition_key, caf::actor>
       failed_;                     // durable; the map has not said it
   std::set<partition_key> silent_; // run here, with too few copies yet

@@ -95,14 +95,10 @@ public:
   }
 
   /// Ends all of them.
-  std::vector<caf::actor> clear() {
+  void clear() {
     wanted_.clear();
-    std::vector<caf::actor> out;
-    for (auto& [key, who] : std::exchange(all_, {})) {
+    for (auto& [key, who] : std::exchange(all_, {}))
       calls_.end(key, who);
-      out.push_back(who);
-    }
-    return out;
   }
 
 private:

@@ -94,13 +94,14 @@ scribe::batch& scribe::next() {
 }
 
 void scribe::record(caf::strong_actor_ptr who, row what) {
-  owners_[what.key] = std::move(who);
+  if (stopped_)
+    return;
   what.kept = std::min(copies_.kept(what.key), what.number - 1);
   if (!taker_.record(in_.self, what)) {
     // Of another owner the map will tell.
     if (what.before != what.epoch && taker_.owner(what.key) == in_.self)
       caf::anon_send(
-          caf::actor_cast<caf::actor>(owners_[what.key]),
+          caf::actor_cast<caf::actor>(std::move(who)),
           caf::exit_msg{
               {},
               make_error(
@@ -109,6 +110,7 @@ void scribe::record(caf::strong_actor_ptr who, row what) {
                   "partition was to begin with")});
     return;
   }
+  owners_[what.key] = std::move(who);
   auto waits = behind_.find(what.key);
   auto& to = waits == behind_.end() ? next() : waits->second;
   auto bytes = to.put(what);
