@@ -369,6 +369,9 @@ private:
   void restore(std::size_t node) {
     if (in_.size() == 1 || !all_are_whole())
       return;
+    // Of two, one whose disk has stalled stays out for a while.
+    if (book_.keepers(0).size() < 2 || book_.keepers(1).size() < 2)
+      return;
     if (copied_.insert(node).second || any(2) == 0)
       c_.copy_disk(node);
     write(any_node(), in_.size() > 2); // else one keeper would be left
