@@ -376,6 +376,7 @@ private:
     return phase_ == phase::fresh
            || (phase_ == phase::starting && awaited_responses_.empty());
   }
+  void begin_no_more_after(boot_time span);
   boot_time time_left() const;
   bool begins_no_more() const {
     return last_ms_.load(std::memory_order_relaxed) != 0

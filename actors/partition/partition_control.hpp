@@ -41,6 +41,14 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::partition_control)
 
 namespace troupe {
 
+/// Null: it is another message.
+inline const partition_control* control_in(const caf::mailbox_element& x) {
+  auto& content = x.content();
+  return content.size() == 1 && content.match_element<partition_control>(0)
+             ? &content.get_as<partition_control>(0)
+             : nullptr;
+}
+
 inline caf::mailbox_element_ptr to_element(partition_control what) {
   return caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, what);
 }

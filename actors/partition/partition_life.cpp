@@ -141,10 +141,13 @@ static std::uint32_t in_ms(boot_time at) {
 // A stop has `stop_deadline` and `move_step` in all, of which the last half
 // step is left for the state.
 void partition::stop() {
-  auto span = std::max<boot_time>(region_->stop_deadline,
-                                  plane().cfg().settings.move_step / 2);
-  last_ms_ = std::max(in_ms(plane().now() + span), 1u);
+  begin_no_more_after(std::max<boot_time>(
+      region_->stop_deadline, plane().cfg().settings.move_step / 2));
   enqueue(to_element({partition_control::kind::marker, {}}), nullptr);
+}
+
+void partition::begin_no_more_after(boot_time span) {
+  last_ms_ = std::max(in_ms(plane().now() + span), 1u);
 }
 
 boot_time partition::time_left() const {
@@ -152,10 +155,9 @@ boot_time partition::time_left() const {
       last_ms_.load(std::memory_order_relaxed) - in_ms(plane().now()))};
 }
 
-static bool is_fence(const caf::type_erased_tuple& x) {
-  return x.size() == 1 && x.match_element<partition_control>(0)
-         && x.get_as<partition_control>(0).what
-                == partition_control::kind::fence;
+static bool is_fence(const caf::mailbox_element& x) {
+  auto* what = control_in(x);
+  return what && what->what == partition_control::kind::fence;
 }
 
 // CAF tries all that was skipped again behind each message. Both may be tens of
@@ -164,7 +166,7 @@ void partition::put_off_unbegun() {
   auto& skipped = get_normal_queue().cache();
   for (auto left = skipped.total_task_size(); left > 0;) {
     auto one = skipped.next(left);
-    if (!routed(*one) && !is_fence(one->content())) {
+    if (!routed(*one) && !is_fence(*one)) {
       skipped.push_back(std::move(one));
       continue;
     }
@@ -225,7 +227,7 @@ void partition::on_impatient() {
     handling_scope scope{this}; // of promises that end with those handlers
     for (auto asked : plane().held_in_pauses(ctrl())) {
       auto id = asked.response_id();
-      last_ms_ = std::max(in_ms(plane().now()), 1u); // others would ask again
+      begin_no_more_after(boot_time{0}); // others would ask again
       plane().ends_waiting(ctrl(), asked);
       multiplexed_responses_.erase(id);
       awaited_responses_.remove_if([&](auto& one) { return one.first == id; });
@@ -378,11 +380,9 @@ struct partition::collector {
   caf::intrusive::task_result operator()(caf::mailbox_element& x) {
     if (self.routed(x)) {
       self.aside_.own().left.emplace_back(self.rebuild(x));
-    } else if (x.content().size() == 1
-               && x.content().match_element<partition_control>(0)) {
-      auto& what = x.content().get_as<partition_control>(0);
-      if (what.what == partition_control::kind::fence)
-        self.aside_.own().left.emplace_back(what.asked);
+    } else if (auto* what = control_in(x)) {
+      if (what->what == partition_control::kind::fence)
+        self.aside_.own().left.emplace_back(what->asked);
     } else {
       bounce(x);
     }

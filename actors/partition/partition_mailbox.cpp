@@ -193,10 +193,9 @@ caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
 caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   bool from_router = routed(x);
-  if (!from_router && x.content().size() == 1
-      && x.content().match_element<partition_control>(0)) {
+  if (auto* what = from_router ? nullptr : control_in(x)) {
     current_mailbox_element(&x); // hooks may use promises
-    return control(x.content().get_as<partition_control>(0));
+    return control(*what);
   }
   if (killed_ && !ending())
     on_kill();

@@ -1,12 +1,10 @@
 #include <troupe/actors/partition/state_parts.hpp>
 
-#include <algorithm>
 #include <climits>
 #include <cstdint>
 #include <optional>
 
-#include <google/protobuf/io/coded_stream.h>
-
+#include <troupe/cluster/varint.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe::keep {
@@ -15,31 +13,28 @@ namespace {
 
 struct state_field {
   bool is_saved = false;
-  std::size_t body = 0; // where it begins
+  std::string_view body;
   std::size_t end = 0;
 };
 
 // KeptState has numbers and bytes, and no other kind of field.
 std::optional<state_field> first_field(std::string_view bytes) {
-  constexpr std::uint32_t varint = 0;
-  constexpr std::uint32_t delimited = 2;
-  constexpr std::size_t head_max = 20;
-  google::protobuf::io::CodedInputStream in{
-      reinterpret_cast<const std::uint8_t*>(bytes.data()),
-      static_cast<int>(std::min(bytes.size(), head_max))};
-  auto tag = in.ReadTag();
-  auto type = tag % 8;
-  std::uint64_t value = 0;
-  if (tag == 0 || (type != varint && type != delimited)
-      || !in.ReadVarint64(&value))
+  constexpr std::uint64_t varint = 0;
+  constexpr std::uint64_t delimited = 2;
+  auto left = bytes;
+  std::uint64_t tag = 0;
+  std::uint64_t number = 0;
+  std::string_view body;
+  if (!take_varint(left, tag) || tag == 0)
     return std::nullopt;
-  auto body = static_cast<std::size_t>(in.CurrentPosition());
-  if (type == varint)
-    return state_field{false, body, body};
-  if (value > bytes.size() - body)
+  bool whole = tag % 8 == varint
+                   ? take_varint(left, number)
+                   : tag % 8 == delimited && take_text(left, body);
+  if (!whole)
     return std::nullopt;
-  return state_field{tag / 8 == proto::KeptState::kSavedFieldNumber, body,
-                     body + value};
+  return state_field{
+      tag == (proto::KeptState::kSavedFieldNumber * 8 + delimited), body,
+      bytes.size() - left.size()};
 }
 
 } // namespace
@@ -66,7 +61,7 @@ bool read_in_parts(std::string_view state,
     if ((next->is_saved || whole >= part_bytes) && !hand_over())
       return false;
     if (next->is_saved) {
-      saved(state.substr(next->body, next->end - next->body));
+      saved(next->body);
       state.remove_prefix(next->end);
     } else {
       whole += next->end;

@@ -156,7 +156,7 @@ failure coordinator::level_refusal(proto::RaiseLevel& what,
                 + std::to_string(map_level_newest),
             "upgrade all nodes first"};
   for (auto& [id, node] : map.nodes()) {
-    if (node.liveness == liveness::left || node.liveness == liveness::removed)
+    if (!node.is_member())
       continue;
     auto level = reports_.level_of(id);
     if (node.liveness != liveness::up)

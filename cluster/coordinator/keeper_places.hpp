@@ -21,8 +21,7 @@ public:
   static bool goes(const node_map& nodes, node_id id) {
     auto i = nodes.find(id);
     return i == nodes.end() || i->second.intent == intent::drain
-           || i->second.liveness == liveness::left
-           || i->second.liveness == liveness::removed;
+           || !i->second.is_member();
   }
 
   /// A host that is none of them and may get a copy.

@@ -28,8 +28,7 @@ public:
 
   bool goes(node_id id) const {
     auto* node = map_.node(id);
-    return !node || node->liveness == liveness::left
-           || node->liveness == liveness::removed || leaving_.count(id) != 0;
+    return !node || !node->is_member() || leaving_.count(id) != 0;
   }
   bool serves(node_id id) const { return map_.is_up(id); }
   /// What it votes would be gone with its process. Where nobody has a disk that

@@ -41,10 +41,8 @@ void book::add_events(entry& to, const row& what, place where) {
   if (fits == fit::next) {
     // The rest of an earlier owner's state will not come, and its pieces would
     // keep their file for ever. What is read again may have been finished.
-    if (!recovers_ && what.epoch > to.chain.names.last().epoch) {
-      forget(to.next.state);
-      to.next = {};
-    }
+    if (!recovers_ && what.epoch > to.chain.names.last().epoch)
+      give_up(to.next);
     drop_loose(to);
     return append(to.chain, what, where);
   }
@@ -140,6 +138,11 @@ void book::forget(chain::saved_state& what) {
   what = {};
 }
 
+void book::give_up(unfinished& what) {
+  forget(what.state);
+  what = {};
+}
+
 const chain* book::find(partition_key key) const {
   auto* found = entries_.find(key);
   return found && found->chain.names.last().number > 0 ? &found->chain
@@ -163,8 +166,7 @@ bool book::end_recovery() {
   recovers_ = false;
   bool whole = true;
   for (auto& [key, one] : entries_) {
-    forget(one.next.state);
-    one.next = {};
+    give_up(one.next);
     whole = whole && !one.loose;
   }
   return whole;
@@ -179,17 +181,13 @@ void book::give_up_states(std::uint32_t file) {
   for (auto& [key, one] : entries_)
     if (auto& next = one.next;
         !next.state.pieces.empty() && next.state.pieces.back().file <= file
-        && one.chain.names.epoch_of(next.upto.number) == next.upto.epoch) {
-      forget(next.state);
-      next = {};
-    }
+        && one.chain.names.epoch_of(next.upto.number) == next.upto.epoch)
+      give_up(next);
 }
 
 void book::give_up_state(partition_key key) {
-  if (auto* found = entries_.find(key)) {
-    forget(found->next.state);
-    found->next = {};
-  }
+  if (auto* found = entries_.find(key))
+    give_up(found->next);
 }
 
 bool book::is_in_files_through(partition_key key, std::uint32_t file) const {

@@ -97,6 +97,7 @@ private:
   void drop_loose(entry& of);
   void cut(chain& from, std::size_t rows);
   void forget(chain::saved_state& what);
+  void give_up(unfinished& what);
 
   partition_map<entry> entries_;
   std::uint64_t used_ = 0;

@@ -186,8 +186,7 @@ std::size_t shard_map::keepers_min(const region_record& region) const {
   auto members =
       std::count_if(region.hosts.begin(), region.hosts.end(), [&](node_id id) {
         auto* node = this->node(id);
-        return node && node->liveness != liveness::left
-               && node->liveness != liveness::removed;
+        return node && node->is_member();
       });
   std::size_t least = region.settings.copies_min;
   return members > 2 ? least : std::max<std::size_t>(1, least - 1);

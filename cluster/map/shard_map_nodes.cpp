@@ -191,7 +191,7 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeLeft& cmd) {
   if (i == nodes_.end() || i->second.incarnation.value != cmd.incarnation())
     return {};
   auto& node = i->second;
-  if (node.liveness == liveness::left || node.liveness == liveness::removed)
+  if (!node.is_member())
     return {};
   bool restarts = node.intent == intent::restart;
   auto& event = emit(ctx, proto::EVENT_KIND_NODE_LEFT, node);

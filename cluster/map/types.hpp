@@ -90,6 +90,10 @@ struct node_record {
     auto label = labels.find("zone");
     return label == labels.end() ? std::string_view{} : label->second;
   }
+  /// The map also remembers those that have left, or were removed.
+  bool is_member() const {
+    return liveness != liveness::left && liveness != liveness::removed;
+  }
   /// May own partitions now.
   bool available() const {
     return liveness == liveness::up && intent == intent::none && weight > 0;

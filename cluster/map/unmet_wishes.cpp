@@ -22,8 +22,7 @@ std::string unmet_wishes::reason(std::string_view wants) const {
   std::string away;
   bool reserved = false;
   for (const auto& [id, node] : nodes_) {
-    bool member =
-        node.liveness != liveness::left && node.liveness != liveness::removed;
+    bool member = node.is_member();
     reserved = reserved || (member && node.reserved);
     if (!member || fit_of(node, wants) != fit::good)
       continue;

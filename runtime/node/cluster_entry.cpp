@@ -304,9 +304,7 @@ void cluster_entry::on_member(coordinator_actor& c, const std::string& from,
   // cluster, and none ever was there, somebody started it with the wrong list
   // or directory.
   for (auto& [id, node] : nodes)
-    if (node.address == from
-        || (id != self.node && node.liveness != liveness::left
-            && node.liveness != liveness::removed))
+    if (node.address == from || (id != self.node && node.is_member()))
       return;
   node_.give_up({errc::foreign_node, text,
                  "correct its join list, or name the data directory that "

@@ -231,7 +231,7 @@ std::optional<http::region_view> http_backend::region(std::string_view name) {
   out.version = found->version.value;
   out.settings = to_api(found->settings);
   for (auto host : found->hosts)
-    if (auto node = node_.map.node(host); node && is_member(*node))
+    if (auto node = node_.map.node(host); node && node->is_member())
       out.hosts.push_back(node->name);
   auto other_keys = node_.map.state().other_keys;
   for (auto node : other_keys[found->id])

@@ -123,15 +123,10 @@ private:
   /// Once the majority is lost, nothing good comes of what was asked before:
   /// who waits is told so.
   void answer_if_cut_off();
-  /// The map remembers those that left. They may return with their disks, but
-  /// nobody is to count on that.
-  static bool is_member(const node_record& node) {
-    return node.liveness != liveness::left
-           && node.liveness != liveness::removed;
-  }
+  /// Who has left may return with its disk, but nobody is to count on that.
   static bool is_member(const std::map<node_id, node_record>& all, node_id id) {
     auto found = all.find(id);
-    return found != all.end() && is_member(found->second);
+    return found != all.end() && found->second.is_member();
   }
 
   const parts node_;

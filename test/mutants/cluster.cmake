@@ -301,11 +301,14 @@ mutant(learner_gets_what_it_lacked_before model_keep
   cluster/keep/copies_gaps.cpp "copy->since != what.shipment" "false")
 mutant(gap_is_read_too_early unit_keep cluster/keep/copies_gaps.cpp
   "part.on_disk < next->upto" "false" "*on the own disk*")
-mutant(replaced_actor_writes_its_state actor_durable actors/member/scribe.cpp
+mutant(replaced_actor_writes_its_state actor_durable
+  actors/member/scribe_states.cpp
   "owner && owner != in_.self" "false" "*replaced while it loaded*")
-mutant(state_waits_for_all_rows actor_durable actors/member/scribe.cpp
+mutant(state_waits_for_all_rows actor_durable
+  actors/member/scribe_states.cpp
   "next.batch <= begun_" "waiting_.empty()" "*rows never end*")
-mutant(new_state_is_given_up actor_durable actors/member/scribe.cpp
+mutant(new_state_is_given_up actor_durable
+  actors/member/scribe_states.cpp
   "waiting_.emplace_back(); //" "//" "*half a state*")
 mutant(learner_that_has_all_is_not_waited_for model_keep
   cluster/keep/copies.cpp
