@@ -77,6 +77,7 @@ struct bench {
   noting_disk disk;
   test::quiet_links links;
   boot_time now{1};
+  std::uint64_t busy_rows = 0;
   keep::scribe scribe{
       {node_id{1}, disk, links, [this] { return now; }, 1u << 30}};
 
@@ -100,6 +101,19 @@ struct bench {
     std::string frame(sizeof(std::uint64_t), '\0');
     keep::write(what, frame);
     scribe.receive(node_id{2}, frame_kind::rows, frame);
+  }
+  /// With rows of another partition.
+  void fill_a_batch() {
+    constexpr partition_key busy{region_id{1}, 1};
+    if (busy_rows == 0)
+      owner(1, epoch{2}, busy);
+    std::string large(1u << 20, 'e');
+    for (int i = 0; i < 3; ++i) {
+      row next{row::kind::events, busy, epoch{2}, ++busy_rows};
+      next.before = busy_rows > 1 ? epoch{2} : epoch{};
+      next.body = large;
+      scribe.write(nullptr, next);
+    }
   }
   void write_one() { std::exchange(disk.ends, {})(); }
   void write_all() {
@@ -208,23 +222,12 @@ TEST_CASE(
 
 TEST_CASE("scribe: a state gets its turn though rows never end",
           "[actor][durable]") {
-  constexpr partition_key busy{region_id{1}, 1};
   bench b;
-  b.owner(1, epoch{2}, busy);
-  std::string large(1u << 20, 'e');
-  auto fill_a_batch = [&, number = std::uint64_t{0}]() mutable {
-    for (int i = 0; i < 3; ++i) {
-      row next{row::kind::events, busy, epoch{2}, ++number};
-      next.before = number > 1 ? epoch{2} : epoch{};
-      next.body = large;
-      b.scribe.write(nullptr, next);
-    }
-  };
   for (int i = 0; i < 3; ++i)
-    fill_a_batch();
+    b.fill_a_batch();
   b.begin_with({epoch{1}, 7}, 10);
   for (int i = 0; i < 5; ++i) {
-    fill_a_batch();
+    b.fill_a_batch();
     b.write_one();
   }
   CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
@@ -246,12 +249,17 @@ TEST_CASE("scribe: half a state whose rest does not come keeps no file",
   pass(1min);
   pass(1s);
   CHECK(b.disk.book.in_files_through(1) == std::vector{key});
-  pass(1min);
   SECTION("it is given up") {
+    pass(1min);
     b.write_all();
     CHECK(b.disk.book.in_files_through(1).empty());
   }
   SECTION("but not one that begins just then") {
+    b.write_all();
+    b.now += 1min;
+    b.scribe.after_all([] {});
+    b.fill_a_batch(); // so that the batch which gives it up has to wait
+    b.write_one();
     auto again = in_two_pieces({epoch{3}, 150});
     b.receive(again.take());
     b.write_all();
