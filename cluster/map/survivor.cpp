@@ -30,7 +30,8 @@ bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
 
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
-                       std::set<node_id> also) {
+                       std::set<node_id> also,
+                       const std::map<partition_key, epoch>& earlier) {
   TROUPE_ASSERT(at > last.version(), "a map at {} after one at {}", at,
                 last.version());
   proto::MapSnapshot all;
@@ -51,7 +52,8 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
     bool durable = region.settings().durability() != 0;
     partition_id p = 0;
     for (auto& a : *region.mutable_partitions()) {
-      auto& was = *last.find({region_id{region.id()}, p++});
+      partition_key key{region_id{region.id()}, p++};
+      auto& was = *last.find(key);
       a.clear_keepers();
       bool pausing = a.stage() == proto::STAGE_PAUSING;
       bool saved = pausing && a.target() == a.owner();
@@ -64,6 +66,8 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       // What a dropped keeper has may be of the last epoch, but not all of it.
       if (durable && was.keepers && !is_whole_on(was, also))
         a.set_source_epoch(at.value);
+      if (auto copy = earlier.find(key); copy != earlier.end())
+        a.set_source_epoch(copy->second.value);
     }
   }
   google::protobuf::RepeatedPtrField<proto::NodeRecord> nodes;

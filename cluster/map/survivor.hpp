@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -17,9 +18,11 @@ bool is_whole_on(const assignment& a, const std::set<node_id>& disks);
 /// more: the leader says so when it starts them.
 ///
 /// `at`: greater than every epoch of the earlier cluster. `also`: nodes whose
-/// copies of durable partitions the survivor has got.
+/// copies of durable partitions the survivor has got. `earlier`: partitions
+/// that go on from a copy which ends in that epoch, whatever it lacks.
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
-                       std::set<node_id> also = {});
+                       std::set<node_id> also = {},
+                       const std::map<partition_key, epoch>& earlier = {});
 
 } // namespace troupe

@@ -18,6 +18,7 @@
 #include <troupe/runtime/ctl/disk_refusals.hpp>
 #include <troupe/runtime/ctl/raft_recover.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>
+#include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
@@ -241,6 +242,7 @@ void inspect(const wishes& what) {
   verify(*opened, (*who)->node, of_group);
   if (!of_group)
     verify_events(*lock, **who);
+  check(disk::check_copy_mark(disk::posix_file_system(), what.directory));
   line("verified", "all checksums hold, and a start would go well");
 }
 
@@ -269,15 +271,17 @@ void add_raft_commands(CLI::App& app) {
                   "Makes the disk of one node, or of one member of a group, "
                   "the start of a working whole",
                   "troupectl raft recover data");
-  auto directory = std::make_shared<std::string>();
-  other->add_option("DIR", *directory, "its data directory")->required();
-  auto others = std::make_shared<std::vector<std::string>>();
+  auto wish = std::make_shared<recovery>();
+  other->add_option("DIR", wish->directory, "its data directory")->required();
   other
-      ->add_option("--with", *others,
+      ->add_option("--with", wish->others,
                    "The data directory of another node: its durable partitions "
                    "go on too")
       ->type_name("DIR")
       ->allow_extra_args(false);
+  other->add_flag("--accept-loss", wish->accept_loss,
+                  "Durable partitions that are whole on none of the disks go "
+                  "on from their newest copy");
   other->footer(
       "For when the majority of the voters is lost for good. Stop all of "
       "them;\n"
@@ -286,7 +290,7 @@ void add_raft_commands(CLI::App& app) {
       "was there before is kept in DIR.\n\n"
       "Exit codes: 0 done, 1 refused, 2 wrong usage.\n\n"
       "Example:\n  troupectl raft recover data");
-  other->callback([directory, others] { recover(*directory, *others); });
+  other->callback([wish] { recover(*wish); });
 }
 
 } // namespace troupe::ctl

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -13,8 +14,9 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
-#include <troupe/runtime/ctl/other_disk.hpp>
+#include <troupe/runtime/ctl/node_logs.hpp>
 #include <troupe/runtime/group/survivor.hpp>
+#include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 
@@ -23,15 +25,6 @@ namespace troupe::ctl {
 namespace {
 
 namespace fs = std::filesystem;
-
-disk::store_settings settings_for(const disk::identity& who) {
-  disk::store_settings out;
-  out.cluster = who.cluster;
-  out.node = who.node;
-  out.self = who.self;
-  out.background = false;
-  return out;
-}
 
 [[noreturn]] void unreadable(const std::string& what) {
   throw failure{exit_code::refused, what + " cannot be read by this release",
@@ -57,12 +50,6 @@ shard_map newest_map(const disk::opened_store& opened) {
     (void)map.apply(one.index, entry);
   }
   return map;
-}
-
-std::pair<raft::term, log_index> end_of(const disk::opened_store& opened) {
-  auto& all = opened.state;
-  return all.log.empty() ? std::pair{all.snapshot.term, all.snapshot.index}
-                         : std::pair{all.log.back().term, all.log.back().index};
 }
 
 // Greater than every epoch that the lost nodes may have given.
@@ -93,29 +80,6 @@ std::size_t count_partitions(const shard_map& map, Pred pred) {
   return out;
 }
 
-// Only the newest map knows who kept a partition last.
-std::list<other_disk> open_others(const std::vector<std::string>& directories,
-                                  const disk::identity& who,
-                                  const disk::opened_store& last) {
-  std::list<other_disk> out;
-  for (auto& directory : directories) {
-    auto& one = out.emplace_back(directory);
-    auto& cluster = one.who().cluster;
-    if (cluster != who.cluster && cluster != who.events_cluster())
-      throw failure{exit_code::refused,
-                    directory + " belongs to another cluster",
-                    "name that of another node of the same one"};
-    auto settings = settings_for(one.who());
-    settings.reserve_bytes = 0;
-    if (cluster == who.cluster
-        && end_of(take(disk::raft_store::open(one.lock(), settings)))
-               > end_of(last))
-      throw failure{exit_code::refused, directory + " has a newer log",
-                    "recover that one, and name this one behind --with"};
-  }
-  return out;
-}
-
 // Not those whose ids others have by now.
 std::set<node_id> ids_of(const std::list<other_disk>& others,
                          const shard_map& map) {
@@ -129,65 +93,131 @@ std::set<node_id> ids_of(const std::list<other_disk>& others,
   return out;
 }
 
-// Of durable partitions that wait for other disks than these. Empty: none does.
-std::string warning_of(const shard_map& map, const std::set<node_id>& disks) {
-  std::set<std::string> names;
-  auto count = count_partitions(map, [&](const assignment& a) {
-    if (!a.keepers || is_whole_on(a, disks))
-      return false;
-    for (auto id : a.keepers->nodes)
-      names.insert(map.name_of(id));
-    return true;
-  });
-  if (count == 0)
-    return {};
-  return std::to_string(count)
-         + " durable partitions are whole on other disks only: "
-         + list_of({names.begin(), names.end()})
-         + ". If one of these is left, do not empty it: run this again with "
-           "--with ITS_DIRECTORY. They go on from that copy once the loss is "
-           "accepted for each.\n";
+// Durable partitions, by what the log of events has of them.
+struct stock {
+  std::size_t whole = 0;
+  std::size_t behind = 0; // it has an earlier copy
+  std::size_t missing = 0;
+  std::map<partition_key, epoch> earlier; // they go on from that
+  std::set<node_id> keepers;              // of the others
+};
+
+// `was`: the map that `next` comes from.
+stock take_stock(const shard_map& was, const shard_map& next,
+                 const disk::event_log& events, bool accept_loss) {
+  stock out;
+  auto look_at = [&](partition_key key) {
+    auto& a = *next.find(key);
+    auto has = events.last(key).epoch;
+    if (has >= (a.awaits_restart() ? a.epoch : a.source_epoch)) {
+      out.whole += has ? 1 : 0;
+      return;
+    }
+    ++(has ? out.behind : out.missing);
+    if (has && accept_loss)
+      out.earlier[key] = has;
+    else if (auto& keepers = was.find(key)->keepers)
+      out.keepers.insert(keepers->nodes.begin(), keepers->nodes.end());
+  };
+  for (auto& [id, region] : next.regions())
+    if (region.settings.durable())
+      for (partition_id p = 0; p < region.partitions.size(); ++p)
+        look_at({id, p});
+  return out;
+}
+
+// Empty: no partition waits, and none loses anything.
+std::string warning_of(const stock& found, const std::set<std::string>& keepers,
+                       bool accept_loss) {
+  auto behind = std::to_string(found.behind);
+  std::string out;
+  if (accept_loss && found.behind > 0)
+    out = behind
+          + " durable partitions go on from an earlier copy: later events are "
+            "lost.\n";
+  auto wait = found.missing + (accept_loss ? 0 : found.behind);
+  if (wait == 0)
+    return out;
+  out += std::to_string(wait)
+         + " durable partitions are whole on other disks only"
+         + (keepers.empty() ? ""
+                            : ": " + list_of({keepers.begin(), keepers.end()}))
+         + ". If such a disk is left, do not empty it, and start no node: run "
+           "this again with --with ITS_DIRECTORY.\n";
+  if (!accept_loss && found.behind > 0)
+    out += "With --accept-loss, " + behind
+           + " of them go on from an earlier copy that is here.\n";
+  if (found.missing > 0)
+    out += "Of " + std::to_string(found.missing)
+           + " of them nothing is here. A node that was drained has deleted "
+             "its copies.\n";
+  return out;
 }
 
 struct recovered_disk {
   std::string has;
   std::string lacks = {};
+  std::set<node_id> disks = {}; // whose events it has
 };
 
-recovered_disk recover_node(const disk::opened_store& last,
-                            const disk::identity& next,
-                            const std::list<other_disk>& others,
-                            new_directory& to) {
+recovered_disk recover_node(const disk::directory_lock& lock,
+                            const disk::identity& who,
+                            const disk::identity& next, const recovery& wish,
+                            const fs::path& aside) {
+  recovered_disk out;
+  node_logs logs{lock, who};
+  auto last = logs.open_last();
+  std::list<other_disk> others;
+  for (auto& directory : wish.others)
+    if (logs.check(others.emplace_back(directory), last))
+      out.lacks += directory
+                   + " may know more than this node did when it was "
+                     "recovered before. Partitions that have run since then "
+                     "may lack events which are there, and do not get them: "
+                     "keep that directory.\n";
+  auto events = take(disk::event_log::open(lock, who, false));
+  for (auto& one : others)
+    std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
+                one.give_newer(*events));
   auto newest = newest_map(last);
-  auto disks = ids_of(others, newest);
+  auto& disks = out.disks = ids_of(others, newest);
+  disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
-  auto map = survivor_map(newest, next.node,
-                          std::string{next.cluster.begin(), next.cluster.end()},
-                          index_above(last), disks);
+  auto map_with = [&](const std::map<partition_key, epoch>& earlier) {
+    return survivor_map(newest, next.node,
+                        {next.cluster.begin(), next.cluster.end()},
+                        index_above(last), disks, earlier);
+  };
+  auto found = take_stock(newest, map_with({}), *events, wish.accept_loss);
+  auto map = map_with(found.earlier);
   proto::MapSnapshot snapshot;
   map.save(snapshot);
   raft::snapshot_meta meta{map.version(),
                            raft::term{last.state.hard.term.value + 1},
                            {{next.node}, {}, {}, {}}};
-  check(disk::install_first_snapshot(*to.log, meta,
+  check(disk::install_first_snapshot(*new_directory{aside, next}.log, meta,
                                      snapshot.SerializeAsString()));
   auto saved =
       count_partitions(map, [](auto& a) { return a.awaits_restart(); });
-  auto kept =
-      count_partitions(newest, [&](auto& a) { return is_whole_on(a, disks); });
-  auto* self = newest.node(next.node);
-  std::string left = self && self->liveness == liveness::left
-                         ? "It had left its cluster: what others did after "
-                           "that is not on this disk.\n"
-                         : "";
-  return {"from the map at " + std::to_string(newest.version().value)
-              + ", with the saved states of " + std::to_string(saved)
-              + " partitions and the events of " + std::to_string(kept),
-          left + warning_of(newest, disks)};
+  out.has = "from the map at " + std::to_string(newest.version().value)
+            + ", with the saved states of " + std::to_string(saved)
+            + " partitions and the events of " + std::to_string(found.whole);
+  if (auto* self = newest.node(next.node);
+      self && self->liveness == liveness::left)
+    out.lacks += "It had left its cluster: what others did after that is not "
+                 "on this disk.\n";
+  std::set<std::string> keepers;
+  for (auto id : found.keepers)
+    if (!disks.contains(id))
+      keepers.insert(newest.name_of(id));
+  out.lacks += warning_of(found, keepers, wish.accept_loss);
+  return out;
 }
 
 recovered_disk recover_member(const disk::opened_store& last,
-                              const disk::identity& next, new_directory& to) {
+                              const disk::identity& next,
+                              const fs::path& aside) {
+  new_directory to{aside, next};
   check(raft::begin_alone(last, next.node, *to.log, to.lock.fs(),
                           to.lock.directory()));
   return {"with all commands up to entry "
@@ -196,19 +226,19 @@ recovered_disk recover_member(const disk::opened_store& last,
 
 } // namespace
 
-void recover(const std::string& directory,
-             const std::vector<std::string>& others) {
+void recover(const recovery& wish) {
+  auto& directory = wish.directory;
   if (!fs::exists(fs::path{directory} / "identity"))
     throw failure{exit_code::refused, directory + " is no data directory",
                   "name that of a node, or of a member of a group"};
   auto lock =
       take(disk::directory_lock::acquire(disk::posix_file_system(), directory));
   auto who = take(disk::identity_file{lock}.load()).value();
-  bool of_group = who.founding.starts_with("group");
+  bool of_group = is_of_group(who);
   if (!who.has_log)
     throw failure{exit_code::refused, directory + " was never in a cluster",
                   "name the directory of a node that was"};
-  if (of_group && !others.empty())
+  if (of_group && !wish.others.empty())
     throw failure{exit_code::usage, "a member of a group has all by itself",
                   "leave out --with"};
   fs::path root{directory}, aside = root / "recovering";
@@ -219,26 +249,13 @@ void recover(const std::string& directory,
     next.events_of = who.events_cluster();
   next.founding = of_group ? "group" : "";
   next.has_log = false;
-  recovered_disk told;
-  {
-    auto last = take(disk::raft_store::open(lock, settings_for(who)));
-    auto disks = open_others(others, who, last);
-    if (!disks.empty()) {
-      auto events = take(disk::event_log::open(lock, who, false));
-      for (auto& one : disks)
-        std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
-                    one.give_newer(*events));
-    }
-    new_directory to{aside, next};
-    told = of_group ? recover_member(last, next, to)
-                    : recover_node(last, next, disks, to);
-  }
-  auto before = root / ("before-recovery-" + std::to_string(wall_ms()));
-  fs::create_directory(before);
-  fs::copy_file(root / "identity", before / "identity");
+  auto told = of_group ? recover_member(open_log(lock, who), next, aside)
+                       : recover_node(lock, who, next, wish, aside);
+  auto before = set_aside(lock, told.disks);
   fs::rename(root / "raft", before / "raft");
   fs::rename(aside / "raft", root / "raft");
   fs::rename(aside / "identity", root / "identity");
+  fs::remove(disk::copy_mark_in(directory));
   check(disk::sync_directory(lock.fs(), directory));
   fs::remove_all(aside);
   std::printf(

@@ -253,10 +253,10 @@ failure cluster_entry::ask_neighbours(boot_time waited) {
 void cluster_entry::on_neighbour(const std::string& from,
                                  const boot::reply& said) {
   using boot::refusal_code;
-  if (auto* no = std::get_if<boot::refusal>(&said);
-      no
-      && (no->code == refusal_code::copied_data_directory
-          || no->code == refusal_code::removed_member))
+  auto* no = std::get_if<boot::refusal>(&said);
+  if (no && no->code == refusal_code::copied_data_directory)
+    return node_.is_copy({errc::foreign_node, no->sentence, ""});
+  if (no && no->code == refusal_code::removed_member)
     return node_.give_up({errc::foreign_node, no->sentence, ""});
   auto* member = std::get_if<boot::member_introduction>(&said);
   if (member

@@ -37,7 +37,9 @@ public:
     const std::atomic<int>& stop_asked; // negative: not yet
     /// Ends a process that still starts.
     std::function<void(const failure&)> give_up;
-    /// Or one that has started.
+    /// The same, and its directory is not started again.
+    std::function<void(const failure&)> is_copy;
+    /// Ends one that has started.
     std::function<void(const failure&)> stop;
   };
 

@@ -5,6 +5,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
 
@@ -133,7 +134,18 @@ void node::impl::handler_hangs(const hanging_handler& which, bool still) {
                   where, seconds_of(which.lasted));
 }
 
+// As a foreign node it is told that its cluster knows a later start.
 void node::impl::stop_process(const failure& why) {
+  if (why.code == errc::foreign_node && phase_ == phase::starting) {
+    std::lock_guard guard{mutex_}; // each peer says so
+    if (!broken_)
+      (void)disk::set_copy_mark(disk::posix_file_system(), data_,
+                                why.detail + '\n');
+  }
+  give_up(why);
+}
+
+void node::impl::give_up(const failure& why) {
   logger().error("{}: {}: {}; {}", identity_.name, to_string(why.code),
                  why.detail, why.hint);
   {

@@ -155,6 +155,7 @@ private:
   failure check_regions() const;
   void refuse_region(const std::string& name, const failure& why);
   void expect_reloads();
+  void give_up(const failure& why);
   failure open_directory();
   failure find_open_ports() { return look_at_ports(options_); }
   failure look_at_ports(const node_options& options);

@@ -123,13 +123,12 @@ void node::impl::on_refused(const link::refused_link& what) {
   if (phase_ != phase::starting || refused_since_ == boot_time{0})
     refused_since_ = boot_now();
   if (static_cast<errc>(what.what.owner_code) == errc::foreign_node)
-    stop_process({errc::foreign_node,
-                  "this node is no member any more: " + what.what.text,
-                  "start with an empty data directory to join as a new node"});
+    give_up({errc::foreign_node,
+             "this node is no member any more: " + what.what.text,
+             "start with an empty data directory to join as a new node"});
   else if (boot_now() - refused_since_ > patience)
-    stop_process({errc::foreign_node,
-                  "this node is not let in: " + what.what.text,
-                  "see in 'troupectl nodes' whether it is a member"});
+    give_up({errc::foreign_node, "this node is not let in: " + what.what.text,
+             "see in 'troupectl nodes' whether it is a member"});
 }
 
 void node::impl::on_restored(const link::identity& peer) {

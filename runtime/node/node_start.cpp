@@ -14,6 +14,7 @@
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/complaints.hpp>
 #include <troupe/runtime/link/net.hpp>
+#include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/no_descriptors.hpp>
@@ -110,6 +111,8 @@ failure node::impl::open_directory() {
   if (!lock)
     return from_disk(lock.error());
   lock_ = std::make_unique<disk::directory_lock>(std::move(*lock));
+  if (auto mark = disk::check_copy_mark(lock_->fs(), data_); !mark)
+    return {errc::foreign_node, mark.error().what, ""};
   disk::identity_file file{*lock_};
   auto found = file.load();
   if (!found)
@@ -151,9 +154,14 @@ failure node::impl::open_links() {
       .give_up =
           [this](const failure& why) {
             if (phase_ == phase::starting)
+              give_up(why);
+          },
+      .is_copy =
+          [this](const failure& why) {
+            if (phase_ == phase::starting)
               stop_process(why);
           },
-      .stop = [this](const failure& why) { stop_process(why); }});
+      .stop = [this](const failure& why) { give_up(why); }});
   // The host as it was written: so it stands in join lists.
   address_ = options_.advertise.empty() ? options_.listen : options_.advertise;
   keys_.emplace(*links_);

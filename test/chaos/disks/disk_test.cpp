@@ -195,6 +195,8 @@ TEST_CASE("a log that has lost its end, or all, is named and not served",
     named = directory + ": the log is missing";
   }
   CHECK(verify() == 1);
+  CHECK(run({TROUPECTL_PATH, "raft", "recover", node.data}, seconds{20}).status
+        == 1);
   node.start();
   auto status = node.child.wait(seconds{20});
   REQUIRE(status);

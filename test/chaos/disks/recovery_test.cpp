@@ -7,6 +7,29 @@
 #include <filesystem>
 
 using namespace troupe::chaos;
+using Catch::Contains;
+
+namespace {
+
+// What it printed. `with`: further directories; `more`: a further argument.
+std::string recover(const std::string& directory,
+                    const std::vector<std::string>& with = {},
+                    const std::string& more = {}) {
+  std::vector<std::string> all{TROUPECTL_PATH, "raft", "recover", directory};
+  for (auto& one : with)
+    all.insert(all.end(), {"--with", one});
+  if (!more.empty())
+    all.push_back(more);
+  return run(all, seconds{20}).output;
+}
+
+void start_recovered(cluster& c, counter_node& node) {
+  node.start();
+  REQUIRE(eventually(seconds{20}, [&] { return node.ready(); }));
+  c.wait_settled();
+}
+
+} // namespace
 
 TEST_CASE(
     "all nodes are stopped and any one disk is lost: every count is there",
@@ -135,24 +158,113 @@ TEST_CASE(
   l.stop();
   for (std::size_t i : {1, 3, 4, 0}) // the first one's log is the newest
     c[i].child.kill();
-  std::filesystem::copy(c[0].data, c[0].data + ".copy",
-                        std::filesystem::copy_options::recursive);
-  auto alone = run({TROUPECTL_PATH, "raft", "recover", c[0].data}, seconds{20});
-  CHECK_THAT(alone.output, Catch::Contains("whole on other disks only: n"));
-  c[0].restore_disk();
-  auto behind =
-      run({TROUPECTL_PATH, "raft", "recover", c[2].data, "--with", c[0].data},
-          seconds{20});
-  CHECK_THAT(behind.output, Catch::Contains("has a newer log"));
-  auto together = run({TROUPECTL_PATH, "raft", "recover", c[0].data, "--with",
-                       c[2].data, "--with", c[1].data, "--with", c[3].data},
-                      seconds{20});
-  REQUIRE(together.status == 0);
-  CHECK_THAT(together.output, !Catch::Contains("other disks"));
-  c[0].start();
-  REQUIRE(eventually(seconds{20}, [&] { return c[0].ready(); }));
-  c.wait_settled();
+  CHECK_THAT(recover(c[2].data), Contains("goes on alone"));
+  CHECK_THAT(recover(c[2].data, {c[0].data}), Contains("has a newer log"));
+  CHECK_THAT(recover(c[0].data, {}, "--accept-loss"),
+             Contains("goes on alone"));
+  CHECK_THAT(recover(c[0].data), Contains("whole on other disks only: n"));
+  // One after the other, as they turn up.
+  CHECK_THAT(recover(c[0].data, {c[2].data}),
+             Contains("whole on other disks only: n"));
+  CHECK_THAT(recover(c[0].data, {c[1].data}), Contains("goes on alone"));
+  CHECK_THAT(recover(c[0].data, {c[3].data}),
+             Contains("the events of 12.") && !Contains("other disks"));
+  start_recovered(c, c[0]);
   l.verify(c[0].http);
   INFO(l.summary());
   CHECK(l.problems().empty());
+}
+
+TEST_CASE("a recovered cluster is recovered again, and a disk turns up that "
+          "knew more than the first time",
+          "[chaos][durable]") {
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(200));
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3); }));
+  c[0].child.kill();
+  l.set_targets(c.fronts());
+  c.wait_settled();
+  REQUIRE(l.flows(200));
+  l.stop();
+  c[1].child.kill();
+  c[2].child.kill();
+  std::filesystem::remove_all(c[1].data);
+  recover(c[0].data);
+  start_recovered(c, c[0]);
+  c[1].start();
+  c.wait_settled();
+  c[1].child.kill();
+  c[0].child.kill();
+  CHECK_THAT(recover(c[0].data), Contains("goes on alone"));
+  CHECK_THAT(recover(c[0].data, {c[1].data}),
+             Contains("goes on alone") && !Contains("keep that directory"));
+  CHECK_THAT(recover(c[0].data, {c[2].data}),
+             Contains("goes on alone") && Contains("keep that directory"));
+}
+
+TEST_CASE("backups of five nodes, one after the other, are restored",
+          "[chaos][durable]") {
+  namespace fs = std::filesystem;
+  bool drains = GENERATE(false, true);
+  cluster c{{5, 12, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(500));
+  l.stop();
+  std::vector<std::string> backups;
+  for (std::size_t i = 0; i < 5; ++i) {
+    REQUIRE(eventually(seconds{30}, [&] { return c[i].all_have_keepers(3); }));
+    if (drains)
+      c[i].child.signal(SIGTERM);
+    else
+      REQUIRE(c[i].post("/v1/nodes/" + c[i].name + "/restart").good());
+    REQUIRE(c[i].child.wait(seconds{60}) == 0);
+    fs::copy(c[i].data, backups.emplace_back(c[i].data + ".copy"),
+             fs::copy_options::recursive);
+    c[i].start();
+    c.wait_settled();
+  }
+  for (std::size_t i = 0; i < 5; ++i)
+    c[i].child.kill();
+  backups.pop_back();
+  c[4].restore_disk();
+  if (drains) {
+    CHECK_THAT(recover(c[4].data, backups), Contains("was drained"));
+    return;
+  }
+  CHECK_THAT(recover(c[4].data, backups, "--accept-loss"),
+             Contains("goes on alone") && !Contains("other disks"));
+  start_recovered(c, c[4]);
+  l.verify(c[4].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("a copy from before the last start stays out, however often it is "
+          "started",
+          "[chaos][durable]") {
+  auto starts_since = GENERATE(1, 2);
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  auto& node = c[2];
+  REQUIRE(eventually(seconds{20}, [&] { return node.all_have_keepers(3); }));
+  node.copy_disk();
+  for (int i = 0; i < starts_since; ++i) {
+    node.child.kill();
+    node.start();
+    c.wait_settled();
+  }
+  node.child.kill();
+  node.restore_disk();
+  for (int i = 0; i < 4; ++i) {
+    node.start();
+    REQUIRE(node.child.wait(seconds{30}) == 1);
+  }
+  CHECK_THAT(node.child.output(), Contains(node.data + "/refused-as-copy: "));
+  c[0].child.kill();
+  c[1].child.kill();
+  recover(node.data);
+  start_recovered(c, node);
 }

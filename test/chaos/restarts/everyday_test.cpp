@@ -113,6 +113,7 @@ TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
     INFO(copy.child.output());
     CHECK(status == 1);
     CHECK(says(copy.child.output(), "copied data directory"));
+    CHECK(std::filesystem::exists(copy.data + "/refused-as-copy"));
   }
   REQUIRE(original.child.running());
   CHECK(original.status()["node"]["incarnation"] == 1);

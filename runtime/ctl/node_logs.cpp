@@ -1,0 +1,119 @@
+#include <troupe/runtime/ctl/node_logs.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <fstream>
+
+#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/ctl/disk_refusals.hpp>
+
+namespace troupe::ctl {
+
+namespace {
+
+const std::string aside_prefix = "before-recovery-";
+const std::string disks_file = "/with";
+
+std::list<other_disk> open_earlier(const std::string& directory) {
+  std::set<std::filesystem::path> all;
+  for (const auto& one : std::filesystem::directory_iterator{directory})
+    if (one.path().filename().string().starts_with(aside_prefix)
+        && std::filesystem::exists(one.path() / "raft"))
+      all.insert(one.path());
+  std::list<other_disk> out;
+  for (const auto& one : all)
+    try {
+      out.emplace_back(one.string());
+    } catch (const failure&) {
+      std::printf("%s cannot be read, and is left out.\n", one.c_str());
+    }
+  return out;
+}
+
+} // namespace
+
+bool is_of_group(const disk::identity& who) {
+  return who.founding.starts_with("group");
+}
+
+disk::store_settings settings_for(const disk::identity& who) {
+  disk::store_settings out;
+  out.cluster = who.cluster;
+  out.node = who.node;
+  out.self = who.self;
+  out.background = false;
+  return out;
+}
+
+disk::opened_store open_log(const disk::directory_lock& lock,
+                            const disk::identity& who) {
+  auto settings = settings_for(who);
+  settings.reserve_bytes = 0;
+  settings.marks_end = !is_of_group(who);
+  return take(disk::raft_store::open(lock, settings));
+}
+
+std::pair<raft::term, log_index> end_of(const disk::opened_store& opened) {
+  const auto& all = opened.state;
+  return all.log.empty() ? std::pair{all.snapshot.term, all.snapshot.index}
+                         : std::pair{all.log.back().term, all.log.back().index};
+}
+
+std::filesystem::path set_aside(const disk::directory_lock& lock,
+                                const std::set<node_id>& disks) {
+  auto& files = lock.fs();
+  auto out = lock.directory() + '/' + aside_prefix + std::to_string(wall_ms());
+  std::string ids;
+  for (auto id : disks)
+    ids += std::to_string(id.value) + '\n';
+  auto identity = take(disk::read_file(files, lock.directory() + "/identity"));
+  check(disk::make_directory(files, out));
+  check(disk::replace_file(files, out + "/identity", identity));
+  check(disk::replace_file(files, out + disks_file, ids));
+  check(disk::sync_directory(files, out));
+  return out;
+}
+
+node_logs::node_logs(const disk::directory_lock& lock,
+                     const disk::identity& who)
+    : earlier_(open_earlier(lock.directory())), lock_(&lock), who_(&who) {
+  auto first = std::ranges::find(earlier_, who.self,
+                                 [](auto& one) { return one.who().self; });
+  if (first == earlier_.end() || first->who().cluster == who.cluster)
+    return; // it was started since, or its files were put back
+  for (const auto& one : earlier_)
+    if (one.who() == first->who()) {
+      lock_ = &one.lock();
+      who_ = &one.who();
+    }
+  std::ifstream ids{earlier_.back().lock().directory() + disks_file};
+  for (node_id id; ids >> id.value;)
+    disks_.insert(id);
+}
+
+bool node_logs::check(const other_disk& other,
+                      const disk::opened_store& last) const {
+  const auto& directory = other.lock().directory();
+  node_logs theirs{other.lock(), other.who()};
+  const auto& cluster = theirs.who_->cluster;
+  if (cluster == who_->cluster) {
+    if (end_of(theirs.open_last()) > end_of(last))
+      throw failure{exit_code::refused, directory + " has a newer log",
+                    "recover that one, and name this one behind --with"};
+    return false;
+  }
+  auto then = std::ranges::find(earlier_, cluster,
+                                [](auto& one) { return one.who().cluster; });
+  if (then == earlier_.end() && cluster != who_->events_cluster())
+    throw failure{exit_code::refused, directory + " belongs to another cluster",
+                  "name that of another node of the same one"};
+  try {
+    return then == earlier_.end()
+           || end_of(theirs.open_last())
+                  > end_of(open_log(then->lock(), then->who()));
+  } catch (const failure&) {
+    return true; // its events may be sound all the same
+  }
+}
+
+} // namespace troupe::ctl
