@@ -29,6 +29,10 @@ void node::stop(stop_kind how) {
   impl_->stop(how);
 }
 
+failure node::left_behind() const {
+  return impl_->left_behind();
+}
+
 void node::request_stop(stop_kind how) noexcept {
   impl_->request_stop(how);
 }

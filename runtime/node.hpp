@@ -87,6 +87,10 @@ public:
   /// no other node can take ends with it.
   void stop(stop_kind how = stop_kind::drain);
 
+  /// After a drain, while other nodes go on: whether it has left durable
+  /// partitions behind that none of these has. Then keep the data directory.
+  failure left_behind() const;
+
   struct end {
     stop_kind how = stop_kind::drain;
     failure why; // code none: asked for

@@ -70,7 +70,14 @@ public:
   /// The node keeps what another one owns, and a third could have that instead.
   bool is_to_hand_on(node_id id, const assignment& a) const {
     return a.keepers && a.keepers->has(id) && a.owner != id && !a.quarantined
-           && any_takes(*a.keepers);
+           && !a.parked && any_takes(*a.keepers);
+  }
+  /// The node keeps it, and all others that do go.
+  static bool is_last(const node_map& nodes, node_id id, const assignment& a) {
+    return a.keepers && a.keepers->has(id)
+           && std::ranges::all_of(a.keepers->nodes, [&](node_id other) {
+                return other == id || goes(nodes, other);
+              });
   }
 
 private:

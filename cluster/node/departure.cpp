@@ -123,6 +123,14 @@ std::uint32_t kept(const node_core& core, const region_record& region) {
       [&](auto& a) { return places.is_to_hand_on(core.config().self, a); }));
 }
 
+std::uint32_t last_copies(const node_core& core) {
+  std::uint32_t out = 0;
+  for (auto& [id, region] : core.map().regions())
+    for (auto& a : region.partitions)
+      out += keeper_places::is_last(core.map().nodes(), core.config().self, a);
+  return out;
+}
+
 // Of those that it owns, what no other node may take, now or when it is back.
 std::uint32_t stranded(const node_core& core, const region_record& region,
                        bool saved) {
@@ -239,6 +247,9 @@ departing departure::end(const node_core& core, bool in_order) {
       voters.size() > 1
       && std::binary_search(voters.begin(), voters.end(), core.config().self);
   out.kept = kept_;
+  if (goal_ == goal::leave && !core.map().rests()
+      && any_other(core, [](auto& x) { return x.intent == intent::none; }))
+    out.last_copies = last_copies(core);
   out.refused = refused_;
   // It does not wait for who crashed: for `crash_grace` such a node counts as
   // up, and then nobody knows whether it comes back.

@@ -30,9 +30,11 @@ struct departing {
   bool last = false;      // nobody was there to give anything to
   bool votes = false;     // it is still a member, and expected back
   std::uint32_t kept = 0; // partitions that nobody took, and still run
-  std::string refused{};  // why the leader would not have it go
-  std::string down{};     // who finds no leader before the last one is back:
-                          // it alone has a vote
+  /// Durable partitions that none of the nodes which go on has a copy of.
+  std::uint32_t last_copies = 0;
+  std::string refused{}; // why the leader would not have it go
+  std::string down{};    // who finds no leader before the last one is back:
+                         // it alone has a vote
 };
 
 /// How a node that is to stop goes in order: it says so, gives its partitions

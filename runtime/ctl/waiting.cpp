@@ -200,6 +200,34 @@ std::uint64_t partitions_of(const json& node) {
   return out;
 }
 
+// Nobody copies what has no owner: a partition that is quarantined, parked, or
+// in no node's program.
+static void check_last_copies(session& with, const std::string& node) {
+  std::set<std::string> stay;
+  for (auto& one : rows_of(with.get("/v1/nodes"), "nodes"))
+    if (auto state = text_of(one, "status");
+        !state.starts_with("drain") && state != "stopped" && state != "left")
+      stay.insert(text_of(one, "name"));
+  for (auto& region : rows_of(with.get("/v1/regions"), "regions")) {
+    auto name = text_of(region, "region");
+    std::size_t last = 0;
+    for (auto& p : rows_of(read_region(with, name), "partitions")) {
+      auto keepers = rows_of(p, "keepers");
+      last += std::count(keepers.begin(), keepers.end(), node) > 0
+              && std::none_of(keepers.begin(), keepers.end(), [&](json& x) {
+                   return stay.contains(x.get<std::string>());
+                 });
+    }
+    if (last > 0)
+      throw failure{exit_code::refused,
+                    node + " owns nothing, but " + std::to_string(last)
+                        + " partitions of region " + name
+                        + " are on no disk of a node that stays",
+                    "keep its disk; they are copied once they run, and "
+                    "'troupectl health' says why they do not"};
+  }
+}
+
 void wait_for_drain(session& with, const std::string& node) {
   auto start = clock::now();
   std::optional<std::uint64_t> first;
@@ -234,6 +262,7 @@ void wait_for_drain(session& with, const std::string& node) {
     }
     return left == 0 && state != "draining" && state != "up";
   });
+  check_last_copies(with, node);
   with.progress(node + " is drained");
 }
 

@@ -45,6 +45,7 @@ public:
   // -- life (node_start.cpp, node_reload.cpp, node_stop.cpp) ------------------
   failure start();
   void stop(stop_kind how);
+  failure left_behind() const;
   void request_stop(stop_kind how) noexcept;
   reloaded reload();
   void request_reload() noexcept;

@@ -112,6 +112,19 @@ bool node::impl::leave(stop_kind how) {
   return end.in_order;
 }
 
+failure node::impl::left_behind() const {
+  std::lock_guard guard{mutex_};
+  if (!departing_ || departing_->last_copies == 0)
+    return {};
+  return {errc::data_directory,
+          std::to_string(departing_->last_copies)
+              + " durable partitions are on no disk of a node that goes on",
+          "keep " + data_
+              + "; to do without it, start the node again, and stop it once "
+                "this has succeeded: troupectl drain "
+              + identity_.name};
+}
+
 void node::impl::stop_core() {
   auto coordinator = member_->end();
   if (!coordinator)
@@ -134,6 +147,8 @@ void node::impl::stop(stop_kind how) {
   }
   bool wished = before == phase::started && !broken_ && how != stop_kind::now;
   bool in_order = wished && leave(how);
+  if (auto why = left_behind())
+    logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   if (http_)
     http_->server().stop();
   member_->plane().stop();

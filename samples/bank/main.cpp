@@ -53,5 +53,6 @@ int main(int argc, char** argv) {
   auto end = node.wait();
   node.stop(end.how);
   the_node = nullptr;
-  return end.why ? report(end.why) : 0;
+  auto why = end.why ? end.why : node.left_behind();
+  return why ? report(why) : 0;
 }

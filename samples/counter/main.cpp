@@ -61,7 +61,8 @@ int run_node(troupe::node_options options, std::uint32_t partitions,
                               : " drains and stops"));
   node.stop(end.how);
   the_node = nullptr;
-  return end.why ? report(end.why) : 0;
+  auto why = end.why ? end.why : node.left_behind();
+  return why ? report(why) : 0;
 }
 
 } // namespace

@@ -163,6 +163,17 @@ TEST_CASE("troupectl: drain waits and tells how far it is", "[unit][ctl]") {
   CHECK(contains(x.out, "n3 is restarting"));
 }
 
+TEST_CASE("troupectl: a drain that leaves the last copy there is a failure",
+          "[unit][ctl]") {
+  ctl_fixture f;
+  f.backend.set_keepers({"n1", "n2"});
+  CHECK(f.run({"drain", "n1"}).code == 0);
+  auto x = f.run({"drain", "n2"});
+  CHECK(x.code == 1);
+  CHECK(contains(x.err, "1 partitions of region counter are on no disk of a "
+                        "node that stays"));
+}
+
 TEST_CASE("troupectl: a drain that the asked node learns late is no failure",
           "[unit][ctl]") {
   ctl_fixture f;

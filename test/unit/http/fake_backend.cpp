@@ -142,6 +142,11 @@ std::vector<setting_row> fake_backend::settings() {
           {"name", "n1", "", "", "The node's name."}};
 }
 
+void fake_backend::set_keepers(std::vector<std::string> nodes) {
+  std::lock_guard guard(mutex_);
+  counter_.partitions[0].keepers = std::move(nodes);
+}
+
 health fake_backend::health() {
   std::lock_guard guard(mutex_);
   return health_;
@@ -293,9 +298,11 @@ void fake_backend::progress() {
 }
 
 void fake_backend::assign(const planned_move& move) {
-  counter_.partitions[move.partition] = {move.partition, move.to,
-                                         troupe::epoch(++version_),
-                                         partition_stage::running, ""};
+  auto& p = counter_.partitions[move.partition];
+  auto keepers = std::move(p.keepers);
+  p = {move.partition, move.to, troupe::epoch(++version_),
+       partition_stage::running, ""};
+  p.keepers = std::move(keepers);
 }
 
 void fake_backend::set_state(const std::string& node, node_state state,

@@ -77,6 +77,9 @@ public:
   /// again by the next reading, as a new incarnation.
   void crash(const std::string& node, const std::string& heir, bool back);
 
+  /// Whose disks have the first partition.
+  void set_keepers(std::vector<std::string> nodes);
+
   /// What plans wait for.
   std::string waiting_for;
 
