@@ -188,6 +188,8 @@ std::size_t shard_map::keepers_min(const region_record& region) const {
         auto* node = this->node(id);
         return node && node->is_member();
       });
+  if (members == 1 && level_ >= map_level_last_copies)
+    return 1;
   std::size_t least = region.settings.copies_min;
   return members > 2 ? least : std::max<std::size_t>(1, least - 1);
 }

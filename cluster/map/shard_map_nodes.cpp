@@ -1,5 +1,6 @@
 // Commands about nodes: who is a member, who runs, who wants to leave.
 #include <algorithm>
+#include <set>
 
 #include <troupe/cluster/map/apply_context.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -43,18 +44,35 @@ void shard_map::retire(apply_context& ctx, node_id id) {
   ctx.out.nodes = true;
 }
 
+// Keepers of partitions that no member keeps.
+static std::set<node_id> last_keepers(const shard_map& map) {
+  auto is_member = [&](node_id id) {
+    auto* node = map.node(id);
+    return node && node->is_member();
+  };
+  std::set<node_id> out;
+  for (auto& [number, region] : map.regions())
+    for (auto& a : region.partitions)
+      if (a.keepers && std::ranges::none_of(a.keepers->nodes, is_member))
+        out.insert(a.keepers->nodes.begin(), a.keepers->nodes.end());
+  return out;
+}
+
 // Whoever left is no member of the group any more.
 void shard_map::forget_left(apply_context& ctx) {
   auto left = [](auto& kv) { return kv.second.liveness == liveness::left; };
   if (std::count_if(nodes_.begin(), nodes_.end(), left) <= left_nodes_max)
     return;
+  auto needed = level_ >= map_level_last_copies ? last_keepers(*this)
+                                                : std::set<node_id>{};
   auto oldest = nodes_.end();
   for (auto i = nodes_.begin(); i != nodes_.end(); ++i)
-    if (left(*i)
+    if (left(*i) && !needed.contains(i->first)
         && (oldest == nodes_.end()
             || i->second.since_us < oldest->second.since_us))
       oldest = i;
-  retire(ctx, oldest->first);
+  if (oldest != nodes_.end())
+    retire(ctx, oldest->first);
 }
 
 command_result shard_map::on(apply_context& ctx, const proto::AdmitNode& cmd) {

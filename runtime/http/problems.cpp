@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/problems.hpp>
 
+#include <troupe/cluster/map/types.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/node/quorum_hint.hpp>
@@ -203,12 +204,14 @@ void add_unmet(std::vector<problem>& to, const region_view& region) {
 
 // So many disks are never given up: answers wait for the one that is away.
 void add_keepers(std::vector<problem>& to, const region_view& region,
-                 const std::vector<node_row>& nodes) {
+                 const std::vector<node_row>& nodes, std::uint32_t level) {
   auto serves = [&](const std::string& name) { return runs(nodes, name); };
   std::map<std::string, std::size_t> waits; // partitions, by who is away
   std::map<std::string, std::size_t> saved; // for the return of their owner
   // As shard_map::keepers_min.
   auto least = region.settings.copies_min - (region.hosts.size() > 2 ? 0 : 1);
+  if (region.hosts.size() == 1 && level >= map_level_last_copies)
+    least = std::min(least, 1u);
   for (auto& p : region.partitions)
     if (p.stage == partition_stage::pausing && p.next == p.owner)
       saved[p.owner] += !serves(p.owner);
@@ -330,7 +333,7 @@ std::vector<problem> problems_of(api_backend& of) {
       add_unmet(out, *region);
       add_keys(out, *region);
       if (durable)
-        add_keepers(out, *region, nodes);
+        add_keepers(out, *region, nodes, status.map_level);
     }
   }
   for (auto& row : status.degraded)

@@ -72,6 +72,13 @@ struct kept_partition {
     cmd.set_incarnation(1);
     apply();
   }
+  void leave(std::uint64_t id, std::uint64_t start = 1) {
+    entry.set_time_us(at);
+    auto& cmd = *entry.add_commands()->mutable_node_left();
+    cmd.set_node(id);
+    cmd.set_incarnation(start);
+    apply();
+  }
 };
 
 std::vector<node_id> ids(std::initializer_list<std::uint64_t> all) {
@@ -138,15 +145,34 @@ TEST_CASE("keepers: a region says how many are left at least",
   CHECK(least(1) == 1);
   r.keep({2});
   CHECK(r.keepers() == ids({2}));
-  for (std::uint64_t id : {3, 4}) {
-    auto& cmd = *r.entry.add_commands()->mutable_node_left();
-    cmd.set_node(id);
-    cmd.set_incarnation(1);
-  }
-  r.apply();
+  r.leave(3);
+  r.leave(4);
   CHECK(least(3) == 2);
   CHECK(least(2) == 1);
   CHECK(least(1) == 1);
+  r.leave(1);
+  CHECK(least(3) == 1);
+}
+
+TEST_CASE("keepers: who has left with the last copies is not forgotten",
+          "[unit][map][keepers]") {
+  auto level = GENERATE(as<std::uint32_t>{}, map_level_last_copies - 1,
+                        map_level_last_copies);
+  kept_partition r{level};
+  for (std::uint64_t id : {2, 3, 1})
+    r.leave(id);
+  for (int i = 0; i < 20; ++i) {
+    auto& admit = *r.entry.add_commands()->mutable_admit_node();
+    admit.set_uuid("x" + std::to_string(i));
+    admit.set_name("x" + std::to_string(i));
+    auto result = r.apply().results[0];
+    auto& up = *r.entry.add_commands()->mutable_node_up();
+    up.set_node(result.node.value);
+    up.set_incarnation(result.next_incarnation.value);
+    r.leave(result.node.value, result.next_incarnation.value);
+  }
+  CHECK(r.map.nodes().size() == 1 + 16);
+  CHECK((r.map.node("n1") != nullptr) == (level == map_level_last_copies));
 }
 
 TEST_CASE("keepers: a node that was replaced is none", "[unit][map][keepers]") {
