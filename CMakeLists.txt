@@ -87,6 +87,17 @@ file(CREATE_LINK ${PROJECT_SOURCE_DIR}/nats/nats.hpp
      ${TROUPE_INCLUDE}/troupe/nats.hpp SYMBOLIC)
 include_directories(BEFORE $<BUILD_INTERFACE:${TROUPE_INCLUDE}>)
 
+# For a library that each message passes. It calls CAF and the C library dozens
+# of times. And GCC clears small structs by `rep stos`, which takes longer to
+# begin than a few stores take.
+function(troupe_tune name)
+  target_compile_options(${name} PRIVATE -fno-plt)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    target_compile_options(${name} PRIVATE
+      $<$<CXX_COMPILER_ID:GNU>:-mstringop-strategy=libcall>)
+  endif()
+endfunction()
+
 # troupe_library(name [deps...]): a static library of the folder's own sources.
 function(troupe_library name)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)

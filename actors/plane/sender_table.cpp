@@ -2,6 +2,7 @@
 
 #include <array>
 #include <atomic>
+#include <memory>
 #include <mutex>
 #include <utility>
 
@@ -32,13 +33,15 @@ caf::strong_actor_ptr sender_table::stand_in(caf::actor_system& sys,
                                              node_start origin,
                                              std::uint64_t sender) {
   auto& in = part_of(sender);
-  decltype(in.stand_ins) unlisted; // those in use live on; others end unlocked
+  // Those in use live on; others end unlocked.
+  std::unique_ptr<decltype(in.stand_ins)> unlisted;
   stand_in_key key{origin, sender};
   std::lock_guard guard{in.mutex};
   if (in.last && in.last->first == key)
     return in.last->second;
   if (in.stand_ins.size() > stand_ins_max)
-    unlisted.swap(in.stand_ins);
+    unlisted = std::make_unique<decltype(in.stand_ins)>(
+        std::exchange(in.stand_ins, {}));
   auto& found = *in.stand_ins.try_emplace(key).first;
   if (!found.second)
     found.second = make_plain_actor<remote_sender>(sys, plane, origin, sender);

@@ -1,1 +1,2 @@
 troupe_library(troupe_cluster_link troupe_proto)
+troupe_tune(troupe_cluster_link)
