@@ -101,11 +101,13 @@ void jet_consumer::look(std::uint64_t witness) {
   for (int i = 0; i < config.SubjectsLen; ++i)
     filters_ |= !covers(from_->pattern.filter(), config.Subjects[i]);
   auto& state = found->State;
-  feed::found_stream out{
-      found->Created, std::max<std::uint64_t>(1, state.FirstSeq),
-      state.LastSeq,  {},
-      queue_,         from_->was_missing->load(),
-      filters_};
+  feed::found_stream out{found->Created,
+                         std::max<std::uint64_t>(1, state.FirstSeq),
+                         state.LastSeq,
+                         {},
+                         queue_,
+                         from_->was_missing->load(),
+                         filters_ || config.MaxMsgsPerSubject > 0};
   jsStreamInfo_Destroy(found);
   if (retention == js_InterestPolicy)
     return broke("its retention is 'interest', so it drops what comes while "
@@ -189,6 +191,11 @@ void jet_consumer::ask(std::size_t messages, std::size_t bytes) {
   if (ended_)
     return;
   heard_ = now().count();
+  if (too_large_.exchange(false)) { // it comes alone, whatever its size
+    messages = 1;
+    bytes = 0;
+  }
+  brought_ = false;
   awaited_ = messages;
   char what[160];
   std::snprintf(what, sizeof what, request_form, messages, bytes);
@@ -289,6 +296,7 @@ void jet_consumer::on_status(int status, const std::string& text) {
   flush();
   if (status != 408 && status != 404 && !too_large)
     return broke(text.empty() ? "status " + std::to_string(status) : text);
+  too_large_ = too_large && !brought_;
   if (awaited_.exchange(0) > 0)
     to_->spent();
 }
@@ -303,9 +311,13 @@ void jet_consumer::add(natsSubscription* by, natsMsg* what, const place& at) {
     feed::item out{at.number, at.stored, 0,
                    static_cast<std::uint32_t>(key->size()), std::move(*key)};
     append_payload(what, from_->options.type, out.bytes);
+    out.passed = passed_;
     items_.push_back(std::move(out));
+  } else {
+    passed_ = at.number;
   }
   more_ = at.more;
+  brought_ = true;
   int waiting = 0;
   natsSubscription_GetPending(by, &waiting, nullptr);
   bool last = awaited_.fetch_sub(1) == 1;

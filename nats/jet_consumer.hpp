@@ -67,11 +67,14 @@ private:
   std::atomic<bool> ended_{false};
   std::atomic<feed::stamp> oldest_{0};  // message that is wanted, by its time
   std::atomic<std::size_t> awaited_{0}; // messages that were asked for
+  std::atomic<bool> brought_{false};    // one came, since then
+  std::atomic<bool> too_large_{false};  // the next one, for that request
   std::atomic<std::chrono::steady_clock::rep> heard_{0};
   // The subscription's thread.
   std::uint64_t in_order_ = 0;
   std::vector<feed::item> items_;
   std::uint64_t more_ = 0;
+  std::uint64_t passed_ = 0; // the last one that is not for this feed
 };
 
 } // namespace troupe::nats

@@ -319,6 +319,7 @@ void feed_reader::take_inbox() {
     if (turn != ways_[static_cast<std::size_t>(by)].turn)
       continue;
     if (auto* found = std::get_if<feed::found_stream>(&what)) {
+      found->partly |= to_->only != region_plane::any_partition;
       core_->found(by, *found, now);
       auto read = std::max(core_->read_upto(), found->first - 1);
       if (by == lane::main)
@@ -481,13 +482,16 @@ void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
 
 void feed_reader::missed(std::uint64_t from, std::uint64_t upto, bool surely) {
   auto which = std::to_string(from) + " to " + std::to_string(upto);
-  if (surely) {
-    missed_ += upto - from + 1;
-    tell("has lost its messages " + which + " before they were read");
-  } else {
-    tell("has no messages " + which
-         + " any more: some may have been for this feed, and unread");
-  }
+  missed_ += surely ? upto - from + 1 : 0;
+  // A feed that lags behind the stream's limit misses some with each request.
+  auto& next = surely ? tell_lost_at_ : tell_perhaps_at_;
+  if (plane_.now() < next)
+    return;
+  next = plane_.now() + std::chrono::seconds{10};
+  tell(surely
+           ? "has lost its messages " + which + " before they were read"
+           : "has no messages " + which
+                 + " any more: some may have been for this feed, and unread");
 }
 
 void feed_reader::began_anew() {

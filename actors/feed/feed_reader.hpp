@@ -97,6 +97,8 @@ private:
   std::uint32_t beginnings_ = 0;
   bool records_ = false; // what the core needs recorded
   boot_time recorded_at_{0};
+  boot_time tell_lost_at_{0};
+  boot_time tell_perhaps_at_{0};
   std::string told_; // of its trouble
 };
 

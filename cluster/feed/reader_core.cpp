@@ -97,6 +97,7 @@ void reader_core::found(lane by, const found_stream& what, boot_time now) {
   w.state = way::state::reads;
   w.why.clear();
   queues_up_ = what.queue;
+  partly_ = what.partly;
   first_ = what.first;
   if (by == lane::late)
     read_late(what, now);
@@ -116,7 +117,10 @@ void reader_core::read_main(const found_stream& what) {
     begin_anew(what);
   } else if (queues_up_) {
     read_queue_again();
-  } else if (w.read == 0 && open_since_ > 0) {
+  } else if (reads_by_time()) {
+    if (witness_ > 0 && what.first > 1)
+      out_.missed(1, what.first - 1, false);
+    last_old_ = last_old_ > 0 ? last_old_ : what.last;
     out_.read(lane::main, {0, open_since_});
   } else {
     if (what.first > w.read + 1) {
@@ -134,6 +138,7 @@ void reader_core::read_queue_again() {
   at(lane::main).read = 0;
   for (auto& one : queues_)
     if (one.behind && one.waiting.empty()) {
+      open_since_ = std::min(open_since_, one.behind->stored);
       one.upto = one.behind->from - 1;
       one.behind.reset();
       --behind_;
@@ -148,17 +153,28 @@ bool reader_core::has_done(queue& x, std::uint64_t number) {
   return number < end;
 }
 
+// All of its messages that were stored earlier are done.
+stamp reader_core::open_since(queue& of) const {
+  if (!of.waiting.empty())
+    return of.waiting.front().what.stored;
+  return of.behind ? of.behind->stored : std::max(open_since_, of.done_before);
+}
+
 // What was open is read again, by its time: it may take effect twice, but
-// nothing is left out.
+// nothing is left out. A work queue has nothing else.
 void reader_core::begin_anew(const found_stream& what) {
-  open_since_ = now_at().open_since;
+  auto oldest = now_at().open_since;
   close(lane::late);
   again_.clear();
   for (auto& one : queues_) {
     auto attempt = one.attempt + 1;
+    auto since = what.queue || one.begins ? 0 : open_since(one);
     one = {};
     one.attempt = attempt;
+    one.done_before = since;
   }
+  open_since_ = oldest;
+  last_old_ = what.last;
   for (auto& w : ways_)
     w.messages = w.bytes = w.read = 0;
   behind_ = 0;
@@ -208,7 +224,8 @@ void reader_core::broke(lane by, std::string why, boot_time now) {
 
 bool reader_core::takes(queue& to, const item& what, lane by) {
   if (by == lane::main)
-    return !to.behind && what.number > to.upto;
+    return !to.behind && what.number > to.upto
+           && (what.stored >= to.done_before || what.number > last_old_);
   if (!to.behind || !to.behind->catches_up || what.number < to.behind->from)
     return false;
   to.behind->from = what.number + 1;
@@ -225,7 +242,14 @@ void reader_core::came(lane by, std::vector<item>& items, boot_time now) {
   for (auto& one : items) {
     if (one.number <= w.read || one.partition >= queues_.size())
       continue;
+    if (auto next = std::max(w.read, one.passed) + 1;
+        w.read > 0 && one.number > next && !partly_ && !queues_up_)
+      out_.missed(next, one.number - 1, by == lane::main);
     w.read = one.number;
+    if (by == lane::main)
+      open_since_ = one.stored + 1;
+    else if (one.number <= at(lane::main).read)
+      open_since_ = std::max(open_since_, one.stored + 1);
     if (one.number > witness_) {
       witness_ = one.number;
       witness_stored_ = one.stored;
@@ -394,7 +418,7 @@ void reader_core::began(partition_id p, boot_time now) {
     return;
   item question;
   question.partition = p;
-  question.stored = witness_stored_ + 1; // later than all that it has done
+  question.stored = open_since(q);
   ++at(lane::main).messages;
   q.waiting.push_back({std::move(question), lane::main});
   send_first(q, now);
@@ -434,11 +458,17 @@ void reader_core::look_at_all(boot_time now) {
   }
   for (auto by : {lane::main, lane::late})
     pull(by);
-  // The last messages of the stream are gone: the lanes will never meet.
+  // The last messages of the stream are gone, and the lanes will never meet. Or
+  // the server is slow: so the main lane goes on from there.
   auto& late = at(lane::late);
   if (late.state == way::state::reads && late.asked && late.messages == 0
       && now - late.last >= late_is_quiet && late.read < at(lane::main).read) {
     at(lane::main).read = late.read;
+    for (auto& one : queues_)
+      if (one.behind && one.behind->catches_up)
+        open_since_ = std::min(open_since_, one.behind->stored);
+    if (late.read == 0)
+      open_since_ = 0; // by numbers: a replay knows no time
     open(lane::main);
     level();
   }
@@ -476,6 +506,7 @@ void reader_core::replay(partition_id p) {
     ++behind_;
   q.behind = missing{first_, witness_stored_, false, ++losses_};
   q.begins = true;
+  q.done_before = 0;
   q.since = {};
   q.under_way = 0;
 }
@@ -510,11 +541,12 @@ void reader_core::catch_up() {
 // that no more.
 void reader_core::level() {
   auto& late = at(lane::late);
-  if (late.state != way::state::reads || late.read < at(lane::main).read)
+  if (late.state != way::state::reads
+      || late.read < (reads_by_time() ? last_old_ : at(lane::main).read))
     return;
   for (auto& one : queues_)
     if (one.behind && one.behind->catches_up) {
-      one.upto = std::max(one.upto, late.read);
+      one.upto = std::max(one.behind->from - 1, late.read);
       one.behind.reset();
       --behind_;
     }
@@ -551,14 +583,14 @@ bool reader_core::skip(partition_id p, std::uint64_t number, boot_time now) {
 record reader_core::now_at() {
   record out{created_,        series_, at(lane::main).read, 0, witness_,
              witness_stored_, {}};
-  auto open = std::numeric_limits<stamp>::max();
+  out.open_since = open_since_;
   for (partition_id p = 0; p < queues_.size(); ++p) {
     auto& q = queues_[p];
     auto* first = q.waiting.empty() ? nullptr : &q.waiting.front().what;
     if (!first && !q.behind)
       continue;
-    auto stored = first ? first->stored : q.behind->stored;
-    open = std::min(open, stored);
+    auto stored = open_since(q);
+    out.open_since = std::min(out.open_since, stored);
     if (q.behind)
       out.behind.push_back(
           {p, first && first->number > 0 ? first->number : q.behind->from,
@@ -566,9 +598,6 @@ record reader_core::now_at() {
     else
       out.position = std::min(out.position, first->number - 1);
   }
-  out.open_since = open != std::numeric_limits<stamp>::max() ? open
-                   : witness_ > 0 ? witness_stored_ + 1
-                                  : open_since_;
   return out;
 }
 

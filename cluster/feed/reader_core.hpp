@@ -169,6 +169,7 @@ private:
   struct queue {
     fifo<queued> waiting;   // the first ones are on their way, or tried again
     std::uint64_t upto = 0; // nothing up to there is taken any more
+    stamp done_before = 0;  // nor what was stored earlier, under other numbers
     boot_time since{0};     // when the first one was sent first
     boot_time sent{0};      // when last
     std::uint32_t attempt = 0;
@@ -184,6 +185,11 @@ private:
   void open(lane by);
   void close(lane by);
   bool is_known(const found_stream& what) const;
+  // The main lane has no number yet.
+  bool reads_by_time() const {
+    return at(lane::main).read == 0 && open_since_ > 0;
+  }
+  stamp open_since(queue& of) const;
   void begin_anew(const found_stream& what);
   void read_main(const found_stream& what);
   void read_queue_again();
@@ -219,12 +225,14 @@ private:
   std::uint64_t losses_ = 0;
   std::uint64_t recorded_ = 0; // of them
   bool queues_up_ = false;     // the stream, until we say what is done
+  bool partly_ = false;        // not all of its numbers come
   stamp created_ = 0;
   std::uint64_t series_ = 0;
-  std::uint64_t witness_ = 0; // as in the record
-  stamp witness_stored_ = 0;  // the same
-  stamp open_since_ = 0;      // the same, while nothing was read
-  boot_time looked_{0};       // at all queues
+  std::uint64_t last_old_ = 0; // no later number was there before that began
+  std::uint64_t witness_ = 0;  // as in the record
+  stamp witness_stored_ = 0;   // the same
+  stamp open_since_ = 0;       // what the main lane has yet to read is no older
+  boot_time looked_{0};        // at all queues
 };
 
 } // namespace troupe::feed

@@ -20,9 +20,10 @@ struct item {
   stamp stored = 0;         // when
   partition_id partition = 0;
   std::uint32_t key_bytes = 0;
-  std::string bytes;       // the key, and behind it the payload as it travels
-  bool first = false;      // that its partition gets, or gets again
-  std::uint64_t after = 0; // the one before it, if that is on its way too
+  std::string bytes;        // the key, and behind it the payload as it travels
+  bool first = false;       // that its partition gets, or gets again
+  std::uint64_t after = 0;  // the one before it, if that is on its way too
+  std::uint64_t passed = 0; // the last one before it that is for no partition
 
   std::string_view key() const {
     return std::string_view{bytes}.substr(0, key_bytes);

@@ -31,8 +31,9 @@ struct feed_world final : reader_ports {
   };
 
   // -- the stream
-  bool queue = false; // it forgets what is done
-  bool fresh = false; // nobody had it when it was looked for
+  bool queue = false;        // it forgets what is done
+  bool fresh = false;        // nobody had it when it was looked for
+  bool late_is_slow = false; // that lane gets nothing
   stamp created = 1000;
   std::deque<stored> stream;
   std::deque<stored> all; // that was ever in it
@@ -144,7 +145,7 @@ struct feed_world final : reader_ports {
       reader->found(by, what, now);
       return;
     }
-    if (!w.reads || w.room == 0)
+    if (!w.reads || w.room == 0 || (by == lane::late && late_is_slow))
       return;
     std::vector<item> out;
     for (auto& one : stream)
@@ -416,6 +417,90 @@ TEST_CASE("feed: what expired unread is told, and the rest is done",
   CHECK(w.did[0] == std::vector<int>{1, 4, 5, 6});
 }
 
+TEST_CASE("feed: what expires while it is read is told", "[unit][feed]") {
+  feed_world w{1, 4};
+  for (int i = 0; i < 10; ++i)
+    w.publish(0);
+  w.step();
+  w.step();
+  w.stream.erase(w.stream.begin(), w.stream.begin() + 8);
+  w.run(20);
+  CHECK(w.log == std::vector<std::string>{"missed 5 to 8"});
+  CHECK(w.did[0] == std::vector<int>{1, 2, 3, 4, 9, 10});
+}
+
+TEST_CASE("feed: a stream is put back while a partition stands still",
+          "[unit][feed]") {
+  feed_world w{2};
+  w.stuck[0] = true;
+  for (int i = 0; i < 10; ++i)
+    w.publish(static_cast<partition_id>(i % 2));
+  w.run(9);
+  w.stream.resize(9);
+  w.next_number = 10;
+  w.publish(1);
+  SECTION("the others do nothing twice") {
+    w.reader->broke(lane::main, "the server was away", w.now);
+    w.run(20);
+    CHECK(w.did[1] == std::vector<int>{2, 4, 6, 8, 10, 11});
+  }
+  SECTION("the reader was lost, too") {
+    w.restart(w.reader->now_at());
+    w.run(20);
+  }
+  w.stuck[0] = false;
+  w.run(40);
+  CHECK(w.did[0] == std::vector<int>{1, 3, 5, 7, 9});
+}
+
+TEST_CASE("feed: a partition catches up though the server is slow to begin",
+          "[unit][feed]") {
+  feed_world w{2, 16};
+  w.stuck[0] = true;
+  for (int i = 0; i < 100; ++i)
+    w.publish(static_cast<partition_id>(i % 2));
+  w.run(100);
+  REQUIRE(w.reader->behind() == 1);
+  if (GENERATE(false, true))
+    w.restart(w.reader->now_at());
+  w.publish(1);
+  w.late_is_slow = true;
+  w.stuck[0] = false;
+  w.run(300);
+  CHECK(w.did == w.due());
+}
+
+TEST_CASE("feed: a stream that was put back is replayed", "[unit][feed]") {
+  feed_world w{1};
+  w.replays = true;
+  for (int i = 0; i < 5; ++i)
+    w.publish(0);
+  w.run(20);
+  w.stream.resize(4);
+  w.next_number = 5;
+  w.reader->broke(lane::main, "the server was away", w.now);
+  w.run(5);
+  if (GENERATE(false, true))
+    w.restart(w.reader->now_at());
+  w.forget(0);
+  w.run(20);
+  CHECK(w.did[0] == std::vector<int>{1, 2, 3, 4});
+  CHECK(w.reader->behind() == 0);
+}
+
+TEST_CASE("feed: what expired behind an open first message is told",
+          "[unit][feed]") {
+  feed_world w{1};
+  w.stuck[0] = true;
+  w.publish(0);
+  w.run(5);
+  w.publish(0);
+  w.stream.clear();
+  w.restart(w.reader->now_at());
+  w.run(5);
+  CHECK(w.log == std::vector<std::string>{"missed 1 to 2"});
+}
+
 TEST_CASE("feed: numbers that come back are no old ones", "[unit][feed]") {
   feed_world w{2};
   for (int i = 0; i < 10; ++i)
@@ -503,6 +588,9 @@ TEST_CASE("feed: whatever goes wrong, each message counts once and in order",
         break;
       case 9:
         w.slow[p] = !w.slow[p];
+        break;
+      case 10:
+        w.late_is_slow = seed % 2 == 0 && !w.late_is_slow;
         break;
       default:
         break;

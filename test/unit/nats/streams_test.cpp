@@ -44,7 +44,7 @@ private:
 
 /// A node with a feed of the stream NEWS, and who publishes it.
 struct newsroom {
-  newsroom() { open(); }
+  explicit newsroom(const std::string& config = "") : office(config) { open(); }
 
   void open() {
     by.emplace([&] {
@@ -55,7 +55,9 @@ struct newsroom {
     }());
     auto to =
         by->spawn_region<reader>("news", {.partitions = 1}, std::ref(read));
-    REQUIRE_FALSE(nats.feed(*by, to, {.stream = "NEWS", .subject = "news"}));
+    REQUIRE_FALSE(nats.feed(
+        *by, to,
+        {.stream = "NEWS", .subject = "news", .window_bytes = 1u << 20}));
     REQUIRE_FALSE(by->start());
   }
   void close() {
@@ -65,11 +67,13 @@ struct newsroom {
   void add_stream(jsRetentionPolicy retention = js_LimitsPolicy) const {
     office.add_stream("NEWS", "news", retention);
   }
-  void publish(const std::string& text) const {
+  /// Each letter is a message, of so many bytes.
+  void publish(const std::string& text, int bytes = 1) const {
     for (char one : text)
       REQUIRE(chaos::eventually(30s, [&] {
         natsMsg* what = nullptr;
-        natsMsg_Create(&what, "news", nullptr, &one, 1);
+        std::string data(static_cast<std::size_t>(bytes), one);
+        natsMsg_Create(&what, "news", nullptr, data.data(), bytes);
         natsMsgHeader_Set(what, "troupe-key", "all");
         auto became =
             js_PublishMsg(nullptr, office.streams, what, nullptr, nullptr);
@@ -182,4 +186,14 @@ TEST_CASE("feed: the last message is missed though no other follows it",
   natsMsg_Destroy(taken);
   natsSubscription_Destroy(other);
   CHECK(n.has_read(all));
+}
+
+TEST_CASE("feed: a message that is larger than its window comes alone",
+          "[actor][nats]") {
+  newsroom n{"max_payload: 4MB\n"};
+  n.add_stream();
+  n.publish("a");
+  n.publish("b", 2 << 20);
+  n.publish("c");
+  CHECK(n.has_read('a' + std::string(2 << 20, 'b') + 'c'));
 }
