@@ -63,6 +63,7 @@ public:
   bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
   /// A piece of a state that this node lacks has just come.
   bool copies_state() const { return in_.now() < copies_until_.load(); }
+  std::size_t unkept_bytes_max() const { return in_.unkept_bytes_max; }
   /// So much waits for disks that no message should begin.
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
 

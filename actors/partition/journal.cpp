@@ -272,6 +272,7 @@ void journal::write(std::string_view events) {
   auto steps = [this] { return (state_bytes_ + rows_bytes_) >> 28; };
   auto before = steps();
   rows_bytes_ += events.size();
+  weigh(events.size());
   if (steps() > before && !owner_.aside_->save)
     owner_.tell_failure(
         "on_save",
@@ -290,6 +291,20 @@ void journal::write(std::string_view events) {
   }
   waits.reset(); // all may be there already
   outlet_done();
+}
+
+// Nothing is on its way to a keeper that is down, so the node is not crowded.
+// And plain messages leave no answers to be held.
+void journal::weigh(std::size_t bytes) {
+  if (free_.load(std::memory_order_relaxed) >= unkept_) {
+    unkept_ = number_;
+    weight_ = 0;
+    return;
+  }
+  auto most = to_->unkept_bytes_max();
+  weight_ += std::max(bytes, most / held_max);
+  if (weight_ >= most)
+    pauses_for_.store(unkept_, std::memory_order_relaxed);
 }
 
 void journal::outlet_done() {
@@ -439,7 +454,8 @@ void journal::begins() {
 }
 
 bool journal::wants_state() const {
-  return durable() && rows_bytes_ > rows_worth(state_bytes_);
+  return durable() && rows_bytes_ > rows_worth(state_bytes_)
+         && free_.load(std::memory_order_relaxed) >= state_at_;
 }
 
 // It goes there when all in it is kept: what is in a state is never undone.
@@ -460,6 +476,7 @@ void journal::save(const std::function<std::string()>& hook) {
         "the state has more than 2 GiB, so the events stay"};
   auto state = std::make_shared<const std::string>(all.SerializeAsString());
   state_bytes_ = state->size();
+  state_at_ = number_;
   say([this, state, upto = row_name{last_, number_}] {
     to_->write_state(owner_.key(), upto, state, false);
   });

@@ -96,7 +96,7 @@ public:
   void begins();
   /// With another epoch.
   void goes_on() { write({}); }
-  /// The events that a new state would replace outweigh it.
+  /// The events that a new state would replace outweigh it, and no state waits.
   bool wants_state() const;
   /// Replaces the events by what `on_save` returns now.
   void save(const std::function<std::string()>& hook);
@@ -165,6 +165,7 @@ private:
   void write_first();
   void apply_kept(proto::KeptEvents& message);
   void write(std::string_view events);
+  void weigh(std::size_t bytes);
   void release(std::unique_lock<small_mutex> guard,
                caf::execution_unit* ctx = nullptr);
   void forget_left();
@@ -179,6 +180,9 @@ private:
   troupe::epoch last_;           // and its epoch
   std::uint64_t rows_bytes_ = 0; // since the last state
   std::uint64_t state_bytes_ = 0;
+  std::uint64_t state_at_ = 0; // the row that the last one waited for
+  std::uint64_t unkept_ = 0;   // a row that was not, when the last was written
+  std::uint64_t weight_ = 0;   // of those behind it
   bool passed_places_ = false; // of messages that recorded nothing
   bool ahead_ = false;
   bool loaded_ = false;  // all that is kept is applied, and it is the owner
@@ -190,7 +194,8 @@ private:
 
   std::atomic<std::uint64_t> said_{0}; // row that it waits for, if said now
   std::atomic<std::uint64_t> free_{0}; // what waits for no more may leave
-  std::atomic<bool> waits_{false};     // something does
+  std::atomic<std::uint64_t> pauses_for_{0}; // this row
+  std::atomic<bool> waits_{false};           // something does
   std::atomic<std::size_t> held_count_{0};
   std::atomic<std::size_t> late_count_{0};
   small_mutex mutex_;        // guards what follows

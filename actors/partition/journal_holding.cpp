@@ -20,6 +20,8 @@ bool journal::settled() {
 
 bool journal::is_crowded() const {
   return held_count_.load(std::memory_order_relaxed) >= held_max
+         || pauses_for_.load(std::memory_order_relaxed)
+                > free_.load(std::memory_order_relaxed)
          || to_->is_crowded();
 }
 

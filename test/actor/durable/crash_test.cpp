@@ -211,6 +211,41 @@ TEST_CASE("durable: what waits for other disks is bounded",
   CHECK(ask(bank, owner, "alice") == 601);
 }
 
+TEST_CASE("durable: what waits for a keeper that is down is bounded",
+          "[actor][durable]") {
+  testing::cluster_options options;
+  options.settings.unkept_bytes_max = 1 << 20;
+  cluster c{3, options};
+  int saves = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        auto out = account(self);
+        self->on_save([&saves, self] {
+          ++saves;
+          return "alice " + std::to_string(self->state.money["alice"]);
+        });
+        return out;
+      },
+      {.partitions = 1, .durability = durability::replicated, .copies_min = 3});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner("alice");
+  c.crash((owner + 1) % 3);
+  c.run_for(4s);
+  auto large = add(1);
+  large.set_blob(std::string(10'000, 'x'));
+  for (int i = 0; i < 600; ++i) {
+    bank.tell(owner, std::string{"alice"}, large);
+    c.run_for(1ms);
+  }
+  CHECK(c.books(owner).under_way() > 450); // not begun
+  CHECK(saves == 1);
+  c.start((owner + 1) % 3);
+  c.settle();
+  CHECK(ask(bank, owner, "alice") == 600);
+}
+
 TEST_CASE("durable: what waits for the own disk is bounded",
           "[actor][durable]") {
   testing::cluster_options options;
