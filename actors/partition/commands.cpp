@@ -81,14 +81,13 @@ void commands::forget() {
   now_.reset();
 }
 
+// One that is known here had been forgotten by the actor that recorded it anew.
 void commands::add(boot_time now, proto::KeptCommand what) {
   auto name = name_of(what);
-  if (by_name_.count(name) != 0)
-    return;
   bytes_ += what.ByteSizeLong();
   auto& last = all_.emplace_back(
       entry{now, std::make_unique<proto::KeptCommand>(std::move(what))});
-  by_name_.emplace(std::move(name), last.what.get());
+  by_name_.insert_or_assign(std::move(name), last.what.get());
   while (all_.size() > 1
          && (all_.size() > count_max || bytes_ > bytes_max
              || now - all_.front().since > kept))
@@ -98,7 +97,8 @@ void commands::add(boot_time now, proto::KeptCommand what) {
 void commands::drop_oldest() {
   auto& oldest = *all_.front().what;
   bytes_ -= oldest.ByteSizeLong();
-  by_name_.erase(name_of(oldest));
+  if (auto known = by_name_.find(name_of(oldest)); known->second == &oldest)
+    by_name_.erase(known);
   all_.pop_front();
 }
 

@@ -113,6 +113,10 @@ TEST_CASE("once: what is forgotten is the oldest, after ten minutes",
   CHECK(send("c") == 3);
   CHECK(send("b") == 2);
   CHECK(send("a") == 4);
+  c.crash(0);
+  c.start(0);
+  c.settle();
+  CHECK(send("a") == 4);
 }
 
 TEST_CASE("once: a promise is no answer that could be given again",
