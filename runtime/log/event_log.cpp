@@ -244,6 +244,8 @@ result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
     }
     out += *bytes;
   }
+  if (state.is_copy && end == pieces)
+    return true; // it has both, and would grow with each turn of the log
   out.push_back(number_tag);
   put_varint(state.upto, out);
   out.push_back(epoch_tag);

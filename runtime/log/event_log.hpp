@@ -79,6 +79,7 @@ private:
     partition_key key;
     keep::chain of;
     std::uint64_t upto = 0;
+    bool is_copy = false; // for the log itself
     std::size_t next = 0; // of its pieces, and then rows
     std::string bytes{};
   };

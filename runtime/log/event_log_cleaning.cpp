@@ -104,7 +104,7 @@ result<void> event_log::begin_next(std::string& to, std::uint64_t& budget) {
     return {};
   const auto& chain = *book_.find(key);
   if (has_old_kept(chain)) {
-    gathered_ = {key, chain, chain.names.kept()};
+    gathered_ = {key, chain, chain.names.kept(), true};
     return {};
   }
   budget -= std::min(budget, cost_of(chain));

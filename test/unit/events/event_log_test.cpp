@@ -481,6 +481,33 @@ TEST_CASE("event_log: one long history is cleaned a part at a time",
   CHECK(log.last(quiet).number == number);
 }
 
+TEST_CASE("event_log: a state that rests does not grow by being cleaned",
+          "[unit][events]") {
+  using keep::row;
+  sim_fs fs{1};
+  REQUIRE(make_directory(fs, "/d"));
+  auto log = event_log::open(fs, "/d/events", small_files());
+  REQUIRE(log);
+  auto save = [&](partition_key key, std::uint64_t number, std::size_t size) {
+    std::string state(size, 's'), bytes;
+    keep::write(
+        {row::kind::state, key, epoch{1}, number, {}, 0, 0, size, state},
+        bytes);
+    REQUIRE((*log)->append(bytes));
+    for (bool more = true; more;) {
+      auto cleaned = (*log)->clean();
+      REQUIRE(cleaned);
+      more = *cleaned;
+    }
+  };
+  partition_key rests{region_id{1}, 0}, busy{region_id{2}, 0};
+  save(rests, 1, 10);
+  for (std::uint64_t number = 1; number <= 100; ++number)
+    save(busy, number, 3000);
+  CHECK((*log)->files() < 10);
+  CHECK((*log)->bytes(rests) == 10);
+}
+
 TEST_CASE("event_log: rows that are never said to be kept hold no file, and "
           "can still be undone",
           "[unit][events]") {
