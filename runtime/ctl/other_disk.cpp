@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/other_disk.hpp>
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -20,6 +21,44 @@ disk::result<disk::directory_lock> keep_unused(const std::string& directory) {
   return out;
 }
 
+auto order(keep::row_name of) {
+  return std::pair{of.epoch, of.number};
+}
+
+keep::row_name kept_in(const keep::outline& copy) {
+  return {copy.epoch_of(copy.kept()), copy.kept()};
+}
+
+bool lacks_kept(const keep::outline& copy, const keep::outline& other) {
+  auto kept = kept_in(other);
+  return order(kept) > order(kept_in(copy))
+         && std::ranges::none_of(copy.ends(), [&](keep::row_name end) {
+              return end.epoch == kept.epoch && end.number >= kept.number;
+            });
+}
+
+// A later owner has begun with all that an earlier one had answered, unless it
+// began on an earlier copy of its disk, and never ran.
+bool is_better(const keep::outline& copy, const keep::outline& than) {
+  return lacks_kept(than, copy)
+         || (!lacks_kept(copy, than)
+             && order(copy.last()) > order(than.last()));
+}
+
+void give(const disk::event_log& from, partition_key key, disk::event_log& to) {
+  auto has = to.names(key);
+  auto more = from.names(key);
+  auto ends = has.ends();
+  std::string gone;
+  if (more.common(ends) < has.state_number()) { // no row cuts into a state
+    ends.clear();
+    if (more.state_number() == 0)
+      keep::write({keep::row::kind::gone, key, has.last().epoch}, gone);
+  }
+  for (auto& part : take(from.rows_behind(key, ends, more.last().number)))
+    check(to.append(std::exchange(gone, {}) + part));
+}
+
 } // namespace
 
 other_disk::other_disk(const std::string& directory)
@@ -33,14 +72,17 @@ std::size_t other_disk::give_newer(disk::event_log& to) const {
   std::size_t out = 0;
   for (auto key : from->partitions()) {
     auto has = to.names(key);
-    auto last = from->last(key);
-    // A later owner has begun with all that an earlier one had answered.
-    if (std::pair{last.epoch, last.number}
-        <= std::pair{has.last().epoch, has.last().number})
-      continue;
-    for (auto& part : take(from->rows_behind(key, has.ends(), last.number)))
-      check(to.append(part));
-    ++out;
+    auto more = from->names(key);
+    if (is_better(more, has)) {
+      give(*from, key, to);
+      ++out;
+    }
+    // No row says so of the last one, and the next disk is judged by it.
+    if (auto kept = kept_in(more); kept.number > to.names(key).kept()) {
+      std::string row;
+      keep::write({keep::row::kind::kept, key, kept.epoch, kept.number}, row);
+      check(to.append(row));
+    }
   }
   return out;
 }

@@ -22,8 +22,7 @@ public:
   const disk::identity& who() const { return who_; }
 
   /// Gives the log what it lacks of each partition of which there is more here.
-  /// Returns how many those are. If it fails, the log has lost nothing that was
-  /// kept.
+  /// Returns how many those are. If it fails, it may be called again.
   std::size_t give_newer(disk::event_log& to) const;
 
 private:
