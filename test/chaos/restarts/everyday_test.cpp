@@ -84,9 +84,14 @@ TEST_CASE("a copy from when a node was alone ends, and is no second cluster",
   c[0].restore_disk();
   c[0].flags.insert(c[0].flags.end(), {"--join", c[1].address});
   c[0].start();
-  auto status = c[0].child.wait(seconds{20});
-  REQUIRE(status);
-  CHECK(*status != 0);
+  // The leader may reach it before it has elected itself: then it catches up.
+  REQUIRE(eventually(seconds{20}, [&] {
+    return !c[0].child.running()
+           || (c[0].ready() && c[0].voters() == 3 && c.settled());
+  }));
+  if (c[0].child.running())
+    return;
+  CHECK(c[0].child.wait(seconds{1}) == 1);
   CHECK(says(c[0].child.output(), "a copy from when it was alone"));
 }
 
