@@ -1,7 +1,6 @@
 #include <troupe/cluster/feed/reader_core.hpp>
 
 #include <algorithm>
-#include <limits>
 
 #include <troupe/cluster/text.hpp>
 
@@ -18,7 +17,6 @@ constexpr boot_time unreachable_max = 500ms;
 constexpr boot_time all_each = 250ms;  // are all queues looked at
 constexpr boot_time stands_still = 1s; // then others do not wait any more
 constexpr boot_time answer_lost = 30s; // to ask again does no harm
-constexpr boot_time late_is_quiet = 2s;
 // A partition that refused one since the one before it was not done.
 constexpr std::uint16_t alone_for = 4096;
 
@@ -184,26 +182,6 @@ void reader_core::begin_anew(const found_stream& what) {
   series_ = std::max(series_ + 1, static_cast<std::uint64_t>(what.created));
   out_.began_anew();
   out_.read(lane::main, {0, open_since_});
-}
-
-void reader_core::read_late(const found_stream& what, boot_time now) {
-  at(lane::late).last = now;
-  auto lowest = std::numeric_limits<std::uint64_t>::max();
-  for (auto& one : queues_)
-    if (is_ready(one)) {
-      one.behind->catches_up = true;
-      lowest = std::min(lowest, one.behind->from);
-    }
-  if (lowest == std::numeric_limits<std::uint64_t>::max())
-    return close(lane::late);
-  if (what.first > lowest) {
-    out_.missed(lowest, what.first - 1, !what.partly);
-    lowest = what.first;
-  }
-  at(lane::late).read = lowest - 1;
-  out_.read(lane::late, {lowest, 0});
-  pull(lane::late);
-  level();
 }
 
 void reader_core::broke(lane by, std::string why, boot_time now) {
@@ -458,20 +436,7 @@ void reader_core::look_at_all(boot_time now) {
   }
   for (auto by : {lane::main, lane::late})
     pull(by);
-  // The last messages of the stream are gone, and the lanes will never meet. Or
-  // the server is slow: so the main lane goes on from there.
-  auto& late = at(lane::late);
-  if (late.state == way::state::reads && late.asked && late.messages == 0
-      && now - late.last >= late_is_quiet && late.read < at(lane::main).read) {
-    at(lane::main).read = late.read;
-    for (auto& one : queues_)
-      if (one.behind && one.behind->catches_up)
-        open_since_ = std::min(open_since_, one.behind->stored);
-    if (late.read == 0)
-      open_since_ = 0; // by numbers: a replay knows no time
-    open(lane::main);
-    level();
-  }
+  give_up_late_lane(now);
 }
 
 // Its handler may never end, or has lost its promise; or nobody may run it.
@@ -479,79 +444,6 @@ bool reader_core::is_unanswered(queue& x, boot_time now) {
   return !x.waiting.empty() && x.waiting.begin()->what.number > 0
          && (!x.trouble || x.trouble->tries == 0)
          && now - x.since >= answer_lost;
-}
-
-// It keeps its first message alone, and the others go on. [INV-FEED-5]
-void reader_core::fall_behind(queue& who) {
-  auto first = who.waiting.pop_front();
-  auto& second = who.waiting.front().what;
-  missing from{second.number, second.stored};
-  while (!who.waiting.empty())
-    drop(who.waiting.pop_front());
-  who.waiting.push_back(std::move(first));
-  who.under_way = std::min<std::uint16_t>(who.under_way, 1);
-  if (!who.behind)
-    ++behind_;
-  who.behind = from;
-}
-
-// The stream is its log: it gets all that is left of it, from the first
-// message.
-void reader_core::replay(partition_id p) {
-  auto& q = queues_[p];
-  forget_trouble(p, q);
-  while (!q.waiting.empty())
-    drop(q.waiting.pop_front());
-  if (!q.behind)
-    ++behind_;
-  q.behind = missing{first_, witness_stored_, false, ++losses_};
-  q.begins = true;
-  q.done_before = 0;
-  q.since = {};
-  q.under_way = 0;
-}
-
-void reader_core::recorded(std::uint64_t losses) {
-  recorded_ = losses;
-  for (auto& one : queues_)
-    if (one.behind && one.behind->loss <= losses)
-      one.behind->loss = 0;
-  catch_up();
-}
-
-// Reads for those that answer again what they have missed.
-void reader_core::catch_up() {
-  auto& late = at(lane::late);
-  if (behind_ == 0 || at(lane::main).state != way::state::reads)
-    return;
-  bool any = false;
-  for (auto& one : queues_)
-    if (is_ready(one) && !one.behind->catches_up) {
-      any = true;
-      if (late.state == way::state::reads && one.behind->from > late.read)
-        one.behind->catches_up = true;
-    }
-  if (any && queues_up_)
-    open(lane::main);
-  else if (any && late.state == way::state::closed)
-    open(lane::late);
-}
-
-// Once all that the main lane has read came by the other one, too, they need
-// that no more.
-void reader_core::level() {
-  auto& late = at(lane::late);
-  if (late.state != way::state::reads
-      || late.read < (reads_by_time() ? last_old_ : at(lane::main).read))
-    return;
-  for (auto& one : queues_)
-    if (one.behind && one.behind->catches_up) {
-      one.upto = std::max(one.behind->from - 1, late.read);
-      one.behind.reset();
-      --behind_;
-    }
-  close(lane::late);
-  catch_up();
 }
 
 // -- people -------------------------------------------------------------------

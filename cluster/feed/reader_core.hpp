@@ -212,6 +212,7 @@ private:
   }
   void catch_up();
   void level();
+  void give_up_late_lane(boot_time now);
   bool is_full(lane x) const;
 
   reader_settings settings_;

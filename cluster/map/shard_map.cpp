@@ -5,6 +5,7 @@
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/fit.hpp>
 #include <troupe/cluster/map/apply_context.hpp>
+#include <troupe/cluster/map/keepers_min.hpp>
 
 namespace troupe {
 
@@ -188,10 +189,8 @@ std::size_t shard_map::keepers_min(const region_record& region) const {
         auto* node = this->node(id);
         return node && node->is_member();
       });
-  if (members == 1 && level_ >= map_level_last_copies)
-    return 1;
-  std::size_t least = region.settings.copies_min;
-  return members > 2 ? least : std::max<std::size_t>(1, least - 1);
+  return troupe::keepers_min(region.settings.copies_min,
+                             static_cast<std::size_t>(members), level_);
 }
 
 bool shard_map::has_host_beside(node_id node,

@@ -18,8 +18,7 @@ void take_from(proto::Assignment& a, bool may_have_state) {
   a.set_source(0);
 }
 
-} // namespace
-
+// One of these nodes' disks has all that the durable partition has answered.
 bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
   // Nothing is answered between one owner that ran and the next.
   bool runs = a.stage == stage::running || a.stage == stage::pausing;
@@ -27,6 +26,8 @@ bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
            return a.keepers->has(id) || id == (runs ? a.owner : a.source);
          });
 }
+
+} // namespace
 
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,

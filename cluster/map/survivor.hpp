@@ -8,9 +8,6 @@
 
 namespace troupe {
 
-/// One of these nodes' disks has all that the durable partition has answered.
-bool is_whole_on(const assignment& a, const std::set<node_id>& disks);
-
 /// The map of a new cluster that begins with one node of an earlier one, whose
 /// majority is lost. The node is down until it says that it is up; regions keep
 /// their settings and weights. What waits on the node's disk waits on; of every

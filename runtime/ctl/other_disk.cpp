@@ -45,9 +45,9 @@ bool is_better(const keep::outline& copy, const keep::outline& than) {
              && order(copy.last()) > order(than.last()));
 }
 
-void give(const disk::event_log& from, partition_key key, disk::event_log& to) {
-  auto has = to.names(key);
-  auto more = from.names(key);
+void give(partition_key key, const disk::event_log& from,
+          const keep::outline& more, disk::event_log& to,
+          const keep::outline& has) {
   auto ends = has.ends();
   std::string gone;
   if (more.common(ends) < has.state_number()) { // no row cuts into a state
@@ -74,7 +74,7 @@ std::size_t other_disk::give_newer(disk::event_log& to) const {
     auto has = to.names(key);
     auto more = from->names(key);
     if (is_better(more, has)) {
-      give(*from, key, to);
+      give(key, *from, more, to, has);
       ++out;
     }
     // No row says so of the last one, and the next disk is judged by it.

@@ -16,6 +16,7 @@
 #include <troupe/cluster/raft/settings.hpp>
 #include <troupe/runtime/ctl/commands.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
+#include <troupe/runtime/ctl/node_logs.hpp>
 #include <troupe/runtime/ctl/raft_recover.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
@@ -208,40 +209,27 @@ void inspect(const wishes& what) {
                   "written cannot be checked"};
   // Opened as a start would, without a change to the directory.
   disk::overlay_file_system copy{files};
-  auto lock = disk::directory_lock::acquire(copy, what.directory);
-  if (!lock)
-    refuse(lock.error());
-  auto who = disk::identity_file{*lock}.load();
-  if (!who)
-    refuse(who.error());
-  bool of_group = (*who)->founding.starts_with("group");
-  show_identity(**who, of_group);
+  auto lock = take(disk::directory_lock::acquire(copy, what.directory));
+  auto who = take(disk::identity_file{lock}.load()).value();
+  bool of_group = is_of_group(who);
+  show_identity(who, of_group);
   if (user)
     line("in use", "by " + *user
                        + ": what it writes meanwhile may look torn, or be "
                          "missed");
-  disk::store_settings settings;
-  settings.cluster = (*who)->cluster;
-  settings.node = (*who)->node;
-  settings.self = (*who)->self;
-  settings.reserve_bytes = 0;
-  settings.background = false;
-  settings.marks_end = !of_group;
-  auto opened = disk::raft_store::open(*lock, settings);
-  if (!opened)
-    refuse(opened.error());
-  show_log(*opened, (*who)->has_log);
-  auto& state = opened->state;
-  show_snapshot(*opened->store, of_group, what.verify);
+  auto opened = open_log(lock, who);
+  show_log(opened, who.has_log);
+  auto& state = opened.state;
+  show_snapshot(*opened.store, of_group, what.verify);
   auto skip =
       state.log.size() - std::min<std::size_t>(state.log.size(), what.entries);
   for (auto i = skip; i < state.log.size(); ++i)
     line("entry", to_text(state.log[i], of_group));
   if (!what.verify)
     return;
-  verify(*opened, (*who)->node, of_group);
+  verify(opened, who.node, of_group);
   if (!of_group)
-    verify_events(*lock, **who);
+    verify_events(lock, who);
   check(disk::check_copy_mark(disk::posix_file_system(), what.directory));
   line("verified", "all checksums hold, and a start would go well");
 }

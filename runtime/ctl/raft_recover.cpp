@@ -188,8 +188,10 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                         {next.cluster.begin(), next.cluster.end()},
                         index_above(last), disks, earlier);
   };
-  auto found = take_stock(newest, map_with({}), *events, wish.accept_loss);
-  auto map = map_with(found.earlier);
+  auto map = map_with({});
+  auto found = take_stock(newest, map, *events, wish.accept_loss);
+  if (!found.earlier.empty())
+    map = map_with(found.earlier);
   proto::MapSnapshot snapshot;
   map.save(snapshot);
   raft::snapshot_meta meta{map.version(),

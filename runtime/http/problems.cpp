@@ -1,6 +1,6 @@
 #include <troupe/runtime/http/problems.hpp>
 
-#include <troupe/cluster/map/types.hpp>
+#include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/node/quorum_hint.hpp>
@@ -208,10 +208,8 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   auto serves = [&](const std::string& name) { return runs(nodes, name); };
   std::map<std::string, std::size_t> waits; // partitions, by who is away
   std::map<std::string, std::size_t> saved; // for the return of their owner
-  // As shard_map::keepers_min.
-  auto least = region.settings.copies_min - (region.hosts.size() > 2 ? 0 : 1);
-  if (region.hosts.size() == 1 && level >= map_level_last_copies)
-    least = std::min(least, 1u);
+  auto least =
+      keepers_min(region.settings.copies_min, region.hosts.size(), level);
   for (auto& p : region.partitions)
     if (p.stage == partition_stage::pausing && p.next == p.owner)
       saved[p.owner] += !serves(p.owner);

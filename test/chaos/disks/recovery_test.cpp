@@ -20,7 +20,11 @@ std::string recover(const std::string& directory,
     all.insert(all.end(), {"--with", one});
   if (!more.empty())
     all.push_back(more);
-  return run(all, seconds{20}).output;
+  auto said = run(all, seconds{20});
+  INFO(said.output);
+  CHECK((said.status == 0)
+        == (said.output.find("goes on alone") != std::string::npos));
+  return said.output;
 }
 
 void start_recovered(cluster& c, counter_node& node) {

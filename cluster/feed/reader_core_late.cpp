@@ -1,0 +1,120 @@
+// How partitions fall behind the stream, and get what they have missed.
+#include <troupe/cluster/feed/reader_core.hpp>
+
+#include <algorithm>
+#include <limits>
+
+namespace troupe::feed {
+
+// It keeps its first message alone, and the others go on. [INV-FEED-5]
+void reader_core::fall_behind(queue& who) {
+  auto first = who.waiting.pop_front();
+  auto& second = who.waiting.front().what;
+  missing from{second.number, second.stored};
+  while (!who.waiting.empty())
+    drop(who.waiting.pop_front());
+  who.waiting.push_back(std::move(first));
+  who.under_way = std::min<std::uint16_t>(who.under_way, 1);
+  if (!who.behind)
+    ++behind_;
+  who.behind = from;
+}
+
+// The stream is its log: it gets all that is left of it, from the first
+// message.
+void reader_core::replay(partition_id p) {
+  auto& q = queues_[p];
+  forget_trouble(p, q);
+  while (!q.waiting.empty())
+    drop(q.waiting.pop_front());
+  if (!q.behind)
+    ++behind_;
+  q.behind = missing{first_, witness_stored_, false, ++losses_};
+  q.begins = true;
+  q.done_before = 0;
+  q.since = {};
+  q.under_way = 0;
+}
+
+void reader_core::recorded(std::uint64_t losses) {
+  recorded_ = losses;
+  for (auto& one : queues_)
+    if (one.behind && one.behind->loss <= losses)
+      one.behind->loss = 0;
+  catch_up();
+}
+
+// Reads for those that answer again what they have missed.
+void reader_core::catch_up() {
+  auto& late = at(lane::late);
+  if (behind_ == 0 || at(lane::main).state != way::state::reads)
+    return;
+  bool any = false;
+  for (auto& one : queues_)
+    if (is_ready(one) && !one.behind->catches_up) {
+      any = true;
+      if (late.state == way::state::reads && one.behind->from > late.read)
+        one.behind->catches_up = true;
+    }
+  if (any && queues_up_)
+    open(lane::main);
+  else if (any && late.state == way::state::closed)
+    open(lane::late);
+}
+
+void reader_core::read_late(const found_stream& what, boot_time now) {
+  at(lane::late).last = now;
+  auto lowest = std::numeric_limits<std::uint64_t>::max();
+  for (auto& one : queues_)
+    if (is_ready(one)) {
+      one.behind->catches_up = true;
+      lowest = std::min(lowest, one.behind->from);
+    }
+  if (lowest == std::numeric_limits<std::uint64_t>::max())
+    return close(lane::late);
+  if (what.first > lowest) {
+    out_.missed(lowest, what.first - 1, !what.partly);
+    lowest = what.first;
+  }
+  at(lane::late).read = lowest - 1;
+  out_.read(lane::late, {lowest, 0});
+  pull(lane::late);
+  level();
+}
+
+// Once all that the main lane has read came by the other one, too, they need
+// that no more.
+void reader_core::level() {
+  auto& late = at(lane::late);
+  if (late.state != way::state::reads
+      || late.read < (reads_by_time() ? last_old_ : at(lane::main).read))
+    return;
+  for (auto& one : queues_)
+    if (one.behind && one.behind->catches_up) {
+      one.upto = std::max(one.behind->from - 1, late.read);
+      one.behind.reset();
+      --behind_;
+    }
+  close(lane::late);
+  catch_up();
+}
+
+// The last messages of the stream are gone, and the lanes will never meet. Or
+// the server is slow: so the main lane goes on from there.
+void reader_core::give_up_late_lane(boot_time now) {
+  constexpr boot_time quiet = std::chrono::seconds{2};
+  auto& late = at(lane::late);
+  if (late.state != way::state::reads || !late.asked || late.messages > 0
+      || now - late.last < quiet || late.read >= at(lane::main).read)
+    return;
+  at(lane::main).read = late.read;
+  for (auto& one : queues_)
+    if (one.behind && one.behind->catches_up)
+      open_since_ = std::min(open_since_, one.behind->stored);
+  if (late.read == 0)
+    open_since_ = 0; // by numbers: a replay knows no time
+  open(lane::main);
+  level();
+}
+
+} // namespace troupe::feed
