@@ -83,6 +83,7 @@ caf::behavior coordinator_actor::make_behavior() {
         wish_for_keepers();
         look_at_keys();
         look_at_remnants();
+        offer_spare_copies();
         standbys_.make_some(now());
         std::erase_if(dismissed_,
                       [](auto& one) { return as_partition(one).gone(); });
@@ -350,10 +351,7 @@ void coordinator_actor::on(const nodes_changed&) {
   if (auto* events = plane_.events(); events && core_->joined())
     events->open([&](partition_key key) {
       auto* a = core_->map().find(key);
-      auto self = core_->config().self;
-      return a && a->stage == stage::running && a->owner != self && a->keepers
-             && !a->keepers->has(self) && a->keepers->learner != self
-             && a->keepers->places() >= region_settings::copies;
+      return a && keep::is_spare(*a, core_->config().self);
     });
   let_silent_speak();
   ports_.nodes_changed(*core_);

@@ -116,6 +116,7 @@ private:
   void abandon_failed(partition_key key);
   void wish_for_keepers();
   void look_at_remnants();
+  void offer_spare_copies();
   void look_at_keys();
   void weigh_keys(const region_record& of);
   std::string region_name(region_id id) const;
@@ -133,6 +134,7 @@ private:
   boot_time next_tick_ = boot_time::max(); // none is planned
   boot_time look_at_keys_{0};              // the next time
   boot_time look_at_remnants_{0};
+  boot_time offer_spare_copies_{0};
   boot_time watch_at_{0}; // handlers, the next time
   struct told_handler {
     long_handler what;

@@ -95,6 +95,25 @@ void coordinator_actor::look_at_remnants() {
   core_->has_remnants(std::move(all));
 }
 
+// An owner knows only of keepers that were dropped in its own time.
+// [INV-KEEP-14]
+void coordinator_actor::offer_spare_copies() {
+  constexpr boot_time interval = std::chrono::minutes{1};
+  constexpr std::size_t at_once = 16384; // of one owner
+  auto* events = plane_.events();
+  if (!events || !core_->joined() || now() < offer_spare_copies_)
+    return;
+  offer_spare_copies_ = now() + interval;
+  std::map<node_id, std::vector<partition_key>> by_owner;
+  for (auto key : disk_.rows().partitions())
+    if (auto* a = core_->map().find(key);
+        a && keep::is_spare(*a, core_->config().self)
+        && by_owner[a->owner].size() < at_once)
+      by_owner[a->owner].push_back(key);
+  for (auto& [owner, spare] : by_owner)
+    events->offer(owner, spare);
+}
+
 // What the owners here know of those that keep their partitions.
 void coordinator_actor::wish_for_keepers() {
   auto* events = plane_.events();

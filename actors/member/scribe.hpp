@@ -77,9 +77,12 @@ public:
   /// `who` is a partition that another node owns: it loads what is here, and
   /// gets what that one records. Null: it gets no more.
   void follow(partition_key key, caf::strong_actor_ptr who);
-  /// This node is up: it takes rows from others. What others `have` replaced
-  /// while it was away is deleted.
-  void open(const std::function<bool(partition_key)>& have);
+  /// This node is up: it takes rows from others. Copies that have become
+  /// `spare` while it was away are deleted.
+  void open(const std::function<bool(partition_key)>& spare);
+  /// Once it takes rows, only the owner can tell whether a copy is still spare:
+  /// it is asked to have these deleted.
+  void offer(node_id owner, std::span<const partition_key> spare);
   /// What the owner of partitions here has to say of their keepers, as
   /// copies::look.
   std::vector<finding> look(boot_time patience,

@@ -11,11 +11,11 @@
 
 namespace troupe::keep {
 
-void scribe::open(const std::function<bool(partition_key)>& have) {
+void scribe::open(const std::function<bool(partition_key)>& spare) {
   if (std::exchange(opened_, true))
     return;
   auto stale = in_.disk.partitions();
-  std::erase_if(stale, [&](partition_key key) { return !have(key); });
+  std::erase_if(stale, [&](partition_key key) { return !spare(key); });
   later([this, stale = std::move(stale)] {
     open_ = true;
     for (auto key : stale) {
@@ -25,6 +25,18 @@ void scribe::open(const std::function<bool(partition_key)>& have) {
     for (auto& one : std::exchange(early_, {}))
       take(one.from, one.bytes);
   });
+}
+
+void scribe::offer(node_id owner, std::span<const partition_key> spare) {
+  proto::Kept what;
+  for (auto key : spare) {
+    auto& one = *what.add_spare();
+    one.set_region(key.region.value);
+    one.set_partition(key.partition);
+  }
+  auto text = what.SerializeAsString();
+  std::string_view parts[] = {text};
+  send(owner, frame_kind::kept, parts);
 }
 
 void scribe::send(node_id to, frame_kind kind,
@@ -143,6 +155,10 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
   }
   proto::Kept said;
   if (!said.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return;
+  for (auto& one : said.spare())
+    copies_.has_spare({region_id{one.region()}, one.partition()}, from);
+  if (said.shipment() == 0)
     return;
   std::vector<misfit> misfits;
   for (auto& row : said.misfits()) {

@@ -82,6 +82,15 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
   update(key, part);
 }
 
+void copies::has_spare(partition_key key, node_id node) {
+  auto* found = parts_.find(key);
+  if (!found || find(*found, node))
+    return;
+  if (std::ranges::count(found->let_go, node) == 0)
+    found->let_go.push_back(node);
+  tell_gone(key, *found);
+}
+
 // To those that are connected; the others hear it later.
 void copies::tell_gone(partition_key key, part& of) {
   if (!of.runs || !of.complete || !of.last.epoch || of.let_go.empty())

@@ -73,6 +73,9 @@ public:
   /// `runs`: nobody starts from what another node has any more.
   void assign(boot_time now, partition_key key, const keeper_set& keepers,
               node_id self, bool runs, disk_counts disks = {});
+  /// The node has a copy that it takes to be of no use. It is told to delete
+  /// that, like one that was dropped here.
+  void has_spare(partition_key key, node_id node);
   /// It is another node's.
   void drop(partition_key key);
 

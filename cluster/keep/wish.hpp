@@ -19,6 +19,15 @@ struct finding {
   troupe::epoch of = {}; // the actor that has recorded last
 };
 
+/// So many others have the partition, or are getting it, that a copy on this
+/// node is of no use.
+inline bool is_spare(const assignment& a, node_id on,
+                     std::size_t wanted = region_settings::copies) {
+  return a.stage == stage::running && a.owner != on && a.keepers
+         && !a.keepers->has(on) && a.keepers->learner != on
+         && a.keepers->places() >= wanted;
+}
+
 /// The keepers that the owner of a partition wishes for, once it `runs` itself
 /// among them. None: it has them. They may be too many: who goes then is the
 /// leader's choice. [INV-KEEP-8]

@@ -108,6 +108,16 @@ std::vector<std::size_t> region::keepers(partition_id p) const {
   return out;
 }
 
+std::vector<std::size_t> region::disks(partition_id p) const {
+  std::vector<std::size_t> out;
+  auto* map = all_->newest_map();
+  auto* known = map ? map->region(name_) : nullptr;
+  for (std::size_t i = 0; known && i < all_->machines_.size(); ++i)
+    if (all_->at(i).disk.last({known->id, p}).number > 0)
+      out.push_back(i);
+  return out;
+}
+
 troupe::epoch region::epoch(partition_id p) const {
   auto* a = all_->find(name_, p);
   return a ? a->epoch : troupe::epoch{};

@@ -91,6 +91,8 @@ public:
   }
   /// Durable: the nodes whose disks have all that it acknowledged.
   std::vector<std::size_t> keepers(partition_id p) const;
+  /// Those that have anything of it: also learners, and keepers of before.
+  std::vector<std::size_t> disks(partition_id p) const;
   troupe::epoch epoch(partition_id p) const;
   troupe::stage stage(partition_id p) const;
   /// RUNS until the leader has begun the move, which `settle` or `run_until`

@@ -357,3 +357,23 @@ TEST_CASE("durable: a start that waits for a disk is no handler that hangs",
   c.settle();
   CHECK(ask(bank, owner, "alice") == 5);
 }
+
+TEST_CASE(
+    "durable: a node that was cut off deletes the copies that others have "
+    "since [INV-KEEP-14]",
+    "[actor][durable][keepers]") {
+  cluster c{5};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  deposit(bank, 0);
+  c.isolate(4);
+  c.run_until([&] { return !keeps_any(bank, 4); }, 10min);
+  deposit(bank, 0);
+  c.drain(3); // what it owns gets owners that never knew of the other one
+  c.heal();
+  c.settle();
+  c.run_for(70s);
+  for (partition_id p = 0; p < bank.partitions(); ++p)
+    CHECK_THAT(bank.disks(p), Catch::UnorderedEquals(bank.keepers(p)));
+  CHECK(all_have(bank, 0, 2));
+}

@@ -63,6 +63,9 @@ auto catalogue::make(member m, input what, std::uint32_t with) -> turn {
   case input::ended:
     m.session_ended(node_id{with});
     break;
+  case input::offered:
+    m.offered(out, node_id{with});
+    break;
   case input::disk_done:
     m.disk_done(out);
     break;

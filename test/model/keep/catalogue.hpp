@@ -21,6 +21,7 @@ enum class input : std::uint8_t {
   from_c,
   connected, // a node
   ended,     // the same
+  offered,   // the same
   disk_done,
   record, // a letter
   save,

@@ -107,6 +107,22 @@ TEST_CASE("model: keepers leave and join, and nothing is lost",
                        .learners = true});
 }
 
+TEST_CASE("model: spare copies are deleted, and no others [INV-KEEP-14]",
+          "[model][keep]") {
+  expect_sound({.name = "1 keeper and learners: 1 event, 1 offer",
+                .keepers = 1,
+                .events = 1,
+                .learners = true,
+                .wanted = 1,
+                .offers = 1});
+  expect_sound_if_cut({.name = "1 event, 1 new owner, 1 offer",
+                       .events = 1,
+                       .losses = 1,
+                       .learners = true,
+                       .wanted = 2,
+                       .offers = 1});
+}
+
 TEST_CASE("model: earlier copies of disks are put back, and nothing is lost",
           "[model][keep]") {
   expect_sound({.name = "2 events, 1 disk", .events = 2, .restored = 1});

@@ -227,10 +227,7 @@ void member::learn(outputs& out, const assignment& now) {
 
 void member::open(outputs& out, const assignment& now) {
   open_ = true;
-  bool others = now.stage == stage::running && now.owner != self_ && now.keepers
-                && !now.keepers->has(self_) && now.keepers->learner != self_
-                && now.keepers->places() >= wanted_;
-  if (disk_.book().find(the_key) && others) {
+  if (disk_.book().find(the_key) && keep::is_spare(now, self_, wanted_)) {
     keep::write({row::kind::gone, the_key, disk_.names().last().epoch},
                 next_.rows);
     field<taker_on_disk>(taker_) = [this](auto) { return disk_.names(); };
@@ -301,6 +298,11 @@ void member::receive(outputs& out, node_id from, const frame& what) {
   } else {
     early_.emplace_back(from, what);
   }
+  go_on(out);
+}
+
+void member::offered(outputs& out, node_id by) {
+  copies_.has_spare(the_key, by);
   go_on(out);
 }
 

@@ -66,6 +66,8 @@ public:
   /// The map shows it up for the first time since it was started.
   void open(outputs& out, const assignment& now);
   void receive(outputs& out, node_id from, const frame& what);
+  /// That node has said, at some time, that its copy is spare.
+  void offered(outputs& out, node_id by);
   void connected(outputs& out, node_id peer);
   void session_ended(node_id peer);
   void disk_done(outputs& out);

@@ -486,10 +486,10 @@ void world::visit_faults(const state& s, std::size_t i, stepper& to) {
             act(n, i, what, with, broken);
           },
           [&] {
-            return name(i) + " " + says
-                   + (what == input::record
-                          ? std::string{" "} + static_cast<char>(with)
-                          : std::string{});
+            auto out = name(i) + " " + says;
+            if (what == input::record)
+              out += std::string{" "} + static_cast<char>(with);
+            return what == input::offered ? out + " " + name(with - 1) : out;
           });
   };
   if (me.runs()) {
@@ -498,6 +498,10 @@ void world::visit_faults(const state& s, std::size_t i, stepper& to) {
     may(&state::saves, scenario_.saves, input::save, 0, "saves its state");
     may(&state::rests, scenario_.rests, input::rest, 0, "rests");
   }
+  for (std::uint32_t j = 0; j < node_count; ++j)
+    if (j != i && me.actor())
+      may(&state::offers, scenario_.offers, input::offered, j + 1,
+          "hears of a spare copy on");
   if (!me.disk().cleaned().empty())
     may(&state::cleans, scenario_.cleans, input::clean, 0, "cleans its disk");
   auto crash = [&](state& n, std::uint32_t lacks, std::string& broken) {
@@ -561,7 +565,7 @@ digest world::digest_of(const state& s) const {
   };
   bytes(s.events, s.losses, s.crashes, s.cuts, s.drops, s.saves, s.cleans,
         s.rests);
-  bytes(s.moves, s.restored);
+  bytes(s.moves, s.offers, s.restored);
   d.add(std::uint64_t{s.wish} << 32 | s.seen, s.cut);
   return d.get();
 }

@@ -30,6 +30,7 @@ struct scenario {
   std::uint8_t rests = 0;    // a partition rests for a second
   std::uint8_t moves = 0;    // to a keeper, whatever the owner does
   std::uint8_t wanted = 3;   // with so many others a dropped copy is deleted
+  std::uint8_t offers = 0;   // a node says that its copy is spare, true or not
   std::uint8_t restored = 0; // nodes that crash to a disk without some events
   /// A start ends if a keeper has more. Else it cuts that off, as after two
   /// that have failed; there are a tenth of the states then.
@@ -60,6 +61,7 @@ public:
     std::uint8_t cleans = 0;
     std::uint8_t rests = 0;
     std::uint8_t moves = 0;
+    std::uint8_t offers = 0;
     std::uint8_t restored = 0; // nodes, a bit for each
   };
 

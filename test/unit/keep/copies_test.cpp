@@ -67,6 +67,26 @@ TEST_CASE("copies: who was dropped keeps its copy until another has its place",
                                                  : row::kind::gone});
 }
 
+TEST_CASE("copies: a spare copy is deleted unless it is needed again "
+          "[INV-KEEP-14]",
+          "[unit][keep]") {
+  copies all;
+  node_id spare{4};
+  all.connected(spare);
+  keeper_set now{{node_id{1}, node_id{2}}, {}, {}};
+  all.assign(boot_time{0}, key, now, node_id{1}, true);
+  record(all, 1);
+  all.has_spare(key, spare);
+  CHECK(sent_to(all, spare).empty());
+  now.learner = node_id{GENERATE(3u, 4u)};
+  all.assign(boot_time{0}, key, now, node_id{1}, true);
+  bool learns = now.learner == spare;
+  CHECK(sent_to(all, spare)
+        == std::vector{learns ? row::kind::ask : row::kind::gone});
+  all.has_spare(key, spare);
+  CHECK(sent_to(all, spare).size() == (learns ? 0 : 1));
+}
+
 TEST_CASE("copies: an answer waits for all keepers, and for a learner that has "
           "all",
           "[unit][keep]") {
