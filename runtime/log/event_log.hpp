@@ -70,6 +70,9 @@ public:
 
   const recovery_report& report() const { return log_.report(); }
   bool found_no_room() const { return log_.found_no_room(); }
+  /// There was no room for the next file, perhaps for a quota.
+  bool starved() const { return log_.starved(); }
+  void ask_for_next_file() { log_.ask_for_next(); }
   const std::string& directory() const { return directory_; }
   std::size_t files() const { return log_.segments(); }
 

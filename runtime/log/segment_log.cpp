@@ -74,9 +74,15 @@ result<void> segment_log::recover(const visitor& visit) {
   // A name may be there that the dead process did not make durable.
   if (auto ok = sync_directory(fs_, directory_); !ok)
     return ok;
-  if (out_ || !settings_.begins_late)
-    supply_.request(out_seq_ + 1);
+  ask_for_next();
   return {};
+}
+
+// Not behind one whose header is yet to be written again: only that of the last
+// one may be torn.
+void segment_log::ask_for_next() {
+  if (out_ ? at_ != sector_bytes : !settings_.begins_late)
+    supply_.request(out_seq_ + 1);
 }
 
 result<void> segment_log::check_extent(end_mark::extent marked) const {
@@ -247,12 +253,14 @@ bool segment_log::fits(const record_buffer& records) const {
 result<void> segment_log::append(record_buffer& records,
                                  std::uint64_t last_index) {
   found_no_room_ = false;
-  if (!out_ || (!fits(records) && at_ != sector_bytes))
+  // What was refused may be there all the same, until it is written over.
+  if (!out_ || (!fits(records) && at_ != sector_bytes && !unsettled_))
     if (auto ok = rotate(); !ok) {
       found_no_room_ = ok.error().code == errc::no_space;
       return ok;
     }
   compose(records, last_index);
+  unsettled_ = true;
   return write_batch(records);
 }
 
@@ -306,6 +314,7 @@ result<void> segment_log::write_batch(record_buffer& records) {
 // It is on the disk.
 result<void> segment_log::settle(record_buffer& records) {
   records.clear();
+  unsettled_ = false;
   end_ = batch_.chain;
   at_ = batch_.end;
   out_bytes_ = std::max(out_bytes_, at_);
@@ -316,7 +325,7 @@ result<void> segment_log::settle(record_buffer& records) {
   if (mark_)
     mark_->write({oldest(), end_.next_batch});
   if (batch_.first)
-    supply_.request(out_seq_ + 1);
+    ask_for_next();
   return {};
 }
 
@@ -340,9 +349,12 @@ result<bool> segment_log::write_directly(const record_buffer& records) {
   if (!settings_.uses_again || batch_.first || out_bytes_ % sector_bytes != 0)
     return false;
   auto count = out_->write_durable(to_sectors(records), at_);
-  if (count < 0)
-    return failed_call("write", path(out_seq_), static_cast<int>(count));
-  return static_cast<std::size_t>(count) == sectors_bytes_;
+  if (count >= 0)
+    return static_cast<std::size_t>(count) == sectors_bytes_;
+  // A file system that copies on write needs room to write over what is there.
+  auto why = failed_call("write", path(out_seq_), static_cast<int>(count));
+  found_no_room_ = why.code == errc::no_space;
+  return why;
 }
 
 begun_write segment_log::begin_append(record_buffer& records,
@@ -407,14 +419,15 @@ result<void> segment_log::drop_older() {
 
 // One at a time and synced, so that a crash leaves no hole in the chain.
 result<void> segment_log::drop_oldest() {
+  found_no_room_ = false;
   if (mark_)
     mark_->write_durably({segments_[1].seq, end_.next_batch});
   auto oldest = path(segments_.front().seq);
-  auto rc =
-      settings_.uses_again ? supply_.use_again(oldest) : fs_.unlink(oldest);
-  if (rc != 0)
-    return failed_call("delete", oldest, rc);
   segments_.erase(segments_.begin());
+  if (settings_.uses_again)
+    return supply_.use_again(oldest);
+  if (auto rc = fs_.unlink(oldest); rc != 0)
+    return failed_call("delete", oldest, rc);
   return sync_directory(fs_, directory_);
 }
 

@@ -71,8 +71,8 @@ public:
   /// they hold. Empties the buffer.
   result<void> append(record_buffer& records, std::uint64_t last_index);
 
-  /// The last `append` failed for want of room, and has left nothing behind: it
-  /// may be tried again.
+  /// The last `append` failed for want of room. It may be tried again, or
+  /// another in its place; until then it is as one that a crash has hit.
   bool found_no_room() const { return found_no_room_; }
 
   /// Beyond, a copy costs more than a thread that writes.
@@ -105,7 +105,9 @@ public:
 
   /// Of the log, as the newest batch said.
   std::uint64_t last_index() const { return end_.last_index; }
+  /// The next segment has found no room, when it was last asked for.
   bool starved() const { return supply_.starved(); }
+  void ask_for_next();
 
   const recovery_report& report() const { return report_; }
 
@@ -158,7 +160,8 @@ private:
     std::string header;  // of the segment, before the first
     std::uint64_t end{}; // of its sectors
     chain_position chain;
-  } batch_; // on its way to the disk
+  } batch_;                // on its way to the disk
+  bool unsettled_ = false; // a write at `at_` was begun
   bool found_no_room_ = false;
   std::size_t sectors_bytes_ = 0;          // of the batch under way
   std::optional<std::int64_t> direct_end_; // of it

@@ -112,17 +112,23 @@ bool segment_supply::starved() const {
   return starved_;
 }
 
-int segment_supply::use_again(const std::string& path) {
+result<void> segment_supply::use_again(const std::string& path) {
   constexpr std::size_t old_max = 8;
   std::unique_lock lock{mutex_};
-  if (old_.size() >= old_max)
-    return fs_.unlink(path);
+  bool wanted = old_.size() < old_max;
   // Recovery deletes what has such a name.
   auto name = directory_ + "/old-" + std::to_string(++old_count_) + ".log.tmp";
-  auto rc = fs_.rename(path, name);
-  if (rc == 0)
+  lock.unlock();
+  bool renamed = wanted && fs_.rename(path, name) == 0; // a name may need room
+  if (auto rc = renamed ? 0 : fs_.unlink(path); rc != 0)
+    return failed_call("delete", path, rc);
+  // Until then a power failure may give it its name back.
+  if (auto ok = sync_directory(fs_, directory_); !ok)
+    return ok;
+  lock.lock();
+  if (renamed)
     old_.push_back(std::move(name));
-  return rc;
+  return {};
 }
 
 void segment_supply::give_room() {
@@ -139,7 +145,10 @@ result<std::unique_ptr<file>> segment_supply::make(std::uint64_t seq) {
     old_.pop_back();
     lock.unlock();
     auto used = make_of(old, path);
-    if (!used || *used)
+    if (used && *used)
+      return used;
+    fs_.unlink(old);
+    if (!used)
       return used;
     lock.lock();
   }
@@ -153,10 +162,8 @@ result<std::unique_ptr<file>> segment_supply::make_of(const std::string& old,
   auto out = fs_.open(old, open_mode::write);
   if (out.error != 0)
     return failed_call("open", old, out.error);
-  if (out.handle->size() != static_cast<std::int64_t>(segment_bytes_)) {
-    fs_.unlink(old);
+  if (out.handle->size() != static_cast<std::int64_t>(segment_bytes_))
     return std::unique_ptr<file>{};
-  }
   std::string zeros(sector_bytes, '\0');
   if (auto ok = write_fully(*out.handle, old, zeros, 0); !ok)
     return ok.error();

@@ -42,9 +42,9 @@ public:
   /// Segment `seq`, waiting for it or making it.
   result<std::unique_ptr<file>> take(std::uint64_t seq);
 
-  /// Takes a file that is of no use any more, by its name; a number as from the
-  /// kernel. What must not be read again is zero when it gets a new name.
-  int use_again(const std::string& path);
+  /// Takes a file that is of no use any more: its name is gone for good. What
+  /// must not be read again is zero when it gets a new one.
+  result<void> use_again(const std::string& path);
   /// Deletes those that wait for it.
   void give_room();
 

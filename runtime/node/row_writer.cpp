@@ -70,7 +70,16 @@ void row_writer::look_for_room() {
     return;
   look_at_ = now + 100ms;
   auto free = free_bytes(events_->directory());
-  full_ = refused_ || (free && *free < room_watch::enough_bytes);
+  bool little = free && *free < room_watch::enough_bytes;
+  // A quota shows only by a try, which takes what is left of it for a moment.
+  if (!events_->starved()) {
+    try_pause_ = {};
+  } else if (!little && now >= try_at_) {
+    try_pause_ = std::clamp<boot_time>(2 * try_pause_, 100ms, 30s);
+    try_at_ = now + try_pause_;
+    events_->ask_for_next_file();
+  }
+  full_ = refused_ || little || events_->starved();
 }
 
 // Waits until there is room. An error: there is another one, or it is to stop.

@@ -40,6 +40,7 @@ public:
     return full_.load(std::memory_order_relaxed);
   }
 
+  bool starved() const { return events_->starved(); }
   const write_clock& writes() const { return writes_; }
 
 private:
@@ -53,6 +54,8 @@ private:
   std::atomic<bool> full_{false};
   bool refused_ = false; // the last rows found no room
   std::chrono::steady_clock::time_point look_at_{};
+  std::chrono::steady_clock::time_point try_at_{}; // to make the next file
+  boot_time try_pause_{0};
   boot_time began_{0}; // the last write
   std::string batch_;
   std::mutex mutex_;

@@ -92,6 +92,21 @@ public:
     return rc < 0 ? rc : begun_;
   }
 
+  std::int64_t write_durable(std::span<const char> bytes,
+                             std::uint64_t offset) override {
+    if (offset + bytes.size() > what_->bytes().size())
+      return not_written;
+    if (fs_.faults.copies_on_write && fs_.room() < bytes.size()) {
+      if (fs_.chance(500)) // it is the sync that finds none
+        what_->write(offset, {bytes.data(), bytes.size()});
+      return -ENOSPC;
+    }
+    if (!begin_durable(bytes, offset, -1))
+      return not_written;
+    auto rc = begun_ > 0 ? sync() : 0;
+    return rc < 0 ? rc : begun_;
+  }
+
   int truncate(std::uint64_t bytes) override {
     if (!usable())
       return -EIO;
@@ -197,6 +212,8 @@ int sim_fs::rename(const std::string& from, const std::string& to) {
   bool dying = false;
   if (auto rc = begin_call(dying); rc != 0)
     return rc;
+  if (faults.copies_on_write && room() < 4096)
+    return -ENOSPC;
   std::string old_name;
   std::string new_name;
   auto* in = directory_of(from, old_name);

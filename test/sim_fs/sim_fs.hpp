@@ -28,6 +28,8 @@ struct sim_faults {
   /// Of 1,000 writes and reads, so many are short or interrupted.
   std::uint32_t short_per_mille = 0;
   std::uint32_t interrupted_per_mille = 0;
+  /// `write_durable` needs room also for what is there, and so does a new name.
+  bool copies_on_write = false;
 };
 
 /// A disk with its file system, in memory: what is not synced may be lost, in

@@ -142,3 +142,36 @@ TEST_CASE("disk writer: the log waits for a few states at most",
   auto at = std::find(l.done.begin(), l.done.end(), kind::persisted);
   CHECK(at - l.done.begin() <= 64);
 }
+
+TEST_CASE("row writer: under a quota it is full before a write is refused, and "
+          "until there is room",
+          "[actor][node]") {
+  sim_fs fs{1};
+  REQUIRE(disk::make_directory(fs, "/d"));
+  disk::segment_log_settings settings;
+  settings.segment_bytes = 8192;
+  settings.background = false;
+  settings.begins_late = true;
+  auto log = disk::event_log::open(fs, "/d/events", settings);
+  REQUIRE(log);
+  fs.set_capacity(12'000);
+  row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  auto is_soon = [&](bool full, std::string rows, std::function<void()> then) {
+    auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+    do {
+      std::promise<void> done;
+      writer.write({std::exchange(rows, {})}, [&] {
+        then(); // on the thread that uses the disk
+        done.set_value();
+      });
+      done.get_future().wait();
+    } while (writer.is_full() != full
+             && std::chrono::steady_clock::now() < limit);
+    return writer.is_full() == full;
+  };
+  std::string row;
+  keep::write({keep::row::kind::events, {region_id{1}, 0}, epoch{1}, 1}, row);
+  CHECK(is_soon(true, row, [] {}));
+  CHECK(writer.starved());
+  CHECK(is_soon(false, {}, [&] { fs.set_capacity(0); }));
+}

@@ -269,6 +269,7 @@ TEST_CASE("event_log: a full disk loses nothing, and it goes on with more room",
     for (int i = 0; i < 400; ++i) {
       if (random() % 4 == 0)
         fs.set_capacity(fs.used() + random() % 20'000);
+      fs.faults.copies_on_write = seed % 2 == 0;
       REQUIRE(run.step());
       if (random() % 50 == 0) {
         fs.set_capacity(0);
@@ -281,6 +282,30 @@ TEST_CASE("event_log: a full disk loses nothing, and it goes on with more room",
     refusals += run.refusals();
   }
   REQUIRE(refusals > 10);
+}
+
+TEST_CASE("event_log: another write takes the place of one that found no room",
+          "[unit][log]") {
+  sim_fs fs{GENERATE(range<std::uint64_t>(0, 8))};
+  REQUIRE(make_directory(fs, "/d"));
+  auto log = event_log::open(fs, "/d/events", small_files());
+  auto append = [&](partition_id p, const std::string& body) {
+    keep::row row{keep::row::kind::events, {region_id{1}, p}, epoch{3}, 1};
+    row.body = body;
+    std::string rows;
+    keep::write(row, rows);
+    return bool{(*log)->append(rows)};
+  };
+  REQUIRE((log && append(0, "first")));
+  fs.faults.copies_on_write = true;
+  fs.set_capacity(fs.used());
+  REQUIRE((!append(1, "refused") && (*log)->found_no_room()));
+  fs.set_capacity(0);
+  REQUIRE(append(2, std::string(7500, 'x')));
+  log = event_log::open(fs, "/d/events", small_files());
+  REQUIRE(log);
+  CHECK((*log)->partitions()
+        == std::vector<partition_key>{{region_id{1}, 0}, {region_id{1}, 2}});
 }
 
 TEST_CASE("event_log: a power cut at any call loses nothing acknowledged",
@@ -312,6 +337,43 @@ TEST_CASE("event_log: a power cut at any call loses nothing acknowledged",
     for (int i = 0; i < 5; ++i)
       REQUIRE(run.step());
     REQUIRE(run.verify() == "");
+  }
+}
+
+TEST_CASE("event_log: power cuts soon after each other lose nothing",
+          "[unit][log]") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    INFO(seed);
+    std::mt19937_64 random{seed};
+    sim_fs fs{seed};
+    event_run run{seed, fs};
+    for (int cuts = 0; cuts < 200; ++cuts) {
+      fs.faults.dies_at = fs.calls() + 1 + random() % 12;
+      auto why = run.open();
+      REQUIRE((why.empty() || fs.dead()));
+      while (why.empty() && run.step())
+        continue;
+      run.close();
+      fs.crash();
+    }
+    REQUIRE(run.open() == "");
+  }
+}
+
+TEST_CASE("event_log: a file is not written again while its name may come back",
+          "[unit][log]") {
+  std::string name = "/d/0000000001.log", content(8192, 'x');
+  for (std::uint64_t seed = 0; seed < 80; ++seed) {
+    sim_fs fs{seed};
+    REQUIRE(make_directory(fs, "/d"));
+    REQUIRE(replace_file(fs, name, content));
+    fs.faults.dies_at = fs.calls() + 1 + seed % 8;
+    segment_supply supply{fs, "/d", content.size(), false};
+    if (supply.use_again(name))
+      supply.request(2); // as its thread may, at once
+    fs.crash();
+    auto* file = fs.find(name);
+    REQUIRE((!file || file->bytes() == content));
   }
 }
 
