@@ -211,9 +211,8 @@ void journal::commit(const stream_place* place) {
     }
   if (place) {
     proto::StreamPlace kept;
-    troupe::write(*place, kept);
+    troupe::write(owner_.places().done(*place), kept);
     put_field(3, kept.SerializeAsString(), events_);
-    owner_.places().done(*place);
   }
   write(events_);
   events_.clear();

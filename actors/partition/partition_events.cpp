@@ -57,7 +57,8 @@ std::string partition::name_outgoing() {
   if (!at)
     return {};
   return region() + '/' + at->stream + '/' + std::to_string(at->series) + '/'
-         + std::to_string(at->number) + '/'
+         + std::to_string(at->number)
+         + (at->stored != 0 ? '@' + std::to_string(at->stored) : "") + '/'
          + std::to_string(aside_->outgoing++);
 }
 

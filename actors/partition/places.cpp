@@ -8,6 +8,22 @@
 
 namespace troupe {
 
+// Then the times tell what is new, also to a reader that does not know that the
+// stream was put back. [INV-FEED-6]
+static bool have_times(const stream_place& one, const stream_place& other) {
+  return one.stored != 0 && other.stored != 0;
+}
+
+static bool has(const stream_place& done, std::uint64_t number,
+                std::int64_t stored) {
+  return number <= done.number && (done.stored == 0 || stored <= done.stored);
+}
+
+// The stream's clock may have gone back. After one without a time nobody knows.
+static std::int64_t latest(const stream_place& done, const stream_place& next) {
+  return next.stored == 0 ? 0 : std::max(done.stored, next.stored);
+}
+
 auto places::find(const std::string& name) -> stream& {
   auto i = std::find_if(all_.begin(), all_.end(),
                         [&](auto& one) { return one.done.stream == name; });
@@ -29,21 +45,29 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
     return verdict::forgot;
   }
   auto& at = find(what.stream);
-  if (what.series < at.done.series)
+  if (what.number == 0) // a question
+    return verdict::done;
+  bool is_old = what.series < at.done.series; // or its reader began empty
+  if (is_old && !have_times(what, at.done))
     return verdict::stale;
   if (what.series > at.done.series) {
     at.done = {what.stream, what.series};
     at.begun = 0;
   }
-  if (what.number <= at.done.number)
+  if (has(at.done, what.number, what.stored))
     return verdict::done;
+  if (is_old && what.stored < at.done.stored)
+    return verdict::stale;
   // Its events may be recorded, and its answer still come.
   bool open = at.begun != 0 && owed.has(at.by, at.mid);
-  if (what.after > at.done.number || (open && what.after == at.begun))
+  if (!has(at.done, what.after, what.after_stored)
+      || (open && what.after == at.begun))
     return verdict::early;
   bool same = by == at.by && mid == at.mid; // it was skipped
   if (what.number == at.begun && !same && open)
     return verdict::open;
+  at.done.number = std::min(at.done.number, what.number - 1);
+  at.done.stored = latest(at.done, what);
   at.begun = what.number;
   at.by = by;
   at.mid = mid;
@@ -61,14 +85,20 @@ void places::answered(const caf::actor_control_block* by, caf::message_id mid,
     }
 }
 
-void places::done(const stream_place& upto, bool lost) {
+stream_place places::done(const stream_place& upto, bool lost) {
   std::lock_guard guard{mutex_};
   auto& at = find(upto.stream);
   at.lost = lost;
-  if (upto.series > at.done.series)
+  bool timed = have_times(upto, at.done);
+  if (upto.series > at.done.series) {
     at.done = upto;
-  else if (upto.series == at.done.series)
-    at.done.number = std::max(at.done.number, upto.number);
+  } else if (upto.series == at.done.series || timed) {
+    bool is_later = timed && upto.stored > at.done.stored;
+    at.done.number =
+        is_later ? upto.number : std::max(at.done.number, upto.number);
+    at.done.stored = latest(at.done, upto);
+  }
+  return at.done;
 }
 
 bool places::is_open(const caf::actor_control_block* by,
@@ -82,7 +112,8 @@ bool places::is_open(const caf::actor_control_block* by,
 bool places::is_done(const stream_place& what) {
   std::lock_guard guard{mutex_};
   auto& at = find(what.stream).done;
-  return at.series == what.series && at.number >= what.number;
+  return (at.series == what.series || have_times(at, what))
+         && at.number >= what.number;
 }
 
 std::vector<stream_place> places::all() const {
@@ -97,10 +128,14 @@ void write(const stream_place& from, proto::StreamPlace& to) {
   to.set_stream(from.stream);
   to.set_series(from.series);
   to.set_number(from.number);
+  to.set_stored(from.stored);
 }
 
 stream_place read(const proto::StreamPlace& from) {
-  return {from.stream(), from.series(), from.number()};
+  return {.stream = from.stream(),
+          .series = from.series(),
+          .number = from.number(),
+          .stored = from.stored()};
 }
 
 // -- behind a saved state -----------------------------------------------------

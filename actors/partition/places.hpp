@@ -43,8 +43,8 @@ public:
   void answered(const caf::actor_control_block* by, caf::message_id mid,
                 bool with_error);
   /// All up to there is done, whatever it is answered. `lost`: the state that
-  /// came of it is not there any more.
-  void done(const stream_place& upto, bool lost = false);
+  /// came of it is not there any more. Returns what is to be kept.
+  stream_place done(const stream_place& upto, bool lost = false);
 
   /// The request has brought a message, and is not answered.
   bool is_open(const caf::actor_control_block* by, caf::message_id mid) const;

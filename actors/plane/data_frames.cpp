@@ -63,10 +63,10 @@ std::optional<message_frame> take(caf::actor_system& sys,
     return out;
   auto& msg = out->msg;
   msg.path.assign(header.path().begin(), header.path().end());
-  if (header.has_place())
-    msg.place = stream_place{header.place().stream(), header.place().series(),
-                             header.place().number(), header.place().replays(),
-                             header.place().after()};
+  if (auto& at = header.place(); header.has_place())
+    msg.place =
+        stream_place{at.stream(), at.series(), at.number(),      at.replays(),
+                     at.after(),  at.stored(), at.after_stored()};
   return out;
 }
 
@@ -194,6 +194,8 @@ void write_message(proto::Message& out, partition_key key, epoch at,
     to.set_number(msg.place->number);
     to.set_replays(msg.place->replays);
     to.set_after(msg.place->after);
+    to.set_stored(msg.place->stored);
+    to.set_after_stored(msg.place->after_stored);
   }
   auto text = key_of(*msg.element);
   out.set_key(text.data(), text.size());

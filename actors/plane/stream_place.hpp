@@ -13,6 +13,9 @@ struct stream_place {
   std::uint64_t number = 0; // from 1
   bool replays = false;    // who remembers nothing of the stream gets all of it
   std::uint64_t after = 0; // not before this one is done
+  /// When the stream stored it, in nanoseconds since 1970; 0: unknown.
+  std::int64_t stored = 0;
+  std::int64_t after_stored = 0;
 
   friend bool operator==(const stream_place&, const stream_place&) = default;
 };

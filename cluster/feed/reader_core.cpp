@@ -282,6 +282,7 @@ void reader_core::send_first(queue& from, boot_time now) {
   auto& first = from.waiting.front();
   first.what.first = from.begins;
   first.what.after = 0;
+  first.what.after_stored = 0;
   first.attempt = ++from.attempt;
   from.under_way = 1;
   out_.send(first.what, first.attempt);
@@ -297,6 +298,8 @@ void reader_core::send_more(queue& from) {
     auto& next = all[from.under_way];
     next.what.first = from.begins;
     next.what.after = all[from.under_way - 1].what.number;
+    next.what.after_stored =
+        next.what.after > 0 ? all[from.under_way - 1].what.stored : 0;
     next.attempt = ++from.attempt;
     out_.send(next.what, next.attempt);
   }

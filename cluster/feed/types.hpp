@@ -24,6 +24,7 @@ struct item {
   bool first = false;       // that its partition gets, or gets again
   std::uint64_t after = 0;  // the one before it, if that is on its way too
   std::uint64_t passed = 0; // the last one before it that is for no partition
+  stamp after_stored = 0;
 
   std::string_view key() const {
     return std::string_view{bytes}.substr(0, key_bytes);

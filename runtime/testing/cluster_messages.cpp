@@ -136,6 +136,19 @@ void region::accept_loss(partition_id p, std::size_t to) const {
   ask_to_move(p, to, true);
 }
 
+void region::start_empty(partition_id p, std::size_t to) const {
+  proto::CommandRequest what;
+  auto* map = all_->newest_map();
+  auto* known = map ? map->region(name_) : nullptr;
+  auto& row = *what.mutable_map()->mutable_assign()->add_rows();
+  row.set_region(known ? known->id.value : 0);
+  row.set_partition(p);
+  row.set_node(all_->at(to).id.value);
+  row.set_state_lost(true);
+  all_->command(std::move(what), "an empty start of partition "
+                                     + std::to_string(p) + " of " + name_);
+}
+
 void region::ask_to_move(partition_id p, std::size_t to,
                          bool accept_loss) const {
   proto::CommandRequest what;

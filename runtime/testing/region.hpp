@@ -104,6 +104,8 @@ public:
   /// The same for a durable one of which no keeper is up: it goes on from the
   /// newest copy that is left, as with `troupectl move --accept-loss`.
   void accept_loss(partition_id p, std::size_t to) const;
+  /// Or it begins with nothing, as with `troupectl move --empty`.
+  void start_empty(partition_id p, std::size_t to) const;
   /// RUNS until the map has it, as `troupectl region --copies-min`.
   void set_copies_min(std::uint32_t copies) const;
 

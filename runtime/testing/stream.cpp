@@ -20,13 +20,15 @@ public:
   struct message {
     std::string key;
     caf::message what;
+    feed::stamp stored;
   };
-  static feed::stamp stored_at(std::uint64_t number) {
-    return static_cast<feed::stamp>(number) * 1000 + created;
+  feed::stamp stored_at(std::uint64_t number) const {
+    return all[number - 1].stored;
   }
   static constexpr feed::stamp created = 1'000'000;
 
   std::vector<message> all; // the first one has the number 1
+  feed::stamp now = created;
   std::set<reading*> readings;
 };
 
@@ -39,14 +41,15 @@ public:
     from_->readings.insert(this);
     feed::found_stream found{created, 1, from_->all.size(), {}};
     if (witness > 0 && witness <= found.last)
-      found.witness = stored_at(witness);
+      found.witness = from_->stored_at(witness);
     to_->found(found);
   }
   ~reading() override { from_->readings.erase(this); }
 
   void read(const feed::beginning& from) override {
     next_ = std::max<std::uint64_t>(1, from.number);
-    while (from.number == 0 && stored_at(next_) < from.time)
+    while (from.number == 0 && next_ <= from_->all.size()
+           && from_->stored_at(next_) < from.time)
       ++next_;
   }
   void ask(std::size_t messages, std::size_t) override {
@@ -58,9 +61,9 @@ public:
       return;
     std::vector<feed::item> out;
     for (; room_ > 0 && next_ <= from_->all.size(); ++next_, --room_) {
-      auto& [key, what] = from_->all[next_ - 1];
-      feed::item one{next_, stored_at(next_), 0,
-                     static_cast<std::uint32_t>(key.size()), key};
+      auto& [key, what, stored] = from_->all[next_ - 1];
+      feed::item one{next_, stored, 0, static_cast<std::uint32_t>(key.size()),
+                     key};
       if (auto wrong = encode_payload(sys_, what.content(), 0, one.bytes))
         throw std::logic_error{"this cannot be in a stream: " + wrong->text};
       out.push_back(std::move(one));
@@ -102,7 +105,8 @@ stream::stream(cluster& in, const std::string& name, const region& to,
 }
 
 std::uint64_t stream::add(std::string key, caf::message what) {
-  content_->all.push_back({std::move(key), std::move(what)});
+  content_->all.push_back(
+      {std::move(key), std::move(what), content_->now += 1000});
   for (auto* one : content_->readings)
     one->go_on();
   return content_->all.size();
@@ -111,6 +115,12 @@ std::uint64_t stream::add(std::string key, caf::message what) {
 void stream::interrupt() {
   for (auto* one : std::set{content_->readings})
     one->interrupt();
+}
+
+void stream::put_back(std::uint64_t last) {
+  if (last < content_->all.size())
+    content_->all.resize(last);
+  interrupt();
 }
 
 void stream::finish() {

@@ -15,7 +15,7 @@ namespace troupe::testing {
 
 /// A stream from outside the cluster, in memory: brings its messages to a
 /// region as NATS does, by the same reader, which moves, crashes and is cut off
-/// like any partition. The stream itself loses nothing.
+/// like any partition. The stream itself loses nothing unless it is `put_back`.
 ///
 /// Errors:  as those of `cluster`.
 /// Threads: one. Lives no longer than its cluster.
@@ -35,6 +35,9 @@ public:
   void finish();
   /// All readings end, as when their server was away for a moment.
   void interrupt();
+  /// The same, and it has lost its messages behind this one, as by a power
+  /// failure. The next ones get their numbers.
+  void put_back(std::uint64_t last);
 
   const region& reader() const { return reader_; }
 

@@ -396,10 +396,12 @@ mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
 # Messages of streams.
 mutant(message_of_a_stream_runs_twice actor_partition
   actors/partition/places.cpp
-  "what.number <= at.done.number" "false")
+  "has(at.done, what.number, what.stored)" "false")
 mutant(message_of_a_stream_overtakes actor_partition
   actors/partition/places.cpp
-  "what.after > at.done.number" "false")
+  "!has(at.done, what.after, what.after_stored)" "false")
+mutant(number_that_came_back_is_done actor_durable actors/partition/places.cpp
+  "stored <= done.stored" "(stored || true)" "*put back*")
 mutant(message_does_not_name_the_one_before unit_feed
   cluster/feed/reader_core.cpp
   "next.what.after = all[from.under_way - 1].what.number;" "")

@@ -179,3 +179,62 @@ TEST_CASE("feed: a move repeats no message, though it recorded nothing "
   paid.finish();
   CHECK(*begun == 10);
 }
+
+TEST_CASE("feed: the stream is put back to what the reader's record knows "
+          "[INV-FEED-6]",
+          "[actor][durable][feed]") {
+  cluster c{3, {.seed = GENERATE(range<std::uint64_t>(1, 5))}};
+  auto bank = c.spawn_region("bank", account, four);
+  testing::stream paid{c, "paid", bank};
+  paid.publish("alice", add(1));
+  paid.finish();
+  c.run_for(2s);
+  for (int i = 0; i < 2; ++i)
+    paid.publish("alice", add(1));
+  c.run_for(20ms);
+  auto crash_all = [&] {
+    for (std::size_t node = 0; node < 3; ++node)
+      c.crash(node);
+    for (std::size_t node = 0; node < 3; ++node)
+      c.start(node);
+  };
+  crash_all();
+  paid.put_back(1);
+  paid.publish("alice", add(10));
+  paid.finish();
+  crash_all(); // the partition's log has the numbers 1, 2, 3, 2
+  for (int cents : {100, 1000})
+    paid.publish("alice", add(cents));
+  paid.finish();
+  CHECK(ask(bank, 0, "alice") == 1113);
+}
+
+TEST_CASE("feed: a reader begins empty after its stream was put back "
+          "[INV-FEED-6]",
+          "[actor][durable][feed]") {
+  testing::node_traits own{.labels = {{"for", "bank"}}, .reserved = true};
+  cluster c{7, {.nodes = {own, own, own, own}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "for=bank"}}});
+  testing::stream paid{c, "paid", bank};
+  c.settle();
+  c.run_for(10s);
+  for (int i = 0; i < 3; ++i)
+    paid.publish("alice", add(1));
+  paid.finish();
+  paid.put_back(2);
+  paid.publish("alice", add(10));
+  c.run_for(2s);
+  REQUIRE(ask(bank, 0, "alice") == 13);
+  for (auto node : paid.reader().keepers(0))
+    c.crash(node);
+  c.run_for(8s);
+  auto next = c.add_node();
+  c.run_for(2s);
+  paid.reader().start_empty(0, next);
+  paid.publish("alice", add(100));
+  paid.finish();
+  CHECK(ask(bank, 0, "alice") == 113);
+}
