@@ -9,6 +9,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/coordinator/keeper_places.hpp>
+#include <troupe/cluster/keep/remnant.hpp>
 #include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
@@ -84,13 +85,20 @@ void coordinator_actor::look_at_remnants() {
   auto often = core_->config().settings.move_step / 10;
   look_at_remnants_ = now() + often;
   std::vector<proto::Remnant> all;
+  auto set = [](auto& to, keep::row_name from) {
+    to.set_epoch(from.epoch.value);
+    to.set_number(from.number);
+  };
   for (auto key : core_->stranded(now(), often))
-    if (auto last = disk_.rows().last(key); last.number > 0) {
+    if (auto has = keep::remnant::of(disk_.rows().names(key));
+        has.last.number > 0) {
       auto& one = all.emplace_back();
       one.set_region(key.region.value);
       one.set_partition(key.partition);
-      one.set_epoch(last.epoch.value);
-      one.set_number(last.number);
+      set(one, has.last);
+      set(*one.mutable_kept(), has.kept);
+      for (auto end : has.ends)
+        set(*one.add_ends(), end);
     }
   core_->has_remnants(std::move(all));
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/cluster/keep/remnant.hpp>
+
 namespace troupe {
 
 // A durable partition has failed there, perhaps for what that disk has, and
@@ -108,16 +110,25 @@ node_id node_reports::holder_of(partition_key key, const assignment& a,
   return held->second.front().node;
 }
 
+static keep::remnant remnant_of(const proto::Remnant& said) {
+  auto name = [](auto& row) {
+    return keep::row_name{epoch{row.epoch()}, row.number()};
+  };
+  keep::remnant out{name(said), name(said.kept()), {}};
+  for (auto& end : said.ends())
+    out.ends.push_back(name(end));
+  return out;
+}
+
 auto node_reports::newest_remnant(partition_key key) const
     -> std::optional<holder> {
   std::optional<holder> out;
-  std::pair<std::uint64_t, std::uint64_t> most{};
+  keep::remnant best;
   for (auto& [node, said] : by_node_)
     if (auto has = said.remnants.find(key); has != said.remnants.end())
-      if (std::pair end{has->second.epoch(), has->second.number()};
-          end > most) {
-        most = end;
-        out = {node, epoch{end.first}, true};
+      if (auto next = remnant_of(has->second); next.is_better(best)) {
+        best = std::move(next);
+        out = {node, best.last.epoch, true};
       }
   return out;
 }

@@ -1,9 +1,9 @@
 #include <troupe/runtime/ctl/other_disk.hpp>
 
-#include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include <troupe/cluster/keep/remnant.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
 
 namespace troupe::ctl {
@@ -19,30 +19,6 @@ disk::result<disk::directory_lock> keep_unused(const std::string& directory) {
   if (!out && out.error().code == disk::errc::locked)
     refuse(out.error());
   return out;
-}
-
-auto order(keep::row_name of) {
-  return std::pair{of.epoch, of.number};
-}
-
-keep::row_name kept_in(const keep::outline& copy) {
-  return {copy.epoch_of(copy.kept()), copy.kept()};
-}
-
-bool lacks_kept(const keep::outline& copy, const keep::outline& other) {
-  auto kept = kept_in(other);
-  return order(kept) > order(kept_in(copy))
-         && std::ranges::none_of(copy.ends(), [&](keep::row_name end) {
-              return end.epoch == kept.epoch && end.number >= kept.number;
-            });
-}
-
-// A later owner has begun with all that an earlier one had answered, unless it
-// began on an earlier copy of its disk, and never ran.
-bool is_better(const keep::outline& copy, const keep::outline& than) {
-  return lacks_kept(than, copy)
-         || (!lacks_kept(copy, than)
-             && order(copy.last()) > order(than.last()));
 }
 
 void give(partition_key key, const disk::event_log& from,
@@ -73,12 +49,13 @@ std::size_t other_disk::give_newer(disk::event_log& to) const {
   for (auto key : from->partitions()) {
     auto has = to.names(key);
     auto more = from->names(key);
-    if (is_better(more, has)) {
+    auto theirs = keep::remnant::of(more);
+    if (theirs.last != has.last() && theirs.is_better(keep::remnant::of(has))) {
       give(key, *from, more, to, has);
       ++out;
     }
     // No row says so of the last one, and the next disk is judged by it.
-    if (auto kept = kept_in(more); kept.number > to.names(key).kept()) {
+    if (auto kept = theirs.kept; kept.number > to.names(key).kept()) {
       std::string row;
       keep::write({keep::row::kind::kept, key, kept.epoch, kept.number}, row);
       check(to.append(row));

@@ -369,7 +369,8 @@ mutant(owner_stops_before_all_is_kept actor_durable
 mutant(places_end_with_their_owner actor_durable actors/partition/journal.cpp
   "passed_places_ || place" "false" "*repeats no message*")
 mutant(oldest_remnant_is_taken actor_durable
-  cluster/coordinator/node_reports.cpp "end > most" "!out" "*accepts the loss*")
+  cluster/coordinator/node_reports.cpp
+  "next.is_better(best)" "!out" "*accepts the loss*")
 mutant(silent_learner_stays actor_durable cluster/keep/copies_watch.cpp
   "now - 10 * (now - before)" "boot_time{-1}" "*makes room*")
 mutant(first_answer_has_one_copy actor_durable actors/coordinator/known_here.cpp

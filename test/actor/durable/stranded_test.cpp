@@ -117,3 +117,48 @@ TEST_CASE("stranded: one in quarantine does not keep the cluster at rest",
   c.run_for(1min); // twice the restart_grace
   CHECK(other.stage(0) == stage::running);
 }
+
+TEST_CASE("stranded: a start that never ran does not make a copy the newest",
+          "[actor][durable][stranded]") {
+  cluster c{7, dwindling::options()};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .roles = {"vault"},
+                              .durability = durability::replicated});
+  c.spawn_region("other", account);
+  c.settle();
+  c.run_for(10s);
+  if (bank.owner(0) != 6)
+    bank.move(0, 6);
+  c.settle();
+  auto pay = [&](int cents) {
+    bank.ask<Total>(3, "alice", add(cents));
+    c.run_for(2s); // the logs know that it is kept
+  };
+  auto crash = [&](std::size_t node) {
+    c.crash(node);
+    c.run_for(3s);
+  };
+  pay(1);
+  c.copy_disk(4);
+  pay(10);
+  crash(5);
+  pay(100);
+  c.crash(4);
+  crash(6);
+  c.restore_disk(4);
+  c.start(4);
+  c.run_until([&] { return bank.owner(0) == 4; });
+  c.run_for(2s);
+  REQUIRE(bank.stage(0) == stage::starting); // it waits for node 6
+  crash(4);
+  bank.set_copies_min(1);
+  c.start(6);
+  c.run_until([&] { return bank.stage(0) == stage::running; });
+  crash(6);
+  c.start(4);
+  c.start(5);
+  c.run_for(8s);
+  bank.accept_loss(0, GENERATE(4u, 5u));
+  CHECK(ask(bank, 3, "alice") == 11);
+}

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <troupe/cluster/keep/outline.hpp>
+
+namespace troupe::keep {
+
+/// A copy of a partition whose keepers are lost, as far as that matters for a
+/// choice among such copies.
+struct remnant {
+  row_name last;
+  row_name kept;
+  std::vector<row_name> ends; // from `kept` on; none: its node does not say
+
+  static remnant of(const outline& copy) {
+    remnant out{
+        copy.last(), {copy.epoch_of(copy.kept()), copy.kept()}, copy.ends()};
+    std::erase_if(out.ends,
+                  [&](row_name end) { return end.number < out.kept.number; });
+    return out;
+  }
+
+  /// A later owner has begun with all that an earlier one had answered, unless
+  /// it began on an earlier copy of its disk, and never ran.
+  bool is_better(const remnant& than) const {
+    return than.lacks_kept(*this)
+           || (!lacks_kept(than)
+               && std::pair{order(last), order(kept)}
+                      > std::pair{order(than.last), order(than.kept)});
+  }
+
+private:
+  static std::pair<epoch, std::uint64_t> order(row_name of) {
+    return {of.epoch, of.number};
+  }
+  bool lacks_kept(const remnant& other) const {
+    return !ends.empty() && order(other.kept) > order(kept)
+           && std::ranges::none_of(ends, [&](row_name end) {
+                return end.epoch == other.kept.epoch
+                       && end.number >= other.kept.number;
+              });
+  }
+};
+
+} // namespace troupe::keep
