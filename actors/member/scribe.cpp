@@ -350,6 +350,7 @@ std::vector<finding> scribe::look(boot_time patience,
   }
   auto out = copies_.look(in_.now(), in_.now() - patience, gone);
   slow_ = copies_.is_slow(in_.self);
+  let_states_pass();
   go_on_elsewhere(std::move(guard));
   return out;
 }

@@ -173,6 +173,7 @@ private:
   void record(caf::strong_actor_ptr who, row what);
   void drop_replaced_states();
   void give_up_half_states();
+  void let_states_pass();
   bool has_piece() const;
   void add_pieces(batch& to);
   void add_rows_behind(partition_key key, batch& to);

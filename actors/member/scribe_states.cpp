@@ -73,6 +73,19 @@ void scribe::give_up_half_states() {
   waiting_.emplace_back(); // states that begin from now on come behind that
 }
 
+// Those that wait for a keeper's disk hold up no others. One that has begun
+// gets its place back: half a state is given up after a while.
+void scribe::let_states_pass() {
+  auto may_go = [this](const state& one) {
+    return one.first || copies_.has_room_for_piece(one.bytes.key());
+  };
+  if (!states_.empty() && !may_go(states_.front()))
+    std::stable_partition(states_.begin(), states_.end(), may_go);
+  std::stable_partition(states_.begin(), states_.end(), [&](auto& one) {
+    return one.first || (one.bytes.begun() && may_go(one));
+  });
+}
+
 bool scribe::has_piece() const {
   if (states_.empty())
     return false;

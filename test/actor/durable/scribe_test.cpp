@@ -294,3 +294,31 @@ TEST_CASE("scribe: a large state leaves as fast as keepers take it, and others "
   }
   CHECK(b.disk.book.find(large)->state.bytes == 32 * mib);
 }
+
+TEST_CASE("scribe: a state that waits for a keeper holds up no other",
+          "[actor][durable][scribe]") {
+  constexpr partition_key large{region_id{1}, 1};
+  bench b;
+  b.scribe.connected(node_id{2}); // which says nothing
+  b.owner(1, epoch{2}, large);
+  assignment without;
+  without.stage = stage::running;
+  without.owner = node_id{1};
+  without.epoch = epoch{2};
+  without.keepers = keeper_set{{node_id{1}, node_id{3}}, {}, {}};
+  b.scribe.learn(key, without);
+  for (auto one : {large, key}) {
+    b.scribe.write(nullptr, {row::kind::events, one, epoch{2}, 1});
+    auto bytes = one == large ? 32u << 20 : 10;
+    b.scribe.write_state(one, {epoch{2}, 1},
+                         std::make_shared<const std::string>(bytes, 's'),
+                         false);
+  }
+  for (int i = 0; i < 10; ++i) {
+    b.write_all();
+    b.now += std::chrono::milliseconds{50};
+    b.scribe.look(std::chrono::hours{1}, [](node_id) { return false; });
+  }
+  CHECK(b.disk.book.find(large)->state.bytes == 0);
+  CHECK(b.disk.book.find(key)->state.bytes == 10);
+}
