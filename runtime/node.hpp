@@ -89,6 +89,7 @@ public:
 
   /// After a drain, while other nodes go on: whether it has left durable
   /// partitions behind that none of these has. Then keep the data directory.
+  /// After any stop: whether the disk has failed, perhaps while it saved.
   failure left_behind() const;
 
   struct end {

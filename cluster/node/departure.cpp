@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 constexpr boot_time patience = 15s;
 constexpr boot_time hand_over_max = 2s;
 constexpr boot_time ask_max = 12s;
+// Others that own nothing any more are gone by then, if they are to end.
+constexpr boot_time idle_max = 5s;
 // So often it begins again because somebody took back its wish to go.
 constexpr int undone_max = 3;
 
@@ -55,6 +57,20 @@ bool any_returns(const node_core& core, Pred pred) {
 
 bool is_last(const node_core& core) {
   return is_alone(core) && !any_returns(core, [](auto&) { return true; });
+}
+
+// All other nodes that run are drained, whether they are to end or not.
+bool others_are_empty(const node_core& core) {
+  auto self = core.config().self;
+  auto is_own = [&](auto& a) {
+    return !a.owner || (a.owner == self && a.stage != stage::starting);
+  };
+  return !any_other(core, [](auto& x) {
+    return x.intent != intent::drain;
+  }) && std::ranges::all_of(core.map().regions(), [&](auto& kv) {
+    auto& rows = kv.second.partitions;
+    return std::all_of(rows.begin(), rows.end(), is_own);
+  }) && !any_returns(core, [](auto&) { return true; });
 }
 
 bool leads(const node_core& core) {
@@ -353,6 +369,7 @@ std::optional<departing> departure::not_let_go(boot_time now,
   refused_at_ = log_index{refused ? reply_->index() : 0};
   if (!stay_until_)
     stay_until_ = now + core.config().settings.drain;
+  busy_at_ = now;
   begin(stage::staying, now, *stay_until_ - now);
   return std::nullopt;
 }
@@ -366,6 +383,7 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
       return end_as_last(core);
   } else if (core.states_refused() > 0) {
     goal_ = goal::leave;
+    last_ = false;
     begin(stage::saying, now, patience);
     return departing{departing::stage::no_room};
   }
@@ -406,6 +424,10 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
     begin(stage::saying, now, patience);
     return std::nullopt;
   }
+  if (!seen || !others_are_empty(core))
+    busy_at_ = now;
+  if (in_time && now - busy_at_ >= idle_max && save_as_last(now, core))
+    return std::nullopt;
   if ((!seen || others_go) && in_time)
     return std::nullopt;
   if (!is_last(core))

@@ -99,11 +99,12 @@ private:
 
   goal goal_;
   stage stage_ = stage::saying;
-  std::optional<boot_time> until_;           // the stage's end at the latest
-  std::optional<boot_time> stay_until_;      // the same of `staying`, in all
-  int times_undone_ = 0;                     // what was given away came back
-  std::uint64_t command_ = 0;                // under way; 0: none
-  stage asked_in_{};                         // the stage that it is of
+  std::optional<boot_time> until_;      // the stage's end at the latest
+  std::optional<boot_time> stay_until_; // the same of `staying`, in all
+  boot_time busy_at_{0};                // staying: others had something to give
+  int times_undone_ = 0;                // what was given away came back
+  std::uint64_t command_ = 0;           // under way; 0: none
+  stage asked_in_{};                    // the stage that it is of
   std::optional<proto::CommandReply> reply_; // to the last one
   std::optional<boot_time> again_at_;        // the next one; none: see reply_
   bool clients_gone_ = false;

@@ -154,6 +154,21 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
   return out;
 }
 
+// A disk does not know what happened after its node had ended.
+std::string warning_of_later(const shard_map& last,
+                             const std::set<node_id>& disks) {
+  std::vector<std::string> names;
+  for (auto& [id, node] : last.nodes())
+    if (node.liveness == liveness::up && !disks.contains(id))
+      names.push_back(node.name);
+  if (names.empty())
+    return {};
+  return "The last that this disk knows is that others ran: " + list_of(names)
+         + ". Events that they recorded without it are lost. If such a disk is "
+           "left, do not empty it, and start no node: run this again with "
+           "--with ITS_DIRECTORY.\n";
+}
+
 struct recovered_disk {
   std::string has;
   std::string lacks = {};
@@ -213,6 +228,8 @@ recovered_disk recover_node(const disk::directory_lock& lock,
     if (!disks.contains(id))
       keepers.insert(newest.name_of(id));
   out.lacks += warning_of(found, keepers, wish.accept_loss);
+  if (keepers.empty() && found.whole > 0)
+    out.lacks += warning_of_later(newest, disks);
   return out;
 }
 

@@ -206,8 +206,9 @@ void add_unmet(std::vector<problem>& to, const region_view& region) {
 void add_keepers(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes, std::uint32_t level) {
   auto serves = [&](const std::string& name) { return runs(nodes, name); };
-  std::map<std::string, std::size_t> waits; // partitions, by who is away
-  std::map<std::string, std::size_t> saved; // for the return of their owner
+  std::map<std::string, std::size_t> waits;  // partitions, by who is away
+  std::map<std::string, std::size_t> needed; // though it is drained
+  std::map<std::string, std::size_t> saved;  // for the return of their owner
   auto least =
       keepers_min(region.settings.copies_min, region.hosts.size(), level);
   for (auto& p : region.partitions)
@@ -215,8 +216,11 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
       saved[p.owner] += !serves(p.owner);
     else if (p.stage != partition_stage::unassigned
              && p.keepers.size() <= least)
-      for (auto& name : p.keepers)
+      for (auto& name : p.keepers) {
         waits[name] += !serves(name);
+        auto* node = find(nodes, name);
+        needed[name] += node != nullptr && node->state == node_state::drained;
+      }
   auto idle = idle_hosts{region, nodes}.text;
   auto too_few = std::ranges::count_if(region.partitions, [&](auto& p) {
     return p.stage == partition_stage::running && p.keepers.size() < least
@@ -228,12 +232,21 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
                       + region.region + " are on fewer than "
                       + std::to_string(least) + " disks: " + idle,
                   "such nodes get no copies: change that, or start another"});
-  auto or_fewer = idle.empty() || least < 2
+  // One disk is a step to be offered only where no third one is to be had.
+  auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""
-                      : " (" + idle
-                            + "); or go on with fewer disks: troupectl region "
+                      : (idle.empty() ? "" : " (" + idle + ")")
+                            + "; or go on with fewer disks: troupectl region "
                             + region.region + " --copies-min "
                             + std::to_string(region.settings.copies_min - 1);
+  for (auto& [node, partitions] : needed)
+    if (partitions > 0)
+      to.push_back({false,
+                    std::to_string(partitions) + " partitions of region "
+                        + region.region + " would record nothing without "
+                        + node,
+                    "before it is stopped, start another node that hosts "
+                        + region.region + or_fewer});
   for (auto& [node, partitions] : saved)
     if (partitions > 0)
       to.push_back({true,

@@ -38,10 +38,12 @@ std::string seconds(std::uint64_t us) {
 log_line of_down(const std::string& node, const proto::Event& x) {
   auto& cause = x.cause();
   if (cause == "silent")
-    return {level_enum::warn,
-            node
-                + " is lost: it was not heard for longer than its lease; what "
-                  "it ran starts elsewhere, without what was not saved"};
+    return {
+        level_enum::warn,
+        node
+            + " is lost: it was not heard for longer than its lease; unless "
+              "it was to start again, what it ran starts elsewhere, without "
+              "what was not saved"};
   bool planned =
       cause == "stopped" || cause == "started anew" || cause == "forgotten";
   return {planned ? level_enum::info : level_enum::warn,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
+#include <troupe/cluster/map/keepers_min.hpp>
 
 namespace troupe {
 
@@ -200,6 +201,24 @@ auto map_mirror::owned() const
         out[id][one.settings.name] = n;
   }
   return out;
+}
+
+std::optional<std::string>
+map_mirror::region_that_needs(node_id id, std::uint32_t level) const {
+  auto nodes = this->nodes();
+  for (auto& one : regions()) {
+    auto hosts = std::ranges::count_if(one.hosts, [&](node_id host) {
+      return nodes.contains(host) && nodes.at(host).is_member();
+    });
+    auto least = keepers_min(one.settings.copies_min,
+                             static_cast<std::size_t>(hosts), level);
+    if (std::any_of(one.partitions.begin(), one.partitions.end(), [&](auto& a) {
+          return a.keepers && a.keepers->has(id)
+                 && a.keepers->nodes.size() <= least;
+        }))
+      return one.settings.name;
+  }
+  return std::nullopt;
 }
 
 bool map_mirror::is_needed(node_id id) const {

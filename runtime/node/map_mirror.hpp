@@ -81,6 +81,9 @@ public:
   /// Whether a partition is on the node, its state is on the way from there, or
   /// another one could keep it in its place.
   bool is_needed(node_id id) const;
+  /// One that would have too few keepers without the node.
+  std::optional<std::string> region_that_needs(node_id id,
+                                               std::uint32_t level) const;
 
 private:
   mutable std::mutex mutex_;

@@ -1,6 +1,7 @@
 // What the coordinator has decided, performed.
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/text.hpp>
@@ -10,6 +11,22 @@
 #include <troupe/runtime/node/node_impl.hpp>
 
 namespace troupe {
+
+// Files that are open can be written on, and would be lost with the process.
+void node::impl::look_at_directory() {
+  std::error_code why;
+  if (!identity_path_.empty() && !std::filesystem::exists(identity_path_, why)
+      && !why) {
+    std::unique_lock guard{mutex_};
+    bool is_news = !broken_;
+    guard.unlock();
+    if (is_news)
+      give_up({errc::data_directory,
+               data_ + " was deleted, moved or emptied while the node ran",
+               "start it with the moved directory; or with an empty one, if "
+               "other nodes have its data"});
+  }
+}
 
 void node::impl::look_for_room(bool log_starved) {
   auto free = free_bytes(data_);
@@ -74,6 +91,11 @@ std::optional<log_line> node::impl::tell_of_drain(const node_core& core) {
       drained_, drains && (drained_ || !mirror_.is_needed(self->id)));
   if (!drained_ || before)
     return std::nullopt;
+  if (auto region = mirror_.region_that_needs(self->id, core.map().level()))
+    return log_line{
+        spdlog::level::warn,
+        "drained: it owns no partition, but region " + for_people(*region)
+            + " records nothing without its disk: see troupectl health"};
   return log_line{spdlog::level::info,
                   "drained: it owns no partition, and may be stopped"};
 }

@@ -128,7 +128,8 @@ public:
       "troupe_durable_bytes_total",
       "written for durable partitions, those of other nodes too");
 
-  std::string data_; // directory
+  std::string identity_path_; // absolute; empty: the directory is temporary
+  std::string data_;          // directory
   bool temporary_ = false;
   std::unique_ptr<disk::directory_lock> lock_;
   own_identity identity_;
@@ -172,6 +173,7 @@ private:
   void tell_of(const node_core& core, boot_time now);
   std::optional<log_line> tell_of_drain(const node_core& core);
   void tell_of_keys(const std::optional<link::link_keys::news>& x) const;
+  void look_at_directory();
   void look_for_room(bool log_starved);
   bool wait_for(std::chrono::milliseconds limit, std::function<bool()> check);
   bool leave(stop_kind how);

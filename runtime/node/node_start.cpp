@@ -309,6 +309,8 @@ failure node::impl::open_core() {
   config.settings = live_.now().settings; // perhaps read again meanwhile
   config.strategies = strategies_;
 
+  if (std::error_code ignored; !temporary_)
+    identity_path_ = std::filesystem::absolute(data_ + "/identity", ignored);
   room_.emplace(data_);
   disk_watch_.emplace(data_);
   disk_ = std::make_unique<disk_writer>(
@@ -344,7 +346,10 @@ failure node::impl::open_core() {
             event_writes_.observe(in_seconds(took));
             event_bytes_.inc(bytes);
           },
-          [this](bool log_starved) { look_for_room(log_starved); }});
+          [this](bool log_starved) {
+            look_at_directory();
+            look_for_room(log_starved);
+          }});
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);
   self.uuid = bytes_as<link::bytes16>(identity_.node_uuid);
@@ -448,7 +453,8 @@ failure node::impl::wait_until_joined() {
   if (broken_)
     return *broken_;
   if (!mirror_.state().joined)
-    return {errc::stopping, "stopped before it had joined its cluster", ""};
+    return {errc::stopping, "stopped before it had joined its cluster",
+            "start it again when a majority of the voters can run"};
   entry_->is_up();
   return {};
 }

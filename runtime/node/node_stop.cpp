@@ -114,6 +114,8 @@ bool node::impl::leave(stop_kind how) {
 
 failure node::impl::left_behind() const {
   std::lock_guard guard{mutex_};
+  if (broken_ && broken_->code == errc::data_directory)
+    return *broken_;
   if (!departing_ || departing_->last_copies == 0)
     return {};
   return {errc::data_directory,
@@ -145,9 +147,11 @@ void node::impl::stop(stop_kind how) {
     phase_ = before;
     return;
   }
+  if (before == phase::started)
+    look_at_directory();
   bool wished = before == phase::started && !broken_ && how != stop_kind::now;
   bool in_order = wished && leave(how);
-  if (auto why = left_behind())
+  if (auto why = left_behind(); why && !broken_)
     logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   if (http_)
     http_->server().stop();

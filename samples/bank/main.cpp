@@ -16,7 +16,8 @@ extern "C" void on_signal(int) {
 }
 
 int report(const troupe::failure& why) {
-  std::cerr << "bank: " << why.detail << "; " << why.hint << "\n";
+  std::cerr << "bank: " << why.detail << (why.hint.empty() ? "" : "; ")
+            << why.hint << "\n";
   return 1;
 }
 

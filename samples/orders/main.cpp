@@ -19,7 +19,8 @@ extern "C" void on_signal(int) {
 }
 
 int report(const troupe::failure& why) {
-  std::cerr << "orders: " << why.detail << "; " << why.hint << "\n";
+  std::cerr << "orders: " << why.detail << (why.hint.empty() ? "" : "; ")
+            << why.hint << "\n";
   return 1;
 }
 

@@ -342,3 +342,28 @@ TEST_CASE("testing: a whole cluster crashes and comes back with its map",
   CHECK(logs.ask<std::string>(2, "alice", whole).find("1 ")
         != std::string::npos);
 }
+
+TEST_CASE(
+    "testing: a node whose stop finds all others drained saves what it has",
+    "[actor][testing]") {
+  cluster c{3};
+  auto r = c.spawn_region(
+      "r",
+      [](stateful_partition<std::string>* self) {
+        self->on_save([=] { return self->state; });
+        self->on_load([=](std::string_view saved) { self->state = saved; });
+        return caf::behavior{
+            [=](const std::string& key, int) { return self->state += key; }};
+      },
+      {.partitions = 1});
+  r.ask(0, "a", 0);
+  auto last = GENERATE(0u, 1u, 2u);
+  c.drain((last + 1) % 3);
+  c.drain((last + 2) % 3);
+  c.settle();
+  auto began = c.now();
+  c.stop(last);
+  CHECK(c.now() - began < 10s);
+  c.start(last);
+  CHECK(r.ask<std::string>(last, "b", 0) == "ab");
+}

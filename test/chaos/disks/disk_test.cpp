@@ -208,3 +208,19 @@ TEST_CASE("a log that has lost its end, or all, is named and not served",
   l.verify(node.http);
   CHECK(l.problems().empty());
 }
+
+TEST_CASE("a node whose directory is taken away says so, and ends",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 4, {"--durable"}}};
+  c.start();
+  auto& node = c[0];
+  if (GENERATE(false, true)) {
+    std::filesystem::remove_all(node.data);
+  } else {
+    std::filesystem::rename(node.data, node.data + ".moved");
+    node.child.signal(SIGTERM);
+  }
+  CHECK(node.child.wait(seconds{30}) == 1);
+  CHECK_THAT(node.child.output(),
+             Catch::Contains(node.data + " was deleted, moved or emptied"));
+}

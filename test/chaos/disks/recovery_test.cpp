@@ -195,7 +195,7 @@ TEST_CASE("a recovered cluster is recovered again, and a disk turns up that "
   c[1].child.kill();
   c[2].child.kill();
   std::filesystem::remove_all(c[1].data);
-  recover(c[0].data);
+  CHECK_THAT(recover(c[0].data), Contains("others ran: n"));
   start_recovered(c, c[0]);
   c[1].start();
   c.wait_settled();

@@ -169,7 +169,10 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2"};
   x.states[1] = node_state::drained;
-  CHECK(problems_of(x).empty());
+  REQUIRE(problems_of(x).size() == 1);
+  CHECK(!problems_of(x)[0].urgent);
+  CHECK(problems_of(x)[0].what
+        == "4 partitions of region counter would record nothing without n2");
   x.ownerless = true;
   x.weightless = {0, 2};
   auto all = problems_of(x);
