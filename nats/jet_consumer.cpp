@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <troupe/nats/message_form.hpp>
+#include <troupe/nats/witness.hpp>
 
 namespace troupe::nats {
 
@@ -116,16 +117,10 @@ void jet_consumer::look(std::uint64_t witness) {
   if (queue_ && from_->options.replay)
     return broke("it is a work queue, which keeps nothing that could be "
                  "replayed; make a stream with 'limits'");
-  if (witness > 0 && witness <= out.last) {
-    natsMsg* message = nullptr;
-    auto became = js_GetMsg(&message, streams, name, witness, nullptr, &code);
-    if (became == NATS_OK)
-      out.witness = natsMsg_GetTime(message);
-    else if (became != NATS_NOT_FOUND && code != JSNoMessageFoundErr)
-      return broke("the server does not tell of its messages: "
-                   + text_of(became, code));
-    natsMsg_Destroy(message);
-  }
+  if (auto why =
+          look_for_witness(*from_->by, from_->options.stream, witness, out);
+      !why.empty())
+    return broke("the server does not tell of its messages: " + why);
   if (auto why = subscribe(); !why.empty())
     return broke(std::move(why));
   if (!ended_)

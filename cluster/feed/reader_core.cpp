@@ -81,7 +81,8 @@ bool reader_core::is_known(const found_stream& what) const {
   if (witness_ == 0)
     return true;
   return witness_ <= what.last
-         && (!what.witness || *what.witness == witness_stored_);
+         && (what.witness ? *what.witness == witness_stored_
+                          : what.before_witness <= witness_stored_);
 }
 
 void reader_core::found(lane by, const found_stream& what, boot_time now) {

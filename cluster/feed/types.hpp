@@ -48,6 +48,9 @@ struct found_stream {
   bool fresh = false;
   /// Only some of its messages are read.
   bool partly = false;
+  /// Without `witness`: when the last one before it was stored; 0: there is
+  /// none.
+  stamp before_witness = 0;
 };
 
 /// Where reading begins: with this number, or with the first message that was

@@ -162,6 +162,32 @@ TEST_CASE("feed: whatever becomes of its stream, it goes on, or says why not",
   CHECK(n.has_read("abcdehijklmn"));
 }
 
+TEST_CASE(
+    "feed: a stream was put back, and the number that was read last is gone",
+    "[actor][nats]") {
+  newsroom n;
+  n.add_stream();
+  n.publish("abcd");
+  auto store = n.office.data.path() + "/jetstream";
+  auto copy = n.office.data.path() + "/copy";
+  n.office.server.kill();
+  std::filesystem::copy(store, copy, std::filesystem::copy_options::recursive);
+  n.office.start();
+  n.publish("efghijkl");
+  REQUIRE(n.has_read("abcdefghijkl"));
+  n.close();
+  n.office.server.kill();
+  std::filesystem::remove_all(store);
+  std::filesystem::rename(copy, store);
+  n.office.start();
+  n.publish("--m-----n");
+  for (std::uint64_t number : {5, 6, 8, 9, 10, 11, 12})
+    REQUIRE(js_DeleteMsg(n.office.streams, "NEWS", number, nullptr, nullptr)
+            == NATS_OK);
+  n.open();
+  CHECK(n.has_read("abcdefghijklmn"));
+}
+
 TEST_CASE("feed: the last message is missed though no other follows it",
           "[actor][nats]") {
   newsroom n;
