@@ -322,8 +322,10 @@ void feed_reader::take_inbox() {
       found->partly |= to_->only != region_plane::any_partition;
       core_->found(by, *found, now);
       auto read = std::max(core_->read_upto(), found->first - 1);
-      if (by == lane::main)
-        in_stream_ = found->last > read ? found->last - read : 0;
+      if (by == lane::main) // by time: it is known when some come
+        in_stream_ = found->last > read && !core_->reads_by_time()
+                         ? found->last - read
+                         : 0;
     } else if (auto* came = std::get_if<inbox::arrival>(&what)) {
       auto only = to_->only.load(std::memory_order_relaxed);
       for (auto& one : came->items)
@@ -497,7 +499,8 @@ void feed_reader::missed(std::uint64_t from, std::uint64_t upto, bool surely) {
 }
 
 void feed_reader::began_anew() {
-  tell("was made anew or put back: what was open may take effect twice");
+  tell("was made anew or put back: what was open is lost if it is not there "
+       "any more");
 }
 
 void feed_reader::set_aside(const feed::item& what, std::uint32_t attempt,

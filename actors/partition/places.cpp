@@ -50,7 +50,7 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
   bool is_old = what.series < at.done.series; // or its reader began empty
   if (is_old && !have_times(what, at.done))
     return verdict::stale;
-  if (what.series > at.done.series) {
+  if (what.series > at.done.series && !have_times(what, at.done)) {
     at.done = {what.stream, what.series};
     at.begun = 0;
   }
@@ -66,6 +66,7 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
   bool same = by == at.by && mid == at.mid; // it was skipped
   if (what.number == at.begun && !same && open)
     return verdict::open;
+  at.done.series = std::max(at.done.series, what.series);
   at.done.number = std::min(at.done.number, what.number - 1);
   at.done.stored = latest(at.done, what);
   at.begun = what.number;

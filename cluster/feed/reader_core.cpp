@@ -159,8 +159,8 @@ stamp reader_core::open_since(queue& of) const {
   return of.behind ? of.behind->stored : std::max(open_since_, of.done_before);
 }
 
-// What was open is read again, by its time: it may take effect twice, but
-// nothing is left out. A work queue has nothing else.
+// What was open is read again, by its time, so that nothing is left
+// out. A work queue has nothing else.
 void reader_core::begin_anew(const found_stream& what) {
   auto oldest = now_at().open_since;
   close(lane::late);

@@ -125,6 +125,10 @@ public:
   record now_at();
   std::uint64_t series() const { return series_; }
   std::uint64_t read_upto() const { return at(lane::main).read; }
+  /// The main lane has no number yet.
+  bool reads_by_time() const {
+    return at(lane::main).read == 0 && open_since_ > 0;
+  }
   /// Empty: it reads. Else why it does not.
   const std::string& trouble() const { return at(lane::main).why; }
   bool reads() const { return at(lane::main).state == way::state::reads; }
@@ -185,10 +189,6 @@ private:
   void open(lane by);
   void close(lane by);
   bool is_known(const found_stream& what) const;
-  // The main lane has no number yet.
-  bool reads_by_time() const {
-    return at(lane::main).read == 0 && open_since_ > 0;
-  }
   stamp open_since(queue& of) const;
   void begin_anew(const found_stream& what);
   void read_main(const found_stream& what);

@@ -238,3 +238,25 @@ TEST_CASE("feed: a reader begins empty after its stream was put back "
   paid.finish();
   CHECK(ask(bank, 0, "alice") == 113);
 }
+
+TEST_CASE("feed: a stream is put back while a message fails, and its reader "
+          "moves [INV-FEED-6]",
+          "[actor][durable][feed]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, four);
+  testing::stream paid{c, "paid", bank};
+  std::string other = "a";
+  while (bank.partition_of(other) == bank.partition_of("alice"))
+    other += "a";
+  paid.publish("alice", add(-5)); // there is not so much
+  for (int cents : {1, 10, 100})
+    paid.publish(other, add(cents));
+  c.settle();
+  c.run_for(2s);
+  paid.put_back(3);
+  c.run_for(2s);
+  paid.reader().move(0, (*paid.reader().owner(0) + 1) % 3);
+  paid.publish(other, add(1000));
+  c.run_for(5s);
+  CHECK(ask(bank, 0, other) == 1111);
+}
