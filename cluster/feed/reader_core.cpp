@@ -39,6 +39,7 @@ reader_core::reader_core(reader_settings settings, record from,
     if (one.partition < queues_.size() && !queues_[one.partition].behind) {
       queues_[one.partition].behind = missing{one.from, one.stored};
       ++behind_;
+      left_out_[one.partition] = one;
     }
 }
 
@@ -165,6 +166,7 @@ void reader_core::begin_anew(const found_stream& what) {
   auto oldest = now_at().open_since;
   close(lane::late);
   again_.clear();
+  left_out_.clear();
   for (auto& one : queues_) {
     auto attempt = one.attempt + 1;
     auto since = what.queue || one.begins ? 0 : open_since(one);
@@ -312,6 +314,13 @@ void reader_core::drop(const queued& what) {
   w.bytes -= what.what.bytes.size();
 }
 
+// Its first message. A work queue forgets that by itself.
+void reader_core::leave_out(partition_id p) {
+  auto& what = queues_[p].waiting.front().what;
+  if (!queues_up_ && what.number > 0)
+    left_out_[p] = {p, what.number + 1, what.stored + 1};
+}
+
 void reader_core::forget_trouble(partition_id p, queue& of) {
   if (!of.trouble)
     return;
@@ -360,6 +369,8 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
     bool aside = settings_.sets_aside && q.trouble
                  && q.trouble->tries >= settings_.tries;
     q.begins = q.begins && aside;
+    if (aside)
+      leave_out(p);
     return pop(p, static_cast<std::size_t>(it - all) + 1, now);
   }
   if (it != all) { // it was not begun, as one before it is open
@@ -472,6 +483,7 @@ bool reader_core::skip(partition_id p, std::uint64_t number, boot_time now) {
       || (!queues_[p].trouble && !is_unanswered(queues_[p], now))
       || queues_[p].waiting.front().what.number != number)
     return false;
+  leave_out(p);
   pop(p, 1, now);
   return true;
 }
@@ -494,6 +506,11 @@ record reader_core::now_at() {
     else
       out.position = std::min(out.position, first->number - 1);
   }
+  std::erase_if(left_out_,
+                [&](auto& kv) { return kv.second.from <= out.position + 1; });
+  for (auto& [p, goes_on] : left_out_)
+    if (!queues_[p].behind)
+      out.behind.push_back(goes_on);
   return out;
 }
 

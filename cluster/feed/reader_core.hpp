@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -201,6 +202,7 @@ private:
   void send_more(queue& from);
   void look_at_all(boot_time now);
   void pop(partition_id p, std::size_t count, boot_time now);
+  void leave_out(partition_id p);
   void forget_trouble(partition_id p, queue& of);
   static bool is_unanswered(queue& x, boot_time now);
   void fall_behind(queue& who);
@@ -220,6 +222,8 @@ private:
   std::array<way, 2> ways_;
   std::vector<queue> queues_;                          // by partition
   std::set<std::pair<boot_time, partition_id>> again_; // who pauses
+  // Where partitions go on that would not say "done" to what lies before.
+  std::map<partition_id, record::late> left_out_;
   std::size_t behind_ = 0;
   std::uint32_t at_once_ = 1;
   std::uint64_t first_ = 1; // that the stream has

@@ -25,6 +25,7 @@ void reader_core::fall_behind(queue& who) {
 void reader_core::replay(partition_id p) {
   auto& q = queues_[p];
   forget_trouble(p, q);
+  left_out_.erase(p);
   while (!q.waiting.empty())
     drop(q.waiting.pop_front());
   if (!q.behind)

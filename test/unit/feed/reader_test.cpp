@@ -286,6 +286,26 @@ TEST_CASE("feed: a message that fails is tried again, and may be left out",
   CHECK(w.reader->now_at().position == 4);
 }
 
+TEST_CASE("feed: what was left out stays so while an earlier message fails",
+          "[unit][feed]") {
+  feed_world w{2};
+  for (partition_id to : {0, 1})
+    w.publish(to);
+  w.fail = {{0, 1000}, {1, 1000}};
+  w.run(20);
+  REQUIRE(w.reader->skip(1, 2, w.now));
+  w.fail.erase(1);
+  for (int i = 0; i < 2; ++i) {
+    w.restart(w.reader->now_at());
+    w.run(20);
+  }
+  w.publish(1);
+  w.fail.clear();
+  w.run(200);
+  CHECK(w.did == std::vector<std::vector<int>>{{1}, {3}});
+  CHECK(w.reader->now_at().behind.empty());
+}
+
 TEST_CASE("feed: a message that gets no answer is told, and may be left out",
           "[unit][feed]") {
   feed_world w{2};
