@@ -24,9 +24,10 @@ client::client(client_options options)
 client::~client() {
   for (auto& one : publishers_)
     if (auto left = one->flush(std::chrono::seconds{5}))
-      logger().warn("outlet: {} messages are lost with this process: no stream "
-                    "has taken them",
-                    left);
+      logger().warn(
+          "outlet: {} messages end with this process: no stream has taken "
+          "them; only those that a feed has caused are sent again",
+          left);
 }
 
 client::client(client&&) noexcept = default;

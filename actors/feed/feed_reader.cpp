@@ -526,7 +526,8 @@ void feed_reader::fails(const feed::item& what, std::uint32_t tries,
                         const std::string& why) {
   tell("waits for message " + std::to_string(what.number) + " in partition "
        + std::to_string(what.partition)
-       + (tries == 0 ? ", whose handler gives no answer"
+       + (tries == 0 ? ", which gets no answer: its handler, an outlet or a "
+                       "disk holds it up"
                      : ", which has failed " + std::to_string(tries)
                            + " times: " + why)
        + "; to go on without it: troupectl feed skip " + setup_.region + ' '
