@@ -38,6 +38,11 @@ public:
            && now - i->second.behind > patience_;
   }
 
+  /// Who is no member any more may ask to be one again.
+  template <class Members>
+  void keep(const Members& members) {
+    std::erase_if(all_, [&](auto& kv) { return !members.contains(kv.first); });
+  }
   void clear() { all_.clear(); }
 
 private:

@@ -162,3 +162,19 @@ TEST_CASE("stranded: a start that never ran does not make a copy the newest",
   bank.accept_loss(0, GENERATE(4u, 5u));
   CHECK(ask(bank, 3, "alice") == 11);
 }
+
+TEST_CASE("stranded: a node that was forgotten while it stood still comes back",
+          "[actor][durable][stranded]") {
+  cluster c{5};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 8, .durability = durability::replicated});
+  c.settle();
+  auto node = (*c.leader() + 1) % 5;
+  c.pause(node);
+  c.run_for(20s);
+  c.forget(node);
+  c.run_for(2s);
+  c.resume(node);
+  c.run_for(10s);
+  CHECK(bank.request(node, "alice", add(1)).ok());
+}
