@@ -187,6 +187,7 @@ private:
   void on_move(boot_time now, command_origin from, const proto::MoveRequest&,
                const std::string& cause, const shard_map&,
                bool without_state = false);
+  bool is_kept(partition_key key, const shard_map& map) const;
   failure accept_loss(boot_time now, proto::PartitionRow&,
                       const shard_map&) const;
   void on_assign(boot_time now, command_origin from, const proto::Assign&,

@@ -276,8 +276,8 @@ void coordinator::on_move(boot_time now, command_origin from,
     return answer(from, errc::conflict,
                   "'" + what.to() + "' cannot take partitions of '"
                       + what.region() + "' now",
-                  "choose a node that hosts the region, is up and not "
-                  "draining");
+                  "choose a node that hosts the region and has its roles, is "
+                  "up and not draining, and has a weight above 0");
   auto& a = region->partitions[what.partition()];
   // For a disk that may never come back, or for another node.
   bool waits =
@@ -290,6 +290,12 @@ void coordinator::on_move(boot_time now, command_origin from,
                       + ", and keeps its state",
                   "only one that is quarantined, parked, or durable and "
                   "without an owner, can begin empty");
+  if (without_state && !a.quarantined
+      && is_kept({region->id, what.partition()}, map))
+    return answer(from, errc::conflict,
+                  "partition " + std::to_string(what.partition()) + " of '"
+                      + what.region() + "' is on the disk of a node that is up",
+                  "move it without --empty: it keeps its state");
   if (a.stage == stage::running && a.owner == target->id)
     return answer(from, errc::conflict,
                   "partition " + std::to_string(what.partition()) + " of '"
@@ -318,6 +324,15 @@ void coordinator::on_move(boot_time now, command_origin from,
     if (auto why = accept_loss(now, *row, map))
       return answer(from, why.code, why.detail, why.hint);
   queue_.push_back(std::move(one));
+}
+
+// By a node that is up, and has not said that it lacks it.
+bool coordinator::is_kept(partition_key key, const shard_map& map) const {
+  auto& a = *map.find(key);
+  auto is_up = [&](node_id id) { return map.is_up(id); };
+  return a.keepers && a.source_epoch
+         && std::ranges::any_of(a.keepers->nodes, is_up)
+         && reports_.source_of(key, a, map, false) != node_id{};
 }
 
 // Unless a keeper is up after all, the row begins with the best that is left.

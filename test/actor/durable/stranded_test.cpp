@@ -178,3 +178,22 @@ TEST_CASE("stranded: a node that was forgotten while it stood still comes back",
   c.run_for(10s);
   CHECK(bank.request(node, "alice", add(1)).ok());
 }
+
+TEST_CASE("stranded: a partition that is only parked does not begin empty",
+          "[actor][durable][stranded]") {
+  cluster c{4, {.nodes = {{}, {}, {}, {.labels = {{"gpu", "a"}}}}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "gpu=a"}},
+                              .spill = never_spills});
+  bank.ask<Total>(0, "alice", add(1));
+  c.settle();
+  c.run_for(10s);
+  c.crash(3);
+  c.run_for(10s);
+  REQUIRE_FALSE(bank.owner(0));
+  CHECK_THROWS_WITH(bank.start_empty(0, 0), Catch::Contains("without --empty"));
+  c.start(3);
+  CHECK(ask(bank, 0, "alice") == 1);
+}
