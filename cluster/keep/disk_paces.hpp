@@ -21,7 +21,7 @@ public:
            : one.seen < some    ? std::min(mean, took)
                                 : mean + (took - mean) / 16;
     one.seen += one.seen < some;
-    ++one.writes;
+    one.writes += one.slow || took > nobody_waits; // one stall lasts in a mean
     one.heard = boot_time{0};
   }
 
@@ -67,7 +67,7 @@ private:
     bool slow = false;  // said
     boot_time since{0}; // that it was as said, last; zero: never looked at
     boot_time heard{0}; // of a write, last; zero: since the last look
-    int writes = 0;     // since then
+    int writes = 0;     // since then, that speak for a change
     int seen = 0;       // of the first ones
   };
   std::map<node_id, pace> all_;

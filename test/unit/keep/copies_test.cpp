@@ -162,6 +162,16 @@ TEST_CASE("copies: a disk that had little to write is not called slow for it",
   CHECK_FALSE(all.is_slow(node_id{1}));
 }
 
+TEST_CASE("paces: one stall makes no disk slow", "[unit][keep]") {
+  using namespace std::chrono_literals;
+  disk_paces all;
+  for (int i = 1; i < 200; ++i) {
+    all.wrote(node_id{1}, 100us);
+    all.wrote(node_id{2}, i == 20 ? 2'000'000us : 100us);
+    REQUIRE_FALSE(all.look(i * 500ms));
+  }
+}
+
 TEST_CASE("copies: nobody waits for a disk that is much slower than others, "
           "until it is faster again",
           "[unit][keep]") {
