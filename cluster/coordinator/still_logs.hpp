@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
+#include <vector>
 
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -39,9 +41,11 @@ public:
   }
 
   /// Who is no member any more may ask to be one again.
-  template <class Members>
-  void keep(const Members& members) {
-    std::erase_if(all_, [&](auto& kv) { return !members.contains(kv.first); });
+  void keep(const std::vector<std::pair<node_id, log_index>>& members) {
+    std::erase_if(all_, [&](auto& kv) {
+      return std::ranges::none_of(
+          members, [&](auto& one) { return one.first == kv.first; });
+    });
   }
   void clear() { all_.clear(); }
 
