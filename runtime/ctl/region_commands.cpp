@@ -25,7 +25,7 @@ struct region_options {
   std::optional<std::string> roles;
   std::optional<bool> keep_running;
   std::string overrun;
-  std::optional<std::vector<std::string>> wants;
+  std::vector<std::string> wants;
   std::string spill;
   std::uint32_t copies_min = 0;
   std::optional<std::uint64_t> if_version;
@@ -143,8 +143,8 @@ void region(session& with, const region_options& options) {
     body["keep_running"] = *options.keep_running;
   if (!options.overrun.empty())
     body["overrun"] = options.overrun;
-  if (options.wants)
-    body["wants"] = wants_of(*options.wants);
+  if (!options.wants.empty())
+    body["wants"] = wants_of(options.wants);
   if (!options.spill.empty())
     body["spill"] = options.spill;
   if (options.copies_min != 0)

@@ -58,7 +58,8 @@ public:
     throw failure{exit_code::refused,
                   name + (same ? " went down" : " was started anew")
                       + " before it had given away its partitions",
-                  "they start on other nodes, without what was not saved"};
+                  "they start on other nodes; those that are not durable, "
+                  "without what was not saved"};
   }
 
 private:

@@ -175,6 +175,25 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                   "see why: troupectl events --region " + region.region});
 }
 
+// Those that run go on where they are.
+void add_roles(std::vector<problem>& to, const region_view& region,
+               const std::vector<node_row>& nodes) {
+  auto& roles = region.settings.roles;
+  auto has_them = [&](const std::string& host) {
+    auto* node = find(nodes, host);
+    return node != nullptr && std::ranges::all_of(roles, [&](auto& role) {
+             return std::ranges::count(node->roles, role) > 0;
+           });
+  };
+  if (!roles.empty() && !region.hosts.empty()
+      && std::ranges::none_of(region.hosts, has_them))
+    to.push_back({false,
+                  "no host of region " + region.region + " has its roles ("
+                      + list_of(roles) + "): no partition can start",
+                  "start one that has them, or: troupectl region "
+                      + region.region + " --roles ''"});
+}
+
 // Partitions that are on no node that suits them.
 void add_unmet(std::vector<problem>& to, const region_view& region) {
   std::map<std::pair<bool, std::string>, std::vector<partition_id>> all;
@@ -337,10 +356,12 @@ std::vector<problem> problems_of(api_backend& of) {
     add_reserve(out, nodes);
   for (auto& row : of.regions()) {
     bool durable = row.settings.durability != "none";
-    if (row.unassigned == 0 && row.unmet == 0 && !durable && !row.other_keys)
+    if (row.unassigned == 0 && row.unmet == 0 && !durable && !row.other_keys
+        && row.settings.roles.empty())
       continue;
     if (auto region = of.region(row.region)) {
       add_partitions(out, *region, nodes);
+      add_roles(out, *region, nodes);
       add_unmet(out, *region);
       add_keys(out, *region);
       if (durable)

@@ -248,6 +248,7 @@ TEST_CASE("troupectl: region changes every option, or only shows what would "
   CHECK(got.roles == std::vector<std::string>{});
   CHECK(got.keep_running == false);
   got = {};
+  CHECK(f.run({"region", "counter", "--want", "", "--dry-run"}).code == 0);
   x = f.run({"region", "counter", "--overrun", "fence", "--dry-run"});
   CHECK(x.code == 0);
   CHECK(contains(x.out, "would change: overrun wait to fence\n"));

@@ -23,6 +23,7 @@ struct sick_backend : fake_backend {
     if (durable || !keepers.empty())
       out[0].settings.durability = "replicated";
     out[0].other_keys = !other_keys.empty();
+    out[0].settings.roles = roles;
     return out;
   }
   std::optional<region_view> region(std::string_view name) override {
@@ -39,6 +40,7 @@ struct sick_backend : fake_backend {
     if (!out)
       return out;
     out->other_keys = other_keys;
+    out->settings.roles = roles;
     if (durable)
       out->settings.durability = "replicated";
     for (auto& p : out->partitions) {
@@ -70,6 +72,7 @@ struct sick_backend : fake_backend {
   bool elsewhere = false; // they run in other processes
   std::vector<std::string> keepers;
   std::vector<std::string> other_keys;
+  std::vector<std::string> roles;
 };
 
 } // namespace
@@ -200,6 +203,17 @@ TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   CHECK(problems_of(x).at(0).step.ends_with(
       "(n3 has the weight 0); or go on with fewer disks: troupectl region "
       "counter --copies-min 1"));
+}
+
+TEST_CASE("problems: roles that no host has", "[unit][http]") {
+  sick_backend x;
+  x.roles = {"vault"};
+  auto all = problems_of(x);
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].what
+        == "no host of region counter has its roles (vault): no partition can "
+           "start");
+  CHECK(all[0].step.ends_with("troupectl region counter --roles ''"));
 }
 
 TEST_CASE("problems: programs that name different keys", "[unit][http]") {
