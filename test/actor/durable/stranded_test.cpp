@@ -163,22 +163,6 @@ TEST_CASE("stranded: a start that never ran does not make a copy the newest",
   CHECK(ask(bank, 3, "alice") == 11);
 }
 
-TEST_CASE("stranded: a node that was forgotten while it stood still comes back",
-          "[actor][durable][stranded]") {
-  cluster c{5};
-  auto bank = c.spawn_region(
-      "bank", account, {.partitions = 8, .durability = durability::replicated});
-  c.settle();
-  auto node = (*c.leader() + 1) % 5;
-  c.pause(node);
-  c.run_for(20s);
-  c.forget(node);
-  c.run_for(2s);
-  c.resume(node);
-  c.run_for(10s);
-  CHECK(bank.request(node, "alice", add(1)).ok());
-}
-
 TEST_CASE("stranded: a partition that is only parked does not begin empty",
           "[actor][durable][stranded]") {
   cluster c{4, {.nodes = {{}, {}, {}, {.labels = {{"gpu", "a"}}}}}};

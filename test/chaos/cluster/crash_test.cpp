@@ -247,3 +247,25 @@ TEST_CASE("a process ends when another has its name: one that was cut off, and "
   }
   CHECK(next.ready());
 }
+
+TEST_CASE("a node that was forgotten while it stood still is a member again",
+          "[chaos][crash]") {
+  cluster c{{3, 12, {"--set", "slow_grace=0"}}};
+  c.start();
+  auto& leader = *c.leader();
+  auto& sleeper = other_than(c, leader);
+  auto is = [&](const char* status) {
+    return eventually(seconds{30}, [&] {
+      return leader.nodes()[sleeper.name]["status"] == status;
+    });
+  };
+  sleeper.child.signal(SIGSTOP);
+  REQUIRE(is("down"));
+  REQUIRE(leader.post("/v1/nodes/" + sleeper.name + "/forget").good());
+  REQUIRE(eventually(seconds{30},
+                     [&] { return leader.status()["voters"].size() == 2; }));
+  // Until its log has stood still for longer than a lease.
+  std::this_thread::sleep_for(seconds{2});
+  sleeper.child.signal(SIGCONT);
+  CHECK(is("up"));
+}
