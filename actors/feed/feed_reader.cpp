@@ -464,10 +464,10 @@ void feed_reader::close(lane by) {
 void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
   auto mid = caf::make_message_id(std::uint64_t{attempt} << partition_bits
                                   | what.partition);
-  stream_place place{setup_.from.name, core_->series(),
-                     what.number,      setup_.replays && !what.first,
-                     what.after,       what.stored,
-                     what.after_stored};
+  stream_place place{setup_.from.name,  core_->series(),
+                     what.number,       setup_.replays && !what.first,
+                     what.after,        what.stored,
+                     what.after_stored, core_->reads_queue()};
   if (what.number == 0) { // its place is all that counts
     plane_.accept_at(*to_, what.partition, std::move(place),
                      caf::make_mailbox_element(answers_, mid, {}, std::string{},

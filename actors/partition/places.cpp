@@ -50,7 +50,8 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
   bool is_old = what.series < at.done.series; // or its reader began empty
   if (is_old && !have_times(what, at.done))
     return verdict::stale;
-  if (what.series > at.done.series && !have_times(what, at.done)) {
+  if (what.series > at.done.series
+      && (what.queued || !have_times(what, at.done))) {
     at.done = {what.stream, what.series};
     at.begun = 0;
   }
@@ -64,7 +65,8 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
       || (open && what.after == at.begun))
     return verdict::early;
   bool same = by == at.by && mid == at.mid; // it was skipped
-  if (what.number == at.begun && !same && open)
+  bool came_back = at.done.stored != 0 && what.stored > at.done.stored;
+  if (what.number == at.begun && !came_back && !same && open)
     return verdict::open;
   at.done.series = std::max(at.done.series, what.series);
   at.done.number = std::min(at.done.number, what.number - 1);

@@ -65,8 +65,8 @@ std::optional<message_frame> take(caf::actor_system& sys,
   msg.path.assign(header.path().begin(), header.path().end());
   if (auto& at = header.place(); header.has_place())
     msg.place =
-        stream_place{at.stream(), at.series(), at.number(),      at.replays(),
-                     at.after(),  at.stored(), at.after_stored()};
+        stream_place{at.stream(), at.series(), at.number(),       at.replays(),
+                     at.after(),  at.stored(), at.after_stored(), at.queued()};
   return out;
 }
 
@@ -196,6 +196,7 @@ void write_message(proto::Message& out, partition_key key, epoch at,
     to.set_after(msg.place->after);
     to.set_stored(msg.place->stored);
     to.set_after_stored(msg.place->after_stored);
+    to.set_queued(msg.place->queued);
   }
   auto text = key_of(*msg.element);
   out.set_key(text.data(), text.size());

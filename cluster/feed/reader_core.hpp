@@ -126,6 +126,7 @@ public:
   record now_at();
   std::uint64_t series() const { return series_; }
   std::uint64_t read_upto() const { return at(lane::main).read; }
+  bool reads_queue() const { return queues_up_; }
   /// The main lane has no number yet.
   bool reads_by_time() const {
     return at(lane::main).read == 0 && open_since_ > 0;
