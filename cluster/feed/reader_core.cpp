@@ -407,7 +407,7 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
 
 void reader_core::began(partition_id p, boot_time now) {
   auto& q = queues_[p];
-  if (q.begins || q.behind || !q.waiting.empty())
+  if (q.begins || !q.waiting.empty())
     return;
   item question;
   question.partition = p;
