@@ -259,7 +259,8 @@ std::optional<member_change> group_core::next_change(boot_time now) {
       continue;
     if (!is_member(conf, x.id))
       return member_change{change_op::add_learner, x.id};
-    if (x.votes && !contains(conf.voters, x.id) && caught_up(x.id))
+    if (x.votes && !contains(conf.voters, x.id) && caught_up(x.id)
+        && answers(x.id, now))
       return member_change{change_op::add_voter, x.id};
   }
   for (bool silent : {true, false})

@@ -349,7 +349,9 @@ void node_core::change_members(boot_time now) {
   auto status = raft_.status();
   std::set<node_id> caught_up;
   for (auto& [id, match] : status.matches)
-    if (match.value + 100 >= status.commit.value)
+    // One that has died with a voter would take the majority along.
+    if (match.value + 100 >= status.commit.value
+        && !coordinator_.suspected(id, now, map_))
       caught_up.insert(id);
   std::set<node_id> silent;
   for (auto id : members().voters)

@@ -218,3 +218,26 @@ TEST_CASE("[R-17] a strategy that throws or answers nonsense is skipped with "
   c.hold_promises();
   CHECK(c.w.count_events(proto::EVENT_KIND_PLAN_MADE) <= plans + 1);
 }
+
+TEST_CASE("a voter and the node that could take its place are lost together",
+          "[sim][scenario]") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    cluster c{4, 10, false, seed};
+    auto* leader = c.w.leader();
+    auto group = leader->core().members();
+    REQUIRE(group.learners.size() == 1);
+    auto voter = group.voters[group.voters[0] == leader->id() ? 1 : 0];
+    for (auto id : {voter, group.learners[0]}) {
+      for (auto* n : c.w.nodes())
+        if (n->id() == id) {
+          n->stay_away();
+          n->crash();
+        }
+      c.w.run_for(c.w.luck().between(0ms, 200ms));
+    }
+    c.w.run_for(10s);
+    CHECK(c.w.leader() != nullptr);
+    CHECK(leader->core().members().voters == group.voters);
+  }
+}
