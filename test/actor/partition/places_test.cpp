@@ -120,6 +120,37 @@ TEST_CASE("places: numbers that begin anew are not taken for old ones",
   CHECK(w.answers == lines{"nothing", "nothing", "conflict"});
 }
 
+TEST_CASE("places: times tell what is new, whatever the series [INV-FEED-6]",
+          "[actor][partition][places]") {
+  using verdict = places::verdict;
+  places all;
+  ledger owed;
+  std::uint64_t requests = 0;
+  auto begin = [&](std::uint64_t series, std::uint64_t number,
+                   std::int64_t stored, bool queued = false) {
+    return all.begin({"S", series, number, false, 0, stored, 0, queued},
+                     nullptr, caf::make_message_id(++requests), owed);
+  };
+  all.done({"S", 2, 9, false, 0, 100});
+  for (std::uint64_t series : {1, 2, 3})
+    CHECK(begin(series, 8, 90) == verdict::done);
+  SECTION("a number that has come back") {
+    CHECK(begin(GENERATE(1u, 2u, 3u), 8, 110) == verdict::begin);
+  }
+  SECTION("also while its first bearer is open") {
+    REQUIRE(begin(2, 10, 110) == verdict::begin);
+    owed.begin(nullptr, caf::make_message_id(requests));
+    CHECK(begin(2, 10, 110) == verdict::open);
+    CHECK(begin(3, 10, 120) == verdict::begin);
+  }
+  SECTION("a late one of a stream that is no more") {
+    CHECK(begin(1, 900, 50) == verdict::stale);
+  }
+  SECTION("a work queue from a backup has what never ran") {
+    CHECK(begin(3, 8, 90, true) == verdict::begin);
+  }
+}
+
 TEST_CASE("places: who repeats a message that is open waits for its answer",
           "[actor][partition][places]") {
   journal j;
