@@ -1,6 +1,7 @@
 #include <test/unit/link/transport_fixture.hpp>
 
 #include <algorithm>
+#include <csignal>
 #include <future>
 
 #include <boost/asio/read.hpp>
@@ -253,10 +254,12 @@ TEST_CASE("tls: who is not believed gets an alert and nothing else",
                                nullptr, 1);
     tls::session_ptr ssl{SSL_new(context.get())};
     SSL_set_fd(ssl.get(), socket.native_handle());
+    auto before = std::signal(SIGPIPE, SIG_IGN); // it writes by write(2)
     REQUIRE(SSL_connect(ssl.get()) == 1);
     char said[100];
     CHECK(SSL_read(ssl.get(), said, sizeof said) <= 0);
     CHECK(SSL_get_error(ssl.get(), -1) == SSL_ERROR_SSL);
+    std::signal(SIGPIPE, before);
     CHECK(SSL_get_version(ssl.get()) == std::string{"TLSv1.3"});
     ERR_clear_error();
   }
