@@ -248,6 +248,8 @@ void node_core::announce_all(boot_time now) {
               && (self->liveness == liveness::left
                   || (self->liveness == liveness::down && departure_
                       && departure_->asks()));
+  if (left && !departure_)
+    return knock(); // it was forgotten, and is there after all
   if (left)
     return; // let go: what is left to do is to stop
   // The map was raised to a level that has them since this node came.
