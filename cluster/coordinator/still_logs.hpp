@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <utility>
-#include <vector>
 
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -32,6 +30,7 @@ public:
     else
       one.behind = std::max(one.behind, moved);
     one.has = has;
+    one.looked = now;
   }
 
   bool has(node_id member, boot_time now) const {
@@ -40,18 +39,17 @@ public:
            && now - i->second.behind > patience_;
   }
 
-  /// Who is no member any more may ask to be one again.
-  void keep(const std::vector<std::pair<node_id, log_index>>& members) {
-    std::erase_if(all_, [&](auto& kv) {
-      return std::ranges::none_of(
-          members, [&](auto& one) { return one.first == kv.first; });
-    });
+  /// Those that were not looked at `now` are no members any more, and may ask
+  /// to be again.
+  void forget_others(boot_time now) {
+    std::erase_if(all_, [&](auto& kv) { return kv.second.looked != now; });
   }
   void clear() { all_.clear(); }
 
 private:
   struct progress {
     log_index has;
+    boot_time looked{0};
     boot_time behind = boot_time::max(); // without moving, since then
   };
 

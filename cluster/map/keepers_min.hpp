@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 
 #include <troupe/cluster/map/types.hpp>
 
@@ -15,6 +16,17 @@ constexpr std::size_t keepers_min(std::size_t copies_min, std::size_t hosts,
   if (hosts == 1 && level >= map_level_last_copies)
     return 1;
   return hosts > 2 ? copies_min : std::max<std::size_t>(1, copies_min - 1);
+}
+
+inline std::size_t keepers_min(const region_record& region,
+                               const std::map<node_id, node_record>& nodes,
+                               std::uint32_t level) {
+  auto members = std::ranges::count_if(region.hosts, [&](node_id id) {
+    auto node = nodes.find(id);
+    return node != nodes.end() && node->second.is_member();
+  });
+  return keepers_min(region.settings.copies_min,
+                     static_cast<std::size_t>(members), level);
 }
 
 } // namespace troupe

@@ -184,13 +184,7 @@ bool shard_map::can_host(const region_record& region, const node_record& node) {
 }
 
 std::size_t shard_map::keepers_min(const region_record& region) const {
-  auto members =
-      std::count_if(region.hosts.begin(), region.hosts.end(), [&](node_id id) {
-        auto* node = this->node(id);
-        return node && node->is_member();
-      });
-  return troupe::keepers_min(region.settings.copies_min,
-                             static_cast<std::size_t>(members), level_);
+  return troupe::keepers_min(region, nodes_, level_);
 }
 
 bool shard_map::has_host_beside(node_id node,

@@ -61,16 +61,17 @@ bool is_last(const node_core& core) {
 
 // All other nodes that run are drained, whether they are to end or not.
 bool others_are_empty(const node_core& core) {
+  if (any_other(core, [](auto& x) { return x.intent != intent::drain; })
+      || any_returns(core, [](auto&) { return true; }))
+    return false;
   auto self = core.config().self;
   auto is_own = [&](auto& a) {
     return !a.owner || (a.owner == self && a.stage != stage::starting);
   };
-  return !any_other(core, [](auto& x) {
-    return x.intent != intent::drain;
-  }) && std::ranges::all_of(core.map().regions(), [&](auto& kv) {
+  return std::ranges::all_of(core.map().regions(), [&](auto& kv) {
     auto& rows = kv.second.partitions;
     return std::all_of(rows.begin(), rows.end(), is_own);
-  }) && !any_returns(core, [](auto&) { return true; });
+  });
 }
 
 bool leads(const node_core& core) {

@@ -108,10 +108,10 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
 
 void node_core::look_at_logs(boot_time now) {
   auto status = raft_.status();
-  still_.keep(status.matches);
   for (auto& [id, has] : status.matches)
     if (id != config_.self)
       still_.look(now, id, has, status.commit, snapshot_sender_.moved_at(id));
+  still_.forget_others(now);
 }
 
 // Raft counts ticks: those of the time that passed, but for that by which a

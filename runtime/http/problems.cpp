@@ -86,6 +86,12 @@ bool runs(const std::vector<node_row>& nodes, const std::string& name) {
   return node != nullptr && runs(node->state);
 }
 
+bool has_roles(const node_row& node, const region_view& region) {
+  return std::ranges::all_of(region.settings.roles, [&](auto& role) {
+    return std::ranges::count(node.roles, role) > 0;
+  });
+}
+
 // Of the hosts that run.
 struct idle_hosts {
   idle_hosts(const region_view& region, const std::vector<node_row>& nodes) {
@@ -93,14 +99,10 @@ struct idle_hosts {
       auto* node = find(nodes, name);
       if (node == nullptr || !runs(node->state))
         continue;
-      auto has = [&](auto& role) {
-        return std::ranges::count(node->roles, role) > 0;
-      };
       auto* why = node->state != node_state::up ? " is drained"
                   : node->weight == 0           ? " has the weight 0"
-                  : !std::ranges::all_of(region.settings.roles, has)
-                      ? " lacks a role"
-                      : nullptr;
+                  : !has_roles(*node, region)   ? " lacks a role"
+                                                : nullptr;
       if (why == nullptr)
         all = false;
       else
@@ -181,9 +183,7 @@ void add_roles(std::vector<problem>& to, const region_view& region,
   auto& roles = region.settings.roles;
   auto has_them = [&](const std::string& host) {
     auto* node = find(nodes, host);
-    return node != nullptr && std::ranges::all_of(roles, [&](auto& role) {
-             return std::ranges::count(node->roles, role) > 0;
-           });
+    return node != nullptr && has_roles(*node, region);
   };
   if (!roles.empty() && !region.hosts.empty()
       && std::ranges::none_of(region.hosts, has_them))

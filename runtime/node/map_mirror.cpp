@@ -207,11 +207,7 @@ std::optional<std::string>
 map_mirror::region_that_needs(node_id id, std::uint32_t level) const {
   auto nodes = this->nodes();
   for (auto& one : regions()) {
-    auto hosts = std::ranges::count_if(one.hosts, [&](node_id host) {
-      return nodes.contains(host) && nodes.at(host).is_member();
-    });
-    auto least = keepers_min(one.settings.copies_min,
-                             static_cast<std::size_t>(hosts), level);
+    auto least = keepers_min(one, nodes, level);
     if (std::any_of(one.partitions.begin(), one.partitions.end(), [&](auto& a) {
           return a.keepers && a.keepers->has(id)
                  && a.keepers->nodes.size() <= least;

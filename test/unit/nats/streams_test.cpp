@@ -67,6 +67,18 @@ struct newsroom {
   void add_stream(jsRetentionPolicy retention = js_LimitsPolicy) const {
     office.add_stream("NEWS", "news", retention);
   }
+  void copy_store() {
+    office.server.kill();
+    std::filesystem::copy(store, store + ".copy",
+                          std::filesystem::copy_options::recursive);
+    office.start();
+  }
+  void put_store_back() {
+    office.server.kill();
+    std::filesystem::remove_all(store);
+    std::filesystem::rename(store + ".copy", store);
+    office.start();
+  }
   /// Each letter is a message, of so many bytes.
   void publish(const std::string& text, int bytes = 1) const {
     for (char one : text)
@@ -102,6 +114,7 @@ struct newsroom {
   }
 
   test::post_office office;
+  std::string store = office.data.path() + "/jetstream";
   nats::client nats{{.servers = {office.url()}}};
   texts read;
   std::optional<node> by;
@@ -140,17 +153,10 @@ TEST_CASE("feed: whatever becomes of its stream, it goes on, or says why not",
   CHECK(n.has_read("abcdeh"));
 
   // The store is put back: the numbers of two messages come again.
-  auto store = n.office.data.path() + "/jetstream";
-  auto copy = n.office.data.path() + "/copy";
-  n.office.server.kill();
-  std::filesystem::copy(store, copy, std::filesystem::copy_options::recursive);
-  n.office.start();
+  n.copy_store();
   n.publish("ij");
   CHECK(n.has_read("abcdehij"));
-  n.office.server.kill();
-  std::filesystem::remove_all(store);
-  std::filesystem::rename(copy, store);
-  n.office.start();
+  n.put_store_back();
   n.publish("kl");
   CHECK(n.has_read("abcdehijkl"));
 
@@ -168,18 +174,11 @@ TEST_CASE(
   newsroom n;
   n.add_stream();
   n.publish("abcd");
-  auto store = n.office.data.path() + "/jetstream";
-  auto copy = n.office.data.path() + "/copy";
-  n.office.server.kill();
-  std::filesystem::copy(store, copy, std::filesystem::copy_options::recursive);
-  n.office.start();
+  n.copy_store();
   n.publish("efghijkl");
   REQUIRE(n.has_read("abcdefghijkl"));
   n.close();
-  n.office.server.kill();
-  std::filesystem::remove_all(store);
-  std::filesystem::rename(copy, store);
-  n.office.start();
+  n.put_store_back();
   n.publish("--m-----n");
   for (std::uint64_t number : {5, 6, 8, 9, 10, 11, 12})
     REQUIRE(js_DeleteMsg(n.office.streams, "NEWS", number, nullptr, nullptr)
