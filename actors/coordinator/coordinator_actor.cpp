@@ -491,6 +491,8 @@ void coordinator_actor::on_report(partition_report& report) {
     core_->actor_started(now(), report.key, report.epoch);
   } else if (report.what == kind::unsaved) {
     core_->actor_unsaved(now(), report.key, report.epoch);
+  } else if (report.what == kind::waits) {
+    core_->actor_waits(now(), report.key);
   } else if (report.what == kind::behind) {
     actors_.take(report.key);
     core_->state_unready(now(), report.key, report.epoch);

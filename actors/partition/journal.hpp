@@ -113,6 +113,7 @@ public:
            || said_.load(std::memory_order_acquire)
                   > free_.load(std::memory_order_acquire);
   }
+  bool waits_for_outlet() const { return late_count_ > 0; }
   /// It will be used soon.
   void warm() const { prefetch(this, sizeof *this - sizeof(held)); }
   /// So much waits that no message should begin.

@@ -234,6 +234,8 @@ void partition::on_impatient() {
     }
     finish_if_idle();
   }
+  if (aside_->events->waits_for_outlet())
+    plane().report({partition_report::kind::waits, key_, epoch_});
   grow_impatient();
 }
 

@@ -18,6 +18,7 @@ struct partition_report {
     loaded,  // ahead of its time
     behind,  // ready ahead of its time, and without all that the disk has
     unsaved, // it stays with its actor, which tries again; after each time
+    waits,   // to stop, for an outlet; again and again
   };
   kind what{};
   partition_key key;

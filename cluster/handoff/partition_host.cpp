@@ -355,7 +355,7 @@ auto partition_host::overruns(boot_time now, boot_time limit)
       one.since = now;
     if (one.starts && goes_on && !one.told && one.excused < limits_max * limit)
       one.excused += now - std::exchange(one.since, now);
-    if (!one.told && now - one.since > limit) {
+    if (!one.told && one.silent(now) > limit) {
       one.told = true;
       out.push_back({key, records_.at(key).epoch, one.since, one.starts});
     }
@@ -383,7 +383,7 @@ std::vector<partition_key> partition_host::hanging(boot_time now,
                                                    boot_time limit) const {
   std::vector<partition_key> out;
   for (auto& [key, one] : watched_)
-    if (one.since != boot_time{0} && now - one.since > limit)
+    if (one.since != boot_time{0} && one.silent(now) > limit)
       out.push_back(key);
   return out;
 }

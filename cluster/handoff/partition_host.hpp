@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -155,6 +156,11 @@ public:
     if (auto i = watched_.find(key); i != watched_.end())
       i->second.since = boot_time{0};
   }
+  /// It waits for something outside the cluster: it lingers, but does not hang.
+  void waits(boot_time now, partition_key key) {
+    if (auto i = watched_.find(key); i != watched_.end())
+      i->second.heard = now;
+  }
   /// How many were told to end that long ago, as far as `overruns` saw, and
   /// have not: by where their partitions go.
   std::map<node_id, std::uint32_t> lingering(boot_time now,
@@ -255,6 +261,11 @@ private:
     boot_time since{0}; // zero: not looked at yet
     bool told = false;
     boot_time excused{0}; // so long, as others started meanwhile
+    boot_time heard{0};   // when it last said that it waits
+
+    boot_time silent(boot_time now) const {
+      return now - std::max(since, heard);
+    }
   };
   std::map<partition_key, watched> watched_; // actors told to start or to end
   bool any_started_ = false;                 // since they were looked at

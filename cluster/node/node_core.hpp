@@ -135,6 +135,7 @@ public:
   /// This node's program has no such region any more.
   void actor_unknown(boot_time now, partition_key key, epoch at);
   void actor_unsaved(boot_time now, partition_key key, epoch at);
+  void actor_waits(boot_time now, partition_key key) { host_.waits(now, key); }
   void actor_continues(boot_time now, partition_key key, epoch from, epoch at);
   void state_kept(boot_time now, partition_key key, epoch at);
   /// There was no room for it: it is in memory alone.

@@ -126,6 +126,8 @@ public:
       case partition_report::kind::unsaved:
         reports.push_back("unsaved" + at);
         break;
+      case partition_report::kind::waits:
+        break;
       case partition_report::kind::loaded:
         reports.push_back("loaded");
         break;

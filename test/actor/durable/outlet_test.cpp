@@ -2,6 +2,7 @@
 // stream: all of it gets there once, and so does its effect.
 #include <test/actor/fed.hpp>
 
+#include <algorithm>
 #include <set>
 
 #include <troupe/actors/plain_actor.hpp>
@@ -50,7 +51,7 @@ struct writing_bank {
   cluster all{3};
   testing::region bank;
 
-  writing_bank()
+  explicit writing_bank(overrun_policy overrun = overrun_policy::wait)
       : bank(all.spawn_region(
           "bank",
           [mail = mail](stateful_partition<accounts>* self) {
@@ -74,7 +75,9 @@ struct writing_bank {
                                    return total(self->state.money[who]);
                                  }};
           },
-          {.partitions = 1, .durability = durability::replicated})) {
+          {.partitions = 1,
+           .overrun = overrun,
+           .durability = durability::replicated})) {
     all.settle();
   }
 
@@ -128,12 +131,16 @@ TEST_CASE("outlet: a stream's message is done when what it caused has arrived",
 
 TEST_CASE("outlet: a partition moves when what it sent has arrived",
           "[actor][durable][places]") {
-  writing_bank b;
+  // No handler hangs meanwhile.
+  writing_bank b{GENERATE(overrun_policy::fence, overrun_policy::exit)};
   auto first = b.pay(1, 5);
   auto before = *b.bank.owner(0);
   b.bank.move(0, (before + 1) % 3);
   b.all.run_for(GENERATE(1s, 60s)); // a while, or until it is given up
   CHECK(*first == "");
+  CHECK(std::ranges::count(b.all.local_events(before),
+                           proto::EVENT_KIND_OVERRUN, &event::kind)
+        == 0);
   b.mail->arrive();
   b.all.settle();
   CHECK(*first == "done");
