@@ -278,6 +278,23 @@ TEST_CASE("group: one that was added and never came does not count",
   CHECK(x[1].propose(number(1)).get()->value() == 1);
 }
 
+TEST_CASE("group: one that has fallen silent gets no vote", "[actor][group]") {
+  members x;
+  x.start(1);
+  x.start(2, false);
+  CHECK(x.all_list("1v 2n"));
+  auto dead = x[2].self();
+  x.stop(2);
+  std::this_thread::sleep_for(2 * x.options(1).settings.election); // is silence
+  auto waits = x[1].promote(dead);
+  CHECK(x.until(1, [&] { return x.list(1) != "1v 2n"; }));
+  for (int sum : {1, 2, 3}) // which two voters could not
+    REQUIRE(x[1].propose(number(1)).get()->value() == sum);
+  CHECK(x.list(1) == "1v 2?");
+  x.start(2, false);
+  CHECK(x.all_list("1v 2v"));
+}
+
 TEST_CASE("group: a voter is not let go while the others could not decide",
           "[actor][group]") {
   members x;
