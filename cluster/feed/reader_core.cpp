@@ -75,15 +75,20 @@ void reader_core::close(lane by) {
   out_.close(by);
 }
 
-// Its numbers mean what they meant. [INV-FEED-6]
+// Its numbers mean what they meant. The time of creation alone does not deny
+// that: NATS may name a later one after an edit and a restart. [INV-FEED-6]
 bool reader_core::is_known(const found_stream& what) const {
-  if (what.created != created_)
-    return false;
   if (witness_ == 0)
+    return what.created == created_;
+  if (witness_ > what.last || what.before_witness > witness_stored_)
+    return false;
+  if (what.witness)
+    return *what.witness == witness_stored_;
+  if (what.created == created_)
     return true;
-  return witness_ <= what.last
-         && (what.witness ? *what.witness == witness_stored_
-                          : what.before_witness <= witness_stored_);
+  if (what.before_witness != 0) // a series is named by the time of its creation
+    return what.before_witness >= static_cast<stamp>(series_);
+  return what.created > created_ && what.created <= witness_stored_;
 }
 
 void reader_core::found(lane by, const found_stream& what, boot_time now) {
@@ -108,7 +113,6 @@ void reader_core::found(lane by, const found_stream& what, boot_time now) {
 void reader_core::read_main(const found_stream& what) {
   auto& w = at(lane::main);
   if (created_ == 0) {
-    created_ = what.created;
     series_ = static_cast<std::uint64_t>(std::max<stamp>(1, what.created));
     bool skips = settings_.only_new && !what.fresh;
     w.read = skips ? what.last : what.first - 1;
@@ -129,6 +133,7 @@ void reader_core::read_main(const found_stream& what) {
     }
     out_.read(lane::main, {w.read + 1, 0});
   }
+  created_ = what.created;
   pull(lane::main);
   catch_up();
 }
@@ -181,7 +186,6 @@ void reader_core::begin_anew(const found_stream& what) {
   behind_ = 0;
   witness_ = 0;
   witness_stored_ = 0;
-  created_ = what.created;
   series_ = std::max(series_ + 1, static_cast<std::uint64_t>(what.created));
   out_.began_anew();
   out_.read(lane::main, {0, open_since_});

@@ -96,7 +96,8 @@ struct feed_world final : reader_ports {
   void look(lane by, std::uint64_t) override { ways[by] = {true}; }
   void read(lane by, const beginning& from) override {
     auto i = std::find_if(stream.begin(), stream.end(), [&](auto& x) {
-      return from.number > 0 ? x.number >= from.number : x.at >= from.time;
+      return queue
+             || (from.number > 0 ? x.number >= from.number : x.at >= from.time);
     });
     ways[by] = {false, true, i == stream.end() ? next_number : i->number, 0};
   }
@@ -142,6 +143,9 @@ struct feed_world final : reader_ports {
       for (auto& one : stream)
         if (one.number == witness)
           what.witness = one.at;
+      for (auto& one : stream)
+        if (one.number < witness && !what.witness)
+          what.before_witness = one.at;
       reader->found(by, what, now);
       return;
     }
@@ -546,6 +550,41 @@ TEST_CASE("feed: numbers that come back are no old ones", "[unit][feed]") {
   w.run(9);
   CHECK(w.did[0].size() == 10);
   CHECK(w.log.size() == 1);
+}
+
+TEST_CASE("feed: a stream that names another time of creation is the same",
+          "[unit][feed]") {
+  feed_world w{2};
+  w.queue = true;
+  w.stuck[0] = GENERATE(true, false);
+  w.stuck[1] = GENERATE(true, false); // it has the last message
+  for (int i = 0; i < 10; ++i)
+    w.publish(static_cast<partition_id>(i % 2));
+  w.run(9);
+  auto series = w.reader->series();
+  w.created = w.clock - 15;
+  w.reader->broke(lane::main, "the server was away", w.now);
+  w.stuck = {false, false};
+  w.publish(0);
+  w.run(40);
+  CHECK(w.log.empty());
+  CHECK(w.reader->series() == series);
+  CHECK(w.reader->now_at().created == w.created);
+  CHECK(w.did == w.due());
+}
+
+TEST_CASE("feed: an earlier queue of the same name is not", "[unit][feed]") {
+  feed_world w{2};
+  w.queue = true;
+  for (int i = 0; i < 4; ++i)
+    w.publish(0);
+  w.run(9);
+  w.created = 100;
+  w.stream = {{2, 200, 0, 77}};
+  w.reader->broke(lane::main, "the server was away", w.now);
+  w.run(9);
+  CHECK(w.log == std::vector<std::string>{"began anew"});
+  CHECK(w.did[0] == std::vector<int>{1, 2, 3, 4, 77});
 }
 
 TEST_CASE("feed: the first reader may begin with what is new", "[unit][feed]") {
