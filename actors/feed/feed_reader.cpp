@@ -499,8 +499,10 @@ void feed_reader::missed(std::uint64_t from, std::uint64_t upto, bool surely) {
 }
 
 void feed_reader::began_anew() {
-  tell("was made anew or put back: what was open is lost if it is not there "
-       "any more");
+  tell(std::string{"was made anew or put back: what was open is lost if it is "
+                   "not there any more"}
+       + (core_->reads_queue() ? ", and what was done runs again if it is"
+                               : ""));
 }
 
 void feed_reader::set_aside(const feed::item& what, std::uint32_t attempt,
@@ -526,12 +528,11 @@ void feed_reader::fails(const feed::item& what, std::uint32_t tries,
                         const std::string& why) {
   tell("waits for message " + std::to_string(what.number) + " in partition "
        + std::to_string(what.partition)
-       + (tries == 0 ? ", which gets no answer: its handler, an outlet or a "
-                       "disk holds it up"
+       + (tries == 0 ? ", which gets no answer; " + std::string{feed::if_silent}
                      : ", which has failed " + std::to_string(tries)
-                           + " times: " + why)
-       + "; to go on without it: troupectl feed skip " + setup_.region + ' '
-       + setup_.from.name + ' ' + std::to_string(what.number));
+                           + " times: " + why + "; to go on without it")
+       + ": troupectl feed skip " + setup_.region + ' ' + setup_.from.name + ' '
+       + std::to_string(what.number));
 }
 
 } // namespace troupe

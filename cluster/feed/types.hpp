@@ -90,6 +90,12 @@ struct failure {
   std::string why;
 };
 
+/// What to do then. The command that skips it follows.
+constexpr std::string_view if_silent =
+    "the log of the partition's owner says if an outlet, a disk or a handler "
+    "holds it up, which no skip ends or undoes; if its handler has lost the "
+    "answer";
+
 } // namespace troupe::feed
 
 namespace troupe {

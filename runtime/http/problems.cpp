@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/problems.hpp>
 
+#include <troupe/cluster/feed/types.hpp>
 #include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
@@ -311,10 +312,11 @@ std::vector<problem> problems_of(const feed_trouble& feed) {
                  stream + "is held in " + std::to_string(feed.held)
                      + " partitions, first by message " + number + ": "
                      + for_people(feed.failure),
-                 "correct what fails, or go on without the message: troupectl "
-                 "feed skip "
-                     + for_people(feed.region) + ' ' + feed.stream + ' '
-                     + number});
+                 std::string{feed.silent ? feed::if_silent
+                                         : "correct what fails, or go on "
+                                           "without the message"}
+                     + ": troupectl feed skip " + for_people(feed.region) + ' '
+                     + feed.stream + ' ' + number});
   return out;
 }
 

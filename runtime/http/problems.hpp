@@ -21,6 +21,7 @@ struct feed_trouble {
   std::size_t held = 0;     // partitions that wait for a message
   std::uint64_t number = 0; // of the first of these
   std::string failure{};    // and why it fails
+  bool silent = false;      // or rather, gets no answer
 };
 std::vector<problem> problems_of(const feed_trouble& feed);
 

@@ -48,6 +48,7 @@ feed_trouble trouble_of(const feed_row& feed) {
     if (one.held() && out.held++ == 0) {
       out.number = one.number();
       out.failure = one.why();
+      out.silent = one.tries() == 0;
     }
   return out;
 }

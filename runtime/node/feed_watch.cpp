@@ -85,6 +85,7 @@ std::vector<http::problem> feed_watch::problems() const {
     if (now.held > 0) {
       now.number = row.last.held.front().number;
       now.failure = row.last.held.front().why;
+      now.silent = row.last.held.front().tries == 0;
     }
     auto some = http::problems_of(now);
     out.insert(out.end(), some.begin(), some.end());
