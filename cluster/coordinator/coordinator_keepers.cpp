@@ -51,14 +51,14 @@ static node_id spreader(const keeper_places& places, partition_id p,
              : node_id{};
 }
 
-// Of too many keepers: one that is not up, else one that suits the partition
-// least, is in the fullest zone, and has the most copies.
+// Of too many keepers: one that is not up, else one that suits the region or
+// the partition least, is in the fullest zone, and has the most copies.
 static node_id spare(const keeper_places& places, partition_id p,
                      const assignment& a, const std::vector<node_id>& nodes,
                      const std::map<node_id, std::size_t>& copies) {
   return *std::ranges::max_element(nodes, {}, [&](node_id id) {
     auto count = copies.find(id);
-    return std::tuple{id != a.owner, !places.is_up(id),
+    return std::tuple{id != a.owner, !places.is_up(id), places.is_unsuited(id),
                       places.unfitness(id, p, nodes),
                       count == copies.end() ? ~std::size_t{0} : count->second};
   });
@@ -122,15 +122,10 @@ void coordinator::add_learners(builder& b) {
     spread_.clear();
     spread_cleared_ = b.now;
   }
-  auto goes = [&](node_id id) {
-    return keeper_places::goes(b.map.nodes(), id);
-  };
-  auto lasts = [&](node_id id) {
-    if (goes(id))
-      return false;
+  auto is_away = [&](node_id id) {
     auto away = away_.down.find(id);
-    return away == away_.down.end()
-           || b.now - away->second < settings_.keeper_replaced_after;
+    return away != away_.down.end()
+           && b.now - away->second >= settings_.keeper_replaced_after;
   };
   std::map<node_id, std::size_t> copies; // counted when somebody needs one
   bool counted = false;
@@ -146,6 +141,11 @@ void coordinator::add_learners(builder& b) {
       bool owned = a.stage == stage::running || a.stage == stage::starting;
       if (!owned || !a.keepers)
         continue;
+      auto goes = [&](node_id x) {
+        return keeper_places::goes(b.map.nodes(), x)
+               || (x != a.owner && places.is_unsuited(x));
+      };
+      auto lasts = [&](node_id x) { return !goes(x) && !is_away(x); };
       auto* learner = b.map.node(a.keepers->learner);
       auto& nodes = a.keepers->nodes;
       auto last = std::count_if(nodes.begin(), nodes.end(), lasts);

@@ -24,6 +24,16 @@ public:
            || !i->second.is_member();
   }
 
+  /// It would get no copy for its roles or its weight: it keeps those that it
+  /// has until others do.
+  bool is_unsuited(node_id id) const {
+    auto i = nodes_.find(id);
+    return i != nodes_.end()
+           && (i->second.weight == 0
+               || !std::ranges::includes(i->second.roles,
+                                         region_.settings.roles));
+  }
+
   /// A host that is none of them and may get a copy.
   bool takes(node_id id, const keeper_set& now) const {
     auto i = nodes_.find(id);

@@ -168,6 +168,14 @@ void region::set_copies_min(std::uint32_t copies) const {
   all_->command(std::move(what), "a change of region " + name_);
 }
 
+void region::set_roles(const std::vector<std::string>& roles) const {
+  proto::CommandRequest what;
+  auto& change = *what.mutable_map()->mutable_configure_region();
+  change.set_region(name_);
+  change.mutable_roles()->mutable_roles()->Assign(roles.begin(), roles.end());
+  all_->command(std::move(what), "a change of region " + name_);
+}
+
 // -- answer -------------------------------------------------------------------
 
 bool answer::ready() const {

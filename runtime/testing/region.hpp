@@ -108,6 +108,8 @@ public:
   void start_empty(partition_id p, std::size_t to) const;
   /// RUNS until the map has it, as `troupectl region --copies-min`.
   void set_copies_min(std::uint32_t copies) const;
+  /// RUNS until the map has it: as `troupectl region --roles`.
+  void set_roles(const std::vector<std::string>& roles) const;
 
 private:
   friend class cluster;

@@ -335,6 +335,37 @@ TEST_CASE("durable: first answers do not wait for nodes that can take no copy",
   CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 5);
 }
 
+TEST_CASE("durable: copies follow the roles of their region",
+          "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  deposit(bank, 0);
+  std::size_t vaults = GENERATE(1, 2, 3);
+  for (std::size_t i = 0; i < vaults; ++i)
+    c.add_node({.roles = {"vault"}});
+  c.settle();
+  bank.set_roles({"vault"});
+  c.run_for(60s);
+  auto copies = [&] {
+    std::vector<std::vector<std::size_t>> out;
+    for (partition_id p = 0; p < bank.partitions(); ++p)
+      out.push_back(bank.keepers(p));
+    return out;
+  };
+  auto settled = copies();
+  for (auto& all : settled) { // the others stay while they are needed
+    CHECK(all.size() == 3);
+    CHECK(std::cmp_equal(
+        std::ranges::count_if(all, [](auto n) { return n >= 3; }), vaults));
+  }
+  for (int i = 0; i < 50; ++i) {
+    c.run_for(70ms);
+    REQUIRE(copies() == settled);
+  }
+  CHECK(all_have(bank, 0, 1));
+}
+
 TEST_CASE("durable: a start that waits for a disk is no handler that hangs",
           "[actor][durable][keepers]") {
   cluster c{3};
