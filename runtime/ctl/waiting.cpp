@@ -211,13 +211,16 @@ static void check_last_copies(session& with, const std::string& node) {
       stay.insert(text_of(one, "name"));
   for (auto& region : rows_of(with.get("/v1/regions"), "regions")) {
     auto name = text_of(region, "region");
+    std::size_t kept = 0;
     std::size_t last = 0;
     for (auto& p : rows_of(read_region(with, name), "partitions")) {
       auto keepers = rows_of(p, "keepers");
-      last += std::count(keepers.begin(), keepers.end(), node) > 0
-              && std::none_of(keepers.begin(), keepers.end(), [&](json& x) {
-                   return stay.contains(x.get<std::string>());
-                 });
+      if (std::count(keepers.begin(), keepers.end(), node) == 0)
+        continue;
+      ++kept;
+      last += std::none_of(keepers.begin(), keepers.end(), [&](json& x) {
+        return stay.contains(x.get<std::string>());
+      });
     }
     if (last > 0)
       throw failure{exit_code::refused,
@@ -226,6 +229,11 @@ static void check_last_copies(session& with, const std::string& node) {
                         + " are on no disk of a node that stays",
                     "keep its disk; they are copied once they run, and "
                     "'troupectl health' says why they do not"};
+    if (kept > 0)
+      with.progress(node + " still keeps " + std::to_string(kept)
+                    + " partitions of region " + name
+                    + ", which no other node takes: 'troupectl health' says if "
+                      "answers need it");
   }
 }
 
@@ -241,13 +249,14 @@ void wait_for_drain(session& with, const std::string& node) {
     auto left = partitions_of(row);
     auto state = text_of(row, "status");
     began = began || state == "draining" || state == "drained";
-    bool over =
-        state == "up" && (began || clock::now() - start > known_everywhere);
-    if (over)
+    bool holds = state != "up" && state != "suspected" && state != "restarting";
+    if (!holds && (began || clock::now() - start > known_everywhere))
       throw failure{exit_code::refused,
-                    node + " is up, with " + std::to_string(left)
+                    node + " is " + state + ", with " + std::to_string(left)
                         + " partitions left",
-                    "somebody took the drain back"};
+                    state == "restarting"
+                        ? "that ends its drain: drain it again when it is back"
+                        : "somebody took the drain back"};
     if (!first || left != said) {
       first = first.value_or(left);
       std::chrono::duration<double> took = clock::now() - start;
@@ -261,7 +270,7 @@ void wait_for_drain(session& with, const std::string& node) {
       if (left == 0 && state == "draining")
         with.progress("others copy what " + node + " keeps");
     }
-    return left == 0 && state != "draining" && state != "up";
+    return left == 0 && holds && state != "draining";
   });
   check_last_copies(with, node);
   with.progress(node + " is drained");

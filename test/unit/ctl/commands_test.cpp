@@ -167,8 +167,10 @@ TEST_CASE("troupectl: a drain that leaves the last copy there is a failure",
           "[unit][ctl]") {
   ctl_fixture f;
   f.backend.set_keepers({"n1", "n2"});
-  CHECK(f.run({"drain", "n1"}).code == 0);
-  auto x = f.run({"drain", "n2"});
+  auto x = f.run({"drain", "n1"});
+  CHECK(x.code == 0);
+  CHECK(contains(x.out, "n1 still keeps 1 partitions of region counter"));
+  x = f.run({"drain", "n2"});
   CHECK(x.code == 1);
   CHECK(contains(x.err, "1 partitions of region counter are on no disk of a "
                         "node that stays"));
@@ -189,13 +191,18 @@ TEST_CASE("troupectl: a drain that somebody takes back is a failure",
   ctl_fixture f;
   bool owns = GENERATE(true, false); // or only keeps what others own
   f.backend.delay_moves(owns ? 1'000'000 : 0);
+  bool restarts = GENERATE(true, false);
   auto take_back = [&](const std::string& out) {
-    if (contains(out, owns ? "partitions left" : "others copy"))
+    if (!contains(out, owns ? "partitions left" : "others copy"))
+      return;
+    if (restarts)
+      f.backend.restart({}, "n1", [](auto) {});
+    else
       f.backend.undrain({}, "n1", [](auto) {});
   };
   auto x = f.run({"drain", "n1"}, {{}, false, take_back});
   CHECK(x.code == 1);
-  CHECK(contains(x.err, "took the drain back"));
+  CHECK(contains(x.err, restarts ? "drain it again" : "took the drain back"));
 }
 
 TEST_CASE("troupectl: upgrade finish tells the map's new level",
