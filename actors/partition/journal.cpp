@@ -138,12 +138,13 @@ void journal::apply_one(const taker& to, const std::string& key,
 
 void journal::append(const std::string& key, const std::string& name,
                      const google::protobuf::Message& event) {
-  // A start that fails for it would end in quarantine, and nobody could read.
-  constexpr std::size_t reserved_for_start = 4u << 10;
+  // A start that fails for it would end in quarantine, and nobody could read. A
+  // stop that does could never leave that disk.
+  constexpr std::size_t reserved_for_hooks = 4u << 10;
   if (to_->is_full()
-      && !(owner_.phase_ == partition::phase::fresh
+      && !((owner_.phase_ < partition::phase::running || owner_.only_settles())
            && events_.size() + key.size() + event.ByteSizeLong()
-                  <= reserved_for_start))
+                  <= reserved_for_hooks))
     throw refusal_thrown{errc::overloaded,
                          "the node of the partition has too little room on "
                          "its disk for new events"};
@@ -259,6 +260,9 @@ bool journal::undo(const caf::actor_control_block* source,
     } else if (auto* bytes = std::get_if<held_bytes>(&one)) {
       if (!opens(bytes->to, bytes->asked))
         reply_gate::send(owner_, *bytes, false);
+    } else if (auto* next = std::get_if<held_message>(&one)) {
+      if (next->acted && next->what->mid.is_request()) // it was handed on
+        owner_.owed_.begin(next->what->sender, next->what->mid);
     }
   return true;
 }
@@ -334,8 +338,8 @@ void journal::apply_kept(proto::KeptEvents& message) {
       return one.type->full_name() == event.type();
     });
     if (to == takers_.end())
-      throw std::runtime_error{"no on_event takes " + event.type()
-                               + ", which this partition has kept"};
+      throw unknown_event{"no on_event takes " + event.type()
+                          + ", which this partition has kept"};
     if (!parse_protobuf(event.data(), *to->scratch))
       throw std::runtime_error{"an event of type " + event.type()
                                + " cannot be read"};

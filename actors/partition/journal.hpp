@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,11 @@ namespace troupe::keep {
 
 class commands;
 class scribe;
+
+/// The program has no `on_event` for something that is kept.
+struct unknown_event : std::runtime_error {
+  using runtime_error::runtime_error;
+};
 
 /// The events that a partition's actor records, and what waits for them.
 ///
@@ -75,6 +81,7 @@ public:
   /// said. If that has the answer to this request, it is open again. False:
   /// there were none, now or before.
   bool undo(const caf::actor_control_block* source, caf::message_id mid);
+  bool is_undone() const { return undone_; }
   /// The message that is handled sends something out of the cluster: its events
   /// are not written before the last of these ends. So it takes effect as often
   /// as that gets there.
@@ -118,6 +125,8 @@ public:
   void warm() const { prefetch(this, sizeof *this - sizeof(held)); }
   /// So much waits that no message should begin.
   bool is_crowded() const;
+  /// An answer leaves that does not wait.
+  void heard(const caf::mailbox_element& answer);
   /// Says it, at once or as soon as all is kept that it rests on.
   void say(held_output&& what);
   /// The same, but it does not rest on the message that is handled.

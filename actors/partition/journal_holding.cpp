@@ -25,9 +25,14 @@ bool journal::is_crowded() const {
          || to_->is_crowded();
 }
 
+void journal::heard(const caf::mailbox_element& answer) {
+  if (commands_)
+    commands_->heard(answer);
+}
+
 void journal::say(held_output&& what) {
-  if (auto* answer = std::get_if<held_answer>(&what); answer && commands_)
-    commands_->heard(*answer->what);
+  if (auto* answer = std::get_if<held_answer>(&what))
+    heard(*answer->what);
   std::unique_lock guard{mutex_};
   held_.emplace_back(said_.load(std::memory_order_acquire), std::move(what));
   held_count_.store(held_.size() - left_, std::memory_order_relaxed);

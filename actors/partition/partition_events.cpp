@@ -163,6 +163,9 @@ void partition::on_follow(const std::function<void()>& what) {
   handling_scope scope{this};
   try {
     what();
+  } catch (const keep::unknown_event&) { // the owner has another release
+    tell_failure("a standby", error_of(std::current_exception()));
+    leave_standby(true);
   } catch (...) { // the owner has the same, and is told more of it
     leave_standby(true);
   }

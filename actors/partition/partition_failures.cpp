@@ -12,6 +12,7 @@
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -66,6 +67,9 @@ void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
         told.push_back({std::move(asker), mid, {}});
     }
   }
+  if (auto* extra = extra_of(x);
+      extra && extra->acted && retry_after(code_of(why)))
+    why = after_acting(why);
   if (!may_speak())
     return answer(told, make_error(errc::outcome_unknown));
   for (auto& one : told) { // a refusal would say that nothing was done
@@ -96,7 +100,8 @@ void partition::nobody_answers(const caf::actor_control_block* source,
     return;
   if (handling_now() == this) {
     auto* x = current_mailbox_element();
-    if (std::uncaught_exceptions() > 0)
+    if (std::uncaught_exceptions() > 0
+        || (region_->durable && aside_->events->is_undone()))
       return aside_.own().broken.push_back(std::move(open));
     if (phase_ == phase::closing && begins_no_more())
       return answer({open},

@@ -209,6 +209,9 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   }
   auto& content = x.content();
   bool exits = content.size() == 1 && content.match_element<caf::exit_msg>(0);
+  if (exits
+      && content.get_as<caf::exit_msg>(0).reason == caf::exit_reason::kill)
+    awaited_responses_.clear(); // CAF would let even that wait for them
   if (!exits && waits_to_begin())
     return invoke_message_result::skipped; // on_load and on_start come first
   if (!exits && must_wait())
@@ -255,7 +258,7 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
   if (mid.is_request())
     owed_.begin(x.sender, mid, plane.second());
   bool no_stages = x.stages.empty();
-  put_stages(x);
+  put_stages(x, extra && extra->acted);
   current_mailbox_element(&x);
   auto result = invoke_message_result::consumed;
   auto bytes = extra ? counted_payload(x) : 0;
@@ -405,7 +408,7 @@ ledger::list<ledger::tally> partition::take_tallies() {
 
 // Answers pass a voucher of this actor and the gate. Most messages leave the
 // two where they are, for those that come after them in the same turn.
-void partition::put_stages(caf::mailbox_element& x) {
+void partition::put_stages(caf::mailbox_element& x, bool acted) {
   bool none = x.stages.empty();
   if (none)
     x.stages.swap(spare_stages());
@@ -414,7 +417,7 @@ void partition::put_stages(caf::mailbox_element& x) {
     x.stages.push_back(plane().gate());
   }
   if (x.mid.is_request())
-    voucher::open(x.stages[x.stages.size() - 2], x.sender, x.mid);
+    voucher::open(x.stages[x.stages.size() - 2], x.sender, x.mid, acted);
 }
 
 void partition::take_off_stages(caf::mailbox_element& x) {

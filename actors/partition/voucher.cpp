@@ -46,8 +46,10 @@ caf::strong_actor_ptr voucher::redeem(caf::strong_actor_ptr stage) {
 }
 
 void voucher::open(const caf::strong_actor_ptr& stage,
-                   const caf::strong_actor_ptr& source, caf::message_id mid) {
+                   const caf::strong_actor_ptr& source, caf::message_id mid,
+                   bool acted) {
   auto& self = of(stage);
+  self.acted_ = acted;
   self.source_ = source.get();
   self.mid_ = mid;
   self.open_.store(true, std::memory_order_relaxed);

@@ -26,7 +26,12 @@ public:
 
   /// It is for this request now; a plain message needs no more than `issue`.
   static void open(const caf::strong_actor_ptr& stage,
-                   const caf::strong_actor_ptr& source, caf::message_id mid);
+                   const caf::strong_actor_ptr& source, caf::message_id mid,
+                   bool acted);
+  /// See envelope.
+  static bool has_acted(const caf::strong_actor_ptr& stage) {
+    return of(stage).open_.load(std::memory_order_relaxed) && of(stage).acted_;
+  }
   static void close(const caf::strong_actor_ptr& stage);
 
   using caf::abstract_actor::enqueue;
@@ -41,6 +46,7 @@ private:
   const caf::actor_control_block* source_ = nullptr; // compared only
   caf::message_id mid_;
   std::atomic<bool> open_{false}; // somebody waits for an answer
+  bool acted_ = false;
 };
 
 } // namespace troupe

@@ -175,6 +175,10 @@ void data_plane::on_answer(node_id from, std::string_view frame,
       return; // late: the stream was given up
     waiting = at.requests.take(seq);
   }
+  if (waiting.acted)
+    if (auto why = after_acting(
+            wire_element::make(sys_, std::nullopt, answer.payload)->content()))
+      return tell(waiting.source, waiting.mid, std::move(why));
   // A partition here handed on what another node asked: so goes the answer.
   if (auto* asker = remote_sender::of(waiting.source); asker && !waiting.stages)
     return send_answer(*asker, waiting.mid.request_id().integer_value(), {},

@@ -247,12 +247,8 @@ void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
                       caf::error why, bool acted) {
   if (!source || !mid.is_request())
     return; // who did not ask is told nothing
-  // It would be tried again, as if nothing was done.
   if (acted && code_of(why) != errc::message_too_large)
-    why = make_error(errc::outcome_unknown,
-                     "a durable partition has handed it on, and then: "
-                         + std::string{to_string(code_of(why))} + ", "
-                         + text_of(why));
+    why = after_acting(why);
   ends_waiting(source, mid);
   source->enqueue(caf::make_mailbox_element(nullptr, mid.response_id(), {},
                                             caf::make_message(std::move(why))),

@@ -1,10 +1,25 @@
 #include <troupe/actors/plane/envelope.hpp>
 
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 
 namespace troupe {
+
+caf::error after_acting(const caf::error& refusal) {
+  return make_error(errc::outcome_unknown,
+                    "a durable partition has handed it on, and then: "
+                        + std::string{to_string(code_of(refusal))} + ", "
+                        + text_of(refusal));
+}
+
+caf::error after_acting(const caf::type_erased_tuple& answer) {
+  if (!answer.match_elements<caf::error>())
+    return {};
+  auto& why = answer.get_as<caf::error>(0);
+  return retry_after(code_of(why)) ? after_acting(why) : caf::error{};
+}
 
 std::string_view key_of(const caf::mailbox_element& x) {
   if (auto* wire = exactly<wire_element>(x))

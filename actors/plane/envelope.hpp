@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include <caf/error.hpp>
 #include <caf/fwd.hpp>
 #include <caf/mailbox_element.hpp>
 
@@ -35,6 +36,12 @@ struct envelope {
   /// A durable partition has handed it on, and may have recorded something.
   bool acted = false;
 };
+
+/// What who asked hears of a refusal behind a partition that has `acted`: it
+/// would try again, as if nothing was done.
+caf::error after_acting(const caf::error& refusal);
+/// The same of the next partition's answer. None: that is no refusal.
+caf::error after_acting(const caf::type_erased_tuple& answer);
 
 std::string_view key_of(const caf::mailbox_element& x);
 

@@ -29,6 +29,10 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
                          caf::execution_unit* ctx) {
   if (what->stages.empty())
     return;
+  if (voucher::has_acted(what->stages.back()))
+    if (auto why = after_acting(what->content()))
+      what = caf::make_mailbox_element(std::move(what->sender), what->mid,
+                                       std::move(what->stages), std::move(why));
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));
   what->stages.pop_back();
   auto* from = static_cast<partition*>(partition_ptr->get());
@@ -47,6 +51,8 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   bool passes = verdict == partition::verdict::pass;
   if (passes && waits)
     return from->say(keep::held_answer{std::move(what)});
+  if (passes && from->region_->durable) // events may follow it
+    from->aside_->events->heard(*what);
   send(partition_ptr, std::move(what), passes, ctx);
 }
 

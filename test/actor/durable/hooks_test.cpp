@@ -316,6 +316,99 @@ TEST_CASE("hooks: a request that was recorded and handed on is not called "
   CHECK(ask(bank, 0, "alice") == 5);
 }
 
+TEST_CASE("hooks: nor is it if the next partition has no room",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  bool promises = GENERATE(false, true);
+  auto next =
+      c.spawn_region("next",
+                     [promises](bank_partition* self) {
+                       return caf::behavior{[=](const std::string&, int) {
+                         auto promise = promises ? self->make_response_promise()
+                                                 : caf::response_promise{};
+                         throw refusal_thrown{errc::overloaded, "no room"};
+                       }};
+                     },
+                     {.partitions = 1});
+  auto bank = c.spawn_region(
+      "bank",
+      [router = next.router(0)](bank_partition* self) {
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return self->delegate(router, who, cents);
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  auto put = [&](testing::region& which, std::size_t on) {
+    if (which.owner(0) != on)
+      which.move(0, on);
+    c.settle();
+  };
+  put(bank, 0);
+  put(next, GENERATE(0, 1));
+  std::size_t asker = GENERATE(0, 1);
+  auto handed_on = bank.request(asker, "alice", 5);
+  CHECK(handed_on.code() == errc::outcome_unknown);
+  CHECK_THAT(handed_on.error(), Catch::Contains("no room"));
+  CHECK(next.request(asker, "alice", 5).code() == errc::overloaded);
+}
+
+TEST_CASE("hooks: who asked hears of an exception, wherever the request is by "
+          "then",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  auto next = c.spawn_region("next", account, {.partitions = 1});
+  bool hands_on = GENERATE(false, true);
+  auto bank = c.spawn_region(
+      "bank",
+      [hands_on, router = next.router(0)](bank_partition* self) {
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          if (hands_on)
+            self->delegate(router, who, add(cents));
+          else
+            self->when_kept([to = self->make_response_promise()]() mutable {
+              to.deliver(total(1));
+            });
+          throw std::runtime_error{"too late"};
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  if (bank.owner(0) != 0)
+    bank.move(0, 0);
+  c.settle();
+  auto asked = bank.request(GENERATE(0, 1), "alice", 5);
+  c.run_for(1s);
+  REQUIRE(asked.ready());
+  CHECK(asked.code() == errc::handler_failed);
+  CHECK(ask(bank, 0, "alice") == 0);
+  CHECK(ask(next, 0, "alice") == 0);
+}
+
+TEST_CASE("hooks: before_stop does not keep a partition on a full disk",
+          "[actor][durable][hooks]") {
+  cluster c{4};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        self->before_stop([=] { self->persist("alice", add(1)); });
+        return account(self);
+      },
+      only_one());
+  c.settle();
+  auto before = ask(bank, 0, "alice");
+  auto full = *bank.owner(0);
+  c.fill_disk(full);
+  bank.move(0, (full + 1) % 4);
+  c.run_for(2s);
+  CHECK(bank.owner(0) == (full + 1) % 4);
+  CHECK(ask(bank, 0, "alice") == before + 1);
+}
+
 TEST_CASE(
     "hooks: an actor that asks its own partition while it is to move does "
     "not wait for that",

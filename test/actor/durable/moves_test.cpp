@@ -282,17 +282,21 @@ TEST_CASE("durable: after a move that a full disk has stopped, on_start is "
           "[actor][durable][moves]") {
   cluster c{3};
   std::vector<troupe::epoch> starts;
-  auto bank = c.spawn_region(
-      "bank",
-      [&](stateful_partition<accounts>* self) {
-        self->before_stop([=] { self->persist("stops", add(1)); });
-        self->on_start([&, self](troupe::epoch at) {
-          self->persist("starts", add(1));
-          starts.push_back(at);
-        });
-        return account(self);
-      },
-      {.partitions = 1, .durability = durability::replicated});
+  auto bank =
+      c.spawn_region("bank",
+                     [&](stateful_partition<accounts>* self) {
+                       self->before_stop([=] {
+                         auto too_large = add(1); // for what is reserved
+                         too_large.set_blob(std::string(5000, 'x'));
+                         self->persist("stops", too_large);
+                       });
+                       self->on_start([&, self](troupe::epoch at) {
+                         self->persist("starts", add(1));
+                         starts.push_back(at);
+                       });
+                       return account(self);
+                     },
+                     {.partitions = 1, .durability = durability::replicated});
   c.settle();
   c.run_for(2s);
   auto owner = *bank.owner(0);

@@ -130,6 +130,28 @@ TEST_CASE("once: a promise is no answer that could be given again",
   CHECK(ask(bank, 0, "al") == 0);
 }
 
+TEST_CASE("once: an answer before the events is remembered with them",
+          "[actor][durable][once]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        caf::message_handler early{[=](const std::string& who,
+                                       const Add& what) {
+          auto promise = self->make_response_promise<Total>();
+          promise.deliver(total(self->state.money[who] + what.by_how_much()));
+          self->persist(who, what);
+          return promise;
+        }};
+        return caf::behavior{early.or_else(account_with_ids(self))};
+      },
+      two);
+  c.settle();
+  for (int i = 0; i < 2; ++i)
+    CHECK(bank.ask<Total>(0, "al", paid("t", 5)).value() == 5);
+  CHECK(ask(bank, 0, "al") == 5);
+}
+
 TEST_CASE("once: a command whose events are left to later is named",
           "[actor][durable][once]") {
   cluster c{1};

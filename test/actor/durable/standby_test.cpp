@@ -131,6 +131,28 @@ TEST_CASE("standby: large ones leave workers to others, and small ones pass "
   CHECK(all.loading().size() == 1);
 }
 
+TEST_CASE("standby: one of an earlier release names the event that it lacks",
+          "[actor][durable][standby]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        self->on_start([=](epoch) { // owners alone know it
+          self->on_event([](const std::string&, const Total&) {});
+        });
+        caf::message_handler newer{
+            [=](const std::string& who, int) { self->persist(who, Total{}); }};
+        return caf::behavior{newer.or_else(account(self))};
+      },
+      ready);
+  c.settle();
+  c.run_for(1s);
+  REQUIRE(bank.request(0, "alice", 1).ok());
+  c.run_for(1s);
+  CHECK_THAT(c.local_events((*bank.owner("alice") + 1) % 3).back().cause(),
+             Catch::Contains("no on_event takes"));
+}
+
 TEST_CASE("standby: one that has died is made again",
           "[actor][durable][standby]") {
   cluster c{3};

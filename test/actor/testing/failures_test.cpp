@@ -150,3 +150,24 @@ TEST_CASE("testing: with restart an exception ends the partition",
   c.settle();
   CHECK(count(c.events(), proto::EVENT_KIND_PARTITION_FAILED) == 1);
 }
+
+TEST_CASE("testing: a crash ends a partition that awaits an answer",
+          "[actor][testing]") {
+  testing::cluster c{1};
+  auto never = c.spawn_region(
+      "never", [](partition*) { return caf::behavior{[](int) {}}; },
+      {.partitions = 1, .roles = {"of nobody"}});
+  bool ended = false;
+  auto asks = c.spawn_region(
+      "asks",
+      [&ended, router = never.router(0)](partition* self) {
+        self->attach_functor([&ended] { ended = true; });
+        return caf::behavior{[=](const std::string& key, int what) {
+          self->request(router, caf::infinite, key, what).await([] {});
+        }};
+      },
+      {.partitions = 1});
+  REQUIRE(asks.request(0, "k", 1).ok());
+  c.crash(0);
+  CHECK(ended);
+}
