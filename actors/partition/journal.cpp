@@ -142,7 +142,7 @@ void journal::append(const std::string& key, const std::string& name,
   // stop that does could never leave that disk.
   constexpr std::size_t reserved_for_hooks = 4u << 10;
   if (to_->is_full()
-      && !((owner_.phase_ < partition::phase::running || owner_.only_settles())
+      && !((owner_.phase_ < partition::phase::running || owner_.aside_->stops)
            && events_.size() + key.size() + event.ByteSizeLong()
                   <= reserved_for_hooks))
     throw refusal_thrown{errc::overloaded,

@@ -315,6 +315,7 @@ private:
     std::atomic<std::size_t> backlog{0};
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
     bool calls_back = false;     // one of them runs
+    bool stops = false;          // `stop` runs
     bool stopped = false;        // `stop` has been called
     bool unstarted = false;      // `start` has failed, and comes again
     bool overdue = false;        // to stop, and waits for its events alone
@@ -387,6 +388,7 @@ private:
   void on_marker(int turns);
   void grow_impatient();
   void on_impatient();
+  void tell_if_waiting();
   void on_deadline();
   void on_kill();
   void on_fence(const fence& f);
@@ -401,6 +403,10 @@ private:
   caf::error for_open(const ledger::request& what, const caf::error& why);
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
                      const caf::actor_control_block* source);
+  void hook_has_thrown(const char* hook);
+  void answer_broken(const caf::error& why,
+                     const caf::actor_control_block* source,
+                     caf::message_id mid);
   void tell_failure(std::string where, const caf::error& why) const;
   std::string words_for(const caf::error& why) const;
   std::string words_for(const caf::mailbox_element& x) const;

@@ -207,8 +207,13 @@ void partition::when_kept(std::function<void()> f) {
       return; // as a message to itself: it might never end
     ++aside_->callbacks;
   }
-  auto later = [this, f = std::move(f)] {
-    enqueue(to_element({partition_control::kind::kept, {}, f}), nullptr);
+  // Its promises end with the call, so that an exception is told to their
+  // askers.
+  auto call = [f = std::make_shared<std::function<void()>>(std::move(f))] {
+    std::exchange(*f, {})();
+  };
+  auto later = [this, call] {
+    enqueue(to_element({partition_control::kind::kept, {}, call}), nullptr);
   };
   if (holds())
     say(std::move(later));
@@ -227,7 +232,7 @@ void partition::on_kept(const std::function<void()>& f) {
   } catch (...) {
     if (region_->on_exception == exception_policy::restart || must_end())
       throw;
-    tell_failure("when_kept", error_of(std::current_exception()));
+    hook_has_thrown("when_kept");
   }
   aside_->calls_back = false;
   finish_if_idle();

@@ -55,21 +55,35 @@ void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
   auto thrown = std::current_exception();
   caf::error why = call_handler(exception_handler_, this, thrown);
   tell_failure(words_for(x), why);
-  ledger::list<ledger::request> told;
-  if (aside_)
-    told.swap(aside_->broken);
+  auto* extra = extra_of(x);
+  bool is_second_step = region_->durable && !source && !x.stages.empty();
+  if (((extra && extra->acted) || is_second_step) && retry_after(code_of(why)))
+    why = after_acting(why);
   if (mid.is_request()) {
     if (auto promise = make_response_promise(); promise.pending()) {
       promise.deliver(why);
     } else {
       caf::strong_actor_ptr asker;
       if (end_request(source, mid, nullptr, &asker))
-        told.push_back({std::move(asker), mid, {}});
+        aside_.own().broken.push_back({std::move(asker), mid, {}});
     }
   }
-  if (auto* extra = extra_of(x);
-      extra && extra->acted && retry_after(code_of(why)))
-    why = after_acting(why);
+  answer_broken(why, source, mid);
+}
+
+// The same in a hook.
+void partition::hook_has_thrown(const char* hook) {
+  auto why = error_of(std::current_exception());
+  tell_failure(hook, why);
+  answer_broken(why, nullptr, {});
+}
+
+void partition::answer_broken(const caf::error& why,
+                              const caf::actor_control_block* source,
+                              caf::message_id mid) {
+  if (!aside_)
+    return;
+  auto told = std::exchange(aside_->broken, {});
   if (!may_speak())
     return answer(told, make_error(errc::outcome_unknown));
   for (auto& one : told) { // a refusal would say that nothing was done
@@ -95,13 +109,14 @@ caf::error partition::for_open(const ledger::request& what,
 void partition::nobody_answers(const caf::actor_control_block* source,
                                caf::message_id mid) {
   ledger::request open{{}, mid, {}};
-  if (getf(is_shutting_down_flag)
+  bool must_end =
+      handling_now() == this && region_->durable && aside_->events->is_undone();
+  if (must_end || getf(is_shutting_down_flag)
       || !end_request(source, mid, nullptr, &open.source))
     return;
   if (handling_now() == this) {
     auto* x = current_mailbox_element();
-    if (std::uncaught_exceptions() > 0
-        || (region_->durable && aside_->events->is_undone()))
+    if (std::uncaught_exceptions() > 0)
       return aside_.own().broken.push_back(std::move(open));
     if (phase_ == phase::closing && begins_no_more())
       return answer({open},
@@ -156,7 +171,7 @@ void partition::start_again() {
   } catch (...) {
     if (must_end())
       throw;
-    tell_failure("on_start", error_of(std::current_exception()));
+    hook_has_thrown("on_start");
     return start_later();
   }
   begun_if_answered();
@@ -167,7 +182,7 @@ void partition::start_again() {
 // It is in this actor alone, which keeps it: until it can be saved, or the
 // leader has given up to move the partition.
 void partition::could_not_save(const char* hook) {
-  tell_failure(hook, error_of(std::current_exception()));
+  hook_has_thrown(hook);
   unsaved_ = true;
   plane().report({partition_report::kind::unsaved, key_, epoch_});
   delayed_send(this, pause,

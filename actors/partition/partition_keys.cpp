@@ -33,7 +33,7 @@ void partition::look_at_keys() {
   } catch (...) {
     if (must_end())
       throw;
-    tell_failure("on_keys", error_of(std::current_exception()));
+    hook_has_thrown("on_keys");
     delayed_send(this, std::chrono::seconds{1},
                  partition_control{partition_control::kind::keys, {}});
     return;

@@ -34,8 +34,11 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     bool may_begin = what.what != kind::begin || lease_holds();
     if (!may_begin)
       wait_for_gate();
-    if (!may_begin || must_wait())
+    if (!may_begin || must_wait()) {
+      if (what.what == kind::marker) // comes again with each lease
+        tell_if_waiting();
       return invoke_message_result::skipped;
+    }
   }
   if (what.what == kind::kept && phase_ == phase::fresh)
     return invoke_message_result::skipped;
@@ -234,9 +237,13 @@ void partition::on_impatient() {
     }
     finish_if_idle();
   }
-  if (aside_->events->waits_for_outlet())
-    plane().report({partition_report::kind::waits, key_, epoch_});
+  tell_if_waiting();
   grow_impatient();
+}
+
+void partition::tell_if_waiting() {
+  if (region_->durable && aside_->events->waits_for_outlet())
+    plane().report({partition_report::kind::waits, key_, epoch_});
 }
 
 bool partition::awaits_answer() const {
@@ -308,8 +315,10 @@ void partition::finish() {
   const char* hook = "before_stop";
   try {
     if (aside_ && !aside_->stopped) {
+      aside_->stops = true;
       if (aside_->stop)
         aside_->stop();
+      aside_->stops = false;
       aside_->stopped = true;
       if (region_->durable)
         aside_->events->ends();
@@ -318,6 +327,7 @@ void partition::finish() {
     if (aside_)
       aside_->state = state_to_hand_over();
   } catch (...) {
+    aside_->stops = false;
     if (must_end())
       throw;
     return could_not_save(hook);

@@ -28,6 +28,9 @@ public:
   static void open(const caf::strong_actor_ptr& stage,
                    const caf::strong_actor_ptr& source, caf::message_id mid,
                    bool acted);
+  static const caf::strong_actor_ptr& issuer(const caf::strong_actor_ptr& x) {
+    return of(x).by_;
+  }
   /// See envelope.
   static bool has_acted(const caf::strong_actor_ptr& stage) {
     return of(stage).open_.load(std::memory_order_relaxed) && of(stage).acted_;

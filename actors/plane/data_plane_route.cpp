@@ -86,18 +86,28 @@ errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
                     + " are allowed");
 }
 
+// That of the partition which owes the message an answer; null: none does.
+static const caf::strong_actor_ptr* voucher_of(const caf::mailbox_element& x) {
+  auto& stages = x.stages;
+  return stages.size() >= 2 && exactly<reply_gate>(*stages.back()->get())
+             ? &stages[stages.size() - 2]
+             : nullptr;
+}
+
 // A partition that hands a message on to another one is done with it. Returns
 // the nodes that the message passed; `acted` is as in an envelope.
 std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what,
                                                  bool& acted) {
-  auto& stages = what.stages;
-  if (stages.size() < 2 || !exactly<reply_gate>(*stages.back()->get()))
+  auto* owed = voucher_of(what);
+  if (!owed)
     return {};
+  acted = voucher::has_acted(*owed);
+  auto& stages = what.stages;
   stages.pop_back();
   auto previous = voucher::redeem(std::move(stages.back()));
   stages.pop_back();
   auto* by = static_cast<partition*>(previous->get());
-  acted = by->region_->durable;
+  acted = acted || by->region_->durable;
   return by->handed_on(what.sender, what.mid);
 }
 
@@ -107,8 +117,12 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
                            overload keeps) {
   to.slots[p].prefetch();
   auto* by = handling_now();
-  if (!by && durable_.load(std::memory_order_relaxed))
-    by = as_partition(what->sender);
+  caf::strong_actor_ptr earlier; // has handed it to the actor that sends it
+  if (!by && durable_.load(std::memory_order_relaxed)) {
+    if (auto* owed = voucher_of(*what))
+      earlier = voucher::issuer(*owed);
+    by = as_partition(earlier ? earlier : what->sender);
+  }
   bool waits = by && by->holds(); // first: one that is given up holds nothing
   if (by && !by->may_speak())
     return refuse(*what, to, errc::not_owner,

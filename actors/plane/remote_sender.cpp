@@ -1,6 +1,7 @@
 #include <troupe/actors/plane/remote_sender.hpp>
 
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/actors/plane/handling.hpp>
 
 namespace troupe {
 
@@ -14,7 +15,10 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
   if (handle_system_message(*what, ctx, false))
     return;
   epoch at;
-  if (auto* from = as_partition(what->sender)) {
+  auto* from = as_partition(what->sender);
+  if (!from && !what->mid.is_response()) // as by anon_send
+    from = const_cast<partition*>(handling_now());
+  if (from) {
     at = from->epoch();
     bool waits = from->holds(); // first: one that is given up holds nothing
     if (!from->may_speak() && !what->mid.is_response())

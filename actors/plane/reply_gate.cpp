@@ -5,6 +5,7 @@
 #include <troupe/actors/partition/voucher.hpp>
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
@@ -29,13 +30,14 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
                          caf::execution_unit* ctx) {
   if (what->stages.empty())
     return;
-  if (voucher::has_acted(what->stages.back()))
-    if (auto why = after_acting(what->content()))
-      what = caf::make_mailbox_element(std::move(what->sender), what->mid,
-                                       std::move(what->stages), std::move(why));
+  bool acted = voucher::has_acted(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));
   what->stages.pop_back();
   auto* from = static_cast<partition*>(partition_ptr->get());
+  if (acted || (from->region_->durable && handling_now() != from))
+    if (auto why = after_acting(what->content()))
+      what = caf::make_mailbox_element(std::move(what->sender), what->mid,
+                                       std::move(what->stages), std::move(why));
   if (from->has_places()) { // before anybody could ask again
     auto& answer = what->content();
     from->places().answered(what->sender.get(), what->mid,

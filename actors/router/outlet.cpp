@@ -44,14 +44,19 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
                                    "with a std::string first"));
     return;
   }
+  auto sender = what->sender;
   asker answer{*what};
   auto held = std::make_shared<held_parcel>(
       parcel{what->move_content_to_message(), {}, {}, std::move(answer)});
   auto* by = const_cast<partition*>(handling_now());
+  if (by) {
+    held->what.cause = by->name_outgoing();
+    held->what.awaited = by->await_outlet();
+  } else {
+    by = as_partition(sender); // by a timer
+  }
   if (!by)
     return leave(std::move(held->what));
-  held->what.cause = by->name_outgoing();
-  held->what.awaited = by->await_outlet();
   // What is awaited would be the same from the next owner.
   auto send = [self = caf::strong_actor_ptr{ctrl()}, this, by, held] {
     if (held->what.awaited || by->may_speak())

@@ -389,6 +389,85 @@ TEST_CASE("hooks: who asked hears of an exception, wherever the request is by "
   CHECK(ask(next, 0, "alice") == 0);
 }
 
+TEST_CASE("hooks: an exception in when_kept is told to who waits for it",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        return caf::behavior{[=](const std::string&, int) {
+          auto promise = self->make_response_promise();
+          self->when_kept([promise] { throw std::runtime_error{"too late"}; });
+          return promise;
+        }};
+      },
+      only_one());
+  CHECK(bank.request(0, "alice", 5).code() == errc::handler_failed);
+}
+
+TEST_CASE("hooks: what goes on by way of another actor waits for its events",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto next = c.spawn_region("next", account, {.partitions = 1});
+  bool refuses = GENERATE(false, true);
+  auto bank = c.spawn_region(
+      "bank",
+      [refuses, router = next.router(0)](bank_partition* self) {
+        auto helper = self->spawn<caf::linked>([=](caf::event_based_actor* it) {
+          return caf::behavior{
+              [=](const std::string& who, int cents) -> caf::result<Total> {
+                if (refuses)
+                  return make_error(errc::overloaded);
+                it->delegate(router, who, add(cents));
+                return caf::delegated<Total>{};
+              }};
+        });
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return self->delegate(helper, who, cents);
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  c.slow_disk(0, 300ms);
+  auto asked = bank.request(0, "alice", 5);
+  c.run_for(100ms);
+  CHECK_FALSE(asked.ready());
+  CHECK(ask(next, 0, "alice") == 0);
+  CHECK(asked.code() == (refuses ? errc::outcome_unknown : errc::none));
+  CHECK(ask(next, 0, "alice") == (refuses ? 0 : 5));
+}
+
+TEST_CASE("hooks: so does what is sent to another node without a sender",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        account(self);
+        return caf::behavior{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          caf::anon_send(caf::actor_cast<caf::actor>(self->current_sender()),
+                         add(cents));
+        }};
+      },
+      only_one());
+  c.settle();
+  auto owner = *bank.owner(0);
+  c.slow_disk(owner, 300ms);
+  auto heard = std::make_shared<bool>(false);
+  auto listener = c.system(1 - owner).spawn(
+      [heard, router = bank.router(1 - owner)](caf::event_based_actor* self) {
+        self->send(router, std::string{"alice"}, 5);
+        return caf::behavior{[heard](const Add&) { *heard = true; }};
+      });
+  c.run_for(100ms);
+  CHECK_FALSE(*heard);
+  c.run_for(1s);
+  CHECK(*heard);
+}
+
 TEST_CASE("hooks: before_stop does not keep a partition on a full disk",
           "[actor][durable][hooks]") {
   cluster c{4};

@@ -58,22 +58,26 @@ struct writing_bank {
             auto out = caf::actor_cast<caf::actor>(
                 make_plain_actor<way_out>(self->system(), mail));
             auto counts = account(self);
-            return caf::behavior{[=](const std::string& who,
-                                     const Add& what) -> caf::result<Total> {
-                                   if (what.by_how_much() != 0)
-                                     self->persist(who, what);
-                                   self->send(out, who,
-                                              total(self->state.money[who]));
-                                   self->send(out, who, what);
-                                   if (mail->refuses)
-                                     return make_error(errc::overloaded);
-                                   if (what.by_how_much() < 0)
-                                     throw std::runtime_error{"not that"};
-                                   return total(self->state.money[who]);
-                                 },
-                                 [=](const std::string& who, const Total&) {
-                                   return total(self->state.money[who]);
-                                 }};
+            return caf::behavior{
+                [=](const std::string& who,
+                    const Add& what) -> caf::result<Total> {
+                  if (what.by_how_much() != 0)
+                    self->persist(who, what);
+                  self->send(out, who, total(self->state.money[who]));
+                  self->send(out, who, what);
+                  if (mail->refuses)
+                    return make_error(errc::overloaded);
+                  if (what.by_how_much() < 0)
+                    throw std::runtime_error{"not that"};
+                  return total(self->state.money[who]);
+                },
+                [=](const std::string& who, int cents) {
+                  self->persist(who, add(cents));
+                  self->delayed_send(out, 10ms, who, add(cents));
+                },
+                [=](const std::string& who, const Total&) {
+                  return total(self->state.money[who]);
+                }};
           },
           {.partitions = 1,
            .overrun = overrun,
@@ -135,6 +139,12 @@ TEST_CASE("outlet: a partition moves when what it sent has arrived",
   writing_bank b{GENERATE(overrun_policy::fence, overrun_policy::exit)};
   auto first = b.pay(1, 5);
   auto before = *b.bank.owner(0);
+  if (GENERATE(false, true)) { // so much waits behind it that it pauses
+    auto large = add(1);
+    large.set_blob(std::string(65u << 20, 'x'));
+    b.bank.tell(before, std::string{"bob"}, large);
+    b.all.run_for(100ms);
+  }
   b.bank.move(0, (before + 1) % 3);
   b.all.run_for(GENERATE(1s, 60s)); // a while, or until it is given up
   CHECK(*first == "");
@@ -146,7 +156,8 @@ TEST_CASE("outlet: a partition moves when what it sent has arrived",
   CHECK(*first == "done");
   CHECK(*b.pay(1, 5) == "nothing");
   CHECK(b.mail->stored.size() == 2);
-  CHECK(b.mail->on_their_way.empty());
+  CHECK(std::ranges::count(b.mail->on_their_way, "alice", &outlet::parcel::key)
+        == 0);
   CHECK(ask(b.bank, 0, "alice") == 5);
 }
 
@@ -223,6 +234,17 @@ TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
   CHECK(b.mail->on_their_way[0].cause.empty());
   CHECK_FALSE(b.mail->on_their_way[0].awaited);
   CHECK(ask(b.bank, 0, "alice") == 5);
+}
+
+TEST_CASE("outlet: so does what a timer sends", "[actor][durable][outlet]") {
+  writing_bank b;
+  auto owner = *b.bank.owner(0);
+  b.all.slow_disk(owner, 300ms);
+  b.bank.tell(owner, std::string{"alice"}, 5);
+  b.all.run_for(100ms);
+  CHECK(b.mail->on_their_way.empty());
+  b.all.run_for(1s);
+  CHECK(b.mail->on_their_way.size() == 1);
 }
 
 TEST_CASE("outlet: what rests on events that are never kept does not leave",
