@@ -18,7 +18,8 @@ std::optional<http::problem> problem_of_end(const std::string& node,
       end - now <= urgent_before,
       "the certificate of " + node + (over ? " ended" : " ends") + " on "
           + tls::to_string(end) + (over ? ": other nodes refuse it" : ""),
-      "put a new one into the files of tls.cert and tls.key: "
+      "put a new one into the files of tls.cert and tls.key, and of tls.ca if "
+      "it is its CA that ends: "
       "it counts within ten seconds"};
 }
 

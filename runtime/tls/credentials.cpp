@@ -1,7 +1,10 @@
 #include <troupe/runtime/tls/credentials.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
+
+#include <openssl/x509v3.h>
 
 #include <troupe/runtime/tls/objections.hpp>
 #include <troupe/runtime/tls/trust.hpp>
@@ -38,6 +41,27 @@ std::string print_of(const certificates& xs) {
   return out + '|';
 }
 
+// When it ends, or one of those that vouch for it, up to a known CA.
+date end_of(const certificates& chain, const certificates& cas) {
+  const auto* at = &chain.front();
+  auto issuer_in = [&](const certificates& all) {
+    const certificate* best = nullptr; // a CA may have been renewed
+    for (auto& one : all)
+      if (X509_check_issued(one.get(), at->get()) == X509_V_OK
+          && (!best || best->ends() < one.ends()))
+        best = &one;
+    return best;
+  };
+  auto out = at->ends();
+  for (auto steps = chain.size(); at && steps > 0; --steps) {
+    if (auto* known = issuer_in(cas))
+      return std::min(out, known->ends());
+    if ((at = issuer_in(chain)))
+      out = std::min(out, at->ends());
+  }
+  return out;
+}
+
 } // namespace
 
 result<credentials::pointer> credentials::read(const tls_options& from,
@@ -68,7 +92,7 @@ credentials::pointer credentials::make(const certificates& chain, EVP_PKEY& key,
                                        std::vector<std::string> names) {
   std::shared_ptr<credentials> out{new credentials};
   out->names_ = std::move(names);
-  out->ends_ = chain.front().ends();
+  out->ends_ = end_of(chain, cas);
   out->prints_ = print_of(chain) + print_of(cas);
   out->context_.reset(SSL_CTX_new(TLS_method()));
   auto* x = out->context_.get();

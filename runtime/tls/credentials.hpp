@@ -36,7 +36,7 @@ public:
   /// certificate of `known` may show it; a wrong one is refused.
   context_ptr for_visitors(const certificates& known) const;
 
-  /// When its certificate ends.
+  /// When its certificate ends, or a CA of that.
   date ends() const { return ends_; }
 
   /// The same certificates, and so the same key.

@@ -1,5 +1,7 @@
 #include <test/unit/tls/cas.hpp>
 
+#include <troupe/runtime/tls/credentials.hpp>
+
 using namespace troupe::tls;
 
 TEST_CASE("certificates: what was ordered is what they say", "[unit][tls]") {
@@ -61,4 +63,24 @@ TEST_CASE("certificates: the openssl command takes them, through a CA between "
   CHECK(holds(make_certificate(between, ca.order("n2", {})), ""));
   CHECK_FALSE(holds(ca.sign("a", {}, use::clients), "-purpose sslserver"));
   CHECK_FALSE(holds(test_ca{"other"}.sign("n1", {}), ""));
+}
+
+TEST_CASE("certificates: they end with the first of those that vouch for them",
+          "[unit][tls]") {
+  using std::chrono::days;
+  test_ca other;
+  auto lasting = [&](const std::string& name, int so_many) {
+    auto out = other.order(name, {});
+    out.ends = other.now + days{so_many};
+    return out;
+  };
+  auto [own_days, between_days, root_days] =
+      GENERATE(table<int, int, int>({{5, 20, 30}, {30, 5, 20}, {20, 30, 5}}));
+  auto root = make_ca(lasting("root", root_days));
+  auto between = make_ca(lasting("between", between_days), &root);
+  auto own = make_certificate(between, lasting("n1", own_days));
+  auto unused = make_ca(lasting("unused", 1));
+  auto all = credentials::make({own.cert, between.cert}, *own.key,
+                               {unused.cert, root.cert});
+  CHECK(all->ends() == other.now + days{5});
 }
