@@ -481,10 +481,13 @@ void coordinator_actor::on_report(partition_report& report) {
   auto actor = find(report.key, report.epoch);
   if (report.what == kind::loaded)
     return standbys_.loaded(report.key);
-  if (!actor && (report.what == kind::behind || !report.epoch))
-    standbys_.lost(report.key);
-  if (!actor)
+  if (!actor) {
+    if (report.what == kind::behind && report.why.empty())
+      standbys_.lost(report.key);
+    else if (report.what == kind::behind || !report.epoch)
+      standbys_.failed(report.key, now());
     return;
+  }
   if (report.what == kind::started) {
     plane_.started(report.key, report.epoch,
                    caf::actor_cast<caf::strong_actor_ptr>(std::move(actor)));

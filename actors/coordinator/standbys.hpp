@@ -1,7 +1,10 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -32,7 +35,7 @@ public:
     if (!wanted) {
       if (auto there = take(key))
         calls_.end(key, there);
-    } else if (all_.count(key) == 0) {
+    } else if (!has(key) && !rests(key)) {
       miss(key);
     }
   }
@@ -40,10 +43,14 @@ public:
   /// Some of those that are wanted, so that nothing else waits for long.
   void make_some(boot_time now) {
     constexpr int at_once = 16;
-    constexpr boot_time pause = std::chrono::milliseconds{100};
-    if (wanted_.empty() || now < next_)
+    if (now < next_ || (wanted_.empty() && failed_.empty()))
       return;
     next_ = now + pause;
+    for (auto& [key, one] : failed_)
+      if (one.until && now >= *one.until) {
+        one.until.reset();
+        miss(key);
+      }
     if (at_work_.size() >= workers_
         && wanted_.size() + at_work_.size() == loading_.size())
       return; // all are large
@@ -81,6 +88,7 @@ public:
   /// It goes on as the partition's own actor. None: there is none.
   caf::actor take(partition_key key) {
     wanted_.erase(key);
+    failed_.erase(key);
     loaded(key);
     auto found = all_.extract(key);
     return found ? std::move(found.mapped()) : nullptr;
@@ -94,14 +102,36 @@ public:
     }
   }
 
+  /// It has thrown, and the next one may as well, after it has loaded all once
+  /// more: that is made later each time. Nobody waits for it meanwhile.
+  void failed(partition_key key, boot_time now) {
+    constexpr boot_time longest = std::chrono::minutes{1};
+    if (!has(key))
+      return;
+    auto rest = std::clamp(2 * failed_[key].rest, pause, longest);
+    calls_.end(key, take(key));
+    failed_[key] = {rest, now + rest};
+  }
+
   /// Ends all of them.
   void clear() {
     wanted_.clear();
+    failed_.clear();
     for (auto& [key, who] : std::exchange(all_, {}))
       calls_.end(key, who);
   }
 
 private:
+  static constexpr boot_time pause = std::chrono::milliseconds{100};
+  struct failure {
+    boot_time rest{0};
+    std::optional<boot_time> until; // none: another one was asked for
+  };
+
+  bool rests(partition_key key) const {
+    auto one = failed_.find(key);
+    return one != failed_.end() && one->second.until;
+  }
   void miss(partition_key key) {
     if (wanted_.insert(key).second && calls_.is_large(key))
       loading_.insert(key);
@@ -113,6 +143,7 @@ private:
   std::set<partition_key> wanted_; // and not there
   std::set<partition_key> loading_;
   std::set<partition_key> at_work_; // of those
+  std::map<partition_key, failure> failed_;
   boot_time next_{0};
 };
 

@@ -367,7 +367,7 @@ private:
   }
   void on_begin();
   void on_follow(const std::function<void()>& what);
-  void leave_standby(bool behind);
+  void leave_standby(bool behind, const char* failure = "");
   void start_later();
   void start_again();
   void begun_if_answered();

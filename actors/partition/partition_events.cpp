@@ -165,19 +165,19 @@ void partition::on_follow(const std::function<void()>& what) {
     what();
   } catch (const keep::unknown_event&) { // the owner has another release
     tell_failure("a standby", error_of(std::current_exception()));
-    leave_standby(true);
+    leave_standby(true, "it lacks an on_event");
   } catch (...) { // the owner has the same, and is told more of it
-    leave_standby(true);
+    leave_standby(true, "it has thrown");
   }
 }
 
 // Nobody has sent it anything.
-void partition::leave_standby(bool behind) {
+void partition::leave_standby(bool behind, const char* failure) {
   phase_ = phase::done;
   gone_.store(true);
   if (behind)
     plane().report(
-        {partition_report::kind::behind, key_, epoch_, {}, {}, id()});
+        {partition_report::kind::behind, key_, epoch_, {}, failure, id()});
   quit();
 }
 

@@ -24,7 +24,7 @@ struct partition_report {
   partition_key key;
   troupe::epoch epoch;
   std::optional<partition_state> state = {};
-  std::string why = {};
+  std::string why = {};    // behind: only if it has thrown
   std::uint64_t actor = 0; // behind, failed: its id; a standby has no epoch
 };
 

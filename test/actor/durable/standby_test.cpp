@@ -134,9 +134,11 @@ TEST_CASE("standby: large ones leave workers to others, and small ones pass "
 TEST_CASE("standby: one of an earlier release names the event that it lacks",
           "[actor][durable][standby]") {
   cluster c{3};
+  int made = 0;
   auto bank = c.spawn_region(
       "bank",
-      [](stateful_partition<accounts>* self) {
+      [&](stateful_partition<accounts>* self) {
+        ++made;
         self->on_start([=](epoch) { // owners alone know it
           self->on_event([](const std::string&, const Total&) {});
         });
@@ -151,6 +153,10 @@ TEST_CASE("standby: one of an earlier release names the event that it lacks",
   c.run_for(1s);
   CHECK_THAT(c.local_events((*bank.owner("alice") + 1) % 3).back().cause(),
              Catch::Contains("no on_event takes"));
+  c.run_for(15s);
+  made = 0;
+  c.run_for(20s);
+  CHECK(made == 2); // once on each keeper, after 12.8 s
 }
 
 TEST_CASE("standby: one that has died is made again",
