@@ -5,6 +5,9 @@
 #include <caf/message_id.hpp>
 #include <caf/monitorable_actor.hpp>
 
+#include <troupe/actors/plane/exactly.hpp>
+#include <troupe/actors/plane/reply_gate.hpp>
+
 namespace troupe {
 
 class partition;
@@ -28,6 +31,13 @@ public:
   static void open(const caf::strong_actor_ptr& stage,
                    const caf::strong_actor_ptr& source, caf::message_id mid,
                    bool acted);
+  /// That of the partition which owes the message an answer; null: none does.
+  static const caf::strong_actor_ptr* in(const caf::mailbox_element& x) {
+    auto& stages = x.stages;
+    return stages.size() >= 2 && exactly<reply_gate>(*stages.back()->get())
+               ? &stages[stages.size() - 2]
+               : nullptr;
+  }
   static const caf::strong_actor_ptr& issuer(const caf::strong_actor_ptr& x) {
     return of(x).by_;
   }

@@ -86,19 +86,11 @@ errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
                     + " are allowed");
 }
 
-// That of the partition which owes the message an answer; null: none does.
-static const caf::strong_actor_ptr* voucher_of(const caf::mailbox_element& x) {
-  auto& stages = x.stages;
-  return stages.size() >= 2 && exactly<reply_gate>(*stages.back()->get())
-             ? &stages[stages.size() - 2]
-             : nullptr;
-}
-
 // A partition that hands a message on to another one is done with it. Returns
 // the nodes that the message passed; `acted` is as in an envelope.
 std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what,
                                                  bool& acted) {
-  auto* owed = voucher_of(what);
+  auto* owed = voucher::in(what);
   if (!owed)
     return {};
   acted = voucher::has_acted(*owed);
@@ -119,7 +111,7 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
   auto* by = handling_now();
   caf::strong_actor_ptr earlier; // has handed it to the actor that sends it
   if (!by && durable_.load(std::memory_order_relaxed)) {
-    if (auto* owed = voucher_of(*what))
+    if (auto* owed = voucher::in(*what))
       earlier = voucher::issuer(*owed);
     by = as_partition(earlier ? earlier : what->sender);
   }

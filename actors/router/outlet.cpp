@@ -8,6 +8,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/actors/partition/voucher.hpp>
 #include <troupe/actors/plane/handling.hpp>
 
 namespace troupe {
@@ -44,7 +45,8 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
                                    "with a std::string first"));
     return;
   }
-  auto sender = what->sender;
+  auto* owed = voucher::in(*what);
+  auto sender = owed ? voucher::issuer(*owed) : what->sender;
   asker answer{*what};
   auto held = std::make_shared<held_parcel>(
       parcel{what->move_content_to_message(), {}, {}, std::move(answer)});
@@ -53,7 +55,7 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
     held->what.cause = by->name_outgoing();
     held->what.awaited = by->await_outlet();
   } else {
-    by = as_partition(sender); // by a timer
+    by = as_partition(sender); // by a timer, or by way of another actor
   }
   if (!by)
     return leave(std::move(held->what));

@@ -75,6 +75,15 @@ struct writing_bank {
                   self->persist(who, add(cents));
                   self->delayed_send(out, 10ms, who, add(cents));
                 },
+                [=](const std::string& who, bool) {
+                  self->persist(who, add(1));
+                  auto helper =
+                      self->spawn<caf::linked>([=](caf::event_based_actor* it) {
+                        return caf::behavior{
+                            [=](bool) { it->delegate(out, who, add(1)); }};
+                      });
+                  return self->delegate(helper, true);
+                },
                 [=](const std::string& who, const Total&) {
                   return total(self->state.money[who]);
                 }};
@@ -236,11 +245,15 @@ TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
   CHECK(ask(b.bank, 0, "alice") == 5);
 }
 
-TEST_CASE("outlet: so does what a timer sends", "[actor][durable][outlet]") {
+TEST_CASE("outlet: so does what a timer sends, or another actor hands on",
+          "[actor][durable][outlet]") {
   writing_bank b;
   auto owner = *b.bank.owner(0);
   b.all.slow_disk(owner, 300ms);
-  b.bank.tell(owner, std::string{"alice"}, 5);
+  if (GENERATE(false, true))
+    b.bank.tell(owner, std::string{"alice"}, 5);
+  else
+    b.bank.request(owner, std::string{"alice"}, true);
   b.all.run_for(100ms);
   CHECK(b.mail->on_their_way.empty());
   b.all.run_for(1s);
