@@ -211,7 +211,7 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   bool exits = content.size() == 1 && content.match_element<caf::exit_msg>(0);
   if (exits
       && content.get_as<caf::exit_msg>(0).reason == caf::exit_reason::kill)
-    awaited_responses_.clear(); // CAF would let even that wait for them
+    quit(caf::exit_reason::kill); // CAF would let it wait for awaited answers
   if (!exits && waits_to_begin())
     return invoke_message_result::skipped; // on_load and on_start come first
   if (!exits && must_wait())

@@ -171,3 +171,23 @@ TEST_CASE("testing: a crash ends a partition that awaits an answer",
   c.crash(0);
   CHECK(ended);
 }
+
+TEST_CASE("testing: a kill answers what waited for such an answer",
+          "[actor][testing]") {
+  testing::cluster c{1};
+  auto never = c.spawn_region(
+      "never", [](partition*) { return caf::behavior{[](int) {}}; },
+      {.partitions = 1, .roles = {"of nobody"}});
+  auto asks = c.spawn_region(
+      "asks",
+      [router = never.router(0)](partition* self) {
+        return caf::behavior{[=](const std::string& key, int what) {
+          auto promise = self->make_response_promise();
+          self->request(router, caf::infinite, key, what).await([promise] {});
+          caf::anon_send_exit(self, caf::exit_reason::kill);
+          return promise;
+        }};
+      },
+      {.partitions = 1});
+  CHECK(asks.request(0, "k", 1).code() == errc::handler_failed);
+}
