@@ -26,6 +26,8 @@ const node_core& member::start(const surroundings& in, node_config config,
                                           in.clock.now());
   auto& out = *core;
   std::lock_guard guard{mutex_};
+  for (auto id : linked_)
+    core->reachable(id);
   auto spawn = [&](auto how) {
     return system_.spawn<coordinator_actor, how()>(
         std::move(core), in.process, in.disk, *plane_, in.links, in.clock);
@@ -68,9 +70,19 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
 void member::on_connected(const link::identity& peer) {
   sessions_[peer.node] = peer.incarnation;
   events_->connected(peer.node);
+  {
+    std::lock_guard guard{mutex_};
+    linked_.insert(peer.node);
+  }
+  post(
+      [id = peer.node](coordinator_actor& self) { self.core().reachable(id); });
 }
 
 void member::on_disconnected(node_id peer) {
+  {
+    std::lock_guard guard{mutex_};
+    linked_.erase(peer);
+  }
   post([peer](coordinator_actor& self) { self.core().unreachable(peer); });
 }
 

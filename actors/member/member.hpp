@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -80,7 +81,8 @@ private:
   std::shared_ptr<data_plane> plane_;
   std::optional<keep::scribe> events_; // once it is started
   mutable std::mutex mutex_;
-  caf::actor coordinator_;                  // guarded by it
+  caf::actor coordinator_;   // guarded by it
+  std::set<node_id> linked_; // too: links may be there before the coordinator
   std::map<node_id, incarnation> sessions_; // the links' thread
 };
 

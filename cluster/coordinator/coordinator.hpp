@@ -98,6 +98,7 @@ public:
   named_keys::others other_keys(boot_time now, const shard_map& map) {
     return named_keys_.look(now, map);
   }
+  outage_set outages() const { return reports_.outages(); }
   /// The newest level of the map that the node's release reads.
   void reads(node_id node, std::uint32_t level) { reports_.reads(node, level); }
   /// A heartbeat of this node has come since this one leads.

@@ -10,16 +10,17 @@
 
 namespace troupe {
 
-// Of the nodes that may get a copy, those that suit the partition best are its
-// next owners: of them one in a zone with the fewest that `stay`, and of those
-// the one with the fewest copies. None: nobody.
+// Of the nodes that may get a copy from its owner, those that suit the
+// partition best are its next owners: of them one in a zone with the fewest
+// that `stay`, and of those the one with the fewest copies. None: nobody.
 static node_id emptiest(const keeper_places& places, partition_id p,
-                        const keeper_set& now, const std::vector<node_id>& stay,
-                        const std::map<node_id, std::size_t>& copies) {
+                        const assignment& a, const std::vector<node_id>& stay,
+                        const std::map<node_id, std::size_t>& copies,
+                        const outage_set& outages) {
   node_id least;
   std::tuple<fit, std::size_t, std::size_t> has{};
   for (auto& [id, count] : copies)
-    if (places.takes(id, now))
+    if (places.takes(id, *a.keepers) && !outages.contains({a.owner, id}))
       if (std::tuple next{places.fit_of(id, p), places.neighbours(id, stay),
                           count};
           !least || next < has) {
@@ -33,7 +34,8 @@ static node_id emptiest(const keeper_places& places, partition_id p,
 // one from the fullest, and suits the partition as well. None: there is none.
 static node_id spreader(const keeper_places& places, partition_id p,
                         const assignment& a,
-                        const std::map<node_id, std::size_t>& copies) {
+                        const std::map<node_id, std::size_t>& copies,
+                        const outage_set& outages) {
   auto& nodes = a.keepers->nodes;
   std::size_t most = 0;
   auto needed = fit::last;
@@ -44,22 +46,29 @@ static node_id spreader(const keeper_places& places, partition_id p,
       needed = std::min(needed, places.fit_of(id, p));
     }
   auto best =
-      most > 0 ? emptiest(places, p, *a.keepers, nodes, copies) : node_id{};
+      most > 0 ? emptiest(places, p, a, nodes, copies, outages) : node_id{};
   return best && places.neighbours(best, nodes) < most
                  && places.fit_of(best, p) <= needed
              ? best
              : node_id{};
 }
 
-// Of too many keepers: one that is not up, else one that suits the region or
-// the partition least, is in the fullest zone, and has the most copies.
-static node_id spare(const keeper_places& places, partition_id p,
+// Of too many keepers: one that is not up, or not for the owner; else one that
+// suits the region or the partition least, is in the fullest zone, and has the
+// most copies.
+static node_id spare(const keeper_places& places, partition_key key,
                      const assignment& a, const std::vector<node_id>& nodes,
-                     const std::map<node_id, std::size_t>& copies) {
+                     const std::map<node_id, std::size_t>& copies,
+                     const outage_set& outages) {
   return *std::ranges::max_element(nodes, {}, [&](node_id id) {
     auto count = copies.find(id);
-    return std::tuple{id != a.owner, !places.is_up(id), places.is_unsuited(id),
-                      places.unfitness(id, p, nodes),
+    bool is_out = outages.contains({a.owner, id})
+                  || outages.contains({a.owner, id, key.region});
+    return std::tuple{id != a.owner,
+                      !places.is_up(id),
+                      is_out,
+                      places.is_unsuited(id),
+                      places.unfitness(id, key.partition, nodes),
                       count == copies.end() ? ~std::size_t{0} : count->second};
   });
 }
@@ -81,7 +90,8 @@ static std::map<node_id, std::size_t> count_copies(const shard_map& map) {
 }
 
 // An owner with too few keepers that leaves out one which is up has waited for
-// its disk, and one that gives up its learner does not reach it.
+// its disk, and one that gives up its learner does not reach it. Others may,
+// if that is for want of a link.
 void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
                                     const shard_map& map) {
   for (auto& row : wishes.rows()) {
@@ -90,7 +100,9 @@ void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
     if (!a || !a->keepers || a->keepers->changed_at != next.changed_at)
       continue;
     auto look_at = [&](node_id id) {
-      if (auto* node = map.node(id); node && node->available() && !next.has(id))
+      if (auto* node = map.node(id);
+          node && node->available() && !next.has(id)
+          && !reports_.of(a->owner).outages.contains({a->owner, id}))
         slow_keepers_.left_out(now, id);
     };
     if (auto learner = a->keepers->learner; next.has(learner))
@@ -149,9 +161,11 @@ void coordinator::add_learners(builder& b) {
       auto* learner = b.map.node(a.keepers->learner);
       auto& nodes = a.keepers->nodes;
       auto last = std::count_if(nodes.begin(), nodes.end(), lasts);
-      // Without so many that are up answers wait.
+      // Without so many that are up, also for the owner, answers wait.
+      auto& outages = reports_.of(a.owner).outages;
       auto up = std::count_if(nodes.begin(), nodes.end(), [&](node_id x) {
-        return away_.down.count(x) == 0;
+        return away_.down.count(x) == 0
+               && !outages.contains({a.owner, x, region.id});
       });
       bool enough = static_cast<std::size_t>(last) >= region_settings::copies
                     && static_cast<std::size_t>(up) >= least;
@@ -167,19 +181,20 @@ void coordinator::add_learners(builder& b) {
       }
       auto next = *a.keepers;
       bool spreading = false;
-      if (copies.contains(heir) && places.takes(heir, next)) {
+      if (copies.contains(heir) && places.takes(heir, next)
+          && !outages.contains({a.owner, heir})) {
         next.learner = heir; // in place of any other, which may be slow
       } else if (!(learner && learner->available())) {
         next.learner = {}; // its owner may wait for it
         if (!enough) {
           auto stay = nodes;
           std::erase_if(stay, std::not_fn(lasts));
-          next.learner = emptiest(places, p, *a.keepers, stay, copies);
+          next.learner = emptiest(places, p, a, stay, copies, outages);
         } else if (spreads && a.stage == stage::running && !heir
                    && nodes.size() == region_settings::copies
                    && up == std::ssize(nodes) && last == up
                    && spread_.get({id, p}) < steps_max) {
-          next.learner = spreader(places, p, a, copies);
+          next.learner = spreader(places, p, a, copies, outages);
           spreading = bool{next.learner};
         }
         if (next.learner)
@@ -191,7 +206,7 @@ void coordinator::add_learners(builder& b) {
       // Who that is may be another once the partition has moved.
       if (next.nodes.size() > region_settings::copies && !next.has(heir)
           && a.stage == stage::running && next.has(a.owner)) {
-        auto one = spare(places, p, a, next.nodes, copies);
+        auto one = spare(places, {id, p}, a, next.nodes, copies, outages);
         std::erase(next.nodes, one);
         if (auto count = copies.find(one); count != copies.end())
           --count->second;

@@ -95,12 +95,12 @@ public:
                || expired(node, now - slow_grace_, its_lease));
   }
 
-private:
-  // Who has a long lease has long pauses between its heartbeats too.
+  /// Who has a long lease has long pauses between its heartbeats too.
   boot_time suspicion(boot_time its_lease) const {
     return std::max(suspicion_, its_lease / 5);
   }
 
+private:
   boot_time lease_; // with the margin
   boot_time crash_grace_;
   boot_time slow_grace_;

@@ -37,6 +37,7 @@ bool node_reports::heard(node_id from, log_index applied,
   last.remnants.clear();
   for (auto& one : facts.remnants())
     last.remnants[{region_id{one.region()}, one.partition()}] = one;
+  last.outages = from_proto(facts.outages());
   std::map<node_id, std::uint32_t> lingering;
   for (auto& [to, partitions] : facts.lingering())
     lingering[node_id{to}] = partitions;
@@ -92,6 +93,16 @@ auto node_reports::of(node_id node) const -> const report& {
   static const report none;
   auto i = by_node_.find(node);
   return i == by_node_.end() ? none : i->second;
+}
+
+outage_set node_reports::outages() const {
+  constexpr std::size_t outages_max = 32;
+  outage_set out;
+  for (auto& [node, said] : by_node_)
+    for (auto& one : said.outages)
+      if (out.size() < outages_max)
+        out.insert(one);
+  return out;
 }
 
 std::uint32_t node_reports::level_of(node_id node) const {

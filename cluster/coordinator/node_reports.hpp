@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <troupe/cluster/coordinator/facts_told.hpp>
+#include <troupe/cluster/coordinator/outages.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
 #include <troupe/proto/control.pb.h>
 
@@ -34,6 +35,7 @@ public:
     std::set<region_id> standbys;               // of what it keeps of these
     std::set<partition_key> loading;            // those that are not ready
     std::map<partition_key, proto::Remnant> remnants;
+    outage_set outages;
   };
   struct holder {
     node_id node;
@@ -61,6 +63,8 @@ public:
   const std::map<node_id, report>& by_node() const { return by_node_; }
   /// Of a node that has said nothing, an empty one.
   const report& of(node_id node) const;
+  /// Some of what all say, as much as people would read.
+  outage_set outages() const;
   /// Zero: the node has not said it.
   std::uint32_t level_of(node_id node) const;
 

@@ -95,6 +95,11 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   if (leads) {
     look_at_logs(now);
     other_keys_ = coordinator_.other_keys(now, map_);
+    outages_ = coordinator_.outages();
+  }
+  if (!leadership_.leader) { // then nobody says who is up
+    outages_.clear();
+    unlinked_.clear();
   }
   if (leads || !leadership_.leader)
     missed_.clear();
@@ -235,6 +240,7 @@ bool node_core::drain_raft(boot_time now) {
             other.set_region(region.value);
             other.set_node(id.value);
           }
+        to_proto(outages_, *reply.mutable_outages());
         if (e.to == config_.self)
           on(now, reply);
         else

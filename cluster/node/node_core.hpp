@@ -111,10 +111,16 @@ public:
   }
   /// Nodes whose programs name others, as the leader last said.
   const named_keys::others& other_keys() const { return other_keys_; }
+  /// The same of nodes that get nothing through to others.
+  const outage_set& outages() const { return outages_; }
   /// The session with a node ended: what was not acknowledged is lost. Streams
   /// over it are the caller's to end.
   void session_ended(boot_time now, node_id with);
-  void unreachable(node_id peer) { raft_.unreachable(peer); }
+  void reachable(node_id peer) { linked_.insert(peer); }
+  void unreachable(node_id peer) {
+    linked_.erase(peer);
+    raft_.unreachable(peer);
+  }
 
   // -- what became of effects -------------------------------------------------
 
@@ -269,6 +275,7 @@ private:
   void watch_handlers(boot_time now);
   void watch_lease(boot_time now);
   void watch_disks(boot_time now);
+  outage_set own_outages(boot_time now);
   void watch_stranded(boot_time now);
   void local_event(boot_time now, proto::Event event);
 
@@ -319,6 +326,9 @@ private:
   bool copies_ = false;
   named_keys::fingerprints keys_;
   named_keys::others other_keys_;
+  std::set<node_id> linked_;
+  std::map<node_id, boot_time> unlinked_; // though they are up; since when
+  outage_set outages_;
   std::size_t states_open_ = 0;
   std::size_t states_refused_ = 0;
   std::optional<departure> departure_;

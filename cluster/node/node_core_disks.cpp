@@ -48,6 +48,33 @@ void node_core::watch_disks(boot_time now) {
   });
 }
 
+// What has lasted: a node that has died is missed by the leader sooner, and a
+// disk that stalls is not worth a copy of all that it keeps.
+outage_set node_core::own_outages(boot_time now) {
+  constexpr boot_time without_link = std::chrono::seconds{2};
+  auto is_heard = [&](node_id id) {
+    return map_.is_up(id) && std::ranges::count(missed_, id) == 0;
+  };
+  outage_set out;
+  for (auto& [which, one] : blocked_)
+    if (one.last - one.since >= config_.settings.move_step
+        && is_heard(which.second))
+      out.insert({config_.self, which.second, which.first});
+  auto before = std::exchange(unlinked_, {});
+  if (linked_.empty()) // then nobody hears this either
+    return out;
+  for (auto& [id, node] : map_.nodes()) {
+    if (id == config_.self || linked_.contains(id) || !is_heard(id))
+      continue;
+    unlinked_[id] = before.try_emplace(id, now).first->second;
+    auto missed_after =
+        failure_detector{config_.settings}.suspicion(node.lease + node.margin);
+    if (now - unlinked_[id] >= std::max(without_link, 2 * missed_after))
+      out.insert({config_.self, id});
+  }
+  return out;
+}
+
 std::vector<partition_key> node_core::stranded(boot_time now,
                                                boot_time since) const {
   auto is_up = [&](node_id id) { return map_.is_up(id); };

@@ -201,6 +201,7 @@ void node_core::heartbeat(boot_time now) {
   beat.mutable_facts()->set_copies(copies_);
   for (auto& one : remnants_)
     *beat.mutable_facts()->add_remnants() = one;
+  to_proto(own_outages(now), *beat.mutable_facts()->mutable_outages());
   if (tells_any(beat.facts()))
     lease_.tells_news();
   beat.set_last(retired_);
@@ -281,6 +282,7 @@ void node_core::on(boot_time now, const proto::Echo& echo) {
     missed_.clear();
     for (auto id : echo.suspected())
       missed_.push_back(node_id{id});
+    outages_ = from_proto(echo.outages());
     other_keys_.clear();
     for (auto& one : echo.other_keys())
       other_keys_[region_id{one.region()}].push_back(node_id{one.node()});

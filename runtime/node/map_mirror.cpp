@@ -21,6 +21,7 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.joined = core.joined();
   next.cluster_id = core.map().cluster_id();
   next.other_keys = core.other_keys();
+  next.outages = core.outages();
   // Without a majority nobody says who is down.
   bool alone = !next.leadership.leader && now >= next.lease_end;
   auto self = core.config().self;
@@ -151,6 +152,13 @@ std::vector<std::string> map_mirror::voters_out_of_reach(node_id id) const {
   for (auto one : silent)
     out.push_back(name_of(one));
   return out;
+}
+
+std::string map_mirror::name_of(region_id id) const {
+  std::lock_guard guard{mutex_};
+  auto i = regions_.find(id);
+  return i == regions_.end() ? std::to_string(id.value)
+                             : i->second.settings.name;
 }
 
 std::string map_mirror::name_of(node_id id) const {

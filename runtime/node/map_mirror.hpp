@@ -33,6 +33,7 @@ public:
     std::string cluster_id;
     std::vector<node_id> suspected;
     named_keys::others other_keys;
+    outage_set outages;
 
     /// Since when no majority of the voters is heard. Zero: one is, or a leader
     /// is known whose first answer may be on its way.
@@ -65,6 +66,7 @@ public:
   std::optional<node_record> node(node_id id) const;
   std::optional<node_record> node(std::string_view name) const;
   std::string name_of(node_id id) const;
+  std::string name_of(region_id id) const;
   std::size_t voters_up_beside(node_id id) const;
   /// The names of the other voters without a connection to this one, `id`.
   std::vector<std::string> voters_out_of_reach(node_id id) const;

@@ -40,14 +40,30 @@ std::vector<http::problem> node::impl::own_problems() const {
                        + " has not ended a write for "
                        + seconds_of(boot_now() - since),
                    "see whether it works: " + data_});
+  auto waits = [&](const std::string& region, const std::string& owner,
+                   const std::string& keeper) {
+    out.push_back({true,
+                   "answers of region " + region + " on " + owner
+                       + " wait for the disk of " + keeper,
+                   "see whether that disk works and has room, and whether the "
+                   "two nodes reach each other"});
+  };
   for (auto& [region, id] : mirror_.blocked()) // of others the map tells
     if (auto keeper = mirror_.node(id);
         keeper && keeper->liveness == liveness::up)
+      waits(region, identity_.name, keeper->name);
+  auto outages = mirror_.state().outages;
+  for (auto& [from, to, region] : outages)
+    if (region && from != identity_.node)
+      waits(mirror_.name_of(region), mirror_.name_of(from),
+            mirror_.name_of(to));
+    else if (!region && (from < to || !outages.contains({to, from})))
       out.push_back({true,
-                     "answers of region " + region + " on " + identity_.name
-                         + " wait for the disk of " + keeper->name,
-                     "see whether that disk works and has room, and whether "
-                     "the two nodes reach each other"});
+                     mirror_.name_of(from) + " and " + mirror_.name_of(to)
+                         + " are up, but have no link: messages from one to "
+                           "the partitions of the other do not get there",
+                     "their logs say why; see whether each reaches the address "
+                     "that the other advertises"});
   // Links tell of it once a minute.
   if (auto last = foreign_dialled_.load();
       last != boot_time{0} && boot_now() - last < std::chrono::seconds{90})

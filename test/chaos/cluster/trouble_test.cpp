@@ -138,3 +138,28 @@ TEST_CASE(
   old.start();
   CHECK(eventually(seconds{20}, [&] { return old.ready(); }));
 }
+
+TEST_CASE("every node names two others that have no link", "[chaos][cluster]") {
+  cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
+  c.start();
+  auto* leader = c.leader();
+  REQUIRE(leader);
+  std::vector<std::string> others;
+  for (std::size_t i = 0; i < 3; ++i)
+    if (&c[i] != leader)
+      others.push_back(c[i].host());
+  auto all_say = [&](bool it) {
+    for (std::size_t i = 0; i < 3; ++i)
+      if (it
+          != (c[i].get("/v1/health").text.find("are up, but have no link")
+              != std::string::npos))
+        return false;
+    return true;
+  };
+  CHECK(all_say(false));
+  c.net().cut(others[0], others[1]);
+  c.net().cut(others[1], others[0]);
+  CHECK(eventually(seconds{30}, [&] { return all_say(true); }));
+  c.net().heal();
+  CHECK(eventually(seconds{30}, [&] { return all_say(false); }));
+}
