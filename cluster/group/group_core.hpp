@@ -102,8 +102,8 @@ public:
   /// Hands leadership over, if this member has it; none: to whom it sees fit.
   /// Ends in `wish_ended`.
   std::uint64_t transfer(boot_time now, member_id to);
-  /// All that is pending ends.
-  void stop();
+  /// All that is pending ends. `removed`: another member has said so.
+  void stop(group_code why = group_code::stopped);
 
   std::vector<group_effect> take(boot_time now);
   /// Nothing else is at hand: what was committed is told without an append to

@@ -45,13 +45,18 @@ std::uint64_t group_core::propose(boot_time now,
 
 std::uint64_t group_core::propose_own(boot_time now,
                                       proto::GroupMemberCommand what) {
+  what.mutable_limits()->set_voters_min(config_.settings.voters_min);
+  what.mutable_limits()->set_members_max(config_.settings.members_max);
   entry_origin from{config_.self.value, config_.boot, batches_.next_number()};
   return add_batch(
       now, std::make_shared<const std::string>(encode_entry(from, what)));
 }
 
 void group_core::propose_held() {
+  constexpr std::size_t window = 4u << 20; // a link drops what it cannot hold
   while (auto number = batches_.first_held()) {
+    if (leadership_.role != role::leader && batches_.bytes_sent() >= window)
+      return;
     auto got = raft_.propose({batches_.entry(number)}, number);
     if (got && got.index)
       batches_.placed(number, got.term, got.index);
@@ -76,8 +81,15 @@ void group_core::end_batches() {
   }
 }
 
-void group_core::stop() {
+void group_core::stop(group_code why) {
   left_ = true;
+  for (auto i = wishes_.begin(); i != wishes_.end();) {
+    auto& [number, x] = *i++;
+    if (why == group_code::removed && x.what.remove() == config_.self.value)
+      end_wish(number, group_code::none, config_.self);
+    else if (x.agreed)
+      end_wish(number, group_code::under_way, x.member);
+  }
   batches_.fail_all(group_code::stopped);
   end_batches();
   while (!reads_.empty())

@@ -21,6 +21,13 @@ std::uint64_t own_batches::first_held() const {
   return 0;
 }
 
+std::size_t own_batches::bytes_sent() const {
+  std::size_t out = 0;
+  for (auto& x : rows_)
+    out += x.at == stage::sent ? x.bytes : 0;
+  return out;
+}
+
 payload own_batches::entry(std::uint64_t number) const {
   return rows_[number - first_].entry;
 }

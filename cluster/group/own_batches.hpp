@@ -55,6 +55,8 @@ public:
 
   /// Of the entries that have no end yet.
   std::size_t bytes() const { return bytes_; }
+  /// Of those among them that have left, and have no place yet.
+  std::size_t bytes_sent() const;
 
 private:
   enum class stage : std::uint8_t { held, sent, placed, ended };

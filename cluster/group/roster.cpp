@@ -106,6 +106,10 @@ auto roster::add(const std::string& address, const std::string& uuid,
 auto roster::apply(const proto::GroupMemberCommand& command,
                    std::size_t voters_min, std::size_t members_max) -> outcome {
   using what = proto::GroupMemberCommand;
+  if (command.has_limits()) {
+    voters_min = command.limits().voters_min();
+    members_max = command.limits().members_max();
+  }
   if (command.what_case() == what::kAdd) {
     auto& x = command.add();
     return add(x.address(), x.uuid(), x.votes(), members_max);

@@ -58,7 +58,8 @@ public:
     group_code why = group_code::none;
     member_id id{};
   };
-  /// `voters_min`, `members_max`: as in group_settings.
+  /// `voters_min`, `members_max`: as in group_settings, for a command that
+  /// names none.
   outcome apply(const proto::GroupMemberCommand& command,
                 std::size_t voters_min, std::size_t members_max);
 

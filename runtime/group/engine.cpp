@@ -106,14 +106,20 @@ group_view engine::view() const {
 
 subscription engine::watch(watcher told) {
   auto out = std::make_shared<watcher>(std::move(told));
-  post([this, weak = std::weak_ptr<watcher>{out}](group_core&, boot_time) {
+  call begins = [this, weak = std::weak_ptr<watcher>{out}](group_core&,
+                                                           boot_time) {
     auto to = weak.lock();
     if (!to)
       return;
     std::erase_if(watchers_, [](auto& x) { return x.expired(); });
     watchers_.push_back(weak);
     (*to)(view().leader);
-  });
+  };
+  if (std::lock_guard guard{mutex_}; !begun_) { // the first work finds it
+    inbox_.calls.push_back(std::move(begins));
+    return out;
+  }
+  post(std::move(begins));
   return out;
 }
 
@@ -257,14 +263,12 @@ void engine::finish() {
   work();
   if (!std::exchange(at_work_, false))
     return;
-  core_->stop();
+  std::unique_lock guard{mutex_};
+  auto why = ended_.value_or(refusal{group_code::stopped, {}});
+  guard.unlock();
+  core_->stop(why.why);
   perform(boot_now());
-  std::optional<refusal> why;
-  {
-    std::lock_guard guard{mutex_};
-    why = ended_;
-  }
-  end_all(why ? *why : refusal{group_code::stopped, {}});
+  end_all(why);
   auto last = view();
   last.leader = {}; // it hears of none any more
   show(last);

@@ -8,6 +8,7 @@
 
 #include <troupe/proto/group.pb.h>
 #include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/log/segment.hpp>
 
 // Becoming a member.
 namespace troupe::raft {
@@ -42,6 +43,11 @@ std::optional<refusal> engine::start() {
   }
   if (auto flaw = find_flaw(options_.settings); !flaw.empty())
     return refusal{group_code::invalid, flaw};
+  if (auto bytes = options_.segment_bytes;
+      bytes % disk::sector_bytes != 0 || bytes < 8 * disk::sector_bytes)
+    return refusal{group_code::invalid,
+                   "segment_bytes is " + std::to_string(bytes)
+                       + ": make it a multiple of 512, and at least 4096"};
   std::vector<std::string> addresses = options_.join;
   for (auto& x : options_.members)
     addresses.push_back(x.address);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <exception>
 #include <functional>
 #include <future>
 #include <memory>
@@ -50,7 +51,8 @@ private:
 /// Threads: any, except `start` and `stop`: from one. Callbacks run on the
 ///          group's thread (with `machine_thread`, results and reads on the
 ///          machine's), must not block, and may call everything but `stop`
-///          and what returns a future to wait for it.
+///          and what returns a future to wait for it. A refusal that is known
+///          at once is told on the caller's thread, before the call returns.
 template <machine M>
 class group {
 public:
@@ -100,7 +102,8 @@ public:
 
   // -- reads ------------------------------------------------------------------
 
-  /// `f` reads the machine; `done` takes the outcome of what it returned.
+  /// `f` reads the machine; `done` takes the outcome of what it returned, or
+  /// `rejected` if it throws.
   template <class F, class Done>
   void read(read_mode how, F f, Done done) {
     using value = std::invoke_result_t<F&, const M&>;
@@ -108,7 +111,15 @@ public:
       waiting(F f, Done d) : f_(std::move(f)), done_(std::move(d)) {}
       void read(const machine_port& from) override {
         auto& m = static_cast<const typed_machine<M>&>(from).get();
-        done_(outcome<value>{f_(m)});
+        done_(attempt(m));
+      }
+      outcome<value> attempt(const M& m) try {
+        return outcome<value>{f_(m)};
+      } catch (const std::exception& e) {
+        return refusal{group_code::rejected, e.what()};
+      } catch (...) {
+        return refusal{group_code::rejected,
+                       "the read threw what is no std::exception"};
       }
       void fail(const refusal& why) override { done_(outcome<value>{why}); }
       F f_;
@@ -189,7 +200,8 @@ public:
     return engine_.find(address);
   }
 
-  /// `told` takes a leader_view: the present one at once, then every change.
+  /// `told` takes a leader_view: the present one at once, or at the start, then
+  /// every change.
   /// Without a leader: none is known; one that hears no majority of the voters
   /// for an election timeout says so too. Ends with the subscription.
   subscription watch_leader(std::function<void(const leader_view&)> told) {

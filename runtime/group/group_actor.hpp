@@ -60,6 +60,10 @@ public:
     };
   }
 
+  // A callback may be the last to hold this actor, on the group's thread, which
+  // cannot wait for its own end.
+  void on_exit() override { group_.reset(); }
+
   const char* name() const override { return "troupe.group"; }
 
 private:

@@ -18,7 +18,8 @@ namespace troupe::raft {
 /// asks those addresses to be let in; with `members` (the same list on each, in
 /// any order, with its own address in it) it is one of the founders; with
 /// neither it founds a group of its own. A directory that has been a member
-/// comes back as the same one, whatever is said here.
+/// comes back as the same one, whatever is said here. Others dial the address
+/// that it began with: to move one, remove it, and let a new one join.
 struct group_options {
   std::string data; // directory
   /// host:port; port 0: a free one. From a host that is a number, and not a
@@ -41,7 +42,8 @@ struct group_options {
   bool machine_thread = false;
 
   compression snapshots = compression::zlib;
-  std::uint64_t segment_bytes = 16u << 20; // of the log, a multiple of 512
+  /// Of the log: a multiple of 512, and at least 4096.
+  std::uint64_t segment_bytes = 16u << 20;
 
   /// Told once, on a thread of the group's, when the member has come to an end
   /// by itself: removed, or its disk failed. Empty: nobody is told.

@@ -33,8 +33,9 @@ using applied_result = std::variant<Result, rejected>;
 /// it changes anything; a want of memory ends the process instead. `freeze`
 /// gives a copy that no longer changes, in next to no time (see cow_map); its
 /// `save` runs on another thread, for as long as it takes. If it answers false
-/// or throws, there is no snapshot, and the next one is due by the policy.
-/// `restore` is given what `save` wrote, and makes a new machine the same.
+/// or one of them throws, there is no snapshot, and the next one is due by the
+/// policy. `restore` is given what `save` wrote, and makes a new machine the
+/// same.
 ///
 /// Threads: all but `save` and `restore` run on the group's thread, one at a
 ///          time, and should take less than a heartbeat: a leader that is in
@@ -96,7 +97,14 @@ public:
       }
       copy what;
     };
-    return std::make_unique<frozen>(machine_->freeze());
+    struct failed final : frozen_machine {
+      bool save(byte_sink&) const override { return false; }
+    };
+    try {
+      return std::make_unique<frozen>(machine_->freeze());
+    } catch (...) {
+      return std::make_unique<failed>();
+    }
   }
 
   std::unique_ptr<machine_port> make() const override {

@@ -1,4 +1,5 @@
 #include <array>
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -92,6 +93,85 @@ TEST_CASE("[ER-5] group: a late subscriber is told who leads",
   CHECK(now.address == g.address());
 }
 
+TEST_CASE("group: so is one that came before the start", "[actor][group]") {
+  scratch files;
+  std::atomic<bool> leads{false};
+  group<adder> g{options_at(files.path + "/m")};
+  auto subscribed = g.watch_leader([&](auto& now) { leads = now.here; });
+  REQUIRE_FALSE(g.start());
+  for (int i : {1, 2})
+    REQUIRE(g.propose(number(i)).get());
+  CHECK(leads);
+}
+
+TEST_CASE("group: a read that throws is an error, and a freeze that does is no "
+          "snapshot",
+          "[actor][group]") {
+  struct thawed : adder {
+    adder freeze() const { throw std::runtime_error{"too warm"}; }
+  };
+  scratch files;
+  auto options = options_at(files.path + "/m");
+  options.settings.snapshots = snapshot_policy::every_changes(2);
+  group<thawed> g{options};
+  REQUIRE_FALSE(g.start());
+  auto got =
+      g.read([](auto&) -> int { throw std::out_of_range{"no key"}; }).get();
+  REQUIRE_FALSE(got);
+  CHECK(got.error().why == group_code::rejected);
+  CHECK(got.error().detail == "no key");
+  for (int i = 1; i <= 5; ++i)
+    CHECK(g.propose(number(1)).get()->value() == i);
+}
+
+TEST_CASE("group: what was refused stays so under other limits",
+          "[actor][group]") {
+  scratch files;
+  auto options = options_at(files.path + "/m");
+  options.settings.members_max = 1;
+  {
+    group<adder> g{options};
+    REQUIRE_FALSE(g.start());
+    REQUIRE_FALSE(g.add("127.0.0.1:1", false).get());
+  }
+  options.settings.members_max = 0;
+  group<adder> g{options};
+  REQUIRE_FALSE(g.start());
+  for (int i : {1, 2})
+    REQUIRE(g.propose(number(i)).get());
+  CHECK(g.members().size() == 1);
+}
+
+TEST_CASE("group: a follower takes as much at once as its settings say",
+          "[actor][group]") {
+  scratch files;
+  auto options = options_at(files.path + "/m");
+  options.settings.election = 5s; // a busy machine is to cost no leader
+  options.settings.propose_timeout = options.settings.leader_wait = 60s;
+  group<adder> first{options};
+  REQUIRE_FALSE(first.start());
+  REQUIRE(first.propose(number(1)).get());
+  options.data = files.path + "/n";
+  options.join = {first.address()};
+  options.join_votes = false;
+  group<adder> second{options};
+  REQUIRE_FALSE(second.start());
+  auto large = number(1);
+  large.GetReflection()->MutableUnknownFields(&large)->AddLengthDelimited(
+      9, std::string(1'000'000, 'x'));
+  auto all = second
+                 .read([&](auto&) { // in one turn of its thread
+                   std::vector<std::future<outcome<Int64Value>>> out;
+                   for (int i = 0; i < 48; ++i)
+                     out.push_back(second.propose(large));
+                   return out;
+                 })
+                 .get();
+  REQUIRE(all);
+  for (auto& one : *all)
+    REQUIRE(one.get());
+}
+
 TEST_CASE("group: another program's directory, port and settings are refused",
           "[actor][group]") {
   scratch files;
@@ -122,6 +202,14 @@ TEST_CASE("group: another program's directory, port and settings are refused",
   SECTION("settings that make no sense") {
     auto options = options_at(files.path + "/n");
     options.settings.election = 1ms;
+    group<adder> second{options};
+    auto why = second.start();
+    REQUIRE(why);
+    CHECK(why->why == group_code::invalid);
+  }
+  SECTION("segments that no log can have") {
+    auto options = options_at(files.path + "/n");
+    options.segment_bytes = GENERATE(2048u, 1'000'000u);
     group<adder> second{options};
     auto why = second.start();
     REQUIRE(why);
@@ -183,6 +271,25 @@ TEST_CASE("group: as an actor it answers commands, and errors by their word",
     self->send_exit(actor, caf::exit_reason::user_shutdown);
   }
   g->stop();
+}
+
+TEST_CASE("group: an actor that alone has it ends while a command is under way",
+          "[actor][group]") {
+  scratch files;
+  auto options = options_at(files.path + "/m");
+  options.address = "127.0.0.1:1";
+  options.members = {{options.address}, {"127.0.0.1:2"}}; // so nobody leads
+  auto g = std::make_shared<group<adder>>(options);
+  REQUIRE_FALSE(g->start());
+  std::weak_ptr<group<adder>> seen = g;
+  {
+    caf::actor_system_config cfg;
+    caf::actor_system sys{cfg};
+    auto actor = sys.spawn<group_actor<adder>>(std::move(g));
+    caf::anon_send(actor, number(7));
+    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+  }
+  CHECK(seen.expired());
 }
 
 TEST_CASE("group: members with certificates, and who has none",

@@ -244,6 +244,18 @@ TEST_CASE("[HR-1] group: three voters and two that do not vote join a running "
   CHECK(x[other].propose(number(1)).get()->value() == 2);
 }
 
+TEST_CASE("group: a member that removes itself hears that it is done",
+          "[actor][group]") {
+  members x;
+  for (int i : {1, 2, 3})
+    x.start(i);
+  REQUIRE(x.all_list("1v 2v 3v"));
+  auto& who = x[GENERATE(false, true) ? x.leader() : x.follower()];
+  auto got = who.remove(who.self()).get();
+  INFO((got ? "" : got.error().text()));
+  CHECK(got);
+}
+
 TEST_CASE("group: changes of members that make no sense are refused, and say "
           "why",
           "[actor][group]") {
