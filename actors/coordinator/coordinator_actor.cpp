@@ -203,6 +203,9 @@ void coordinator_actor::host(hosted_region region) {
   if (settings.durable())
     plane_.has_durable();
   hosted_[settings.name] = std::move(region);
+  if (known && known->settings.durable() && core_->joined())
+    for (partition_id p = 0; p < known->partitions.size(); ++p)
+      want_standby({known->id, p}, known->partitions[p]);
   core_->announce(now(), std::move(settings), hosts);
 }
 
@@ -288,6 +291,10 @@ void coordinator_actor::keep_events(partition_key key, const assignment& now) {
                          {.least = map.keepers_min(*map.region(key.region))});
   let_speak(key);
   abandon_failed(key);
+  want_standby(key, now);
+}
+
+void coordinator_actor::want_standby(partition_key key, const assignment& now) {
   auto here = hosted_.find(region_name(key.region));
   if (here == hosted_.end() || !here->second.make
       || !here->second.context->standby || now.owner == core_->config().self)

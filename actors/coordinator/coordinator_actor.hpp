@@ -113,6 +113,7 @@ private:
   void keep_events(partition_key key, const assignment& now);
   void let_speak(partition_key key);
   void let_silent_speak();
+  void want_standby(partition_key key, const assignment& now);
   void abandon_failed(partition_key key);
   void wish_for_keepers();
   void look_at_remnants();

@@ -65,6 +65,7 @@ public:
       auto made = calls_.make(key);
       if (!made) {
         loading_.erase(key);
+        rest(key, now);
         continue;
       }
       all_.emplace(key, std::move(made));
@@ -105,12 +106,11 @@ public:
   /// It has thrown, and the next one may as well, after it has loaded all once
   /// more: that is made later each time. Nobody waits for it meanwhile.
   void failed(partition_key key, boot_time now) {
-    constexpr boot_time longest = std::chrono::minutes{1};
-    if (!has(key))
-      return;
-    auto rest = std::clamp(2 * failed_[key].rest, pause, longest);
-    calls_.end(key, take(key));
-    failed_[key] = {rest, now + rest};
+    if (auto found = all_.extract(key)) {
+      loaded(key);
+      calls_.end(key, found.mapped());
+      rest(key, now);
+    }
   }
 
   /// Ends all of them.
@@ -128,6 +128,12 @@ private:
     std::optional<boot_time> until; // none: another one was asked for
   };
 
+  void rest(partition_key key, boot_time now) {
+    constexpr boot_time longest = std::chrono::minutes{1};
+    auto& one = failed_[key];
+    one.rest = std::clamp(2 * one.rest, pause, longest);
+    one.until = now + one.rest;
+  }
   bool rests(partition_key key) const {
     auto one = failed_.find(key);
     return one != failed_.end() && one->second.until;

@@ -95,8 +95,9 @@ public:
   /// Called with the keys of this partition that the program of its node has
   /// named by `region::set_keys`: all of them before the first message, later
   /// what has changed. For work that exists without messages, such as devices
-  /// to poll. If it throws, it is called again a second later; messages are
-  /// handled meanwhile.
+  /// to poll. All come again after a move that was rolled back. If it throws,
+  /// it is called again a second later, and messages are handled meanwhile;
+  /// behind a `persist` it ends the actor, as a handler does.
   void on_keys(std::function<void(const key_changes&)> hook);
 
   // -- events -----------------------------------------------------------------
@@ -295,7 +296,7 @@ private:
   struct listening {
     std::function<void(const key_changes&)> hook;
     std::shared_ptr<const key_weights> known; // to the hook
-    bool told = false;                        // once, at least
+    bool told = false;                        // all, in this epoch
   };
   // What few partitions have, and the others while they begin or end.
   struct aside {
@@ -403,6 +404,7 @@ private:
   caf::error for_open(const ledger::request& what, const caf::error& why);
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
                      const caf::actor_control_block* source);
+  bool ends_by_policy() const;
   void hook_has_thrown(const char* hook);
   void answer_broken(const caf::error& why,
                      const caf::actor_control_block* source,

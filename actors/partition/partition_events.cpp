@@ -230,7 +230,7 @@ void partition::on_kept(const std::function<void()>& f) {
     f();
     commit();
   } catch (...) {
-    if (region_->on_exception == exception_policy::restart || must_end())
+    if (ends_by_policy() || must_end())
       throw;
     hook_has_thrown("when_kept");
   }

@@ -71,7 +71,15 @@ void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
   answer_broken(why, source, mid);
 }
 
-// The same in a hook.
+// Called there too. What a durable one could not record has changed nothing.
+bool partition::ends_by_policy() const {
+  return region_->on_exception == exception_policy::restart
+         && (!region_->durable
+             || code_of(error_of(std::current_exception()))
+                    == errc::handler_failed);
+}
+
+// As `answer_thrown`, in a hook.
 void partition::hook_has_thrown(const char* hook) {
   auto why = error_of(std::current_exception());
   tell_failure(hook, why);
@@ -214,6 +222,8 @@ void partition::on_go_on() {
   aside_->stopped = aside_->overdue = false;
   if (region_->durable)
     aside_->events->goes_on();
+  if (aside_->keys) // `before_stop` may have ended their work
+    aside_->keys->told = false;
   start_again();
   plane().report({partition_report::kind::started, key_, epoch_});
   look_at_keys();

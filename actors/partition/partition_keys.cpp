@@ -24,7 +24,9 @@ void partition::look_at_keys() {
   auto now =
       in->keys.listen(number(), in->partitions, caf::weak_actor_ptr{ctrl()});
   auto what = changes_of(*mine.known, *now);
-  if (what.empty() && mine.told)
+  if (!mine.told)
+    what.added = *now;
+  else if (what.empty())
     return;
   handling_scope scope{this};
   try {

@@ -168,7 +168,7 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
     bool over = handled >= most;
     if (!over && !mailbox().empty() && !(over = mine.is_over(handled)))
       continue;
-    if (handled > 0)
+    if (handled > 0 && phase_ != phase::fresh) // a standby would gather them
       set_receive_timeout();
     if (mailbox().try_block()) // from here on others may run it
       return caf::resumable::awaiting_message;
@@ -227,7 +227,7 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
     commit();
     begun_if_answered();
   } catch (...) {
-    if (region_->on_exception == exception_policy::restart || must_end())
+    if (ends_by_policy() || must_end())
       throw;
     answer_thrown(x, mid, nullptr);
     if (phase_ == phase::starting)
@@ -284,8 +284,7 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
       if (place() && !mid.is_request())
         places().answered(source, mid, false);
     } catch (...) {
-      if (must_end(source, mid)
-          || region_->on_exception == exception_policy::restart) {
+      if (must_end(source, mid) || ends_by_policy()) {
         plane.counters().processed.add(1);
         done_for(ours ? node_start{} : from, bytes);
         if (caf::strong_actor_ptr asker;

@@ -191,7 +191,7 @@ bool coordinator::add_source(builder& b, proto::PartitionRow& row,
 // Where a partition goes if not to a node where it came to nothing: to who
 // holds its state, for whom no way is needed, else as planned, else to the node
 // with the least of those that are not closed to it. None of them may suit it
-// less than the planned one, unless that is all there is.
+// less than the planned one, or lack its keys, unless that is all there is.
 node_id
 coordinator::elsewhere(const builder& b, const region_record& region,
                        const plan_under_way& plan, partition_key key,
@@ -201,7 +201,9 @@ coordinator::elsewhere(const builder& b, const region_record& region,
       reports_.holder_of(key, region.partitions[key.partition], planned);
   auto best = fit_of(region, key.partition, b.map.node(planned));
   auto suits = [&](const node_record& node) {
-    return fit_of(region, key.partition, &node) <= best;
+    return fit_of(region, key.partition, &node) <= best
+           && (named_keys_.names(node.id, region.id)
+               || !named_keys_.names(planned, region.id));
   };
   node_id worse;
   if (holder && !closed(holder))

@@ -146,7 +146,10 @@ TEST_CASE("durable: what is said behind an event that is undone is not said",
 TEST_CASE("durable: on a full disk events are refused, and the state is served",
           "[actor][durable]") {
   cluster c{1};
-  auto bank = c.spawn_region("bank", account, durable);
+  auto options = durable;
+  options.on_exception =
+      GENERATE(exception_policy::keep, exception_policy::restart);
+  auto bank = c.spawn_region("bank", account, options);
   c.settle();
   bank.ask<Total>(0, "alice", add(5));
   c.fill_disk(0);

@@ -282,10 +282,15 @@ TEST_CASE("durable: after a move that a full disk has stopped, on_start is "
           "[actor][durable][moves]") {
   cluster c{3};
   std::vector<troupe::epoch> starts;
+  key_weights polled;
   auto bank =
       c.spawn_region("bank",
                      [&](stateful_partition<accounts>* self) {
-                       self->before_stop([=] {
+                       self->on_keys([&](const key_changes& now) {
+                         polled.insert(now.added.begin(), now.added.end());
+                       });
+                       self->before_stop([&, self] {
+                         polled.clear();
                          auto too_large = add(1); // for what is reserved
                          too_large.set_blob(std::string(5000, 'x'));
                          self->persist("stops", too_large);
@@ -297,6 +302,8 @@ TEST_CASE("durable: after a move that a full disk has stopped, on_start is "
                        return account(self);
                      },
                      {.partitions = 1, .durability = durability::replicated});
+  for (std::size_t node = 0; node < c.size(); ++node)
+    bank.set_keys(node, {{"boiler", 1}});
   c.settle();
   c.run_for(2s);
   auto owner = *bank.owner(0);
@@ -310,4 +317,5 @@ TEST_CASE("durable: after a move that a full disk has stopped, on_start is "
   c.fill_disk(owner, false);
   c.run_for(5s);
   CHECK(starts == std::vector{first, bank.epoch(0)});
+  CHECK(polled.contains("boiler"));
 }

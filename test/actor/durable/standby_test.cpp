@@ -4,6 +4,8 @@
 #include <atomic>
 #include <memory>
 
+#include <caf/after.hpp>
+
 #include <troupe/actors/coordinator/standbys.hpp>
 
 using namespace troupe;
@@ -176,6 +178,69 @@ TEST_CASE("standby: one that has died is made again",
   c.crash(owner);
   c.settle();
   CHECK(ask(bank, (owner + 1) % 3, "alice") == 5);
+}
+
+TEST_CASE("standby: so is one whose constructor has thrown",
+          "[actor][durable][standby]") {
+  struct fussy : partition {
+    fussy(caf::actor_config& cfg, partition_context context, int* tries)
+        : partition(cfg, std::move(context)) {
+      if (!epoch() && ++*tries <= 2)
+        throw std::runtime_error{"not now"};
+    }
+    caf::behavior make_behavior() override {
+      return {[](const std::string&, int) {}};
+    }
+  };
+  int tries = 0;
+  cluster c{2};
+  auto one = ready;
+  one.partitions = 1;
+  c.spawn_region<fussy>("fussy", one, &tries);
+  c.settle();
+  c.run_for(10s);
+  CHECK(tries == 3);
+}
+
+TEST_CASE("standby: a region that is spawned late has them for what its node "
+          "keeps already",
+          "[actor][durable][standby]") {
+  cluster c{3};
+  auto without = ready;
+  without.standby = false;
+  auto bank = c.spawn_region("bank", counted_account, without);
+  bank.ask<Total>(0, "alice", add(5));
+  c.settle();
+  c.run_for(2s);
+  events_applied = 0;
+  c.spawn_region("bank", counted_account, ready);
+  c.run_for(2s);
+  CHECK(events_applied == 2);
+}
+
+TEST_CASE("standby: timeouts of its behavior do not pile up",
+          "[actor][durable][standby]") {
+  cluster c{2};
+  std::size_t waiting = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](partition* self) {
+        self->on_event([&, self](const std::string&, const Add&) {
+          waiting = std::max(
+              waiting, self->get_normal_queue().cache().total_task_size());
+        });
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+                               self->persist(who, what);
+                             },
+                             caf::after(100ms) >> [] {}};
+      },
+      ready);
+  c.run_for(3s);
+  for (int i = 0; i < 30; ++i) {
+    REQUIRE(bank.request(0, "alice", add(1)).ok());
+    c.run_for(300ms);
+  }
+  CHECK(waiting <= 1);
 }
 
 TEST_CASE("standby: one that has more to apply than to load is made anew",

@@ -167,6 +167,27 @@ TEST_CASE("keys: none rests on a node whose program has named none yet",
   CHECK(x.owned_by(2) > 0);
 }
 
+TEST_CASE(
+    "keys: nor if that node keeps a durable partition whose owner is lost",
+    "[actor][testing]") {
+  auto at_work = std::make_shared<workers>();
+  cluster c{5};
+  auto polls = c.spawn_region<poller>(
+      "poll", {.partitions = 64, .durability = durability::replicated},
+      at_work);
+  for (std::size_t node = 0; node < c.size(); ++node)
+    polls.set_keys(node, numbered(0, 500));
+  c.settle();
+  c.crash(0);
+  c.run_for(5s);
+  c.start(0); // with its copies, and without keys
+  c.run_for(20s);
+  REQUIRE(at_work->size() == 500);
+  c.crash(GENERATE(1u, 2u, 3u));
+  c.run_for(30s);
+  CHECK(at_work->size() == 500);
+}
+
 TEST_CASE("keys: a few of them are spread as evenly as many",
           "[actor][testing]") {
   polled x{3, 64};
