@@ -2,6 +2,7 @@
 // of them.
 #include <troupe/cluster/coordinator/coordinator.hpp>
 
+#include <troupe/cluster/feed/reader_region.hpp>
 #include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
@@ -43,6 +44,20 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
     return {errc::invalid_setting,
             "a durable region cannot keep running without its cluster",
             "an owner that is cut off would answer from an old state"};
+  // A partition would get the messages of several, out of their order, and take
+  // the earlier ones for done.
+  if (auto* region = map.region(what.region());
+      region && what.partitions() % region->settings.partitions != 0)
+    for (auto& [id, other] : map.regions())
+      if (auto reads = feed::reader_region::from(other.settings.name);
+          reads && reads->region == what.region())
+        return {errc::conflict,
+                "region '" + what.region()
+                    + "' has a feed, whose messages would be skipped",
+                "a multiple of its "
+                    + std::to_string(region->settings.partitions)
+                    + " partitions is possible; for another number, feed a "
+                      "region with another name"};
   if (what.overrun() > static_cast<std::uint32_t>(overrun_policy::exit))
     return {errc::invalid_setting,
             "there is no overrun policy " + std::to_string(what.overrun()),

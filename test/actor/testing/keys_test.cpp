@@ -147,6 +147,20 @@ TEST_CASE("keys: each has a partition again when there are more or fewer",
   }
 }
 
+TEST_CASE("a region with a feed keeps its number of partitions",
+          "[actor][testing]") {
+  polled x{1, 4};
+  x.c.spawn_region<poller>("poll.feed.ORDERS", {.partitions = 1}, x.at_work);
+  x.c.settle();
+  proto::CommandRequest what;
+  auto& change = *what.mutable_map()->mutable_configure_region();
+  change.set_region("poll");
+  change.set_partitions(2);
+  change.set_force(true);
+  CHECK_THROWS_WITH(field<inside>(x.c)->command(what, "fewer partitions"),
+                    Catch::Contains("has a feed"));
+}
+
 TEST_CASE("keys: none rests on a node whose program has named none yet",
           "[actor][testing]") {
   polled x{3, 16};
