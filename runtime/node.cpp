@@ -74,6 +74,7 @@ void node::subscribe(const caf::actor& who) {
 }
 
 bool node::hosts(const std::string& region) const {
+  std::lock_guard guard{impl_->regions_mutex_};
   auto& all = impl_->regions_;
   auto found = all.find(region);
   return found != all.end() && found->second.hosts;
@@ -132,35 +133,36 @@ node::impl::~impl() {
   member_.reset();
 }
 
+failure node::impl::check_region(const hosted_region& region) const {
+  auto invalid = [](std::string detail, std::string hint) {
+    return failure{errc::invalid_setting, std::move(detail), std::move(hint)};
+  };
+  auto& settings = region.settings;
+  if (settings.partitions < 1 || settings.partitions > partitions_max)
+    return invalid(std::to_string(settings.partitions) + " partitions",
+                   "it takes 1 to " + std::to_string(partitions_max));
+  if (region.only && !options_.join.empty())
+    return invalid("it runs one partition alone, and the node joins a cluster",
+                   "leave out `only` or `join`");
+  if (settings.durable() && settings.keep_running)
+    return invalid("it cannot be durable and keep_running",
+                   "without its cluster it could not keep what it says: "
+                   "choose one of the two");
+  if (strategies_.count(settings.strategy) != 0)
+    return {};
+  auto& values = settings.strategy_options;
+  auto made = make_strategy(settings.strategy, {values.begin(), values.end()});
+  if (auto* why = std::get_if<placement_refusal>(&made))
+    return invalid(why->text, "name a strategy that all nodes have");
+  return {};
+}
+
 failure node::impl::check_regions() const {
-  for (auto& [name, region] : regions_) {
-    auto invalid = [&, name = name](std::string detail, std::string hint) {
-      return failure{errc::invalid_setting,
-                     "region '" + name + "': " + std::move(detail),
-                     std::move(hint)};
-    };
-    auto& settings = region.settings;
-    if (settings.partitions < 1 || settings.partitions > partitions_max)
-      return invalid(std::to_string(settings.partitions) + " partitions",
-                     "it takes 1 to " + std::to_string(partitions_max));
-    if (auto& flaw = flaws_.at(name))
-      return invalid(flaw.detail, flaw.hint);
-    if (region.only && !options_.join.empty())
-      return invalid(
-          "it runs one partition alone, and the node joins a cluster",
-          "leave out `only` or `join`");
-    if (settings.durable() && settings.keep_running)
-      return invalid("it cannot be durable and keep_running",
-                     "without its cluster it could not keep what it says: "
-                     "choose one of the two");
-    if (strategies_.count(settings.strategy) != 0)
-      continue;
-    auto& values = settings.strategy_options;
-    auto made =
-        make_strategy(settings.strategy, {values.begin(), values.end()});
-    if (auto* why = std::get_if<placement_refusal>(&made))
-      return invalid(why->text, "name a strategy that all nodes have");
-  }
+  std::lock_guard guard{regions_mutex_};
+  for (auto& [name, region] : regions_)
+    if (auto why = flaws_.at(name) ? flaws_.at(name) : check_region(region))
+      return {errc::invalid_setting, "region '" + name + "': " + why.detail,
+              why.hint};
   return {};
 }
 
@@ -174,6 +176,19 @@ region node::impl::host(const std::string& name, region_options options,
   region.standby = options.standby;
   if (options.only && !flaw)
     region.only = options.only->number();
+  auto partitions = std::clamp(options.partitions, 1u, partitions_max);
+  std::unique_lock guard{regions_mutex_};
+  if (auto known = regions_.find(name);
+      !region.hosts && known != regions_.end() && known->second.hosts)
+    return {name, member_->plane().region(name, partitions).router};
+  bool is_late = phase_ != phase::made; // else `start` checks it
+  if (is_late && !flaw && region.hosts)
+    flaw = check_region(region);
+  if (is_late && flaw) {
+    guard.unlock();
+    refuse_region(name, flaw);
+    return {name, member_->plane().region(name, partitions).router};
+  }
   if (region.hosts)
     failures_.expect(name);
   if (region.hosts && options.blocking_threads > 0)
@@ -181,15 +196,9 @@ region node::impl::host(const std::string& name, region_options options,
                          .emplace_back(std::make_unique<blocking_pool>(
                              *system_, options.blocking_threads))
                          .get();
-  regions_[name] = region; // as asked for: `start` checks it
+  regions_[name] = region; // as asked for
   flaws_[name] = flaw;
-  region.settings.partitions =
-      std::clamp(options.partitions, 1u, partitions_max);
-  if (flaw && phase_ != phase::made) {
-    refuse_region(name, flaw);
-    return {name,
-            member_->plane().region(name, region.settings.partitions).router};
-  }
+  region.settings.partitions = partitions;
   if (temporary_ && region.hosts && region.settings.durable())
     logger().error(
         "region '{}' is durable, but what it keeps here is deleted when "

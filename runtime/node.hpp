@@ -59,7 +59,8 @@ public:
   /// This program has called `spawn_region` with that name.
   bool hosts(const std::string& region) const;
 
-  /// Sends to a region that other nodes host, with the same options.
+  /// Sends to a region that other nodes host, with the same options. Of one
+  /// that this node hosts it is the same as `spawn_region` returned.
   region proxy_region(const std::string& name, region_options options = {});
 
   /// A strategy of the user's own, for regions that name it. Every node has to

@@ -297,7 +297,8 @@ void coordinator_actor::keep_events(partition_key key, const assignment& now) {
 void coordinator_actor::want_standby(partition_key key, const assignment& now) {
   auto here = hosted_.find(region_name(key.region));
   if (here == hosted_.end() || !here->second.make
-      || !here->second.context->standby || now.owner == core_->config().self)
+      || !here->second.context->durable || !here->second.context->standby
+      || now.owner == core_->config().self)
     return;
   core_->stands_by(key.region);
   if (now.stage == stage::running)
@@ -417,6 +418,16 @@ void coordinator_actor::start(const start_actor& x) {
   auto i = hosted_.find(name);
   if (i == hosted_.end() || !i->second.make)
     return core_->actor_unknown(now(), x.key, x.epoch);
+  // Spawned after the start, it is refused when the node may have partitions.
+  if (i->second.context->durable
+      != core_->map().region(x.key.region)->settings.durable()) {
+    plane_.listener().handler_failed({name, x.key.partition, x.epoch,
+                                      "the start",
+                                      "this program spawns the region with "
+                                      "another durability than the cluster has",
+                                      true});
+    return core_->actor_unknown(now(), x.key, x.epoch);
+  }
   caf::actor actor;
   std::string why = "the region's factory made no actor";
   try {

@@ -96,9 +96,10 @@ public:
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
   std::optional<member> member_;
+  coordinator::strategies strategies_;
+  mutable std::mutex regions_mutex_; // guards the next three
   // Of regions whose handlers block.
   std::vector<std::unique_ptr<blocking_pool>> pools_;
-  coordinator::strategies strategies_;
   std::map<std::string, hosted_region> regions_; // as told before `start`
   std::map<std::string, failure> flaws_;         // of their options
   map_mirror mirror_;
@@ -154,6 +155,7 @@ public:
   file_watch files_{std::chrono::seconds{5}}; // last: it looks at the others
 
 private:
+  failure check_region(const hosted_region& region) const;
   failure check_regions() const;
   void refuse_region(const std::string& name, const failure& why);
   void expect_reloads();

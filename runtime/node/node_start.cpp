@@ -79,9 +79,11 @@ failure node::impl::open_directory() {
   disk::when_out_of_descriptors(warn_of_no_descriptors);
   boot_id_ = random_number();
   data_ = options_.data;
+  std::unique_lock guard{regions_mutex_};
   bool keeps = std::any_of(regions_.begin(), regions_.end(), [](auto& kv) {
     return kv.second.hosts && kv.second.settings.durable();
   });
+  guard.unlock();
   // With another directory it would replace itself, and lose what it keeps.
   constexpr auto usual = "troupe-data";
   keeps = keeps
@@ -366,6 +368,7 @@ failure node::impl::open_core() {
         c.is_member(m.node, to_text(m.uuid.bytes), m.address);
       c.relink();
     });
+  std::lock_guard guard{regions_mutex_};
   for (auto& [name, region] : regions_)
     member_->host(region);
   return {};

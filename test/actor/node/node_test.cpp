@@ -278,6 +278,92 @@ TEST_CASE("node: [R-15] other settings of a region stop the newcomer, which "
   CHECK(why.detail.find("64") != std::string::npos);
 }
 
+TEST_CASE("node: a proxy of a region that it hosts leaves it the host",
+          "[actor][node]") {
+  node n;
+  n.spawn_region("r", doubler);
+  auto same = n.proxy_region("r");
+  REQUIRE(n.hosts("r"));
+  REQUIRE_FALSE(n.start());
+  CHECK(ask(n, same, std::string{"k"}, 21) == 42);
+}
+
+TEST_CASE("node: options that a start refuses are refused after it too",
+          "[actor][node]") {
+  node n;
+  REQUIRE_FALSE(n.start());
+  const region_options right{.partitions = 1};
+  auto wrong = right;
+  SECTION("no partitions") {
+    wrong.partitions = 0;
+  }
+  SECTION("an unknown strategy") {
+    wrong.strategy = "evenn";
+  }
+  SECTION("durable without a lease") {
+    wrong.durability = durability::replicated;
+    wrong.keep_running = true;
+  }
+  n.spawn_region("r", doubler, wrong);
+  REQUIRE_FALSE(n.hosts("r"));
+  CHECK(ask(n, n.spawn_region("r", doubler, right), std::string{"k"}, 21)
+        == 42);
+}
+
+TEST_CASE("node: regions are spawned from several threads", "[actor][node]") {
+  node n;
+  auto spawn = [&](const std::string& prefix) {
+    for (int i = 0; i < 20; ++i)
+      n.spawn_region(prefix + std::to_string(i), doubler, {.partitions = 1});
+  };
+  {
+    std::jthread a{spawn, "a"}, b{spawn, "b"};
+    REQUIRE_FALSE(n.start());
+  }
+  for (int i = 0; i < 20; ++i)
+    for (std::string prefix : {"a", "b"})
+      CHECK(ask(n, n.proxy_region(prefix + std::to_string(i)), prefix, 21)
+            == 42);
+}
+
+TEST_CASE("node: a durable partition never runs as one that is not",
+          "[actor][node]") {
+  test::directory disk;
+  auto options = named("a");
+  options.data = disk / "a";
+  options.http = "127.0.0.1:0";
+  region_options kept{.partitions = 1, .durability = durability::replicated};
+  node first{options};
+  auto r = first.spawn_region("r", doubler, kept);
+  REQUIRE_FALSE(first.start());
+  REQUIRE(ask(first, r, std::string{"k"}, 21) == 42);
+  options.name = "b";
+  options.data = disk / "b";
+  options.join = {first.address()};
+  {
+    node right{options};
+    right.spawn_region("r", doubler, kept);
+    REQUIRE_FALSE(right.start());
+    REQUIRE(test::eventually([&] { // among its hosts
+      return test::ask_http(first, "GET", "/v1/regions/r").body.find("\"b\"")
+             != std::string::npos;
+    }));
+    right.stop(node::stop_kind::restart);
+  }
+  std::atomic<int> made{0};
+  node wrong{options};
+  REQUIRE_FALSE(wrong.start());
+  wrong.spawn_region("r",
+                     [&](partition* self) {
+                       ++made;
+                       return doubler(self);
+                     },
+                     {.partitions = 1});
+  REQUIRE(wrong.wait().why); // and its program goes on
+  first.stop();
+  CHECK(made == 0);
+}
+
 TEST_CASE("node: subscribers get the cluster's events without gaps",
           "[actor][node]") {
   node n;
