@@ -68,6 +68,8 @@ std::string find_flaw(const election_settings& x) {
     return "tick must be above 0 and not above heartbeat";
   if (x.election < 2 * x.heartbeat || x.election < 4 * x.tick)
     return "election must be at least twice the heartbeat and 4 ticks";
+  if (x.election / x.tick > 1 << 20)
+    return "election must be at most a million ticks";
   if (x.members_min == 0)
     return "members_min must be at least 1";
   if (x.members_max != 0 && x.members_max < x.members_min)
@@ -106,6 +108,8 @@ void elector::receive(member_id from, std::string_view bytes) {
 }
 
 answer elector::add(member_id who) {
+  if (!who)
+    return {code::change_invalid};
   auto now = members();
   if (std::binary_search(now.begin(), now.end(), who))
     return {};
@@ -113,6 +117,11 @@ answer elector::add(member_id who) {
 }
 
 answer elector::remove(member_id who) {
+  if (!who)
+    return {code::change_invalid};
+  // Nobody would be elected, and only a leader adds members.
+  if (who == leadership().leader && members().size() <= cfg_.members_min)
+    return {code::too_few_voters};
   return core_.change({{{change_op::remove, who}}, transition::automatic});
 }
 

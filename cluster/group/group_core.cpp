@@ -120,6 +120,8 @@ void group_core::drain(boot_time now) {
       batches_.hold(x.id);
     else if (why != code::outcome_unknown) // that one may still come
       batches_.fail(x.id, from_core(why));
+    else
+      batches_.unanswered(x.id);
   }
   if (out.confirmed_round)
     lease_.confirmed(*out.confirmed_round);

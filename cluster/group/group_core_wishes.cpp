@@ -85,10 +85,11 @@ void group_core::stop(group_code why) {
   left_ = true;
   for (auto i = wishes_.begin(); i != wishes_.end();) {
     auto& [number, x] = *i++;
-    if (why == group_code::removed && x.what.remove() == config_.self.value)
-      end_wish(number, group_code::none, config_.self);
-    else if (x.agreed)
-      end_wish(number, group_code::under_way, x.member);
+    bool done =
+        why == group_code::removed && x.what.remove() == config_.self.value;
+    if (x.agreed)
+      end_wish(number, done ? group_code::none : group_code::under_way,
+               x.member);
   }
   batches_.fail_all(group_code::stopped);
   end_batches();

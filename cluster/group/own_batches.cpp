@@ -24,7 +24,7 @@ std::uint64_t own_batches::first_held() const {
 std::size_t own_batches::bytes_sent() const {
   std::size_t out = 0;
   for (auto& x : rows_)
-    out += x.at == stage::sent ? x.bytes : 0;
+    out += x.at == stage::sent && !x.unanswered ? x.bytes : 0;
   return out;
 }
 
@@ -55,6 +55,11 @@ void own_batches::sent(std::uint64_t number, term in) {
     x->at = stage::sent;
     x->term = in;
   }
+}
+
+void own_batches::unanswered(std::uint64_t number) {
+  if (auto* x = find(number))
+    x->unanswered = true;
 }
 
 void own_batches::placed(std::uint64_t number, term in, log_index at) {

@@ -34,6 +34,8 @@ public:
 
   /// Handed to the core in this term; it may be anywhere from now on.
   void sent(std::uint64_t number, term in);
+  /// Its place will not be told any more.
+  void unanswered(std::uint64_t number);
   /// Its place in the log.
   void placed(std::uint64_t number, term in, log_index at);
   /// Certainly nowhere: to be proposed again.
@@ -55,7 +57,7 @@ public:
 
   /// Of the entries that have no end yet.
   std::size_t bytes() const { return bytes_; }
-  /// Of those among them that have left, and have no place yet.
+  /// Of those among them that have left, and whose place is still to be told.
   std::size_t bytes_sent() const;
 
 private:
@@ -68,6 +70,7 @@ private:
     stage at = stage::held;
     raft::term term{};
     log_index index{};
+    bool unanswered = false;
   };
 
   row* find(std::uint64_t number);

@@ -102,6 +102,8 @@ election::open_record(std::optional<std::string>& record) {
 }
 
 std::optional<refusal> election::start() {
+  if (core_)
+    return refusal{group_code::stopped, "a member starts once"};
   if (auto why = flaw_of(options_))
     return why;
   std::optional<std::string> record;

@@ -46,8 +46,9 @@ struct election_options {
 ///
 /// Errors:  a record that cannot be read or written ends it, being removed too;
 ///          see `failure`. Who has ended, or was stopped, knows no leader.
-/// Threads: any; `start` and `stop` from one. Subscribers are called on the
-///          election's thread and must not block; nor may they call `add`,
+/// Threads: any; `start` and `stop` from one. Subscribers, `send` and `on_end`
+///          are called on the election's thread and must neither block nor
+///          throw; nor may they call `add`,
 ///          `remove`, `transfer` or `stop`.
 class election {
 public:

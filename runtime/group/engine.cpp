@@ -115,11 +115,13 @@ subscription engine::watch(watcher told) {
     watchers_.push_back(weak);
     (*to)(view().leader);
   };
-  if (std::lock_guard guard{mutex_}; !begun_) { // the first work finds it
+  if (std::lock_guard guard{mutex_};
+      !begun_ && !stopping_) { // the first work finds it
     inbox_.calls.push_back(std::move(begins));
     return out;
   }
-  post(std::move(begins));
+  if (put([&](inbox& in) { in.calls.push_back(std::move(begins)); }))
+    (*out)({}); // it has ended, and hears of no leader
   return out;
 }
 

@@ -50,9 +50,10 @@ private:
 /// Errors:  see group_code: each says whether anything was done.
 /// Threads: any, except `start` and `stop`: from one. Callbacks run on the
 ///          group's thread (with `machine_thread`, results and reads on the
-///          machine's), must not block, and may call everything but `stop`
-///          and what returns a future to wait for it. A refusal that is known
-///          at once is told on the caller's thread, before the call returns.
+///          machine's), must neither block nor throw, and may call everything
+///          but `stop` and what returns a future to wait for it. A refusal that
+///          is known at once is told on the caller's thread, before the call
+///          returns.
 template <machine M>
 class group {
 public:

@@ -41,27 +41,33 @@ public:
         [](group_task& x) { x.run(); },
         [this](const command& what) -> caf::result<value> {
           auto answer = this->template make_response_promise<value>();
-          caf::actor self{this};
-          group_->propose(what, [self, answer](outcome<value> x) {
-            // A promise belongs to its actor's thread.
+          // A promise belongs to its actor's thread. And the group's thread
+          // keeps nothing that holds this actor: it could not wait for its own
+          // end.
+          auto held = std::make_shared<std::pair<caf::actor, decltype(answer)>>(
+              this, answer);
+          group_->propose(what, [this, held](outcome<value> x) mutable {
             auto box = std::make_shared<outcome<value>>(std::move(x));
-            caf::anon_send(self, group_task{[answer, box]() mutable {
-                             if (*box)
-                               answer.deliver(std::move(**box));
-                             else
-                               answer.deliver(caf::make_error(
-                                   caf::sec::runtime_error,
-                                   std::string{to_string(box->error().why)},
-                                   box->error().text()));
-                           }});
+            auto task =
+                caf::make_message(group_task{[held = std::move(held), box] {
+                  if (*box)
+                    held->second.deliver(std::move(**box));
+                  else
+                    held->second.deliver(caf::make_error(
+                        caf::sec::runtime_error,
+                        std::string{to_string(box->error().why)},
+                        box->error().text()));
+                }});
+            enqueue(caf::make_mailbox_element(nullptr, caf::make_message_id(),
+                                              {}, std::move(task)),
+                    nullptr);
           });
           return answer;
         },
     };
   }
 
-  // A callback may be the last to hold this actor, on the group's thread, which
-  // cannot wait for its own end.
+  // What is sent to it from now on ends on the sender's thread.
   void on_exit() override { group_.reset(); }
 
   const char* name() const override { return "troupe.group"; }

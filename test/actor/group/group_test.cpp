@@ -10,6 +10,7 @@
 #include <test/actor/key_files.hpp>
 #include <test/catch.hpp>
 
+#include <troupe/runtime/group/election.hpp>
 #include <troupe/runtime/group/group_actor.hpp>
 
 #include "adder.hpp"
@@ -102,6 +103,10 @@ TEST_CASE("group: so is one that came before the start", "[actor][group]") {
   for (int i : {1, 2})
     REQUIRE(g.propose(number(i)).get());
   CHECK(leads);
+  g.stop();
+  bool told = false;
+  auto late = g.watch_leader([&](auto& now) { told = !now.leader; });
+  CHECK(told);
 }
 
 TEST_CASE("group: a read that throws is an error, and a freeze that does is no "
@@ -248,6 +253,16 @@ TEST_CASE("group: one that was stopped, or has started, does not start",
   }
 }
 
+TEST_CASE("election: a member starts once", "[actor][group]") {
+  election_options options;
+  options.self = member_id{1};
+  options.members = {options.self};
+  options.send = [](member_id, std::string_view) {};
+  election one{options};
+  REQUIRE_FALSE(one.start());
+  CHECK(one.start());
+}
+
 TEST_CASE("group: as an actor it answers commands, and errors by their word",
           "[actor][group]") {
   scratch files;
@@ -287,7 +302,8 @@ TEST_CASE("group: an actor that alone has it ends while a command is under way",
     caf::actor_system sys{cfg};
     auto actor = sys.spawn<group_actor<adder>>(std::move(g));
     caf::anon_send(actor, number(7));
-    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+    if (GENERATE(true, false)) // or its last handle goes
+      caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
   }
   CHECK(seen.expired());
 }

@@ -228,6 +228,18 @@ TEST_CASE("[ER-4] election: members come and go through the leader",
   }
 }
 
+TEST_CASE("election: no change is made after which nobody could go on",
+          "[unit][group]") {
+  electorate x{3, 3, at_least(3)};
+  x.run(120);
+  auto leader = x.leader();
+  REQUIRE(leader);
+  CHECK(x[leader].remove(leader).why == code::too_few_voters);
+  CHECK(x[leader].add({}).why == code::change_invalid);
+  CHECK(x[leader].remove({}).why == code::change_invalid);
+  CHECK(find_flaw({.tick = 1ms, .election = 20min}) != "");
+}
+
 TEST_CASE("[ER-5] election: losing the leader is told too", "[unit][group]") {
   electorate x{5, 3};
   x.run(120);
