@@ -1,6 +1,7 @@
 #include <troupe/nats/client.hpp>
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include <troupe/actors/feed/feed_reader.hpp>
@@ -31,7 +32,14 @@ client::~client() {
 }
 
 client::client(client&&) noexcept = default;
-client& client::operator=(client&&) noexcept = default;
+
+client& client::operator=(client&& other) noexcept {
+  client next{std::move(other)}; // ends with what this one had
+  std::swap(options_, next.options_);
+  std::swap(connection_, next.connection_);
+  std::swap(publishers_, next.publishers_);
+  return *this;
+}
 
 static failure check(const feed_options& what) {
   auto invalid = [](std::string detail, std::string hint) {
@@ -152,6 +160,8 @@ failure client::feed(node& by, const region& to, feed_options options) {
 }
 
 std::shared_ptr<nats::publisher> client::open_publisher() {
+  static std::mutex mutex; // a client moves, and this is rare
+  std::lock_guard guard{mutex};
   return publishers_.emplace_back(
       nats::publisher::make(std::make_shared<connection>(options_, false)));
 }

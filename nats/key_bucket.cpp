@@ -46,6 +46,8 @@ void key_bucket::look() {
   key_weights all;
   if (why.empty() && now.messages > 0)
     why = read(all);
+  if (why.empty() && all.size() > key_list::keys_max)
+    why = "it has more than a million keys";
   complain(why);
   if (!why.empty())
     return;
