@@ -56,7 +56,8 @@ public:
                 detail::make_partition_class_factory<Actor>(std::move(xs)...));
   }
 
-  /// This program has called `spawn_region` with that name.
+  /// This program has called `spawn_region` with that name, and was not
+  /// refused.
   bool hosts(const std::string& region) const;
 
   /// Sends to a region that other nodes host, with the same options. Of one

@@ -47,7 +47,8 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
   // A partition would get the messages of several, out of their order, and take
   // the earlier ones for done.
   if (auto* region = map.region(what.region());
-      region && what.partitions() % region->settings.partitions != 0)
+      region && !region->settings.durable()
+      && what.partitions() % region->settings.partitions != 0)
     for (auto& [id, other] : map.regions())
       if (auto reads = feed::reader_region::from(other.settings.name);
           reads && reads->region == what.region())
