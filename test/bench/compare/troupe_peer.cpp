@@ -11,7 +11,8 @@
 //   certs --to DIRECTORY           writes the files that --certs takes
 //
 // All take --partitions (1000), --payload BYTES (100), --workers, where CAF's
-// own number is not meant, and --certs DIRECTORY for encrypted links.
+// own number is not meant, and --certs DIRECTORY for encrypted links. `serve`
+// and `relay` end after --lasts SECONDS, if that is given.
 #include <unistd.h>
 
 #include <chrono>
@@ -27,6 +28,9 @@
 #include "envelope.pb.h"
 #include "memory.hpp"
 #include "pacer.hpp"
+
+// Of GCC's library, if the build makes a profile: see `guided`.
+extern "C" [[gnu::weak]] void dump_profile() asm("__gcov_dump");
 
 namespace {
 
@@ -105,6 +109,21 @@ void start(troupe::node& node) {
     fail(why.detail + "; " + why.hint);
 }
 
+[[noreturn]] void end_now() {
+  if (dump_profile != nullptr)
+    dump_profile();
+  std::_Exit(0);
+}
+
+[[noreturn]] void last(const arguments& args) {
+  if (auto seconds = args.count("lasts", 0))
+    ::sleep(static_cast<unsigned>(seconds));
+  else
+    for (;;)
+      ::pause();
+  end_now();
+}
+
 // -- processes that answer ----------------------------------------------------
 
 [[noreturn]] void serve(const arguments& args) {
@@ -112,8 +131,7 @@ void start(troupe::node& node) {
   node.spawn_region("bench", echo_partition, region_options(args, "owner"));
   start(node);
   say_ready(node.address() + " " + node.http_address());
-  for (;;)
-    ::pause();
+  last(args);
 }
 
 [[noreturn]] void relay(const arguments& args) {
@@ -127,8 +145,7 @@ void start(troupe::node& node) {
   node.spawn_region("entry", hand_on, region_options(args, "entry"));
   start(node);
   say_ready(node.address());
-  for (;;)
-    ::pause();
+  last(args);
 }
 
 // -- processes that ask -------------------------------------------------------
@@ -183,7 +200,7 @@ void ask(const std::string& role, const arguments& args) {
   else
     pace(sys, region.router(), all, payload, args.number("rate", 1000));
   all.run();
-  std::_Exit(0);
+  end_now();
 }
 
 // -- within one process -------------------------------------------------------
@@ -243,7 +260,7 @@ void local(const arguments& args) {
                 x.sum.wall.count(), x.sum.cpu.count());
   std::puts("}");
   std::fflush(stdout);
-  std::_Exit(0);
+  end_now();
 }
 
 void idle(const arguments& args) {
@@ -256,7 +273,7 @@ void idle(const arguments& args) {
   auto region = node.spawn_region("bench", echo<troupe::partition>, options);
   wait_for_all(node, region.router(), options.partitions);
   say_memory(resident_bytes() - before, options.partitions);
-  std::_Exit(0);
+  end_now();
 }
 
 void write_certs(const std::string& to) {
