@@ -102,8 +102,9 @@ election::open_record(std::optional<std::string>& record) {
 }
 
 std::optional<refusal> election::start() {
-  if (core_)
-    return refusal{group_code::stopped, "a member starts once"};
+  if (thread_.joinable())
+    return refusal{group_code::stopped,
+                   "the member was started: stop it first"};
   if (auto why = flaw_of(options_))
     return why;
   std::optional<std::string> record;
@@ -119,6 +120,7 @@ std::optional<refusal> election::start() {
   members_ = core_->members();
   part_ = is_in(members_, options_.self);
   running_ = true;
+  over_ = false;
   thread_ = std::thread{[this] { run(); }};
   return std::nullopt;
 }

@@ -253,14 +253,20 @@ TEST_CASE("group: one that was stopped, or has started, does not start",
   }
 }
 
-TEST_CASE("election: a member starts once", "[actor][group]") {
+TEST_CASE("election: a member starts again only after a stop",
+          "[actor][group]") {
+  scratch files;
   election_options options;
+  options.path = GENERATE(false, true) ? files.path + "/record" : "";
   options.self = member_id{1};
   options.members = {options.self};
   options.send = [](member_id, std::string_view) {};
   election one{options};
   REQUIRE_FALSE(one.start());
   CHECK(one.start());
+  one.stop();
+  if (!options.path.empty())
+    CHECK_FALSE(one.start());
 }
 
 TEST_CASE("group: as an actor it answers commands, and errors by their word",
