@@ -42,17 +42,18 @@ void key_bucket::look() {
   if (why.empty())
     why = find(now);
   if (why.empty() && now == known_)
-    return complain("");
+    return complain(flaw_);
   key_weights all;
   if (why.empty() && now.messages > 0)
     why = read(all);
-  if (why.empty() && all.size() > key_list::keys_max)
-    why = "it has more than a million keys";
-  complain(why);
   if (!why.empty())
-    return;
+    return complain(why);
   known_ = now; // what came meanwhile makes another version
-  changed_(std::move(all));
+  flaw_ =
+      all.size() > key_list::keys_max ? "it has more than a million keys" : "";
+  complain(flaw_);
+  if (flaw_.empty())
+    changed_(std::move(all));
 }
 
 std::string key_bucket::find(version& now) {

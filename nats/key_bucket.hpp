@@ -48,6 +48,7 @@ private:
   const listener changed_;
   const trouble cannot_;
   std::optional<version> known_;
+  std::string flaw_; // of that version
   std::chrono::steady_clock::time_point next_{};
   std::optional<std::string> told_;
   complaints odd_values_;
