@@ -12,10 +12,11 @@
 //
 // All take --partitions (1000), --payload BYTES (100), --workers, where CAF's
 // own number is not meant, and --certs DIRECTORY for encrypted links. `serve`
-// and `relay` end after --lasts SECONDS, if that is given.
+// and `relay` end at any input, or its end, with --until-input 1.
 #include <unistd.h>
 
 #include <chrono>
+#include <cstdio>
 #include <fstream>
 #include <numeric>
 
@@ -116,11 +117,9 @@ void start(troupe::node& node) {
 }
 
 [[noreturn]] void last(const arguments& args) {
-  if (auto seconds = args.count("lasts", 0))
-    ::sleep(static_cast<unsigned>(seconds));
-  else
-    for (;;)
-      ::pause();
+  while (args.count("until-input", 0) == 0)
+    ::pause();
+  (void)std::getchar();
   end_now();
 }
 
