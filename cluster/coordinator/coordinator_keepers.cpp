@@ -163,10 +163,10 @@ void coordinator::add_learners(builder& b) {
       auto last = std::count_if(nodes.begin(), nodes.end(), lasts);
       // Without so many that are up, also for the owner, answers wait.
       auto& outages = reports_.of(a.owner).outages;
-      auto up = std::count_if(nodes.begin(), nodes.end(), [&](node_id x) {
-        return away_.down.count(x) == 0
-               && !outages.contains({a.owner, x, region.id});
-      });
+      auto serves = [&, of = region.id](node_id x) {
+        return away_.down.count(x) == 0 && !outages.contains({a.owner, x, of});
+      };
+      auto up = std::count_if(nodes.begin(), nodes.end(), serves);
       bool enough = static_cast<std::size_t>(last) >= region_settings::copies
                     && static_cast<std::size_t>(up) >= least;
       auto heir = heirs_.of({id, p});

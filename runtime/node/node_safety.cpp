@@ -1,6 +1,7 @@
 // Whom a node's ports serve, and what people hear of it.
 #include <algorithm>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/certificate_end.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
