@@ -189,6 +189,7 @@ void coordinator::track(boot_time now, partition_key key,
   if (under_way_.changed(now, key, a))
     work_[key.region].asked.clear();
   parking_.changed(now, key, a);
+  relapses_.changed(now, key, a);
   reports_.changed(key, a);
   if (!a || a->stage != stage::running)
     heirs_.forget(key);

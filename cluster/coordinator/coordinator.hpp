@@ -18,6 +18,7 @@
 #include <troupe/cluster/coordinator/parking.hpp>
 #include <troupe/cluster/coordinator/partitions_under_way.hpp>
 #include <troupe/cluster/coordinator/region_loads.hpp>
+#include <troupe/cluster/coordinator/relapses.hpp>
 #include <troupe/cluster/coordinator/slow_keepers.hpp>
 #include <troupe/cluster/map/by_partition.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
@@ -273,6 +274,7 @@ private:
   partitions_under_way under_way_;
   heirs heirs_;
   parking parking_;
+  relapses relapses_;
   // Nodes that are not up, since when.
   struct absences {
     std::map<node_id, boot_time> restarting; // gone with a promise to return

@@ -323,7 +323,8 @@ coordinator::add_assignments(builder& b, const region_record& region,
       leave();
       break;
     }
-    if ((!a.epoch && lingers) || is_awaited(b, key, a, owners[p])) {
+    if ((!a.epoch && lingers) || relapses_.waits(b.now, key)
+        || is_awaited(b, key, a, owners[p])) {
       leave();
       continue;
     }

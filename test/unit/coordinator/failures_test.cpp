@@ -118,6 +118,29 @@ TEST_CASE("coordinator: [R-9] a start that fails is tried elsewhere, three "
   }
 }
 
+TEST_CASE("coordinator: what fails as soon as it runs waits longer each time",
+          "[unit][coordinator]") {
+  lab l{3};
+  l.run();
+  auto wait_after = [&](boot_time ran, partition_id p = 0) {
+    l.run_for(ran);
+    REQUIRE(l.row(p).stage == stage::running);
+    l.say_failed(p, "thrown");
+    l.step();
+    auto begin = l.now;
+    l.run_for(0ms);
+    while (l.row(p).stage != stage::running && l.now - begin < 10s)
+      l.run_for(50ms);
+    return l.now - begin;
+  };
+  for (auto pause : {0ms, 0ms, 250ms, 500ms, 1000ms, 2000ms, 2000ms})
+    CHECK(wait_after(100ms) == pause);
+  CHECK(wait_after(0ms, 1) == 0ms);
+  CHECK(wait_after(1s) == 0ms);
+  CHECK(wait_after(0ms) == 0ms);
+  CHECK(wait_after(0ms) == 250ms);
+}
+
 TEST_CASE("coordinator: a partition that is quarantined after a move starts "
           "with its state when somebody asks for it",
           "[unit][coordinator]") {

@@ -143,18 +143,31 @@ struct coordinator_lab {
     fill(*facts.add_holding(), p);
     hear(id, facts);
   }
+  /// Nodes do what the map says, and the leader goes on from there. False: it
+  /// had nothing to say.
+  bool follow() {
+    for (troupe::partition_id p = 0; p < rows().size(); ++p) {
+      if (row(p).stage == troupe::stage::starting)
+        say_started(p);
+      else if (row(p).stage == troupe::stage::pausing)
+        say_confirmed(p);
+    }
+    bool any = false;
+    for (; auto more = next(); any = true)
+      take(*more);
+    return any;
+  }
+  /// Then all is done that needs no more time.
+  void run_for(troupe::boot_time span) {
+    pass(span);
+    while (follow()) {
+    }
+  }
   /// All partitions have owners and run, and nothing is left to do.
   void run() {
     for (int i = 0; i < 40; ++i) {
       pass(std::chrono::milliseconds{50});
-      for (troupe::partition_id p = 0; p < rows().size(); ++p) {
-        if (row(p).stage == troupe::stage::starting)
-          say_started(p);
-        else if (row(p).stage == troupe::stage::pausing)
-          say_confirmed(p);
-      }
-      while (auto more = next())
-        take(*more);
+      follow();
     }
     for (auto& a : rows())
       REQUIRE(a.stage == troupe::stage::running);
