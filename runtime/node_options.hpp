@@ -30,8 +30,8 @@ struct node_options {
   std::string advertise;
   /// host:port of the HTTP interface; empty: none.
   std::string http;
-  /// Data directory. Empty: a temporary one, deleted at the end; with a durable
-  /// region ./troupe-data, which stays.
+  /// Data directory. Empty: a temporary one, deleted at the end, or after a
+  /// crash by the next start; with a durable region ./troupe-data, which stays.
   std::string data;
   /// Addresses of nodes to find the cluster at. With `expect` the own one is
   /// among them, written as other nodes dial it. "dns+host:port" stands for all

@@ -16,6 +16,7 @@
 #include <troupe/runtime/link/net.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
+#include <troupe/runtime/log/temporary_directory.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/no_descriptors.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
@@ -98,12 +99,11 @@ failure node::impl::open_directory() {
                   std::filesystem::absolute(data_).string());
   }
   if (data_.empty()) {
-    auto form =
-        (std::filesystem::temp_directory_path() / "troupe-XXXXXX").string();
-    if (!::mkdtemp(form.data()))
-      return {errc::data_directory, "no temporary directory can be made",
-              "set a data directory"};
-    data_ = form;
+    auto made = disk::make_temporary_directory();
+    if (!made)
+      return {errc::data_directory, made.error().what,
+              "set a data directory, or TMPDIR"};
+    data_ = *made;
     temporary_ = true;
   }
   std::error_code ignored;

@@ -12,6 +12,7 @@
 #include <random>
 
 #include <troupe/runtime/log/crc32c.hpp>
+#include <troupe/runtime/log/temporary_directory.hpp>
 
 #include "small_settings.hpp"
 #include "store_model.hpp"
@@ -213,6 +214,36 @@ TEST_CASE("directory_lock: another process's directory is refused by its id",
   CHECK(lock.error().what.find(path) != std::string::npos);
   holder.end();
   CHECK(directory_lock::acquire(posix_file_system(), path));
+}
+
+TEST_CASE("temporary directories: those that nobody holds go with the next",
+          "[unit][log]") {
+  namespace files = std::filesystem;
+  scratch dir;
+  auto make = [&] {
+    auto before = files::temp_directory_path();
+    ::setenv("TMPDIR", dir.path.c_str(), 1);
+    auto made = make_temporary_directory();
+    ::setenv("TMPDIR", before.c_str(), 1);
+    REQUIRE(made);
+    return *made;
+  };
+  auto use = [](const std::string& path) {
+    auto lock = directory_lock::acquire(posix_file_system(), path);
+    REQUIRE(replace_file(posix_file_system(), path + "/identity", "a node"));
+    return lock;
+  };
+  auto begun = make();
+  auto running = use(make());
+  auto left = use(make())->directory();
+  auto named = use(dir.path + "/troupe-data")->directory();
+  files::create_directory_symlink(named, dir.path + "/troupe-temporary-linked");
+  REQUIRE(files::exists(left));
+  make();
+  CHECK_FALSE(files::exists(left));
+  CHECK(files::exists(begun));
+  CHECK(files::exists(running->directory() + "/identity"));
+  CHECK(files::exists(dir.path + "/troupe-temporary-linked/identity"));
 }
 
 TEST_CASE("raft_store: segments made ahead are used, on real files",
