@@ -134,27 +134,12 @@ node::impl::~impl() {
 }
 
 failure node::impl::check_region(const hosted_region& region) const {
-  auto invalid = [](std::string detail, std::string hint) {
-    return failure{errc::invalid_setting, std::move(detail), std::move(hint)};
-  };
-  auto& settings = region.settings;
-  if (settings.partitions < 1 || settings.partitions > partitions_max)
-    return invalid(std::to_string(settings.partitions) + " partitions",
-                   "it takes 1 to " + std::to_string(partitions_max));
   if (region.only && !options_.join.empty())
-    return invalid("it runs one partition alone, and the node joins a cluster",
-                   "leave out `only` or `join`");
-  if (settings.durable() && settings.keep_running)
-    return invalid("it cannot be durable and keep_running",
-                   "without its cluster it could not keep what it says: "
-                   "choose one of the two");
-  if (strategies_.count(settings.strategy) != 0)
-    return {};
-  auto& values = settings.strategy_options;
-  auto made = make_strategy(settings.strategy, {values.begin(), values.end()});
-  if (auto* why = std::get_if<placement_refusal>(&made))
-    return invalid(why->text, "name a strategy that all nodes have");
-  return {};
+    return {errc::invalid_setting,
+            "it runs one partition alone, and the node joins a cluster",
+            "leave out `only` or `join`"};
+  return check_settings(region.settings,
+                        strategies_.contains(region.settings.strategy));
 }
 
 failure node::impl::check_regions() const {
@@ -240,17 +225,7 @@ void node::impl::handler_failed(handler_failure what) {
 }
 
 void node::impl::lost_message(dead_letter letter) {
-  event out;
-  out.set_kind(proto::EVENT_KIND_DEAD_LETTER);
-  out.set_local(true);
-  out.set_time_ms(wall_ms());
-  out.set_region(std::move(letter.region));
-  out.set_has_partition(true);
-  out.set_partition(letter.partition);
-  out.set_text(std::move(letter.key));
-  out.set_message_type(std::move(letter.type));
-  out.set_cause(std::string{to_string(letter.why)});
-  happened(out);
+  happened(to_event(std::move(letter), wall_ms()));
 }
 
 } // namespace troupe

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/placement/strategy.hpp>
+
 namespace troupe {
 
 // The others want what no node has.
@@ -52,6 +54,26 @@ failure read_settings(const std::string& name, const region_options& from,
             "it is 1, 2 or 3"};
   to.copies_min = from.copies_min;
   return from.only ? read_only(*from.only, to) : failure{};
+}
+
+failure check_settings(const region_settings& what, bool is_own_strategy) {
+  auto invalid = [](std::string detail, std::string hint) {
+    return failure{errc::invalid_setting, std::move(detail), std::move(hint)};
+  };
+  if (what.partitions < 1 || what.partitions > partitions_max)
+    return invalid(std::to_string(what.partitions) + " partitions",
+                   "it takes 1 to " + std::to_string(partitions_max));
+  if (what.durable() && what.keep_running)
+    return invalid("it cannot be durable and keep_running",
+                   "without its cluster it could not keep what it says: "
+                   "choose one of the two");
+  if (is_own_strategy)
+    return {};
+  auto& values = what.strategy_options;
+  auto made = make_strategy(what.strategy, {values.begin(), values.end()});
+  if (auto* why = std::get_if<placement_refusal>(&made))
+    return invalid(why->text, "name a strategy that all nodes have");
+  return {};
 }
 
 } // namespace troupe

@@ -12,4 +12,8 @@ namespace troupe {
 failure read_settings(const std::string& name, const region_options& from,
                       region_settings& to);
 
+/// Why no node can host a region with these settings. `is_own_strategy`: the
+/// program has added the one that they name.
+failure check_settings(const region_settings& what, bool is_own_strategy);
+
 } // namespace troupe

@@ -53,6 +53,7 @@ public:
 
   /// As scribe::is_slow. On the coordinator's thread.
   bool has_slow_disk() const { return events_->is_slow(); }
+  bool has_unkept() { return events_ && events_->has_unkept(); }
 
   // What is said to the coordinator before it is there, or later, is dropped.
 

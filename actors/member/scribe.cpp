@@ -327,6 +327,12 @@ void scribe::learn(partition_key key, const assignment& now,
   });
 }
 
+bool scribe::has_unkept() {
+  std::lock_guard guard{mutex_};
+  return brought_any_ || busy_ || !waiting_.empty()
+         || copies_.unkept_bytes() > 0;
+}
+
 std::vector<finding> scribe::look(boot_time patience,
                                   const std::function<bool(node_id)>& gone) {
   auto guard = free_turn(0);

@@ -45,4 +45,18 @@ proto::Event to_event(handler_failure what, std::uint64_t wall_ms) {
   return out;
 }
 
+proto::Event to_event(dead_letter what, std::uint64_t wall_ms) {
+  proto::Event out;
+  out.set_kind(proto::EVENT_KIND_DEAD_LETTER);
+  out.set_local(true);
+  out.set_time_ms(wall_ms);
+  out.set_region(std::move(what.region));
+  out.set_has_partition(true);
+  out.set_partition(what.partition);
+  out.set_text(std::move(what.key));
+  out.set_message_type(std::move(what.type));
+  out.set_cause(std::string{to_string(what.why)});
+  return out;
+}
+
 } // namespace troupe

@@ -41,5 +41,6 @@ private:
 
 /// For who watches the events of one node: its partition goes on.
 proto::Event to_event(handler_failure what, std::uint64_t wall_ms);
+proto::Event to_event(dead_letter what, std::uint64_t wall_ms);
 
 } // namespace troupe

@@ -125,7 +125,8 @@ public:
                  std::chrono::nanoseconds limit = {});
   /// RUNS until the cluster is at rest: every node that runs and is not cut off
   /// is up, every partition runs or is parked, nothing is going to move, and
-  /// what was sent has arrived.
+  /// what was sent has arrived, and is kept. For messages and disks it waits
+  /// 200 ms at most: actors may never stop sending.
   void settle();
 
   // -- nodes ------------------------------------------------------------------
@@ -151,6 +152,7 @@ public:
   /// starts it again after `downtime`.
   void restart(std::size_t node, std::chrono::nanoseconds downtime = {});
   /// As SIGSTOP and SIGCONT: the node does nothing and knows nothing of it.
+  /// Others see that its machine is there, and give it `slow_grace`.
   void pause(std::size_t node);
   void resume(std::size_t node);
 

@@ -68,6 +68,13 @@ const caf::actor& region::router(std::size_t node) const {
   return all_->plane_of(all_->live(node), name_).router;
 }
 
+const caf::actor& region::router(const caf::actor_system& of_node) const {
+  for (auto& m : all_->machines_)
+    if (m->running && &m->running->system() == &of_node)
+      return all_->plane_of(*m->running, name_).router;
+  throw std::logic_error{"no running node of the cluster has this system"};
+}
+
 void region::set_keys(std::size_t node, key_weights all) const {
   auto& to = *caf::actor_cast<troupe::router*>(router(node));
   if (to.set_keys(std::move(all)) != errc::none)

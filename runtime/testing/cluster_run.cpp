@@ -190,7 +190,8 @@ void cluster::impl::settle() {
   auto busy = [&] {
     return std::any_of(machines_.begin(), machines_.end(), [](auto& m) {
       return m->running
-             && (m->running->ready() > 0 || m->running->links().outgoing() > 0);
+             && (m->running->ready() > 0 || m->running->links().outgoing() > 0
+                 || m->running->has_unkept());
     });
   };
   constexpr auto moment = std::chrono::milliseconds{20};

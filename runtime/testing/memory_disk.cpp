@@ -136,6 +136,11 @@ void memory_disk::write(std::vector<std::string> parts, done then) {
       std::move(then));
 }
 
+void memory_disk::crash() {
+  pending_.clear();
+  busy_until_ = {};
+}
+
 node_recovered memory_disk::recover() {
   if (files_)
     open_rows();
@@ -166,7 +171,7 @@ void memory_disk::copy() {
 bool memory_disk::restore() {
   if (!copy_)
     return false;
-  pending_.clear();
+  crash();
   hard_ = copy_->hard;
   log_ = copy_->log;
   snapshot_ = copy_->snapshot;

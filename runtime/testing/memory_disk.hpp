@@ -57,7 +57,7 @@ public:
 
   void slow_down(boot_time more) { slowness_ = more; }
 
-  void crash() { pending_.clear(); }
+  void crash();
   node_recovered recover();
 
   /// Of all that is written now, as a snapshot of a volume is.

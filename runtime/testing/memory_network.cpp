@@ -153,8 +153,10 @@ void memory_network::arrived(node_id from, node_id to, std::uint8_t kind,
   };
   add(static_cast<std::uint64_t>(time_.now().count()));
   add(from.value << 40 | to.value << 8 | kind);
-  for (auto c : bytes)
-    add(static_cast<unsigned char>(c));
+  std::uint64_t sum = 0; // protobuf writes a map in another order each time
+  for (unsigned char c : bytes)
+    sum += (c + 1u) * (c + 1u);
+  add(sum);
 }
 
 void memory_network::carry(memory_link& from, node_id to, std::uint8_t kind,
@@ -310,6 +312,14 @@ link::send_result memory_link::send(node_id to, const link::outgoing_frame& x) {
   with.frames.push_back({x.order, x.kind, x.bytes()});
   net_.move(*this, to);
   return send_result::accepted;
+}
+
+bool memory_link::is_acknowledged(node_id peer) {
+  auto with = sessions_.find(peer);
+  auto* other = net_.alive(peer);
+  return with != sessions_.end() && with->second.connected && other
+         && other->life_ == with->second.life
+         && net_.reachable(self_.node, peer);
 }
 
 void memory_link::introduce(const std::string&, std::string,

@@ -87,6 +87,7 @@ public:
   incarnation expect(node_id peer, incarnation started) override;
   void drop_peer(node_id peer) override;
   link::send_result send(node_id to, const link::outgoing_frame& x) override;
+  bool is_acknowledged(node_id peer) override;
   /// Nobody is a stranger here: members are told of each other.
   void introduce(const std::string&, std::string, std::chrono::milliseconds,
                  introduction_callback done) override;

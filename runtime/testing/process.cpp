@@ -176,8 +176,10 @@ void process::handler_failed(handler_failure what) {
 }
 
 void process::lost_message(dead_letter letter) {
-  if (!ended_)
-    listener_.lost_message(index_, std::move(letter));
+  if (ended_)
+    return;
+  listener_.lost_message(index_, letter);
+  happened(to_event(std::move(letter), wall_ms()));
 }
 
 // -- the disk -----------------------------------------------------------------

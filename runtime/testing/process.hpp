@@ -79,6 +79,7 @@ public:
   caf::actor_system& system() { return *system_; }
   data_plane& plane() { return member_->plane(); }
   const node_core& core() const { return *core_; }
+  bool has_unkept() { return member_->has_unkept(); }
   memory_link& links() { return *links_; }
   /// Runs `f` in the coordinator, soon.
   void post(std::function<void(coordinator_actor&)> f) {

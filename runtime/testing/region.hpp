@@ -57,6 +57,8 @@ public:
   /// The node's router, as `troupe::region::router`; for actors of the test's
   /// own, spawned in that node's system. Another one after each start.
   const caf::actor& router(std::size_t node) const;
+  /// The same for an actor: `router(self->system())`.
+  const caf::actor& router(const caf::actor_system& of_node) const;
 
   // -- messages, by way of a node's router ------------------------------------
 

@@ -63,7 +63,7 @@ void virtual_scheduler::set_time(boot_time now) {
   clock().advance_time(caf::actor_clock::duration_type{0});
 }
 
-// An exit message is urgent: each actor takes it before anything else.
+// The exit message is urgent: each actor takes it before anything else.
 void virtual_scheduler::end_actors() {
   clock().cancel_all();
   std::set<caf::actor_id> told;
@@ -73,8 +73,9 @@ void virtual_scheduler::end_actors() {
       note(job);
     for (auto& [id, weak] : actors_)
       if (auto actor = weak.lock(); actor && told.insert(id).second) {
-        caf::anon_send_exit(caf::actor_cast<caf::actor>(actor),
-                            caf::exit_reason::kill);
+        caf::anon_send<caf::message_priority::high>(
+            caf::actor_cast<caf::actor>(actor),
+            caf::exit_msg{{}, caf::exit_reason::kill});
         more = true;
       }
     while (has_job()) {

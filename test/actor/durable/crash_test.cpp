@@ -418,3 +418,29 @@ TEST_CASE("durable: answers that waited in an actor that has failed come to an "
   CHECK(good.code() == errc::outcome_unknown);
   CHECK_FALSE(bad.ok());
 }
+
+TEST_CASE("durable: a cluster is not settled before what was recorded is kept",
+          "[actor][durable]") {
+  cluster c{GENERATE(1u, 3u)};
+  auto bank = c.spawn_region("bank", account, durable);
+  c.settle();
+  c.slow_disk(0, 60ms);
+  auto asked = bank.request(0, "alice", add(5));
+  c.settle();
+  CHECK(asked.ready());
+}
+
+TEST_CASE("durable: a write that a crash has ended holds up no later one",
+          "[actor][durable]") {
+  cluster c{1};
+  auto bank = c.spawn_region("bank", account, durable);
+  c.settle();
+  c.slow_disk(0, 1h);
+  bank.tell(0, "alice", add(5));
+  c.run_for(10ms);
+  c.crash(0);
+  c.slow_disk(0, 0s);
+  c.start(0);
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == 0);
+}

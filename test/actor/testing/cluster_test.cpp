@@ -3,6 +3,8 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include <test/protos/payload.pb.h>
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -39,6 +41,12 @@ TEST_CASE("testing: the same seed gives the same run, another one does not",
       if (i == 10)
         logs.move(0u, (*logs.owner(0u) + 1) % 3);
     }
+    Add tagged; // protobuf writes a map in any order
+    for (int i = 0; i < 20; ++i)
+      (*tagged.mutable_tags())[std::to_string(i)] = i;
+    for (std::size_t n = 0; n < 3; ++n)
+      logs.tell(n, "k", tagged);
+    c.settle();
     c.crash(1);
     c.settle();
     c.start(1);
@@ -148,6 +156,24 @@ TEST_CASE("testing: actors of the test's own send in a node's system",
       CHECK(one.seq() == ++last);
   CHECK(last == c.events().size());
   CHECK(last > 0);
+  logs.tell(1, to_partition{9, "x"}, 1);
+  c.settle();
+  CHECK(seen->back().kind() == proto::EVENT_KIND_DEAD_LETTER);
+  CHECK(seen->back().cause() == "partition_out_of_range");
+}
+
+TEST_CASE("testing: options that a node refuses are refused",
+          "[actor][testing]") {
+  cluster c{2};
+  auto spawn = [&](const region_options& options) {
+    c.spawn_region("log", logger, options);
+  };
+  using Catch::Contains;
+  CHECK_THROWS_WITH(spawn({.partitions = 0}), Contains("it takes 1 to"));
+  CHECK_THROWS_WITH(spawn({.strategy = "ballanced"}), Contains("ballanced"));
+  CHECK_THROWS_WITH(
+      spawn({.keep_running = true, .durability = durability::replicated}),
+      Contains("keep_running"));
 }
 
 TEST_CASE("testing: a type that is not registered cannot travel",

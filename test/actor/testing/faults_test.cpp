@@ -158,7 +158,10 @@ TEST_CASE("testing: a node that is cut off stops at the end of its lease",
   else
     c.isolate(owner);
   std::vector<testing::answer> there;
-  for (int i = 0; i < 300; ++i) {
+  // A machine that acknowledges what it is sent has `slow_grace` more.
+  for (int i = 0; i < (by_pause ? 800 : 300); ++i) {
+    if (i == 300)
+      CHECK(r.owner(0u) == owner);
     for (std::size_t n = 0; n < 3; ++n)
       if (n != owner)
         (void)r.request(n, "k", i);
@@ -366,4 +369,45 @@ TEST_CASE(
   CHECK(c.now() - began < 10s);
   c.start(last);
   CHECK(r.ask<std::string>(last, "b", 0) == "ab");
+}
+
+TEST_CASE("testing: what waits in a mailbox ends with its process",
+          "[actor][testing]") {
+  int calls = 0;
+  {
+    cluster c{1};
+    auto r = c.spawn_region("r", [&](partition*) {
+      return caf::behavior{[&](const std::string&, int) { ++calls; }};
+    });
+    auto own =
+        c.system(0).spawn([&] { return caf::behavior{[&](int) { ++calls; }}; });
+    c.settle();
+    for (int i = 0; i < 100; ++i) {
+      r.tell(0, "k", i);
+      caf::anon_send(own, i);
+    }
+    if (GENERATE(false, true))
+      c.crash(0);
+  }
+  CHECK(calls == 0);
+}
+
+TEST_CASE("testing: an actor finds the router of its own node",
+          "[actor][testing]") {
+  cluster c{3};
+  auto logs = c.spawn_region("log", logger, {.partitions = 3});
+  auto front = c.spawn_region("front", [logs](partition* self) {
+    return caf::behavior{[=](const std::string& key, int x) {
+      self->send(logs.router(self->system()), key, x);
+    }};
+  });
+  c.settle();
+  c.crash(0);
+  c.settle();
+  front.ask(1, "alice", 7);
+  c.settle();
+  CHECK(logs.ask<std::string>(2, "alice", whole) == "7 ");
+  CHECK(logs.router(c.system(2)) == logs.router(2));
+  cluster other{1};
+  CHECK_THROWS_AS(logs.router(other.system(0)), std::logic_error);
 }
