@@ -58,7 +58,7 @@ std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
   auto code = error->kind == payload_error_kind::too_large
                   ? errc::message_too_large
                   : errc::unknown_type;
-  tell(element.sender, element.mid, make_error(code, error->text));
+  tell(element.sender, element.mid, make_error(code, error->text), msg.acted);
   here.refused = code;
   dropped(here.region.name, here.p, element, code);
   here.messages.push_back(std::move(msg.element));
@@ -111,7 +111,8 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
   auto& element = *msg.element;
   bool fresh = element.sender != nullptr;
   auto* asks = fresh ? exactly<ask_sink>(*element.sender->get()) : nullptr;
-  if (asks && !asks->begin()) { // called off
+  // Called off; what a partition has handed on has begun, and does not expire.
+  if (asks && msg.expires != boot_time{0} && !asks->begin()) {
     dropped(region.name, p, element, errc::expired);
     here.messages.push_back(std::move(msg.element));
     msg.bytes = 0;

@@ -264,7 +264,7 @@ void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
 errc data_plane::refuse(caf::mailbox_element& what, const region_plane& region,
                         errc code, std::string detail, bool acted) {
   bool forwarded = !take_over(what, acted).empty();
-  if (forwarded && code == errc::not_owner)
+  if (forwarded && (code == errc::not_owner || code == errc::stopping))
     code = errc::outcome_unknown; // its handler began
   counters_.accepted.add(1);
   auto& content = what.content();
@@ -309,10 +309,13 @@ void data_plane::refuse(env& here, envelope& msg, errc code) {
             : code == errc::no_quorum
                 ? "no majority of the voters is heard: " + where
                 : where);
+  // For that, clients ask another node by themselves.
+  bool would_repeat = code == errc::stopping && !msg.path.empty();
   if (msg.element->sender) {
-    tell(msg.element->sender, msg.element->mid, std::move(why), msg.acted);
+    tell(msg.element->sender, msg.element->mid, std::move(why),
+         msg.acted || would_repeat);
   } else if (auto who = take_asker(msg, here.at)) {
-    tell(who->source, who->mid, std::move(why), who->acted);
+    tell(who->source, who->mid, std::move(why), who->acted || would_repeat);
     here.requests.push_back(std::move(*who));
   }
   dropped(here.region.name, here.p, *msg.element, code);

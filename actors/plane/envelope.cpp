@@ -9,7 +9,7 @@ namespace troupe {
 
 caf::error after_acting(const caf::error& refusal) {
   return make_error(errc::outcome_unknown,
-                    "a durable partition has handed it on, and then: "
+                    "a partition has handed it on, and then: "
                         + std::string{to_string(code_of(refusal))} + ", "
                         + text_of(refusal));
 }
@@ -18,7 +18,20 @@ caf::error after_acting(const caf::type_erased_tuple& answer) {
   if (!answer.match_elements<caf::error>())
     return {};
   auto& why = answer.get_as<caf::error>(0);
-  return retry_after(code_of(why)) ? after_acting(why) : caf::error{};
+  switch (code_of(why)) {
+  case errc::unknown_region:
+  case errc::unknown_type:
+  case errc::overloaded:
+  case errc::expired:
+  case errc::no_owner:
+  case errc::no_quorum:
+  case errc::stopping:
+  case errc::quarantined:
+  case errc::not_owner:
+    return after_acting(why);
+  default:
+    return {};
+  }
 }
 
 std::string_view key_of(const caf::mailbox_element& x) {

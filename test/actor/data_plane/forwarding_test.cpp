@@ -173,6 +173,45 @@ TEST_CASE("routing: an answer goes on to a router, here or elsewhere",
   CHECK(w.on(2).letters.empty());
 }
 
+TEST_CASE("routing: what was handed on arrives though the ask is given up",
+          "[actor][routing]") {
+  world w{2, 2};
+  w.place(1, epoch{5}, chain(w, 1, 1), 0);
+  caf::actor_config cfg;
+  auto sink = caf::make_actor<ask_sink, caf::strong_actor_ptr>(
+      w.sys->next_actor_id(), w.sys->node(), w.sys.get(), cfg, node_id{1},
+      [](const traced_answer&) {});
+  w.on(1).plane->accept_at(
+      *w.on(1).region, 0,
+      caf::make_mailbox_element(
+          sink, caf::make_message_id(1), {},
+          caf::make_message(std::string{"k"}, caf::atom("go"))),
+      nullptr, w.on(1).plane->now() + 5s);
+  w.run();
+  static_cast<ask_sink*>(sink->get())->fail(make_error(errc::outcome_unknown));
+  int calls = 0;
+  auto end = [&](partition*) -> caf::behavior {
+    return {[&](const std::string&, caf::atom_value) { ++calls; }};
+  };
+  w.place(GENERATE(1u, 2u), epoch{6}, end, 1);
+  w.run();
+  CHECK(calls == 1);
+}
+
+TEST_CASE("routing: a stop does not call refused what was handed on",
+          "[actor][routing]") {
+  world w{1, 2};
+  w.place(1, epoch{5}, chain(w, 1, 1), 0);
+  bool is_handed_on = GENERATE(false, true);
+  w.ask(1, to_partition{is_handed_on ? 0u : 1u, "k"}, caf::atom("go"));
+  w.run();
+  w.on(1).plane->stop();
+  w.run();
+  REQUIRE(w.answers.size() == 1);
+  CHECK_THAT(w.answers[0],
+             Catch::Contains(is_handed_on ? "outcome_unknown" : "stopping"));
+}
+
 TEST_CASE("routing: an ask says by which nodes it was answered",
           "[actor][routing]") {
   world w{2};

@@ -316,6 +316,38 @@ TEST_CASE("hooks: a request that was recorded and handed on is not called "
   CHECK(ask(bank, 0, "alice") == 5);
 }
 
+TEST_CASE("hooks: nor is it if a later step, on another node, finds no owner",
+          "[actor][durable][hooks]") {
+  cluster c{2, {.nodes = {{.roles = {"first"}}, {.roles = {"second"}}}}};
+  auto never = c.spawn_region("never", account,
+                              {.partitions = 1, .roles = {"of nobody"}});
+  auto between = c.spawn_region(
+      "between",
+      [never](partition* self) {
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+          return self->delegate(never.router(self->system()), who, what);
+        }};
+      },
+      {.partitions = 1, .roles = {"second"}});
+  auto options = only_one();
+  options.roles = {"first"};
+  auto bank = c.spawn_region(
+      "bank",
+      [between](bank_partition* self) {
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return self->delegate(between.router(self->system()), who,
+                                add(cents));
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      options);
+  auto handed_on = bank.request(0, "alice", 5);
+  CHECK(handed_on.code() == errc::outcome_unknown);
+  CHECK_THAT(handed_on.error(), Catch::Contains("expired"));
+  CHECK(ask(bank, 0, "alice") == 5);
+}
+
 TEST_CASE("hooks: nor is it if the next partition has no room",
           "[actor][durable][hooks]") {
   cluster c{2};
