@@ -59,6 +59,10 @@ message_from_json(std::string_view full_name, std::string_view json) {
 }
 
 payload_result<std::string> message_to_json(const pb::Message& msg) {
+  if (!msg.IsInitialized()) // protobuf would throw
+    return payload_error{payload_error_kind::malformed,
+                         "this " + std::string{msg.GetDescriptor()->full_name()}
+                             + " lacks " + msg.InitializationErrorString()};
   pb::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string result;

@@ -55,6 +55,10 @@ result<std::string> proto_to_json(const std::string& type,
   if (!message->ParsePartialFromString(std::string(bytes)))
     return api_error{api_errc::wrong_message,
                      "the answer's bytes are no " + type};
+  if (!message->IsInitialized()) // protobuf would throw
+    return api_error{api_errc::wrong_message,
+                     "the answer, a " + type + ", lacks "
+                         + message->InitializationErrorString()};
   pb::util::JsonPrintOptions options;
   options.always_print_primitive_fields = true;
   std::string out;

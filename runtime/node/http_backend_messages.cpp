@@ -1,6 +1,9 @@
 // Messages that come over HTTP: to the owner and back.
 #include <troupe/runtime/node/http_backend.hpp>
 
+#include <caf/actor_system.hpp>
+#include <caf/event_based_actor.hpp>
+
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plain_actor.hpp>
@@ -37,15 +40,36 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
               "troupectl health says what would help"};
   if (code != errc::quarantined)
     return why;
+  auto known = map.find(region);
+  if (!known || p >= known->partitions.size()
+      || !known->partitions[p].quarantined) // one that it was handed on to
+    return {why.code, "a partition is quarantined: " + why.detail,
+            "troupectl health says what would help"};
+  auto& a = known->partitions[p];
   http::partition_row stuck;
   stuck.partition = p;
-  if (auto known = map.find(region); known && p < known->partitions.size()) {
-    auto& a = known->partitions[p];
-    stuck.failure = a.failure ? *a.failure : "";
-    stuck.state_on = map.name_of(a.source);
-  }
+  stuck.failure = a.failure ? *a.failure : "";
+  stuck.state_on = map.name_of(a.source);
   auto problem = http::problem_of(region, stuck);
   return {why.code, problem.what, problem.step};
+}
+
+http::send_reply with_answer(http::send_reply out,
+                             const caf::message& content) {
+  if (content.empty())
+    return out;
+  auto* reply = as_protobuf(content.content(), 0);
+  if (!reply) {
+    out.detail = "the answer is no protobuf message: "
+                 + for_people(to_string(content), 200);
+    return out;
+  }
+  out.type = reply->GetTypeName();
+  out.payload = reply->SerializePartialAsString();
+  if (content.size() > 1)
+    out.detail = "the answer has " + std::to_string(content.size())
+                 + " values: this is the first";
+  return out;
 }
 
 } // namespace
@@ -197,15 +221,16 @@ void http_backend::send(http::send_request request,
         out.epoch = answer.at;
         out.node = path.empty() ? "" : path.back();
         out.path = std::move(path);
-        if (auto* reply =
-                content.empty() ? nullptr : as_protobuf(content.content(), 0)) {
-          out.type = reply->GetTypeName();
-          out.payload = reply->SerializeAsString();
-        } else if (!content.empty()) {
-          out.detail = "the answer is no protobuf message: "
-                       + for_people(to_string(content), 200);
-        }
-        done(std::move(out));
+        bool is_large = !content.empty()
+                        && bytes_of_protobuf(content.content()) > 16 * 1024;
+        auto reply = [done, out = std::move(out), content] {
+          done(with_answer(out, content));
+        };
+        // JSON takes its time, and heartbeats may be waiting for this thread.
+        if (is_large)
+          node_.system.spawn(std::move(reply));
+        else
+          reply();
       });
 }
 

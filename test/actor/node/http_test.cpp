@@ -8,6 +8,7 @@
 #include <thread>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/source_context.pb.h>
 #include <nlohmann/json.hpp>
 
@@ -110,6 +111,69 @@ TEST_CASE("node: HTTP calls no message refused whose handler has run",
   client.join();
   CHECK(open.status == "504");
   CHECK_THAT(open.body, Catch::Contains("moved before"));
+}
+
+TEST_CASE("node: HTTP says what it cannot show of an answer", "[actor][node]") {
+  using google::protobuf::SourceContext;
+  auto odd = [](partition* self) -> caf::behavior {
+    return {[=](const std::string& key, const SourceContext& what) {
+      auto promise = self->make_response_promise();
+      SourceContext large;
+      large.mutable_file_name()->assign(key == "large" ? 1 << 20 : 0, 'x');
+      if (key == "unfinished")
+        promise.deliver(google::protobuf::UninterpretedOption::NamePart{});
+      else if (key == "two")
+        promise.deliver(what, 7);
+      else
+        promise.deliver(large);
+      return promise;
+    }};
+  };
+  node a{with_http("a")};
+  a.spawn_region("r", odd);
+  REQUIRE_FALSE(a.start());
+  auto options = with_http("b");
+  options.join = {a.address()};
+  node b{options};
+  b.proxy_region("r");
+  REQUIRE_FALSE(b.start());
+  for (auto* by : {&a, &b}) {
+    REQUIRE(eventually([&] { return post(*by, ping)["http"] == "200"; }));
+    auto ask = [&](const std::string& key) {
+      auto out = post(*by, "/v1/regions/r/send?key=" + key,
+                      R"({"type":"google.protobuf.SourceContext",)"
+                      R"("message":{},"timeout_ms":20000})");
+      CHECK(out["http"] == "200");
+      return out;
+    };
+    CHECK(ask("large")["message"]["fileName"] == std::string(1 << 20, 'x'));
+    CHECK(ask("two")["detail"] == "the answer has 2 values: this is the first");
+    auto unfinished = ask("unfinished");
+    CHECK(unfinished["message"].is_null());
+    CHECK_THAT(unfinished["detail"].dump(), Catch::Contains("lacks name_part"));
+  }
+}
+
+TEST_CASE(
+    "node: HTTP names the partition that is quarantined, not who asked it",
+    "[actor][node]") {
+  node a{with_http("a")};
+  auto broken = a.spawn_region("broken", [](partition* self) {
+    self->on_start([](epoch) { throw std::runtime_error{"no"}; });
+    return idle(self);
+  });
+  a.spawn_region("r", [&](partition* self) -> caf::behavior {
+    return {
+        [=](const std::string& key, const google::protobuf::SourceContext&) {
+          return self->delegate(broken.router(), key, 1);
+        }};
+  });
+  REQUIRE_FALSE(a.start());
+  REQUIRE(eventually([&] { return post(a, ping)["http"] == "200"; }));
+  auto reply = post(a, "/v1/regions/r/send?key=k",
+                    R"({"type":"google.protobuf.SourceContext",)"
+                    R"("message":{},"timeout_ms":20000})");
+  CHECK_THAT(reply["detail"].dump(), Catch::Contains("region 'broken'"));
 }
 
 TEST_CASE("node: one that was drained says so, and one that left hosts nothing",
