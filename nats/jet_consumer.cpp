@@ -151,7 +151,7 @@ void jet_consumer::read(const feed::beginning& from) {
   config.Name = name.c_str();
   config.AckPolicy = js_AckNone; // the position is ours
   config.MemoryStorage = true;
-  config.Replicas = 1;
+  config.Replicas = queue_ ? 0 : 1; // a work queue's has those of its stream
   config.InactiveThreshold = 10'000'000'000;
   if (queue_) {
     config.AckPolicy = js_AckExplicit;

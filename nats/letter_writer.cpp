@@ -53,7 +53,8 @@ failure letter_writer::address(const std::string& key, const std::string& cause,
   to.subject = std::move(*subject);
   if (!pattern_.has_key()) {
     if (std::any_of(key.begin(), key.end(),
-                    [](unsigned char c) { return c < 0x20; }))
+                    [](unsigned char c) { return c < 0x20; })
+        || key.starts_with(' ') || key.ends_with(' '))
       return wrong("a header cannot have this key: write {{key}} into the "
                    "outlet's subject");
     to.key = key;

@@ -1,5 +1,8 @@
 #include <troupe/nats/message_form.hpp>
 
+#include <cstdlib>
+#include <locale>
+#include <span>
 #include <variant>
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -14,16 +17,51 @@
 
 namespace troupe::nats {
 
-// Some clients write them as HTTP does.
-static std::string_view header(natsMsg* of, const char* name,
-                               const char* as_in_http) {
-  const char* value = nullptr;
-  return (natsMsgHeader_Get(of, name, &value) == NATS_OK
-          || natsMsgHeader_Get(of, as_in_http, &value) == NATS_OK)
-                 && value
-             ? std::string_view{value}
-             : std::string_view{};
+namespace {
+
+struct known_headers {
+  std::string_view key, type, content_type;
+
+  // Some clients write names as HTTP does.
+  std::string_view* named(std::string_view name) {
+    using boost::algorithm::iequals;
+    const auto& ascii = std::locale::classic();
+    return iequals(name, "troupe-key", ascii)     ? &key
+           : iequals(name, "troupe-type", ascii)  ? &type
+           : iequals(name, "content-type", ascii) ? &content_type
+                                                  : nullptr;
+  }
+};
+
+// The library knows no empty header: it takes the next line for its value, and
+// behind the last line it fails once.
+known_headers headers_of(natsMsg* what) {
+  const char** names = nullptr;
+  int count = 0;
+  if (natsMsgHeader_Keys(what, &names, &count) == NATS_PROTOCOL_ERROR)
+    natsMsgHeader_Keys(what, &names, &count);
+  known_headers out, swallowed;
+  for (const char* name : std::span{names, static_cast<std::size_t>(count)}) {
+    const char* value = nullptr;
+    if (natsMsgHeader_Get(what, name, &value) != NATS_OK || !value)
+      continue;
+    std::string_view text{value};
+    auto colon = text.find(": ");
+    if (auto* next = colon != text.npos ? swallowed.named(text.substr(0, colon))
+                                        : nullptr)
+      *next = trimmed(text.substr(colon + 1));
+    else if (auto* to = out.named(name))
+      *to = text;
+  }
+  std::free(names);
+  auto either = [](auto first, auto other) {
+    return first.empty() ? other : first;
+  };
+  return {either(out.key, swallowed.key), either(out.type, swallowed.type),
+          either(out.content_type, swallowed.content_type)};
 }
+
+} // namespace
 
 static bool is_json(std::string_view content_type) {
   auto name = trimmed(content_type.substr(0, content_type.find(';')));
@@ -39,7 +77,7 @@ static complaints& oddities() {
 std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by) {
   auto key = by.key_of(natsMsg_GetSubject(what));
   if (key && !by.has_key())
-    *key = header(what, "troupe-key", "Troupe-Key");
+    *key = headers_of(what).key;
   if (key && key->empty() && oddities().add(by.filter(), "no key"))
     logger().warn(
         "a message of '{}' has no header troupe-key: its key is empty",
@@ -48,9 +86,10 @@ std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by) {
 }
 
 void append_payload(natsMsg* what, std::string_view type, std::string& to) {
-  if (auto named = header(what, "troupe-type", "Troupe-Type"); !named.empty())
-    type = named;
-  bool json = is_json(header(what, "content-type", "Content-Type"));
+  auto said = headers_of(what);
+  if (!said.type.empty())
+    type = said.type;
+  bool json = is_json(said.content_type);
   std::string_view data{natsMsg_GetData(what),
                         static_cast<std::size_t>(natsMsg_GetDataLength(what))};
   payload_writer out{to};
@@ -99,7 +138,7 @@ failure write_payload(const google::protobuf::Message& from, bool json,
   to.type = from.GetTypeName();
   to.json = json;
   if (!json) {
-    to.data = from.SerializeAsString();
+    to.data = from.SerializePartialAsString();
     if (to.data.empty() && from.ByteSizeLong() > 0)
       return {errc::message_too_large, to.type + " has more than 2 GiB", {}};
     return {};

@@ -35,10 +35,12 @@ std::uint64_t next_number() {
 }
 
 // It may be otherwise in a moment; what else the server says is final.
-bool passes(jsErrCode code) {
-  return code == 0 || code == JSClusterNotAvailErr
-         || code == JSClusterNotLeaderErr || code == JSInsufficientResourcesErr
-         || code == JSStreamStoreFailedErr
+bool passes(int code) {
+  // Of servers that are newer than the library.
+  constexpr int copy_in_process = 10158, too_many_requests = 10167;
+  return code == 0 || code == copy_in_process || code == too_many_requests
+         || code == JSClusterNotAvailErr || code == JSClusterNotLeaderErr
+         || code == JSInsufficientResourcesErr || code == JSStreamStoreFailedErr
          || code == JSAccountResourcesExceededErr
          || code == JSMemoryResourcesExceededErr
          || code == JSStorageResourcesExceededErr;
@@ -75,12 +77,8 @@ publisher::publisher(std::shared_ptr<connection> by)
 
 publisher::~publisher() {
   auto& known = registry::get();
-  {
-    std::lock_guard guard{known.mutex};
-    known.all.erase(number_);
-  }
-  for (auto* one : all_streams_)
-    jsCtx_Destroy(one);
+  std::lock_guard guard{known.mutex};
+  known.all.erase(number_);
 }
 
 bool publisher::take(letter& what) {
@@ -181,15 +179,16 @@ void publisher::send_all() {
 
 // Empty: there is a server.
 std::string publisher::open() {
-  if (auto why = by_->wait(0ms); !why.empty())
-    return why;
-  if (by_->get() != line_) { // from an earlier one nothing is heard any more
-    line_ = by_->get();
-    streams_ = nullptr;
+  auto why = by_->wait(0ms);
+  if (!why.empty() || by_->get() != line_) { // nothing is heard from there
     std::lock_guard guard{mutex_};
     for (auto& [which, number] : std::exchange(on_their_way_, {}))
       came_back(number, "the connection was lost");
   }
+  if (!why.empty())
+    return why;
+  if (std::exchange(line_, by_->get()) != by_->get())
+    streams_ = nullptr;
   if (!streams_) {
     jsOptions how;
     jsOptions_Init(&how);
@@ -198,13 +197,13 @@ std::string publisher::open() {
     how.PublishAsync.AckHandlerClosure = reinterpret_cast<void*>(number_);
     if (natsConnection_JetStream(&streams_, line_, &how) != NATS_OK)
       return "no memory for JetStream";
-    all_streams_.push_back(streams_);
+    all_streams_.emplace_back(streams_, jsCtx_Destroy);
   }
   return {};
 }
 
 bool publisher::may_send() {
-  if (again_ && !on_their_way_.empty())
+  if ((again_ || singly_) && !on_their_way_.empty())
     return false;
   if (std::exchange(again_, false))
     next_ = first_;
@@ -240,6 +239,12 @@ void publisher::acknowledged(const natsMsg* which, const jsPubAckErr* why) {
     auto found = on_their_way_.extract(which);
     if (!found)
       return;
+    // What waited behind the first that is stored goes on at once.
+    if (why && why->ErrCode != 0 && passes(why->ErrCode))
+      singly_ = true;
+    else if (!why && !again_ && std::exchange(singly_, false)
+             && !std::exchange(sends_, true))
+      worker_.post([this] { send_all(); });
     if (!why)
       end(found.mapped(), errc::none, {}, final);
     else if (passes(why->ErrCode))

@@ -94,8 +94,9 @@ private:
   std::shared_ptr<connection> by_;
   // The worker's.
   jsCtx* streams_ = nullptr;
-  std::vector<jsCtx*> all_streams_; // of earlier connections, too
-  natsConnection* line_ = nullptr;  // that it is of
+  // Of earlier connections, too.
+  std::vector<std::unique_ptr<jsCtx, void (*)(jsCtx*)>> all_streams_;
+  natsConnection* line_ = nullptr; // that it is of
 
   std::mutex mutex_; // guards what follows
   std::condition_variable emptied_;
@@ -105,6 +106,7 @@ private:
   std::unordered_map<const natsMsg*, std::uint64_t> on_their_way_;
   bool sends_ = false;   // the worker is about to look for more
   bool again_ = false;   // from the first that is not stored
+  bool singly_ = false;  // a stream had no room: a smaller one might overtake
   std::string trouble_;  // the last that came back, and why
   std::size_t lost_ = 0; // see take_lost
   told told_of_delay_{};

@@ -109,7 +109,12 @@ void queue_line::answer(const std::string& to, const caf::message& what) const {
   if (why)
     natsMsgHeader_Set(out.get(), "troupe-error",
                       std::string{to_string(code)}.c_str());
-  natsConnection_PublishMsg(what_->by->get(), out.get());
+  auto became = natsConnection_PublishMsg(what_->by->get(), out.get());
+  if (became == NATS_MAX_PAYLOAD && code != errc::message_too_large)
+    answer(to, caf::make_message(make_error(
+                   errc::message_too_large,
+                   "it was handled, but NATS takes no answer of "
+                       + std::to_string(form.data.size()) + " bytes")));
 }
 
 } // namespace troupe::nats

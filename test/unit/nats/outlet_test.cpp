@@ -2,6 +2,7 @@
 #include <test/catch.hpp>
 
 #include <caf/scoped_actor.hpp>
+#include <google/protobuf/descriptor.pb.h>
 
 #include <test/protos/payload.pb.h>
 #include <troupe/actors/error.hpp>
@@ -28,6 +29,31 @@ std::string ask(node& by, caf::scoped_actor& self, const caf::actor& out,
                });
   return became;
 }
+
+/// Sees what is published under a subject, and may answer in a stream's place.
+class listener {
+public:
+  listener(const post_office& at, const char* subject) : line_(at.line) {
+    REQUIRE(natsConnection_SubscribeSync(&all_, line_, subject) == NATS_OK);
+    REQUIRE(natsConnection_Flush(line_) == NATS_OK);
+  }
+  ~listener() { natsSubscription_Destroy(all_); }
+
+  /// The data of the next message.
+  std::string next(const char* answer = nullptr) {
+    natsMsg* got = nullptr;
+    REQUIRE(natsSubscription_NextMsg(&got, all_, 20'000) == NATS_OK);
+    std::string out = natsMsg_GetData(got);
+    if (answer)
+      natsConnection_PublishString(line_, natsMsg_GetReply(got), answer);
+    natsMsg_Destroy(got);
+    return out;
+  }
+
+private:
+  natsConnection* line_;
+  natsSubscription* all_ = nullptr;
+};
 
 } // namespace
 
@@ -60,6 +86,11 @@ TEST_CASE("outlet: what actors send is stored, or it is said why not",
   CHECK(ask(by, self, *json, "bob", add) == "stored");
   CHECK(office.letter(3)
         == "mail.json " + add.GetTypeName() + " {\"by_how_much\":\"3\"}");
+  for (auto* key : {" bob", "bob "}) // a header would lose the space
+    CHECK(ask(by, self, *json, key, add) == "malformed_message");
+  google::protobuf::UninterpretedOption::NamePart unfinished;
+  CHECK(ask(by, self, *out, "bob", unfinished) == "stored");
+  CHECK(ask(by, self, *json, "bob", unfinished) == "malformed_message");
 }
 
 TEST_CASE("outlet: who has asked for TLS gets no connection without",
@@ -131,4 +162,42 @@ TEST_CASE("outlet: while the account's quota is used up messages wait",
     js_PurgeStream(office.streams, "MAIL", nullptr, nullptr);
     return out->flush(100ms) == 0;
   }));
+}
+
+TEST_CASE("outlet: what a stream cannot take now goes again, and alone",
+          "[actor][nats]") {
+  post_office office;
+  listener stream{office, "busy.>"};
+  nats::client nats{{.servers = {office.url()}}};
+  auto out = nats.publisher({.subject = "busy.{{key}}", .patience = 1h});
+  // No room; the first try is not through yet; too many requests.
+  auto refusal = R"({"error":{"code":503,"description":"no","err_code":)"
+                 + std::to_string(GENERATE(10077, 10158, 10167)) + "}}";
+  constexpr auto stored = R"({"stream":"BUSY","seq":1})";
+  REQUIRE(out->send("alice", std::string{"large"}) == errc::none);
+  CHECK(stream.next(refusal.c_str()) == "large");
+  CHECK(stream.next(refusal.c_str()) == "large");
+  REQUIRE(out->send("alice", std::string{"small"}) == errc::none);
+  for (int i = 0; i < 3; ++i)
+    REQUIRE(stream.next(refusal.c_str()) == "large");
+  CHECK(stream.next(stored) == "large");
+  CHECK(stream.next(stored) == "small");
+  CHECK(out->flush(20s) == 0);
+}
+
+TEST_CASE("outlet: patience ends for what was on its way when the server went",
+          "[actor][nats]") {
+  post_office office;
+  listener stream{office, "busy.>"};
+  nats::client nats{{.servers = {office.url()}}};
+  node by{node_options{}};
+  auto out = nats.outlet(by, {.subject = "busy.{{key}}", .patience = 3s});
+  caf::scoped_actor self{by.system()};
+  auto asked = self->request(*out, 20s, std::string{"alice"}, std::string{"x"});
+  CHECK(stream.next() == "x");
+  office.server.kill();
+  asked.receive([] { FAIL("it is called stored"); },
+                [](const caf::error& why) {
+                  CHECK(code_of(why) == errc::outcome_unknown);
+                });
 }

@@ -116,3 +116,48 @@ TEST_CASE("queue: a reader that was killed gets no share of the messages",
     return n == 100;
   }));
 }
+
+TEST_CASE(
+    "queue: an empty header hides no other, and an answer may be too large",
+    "[actor][nats]") {
+  test::post_office office;
+  nats::client nats{{.servers = {office.url()}}};
+  node by{node_options{}};
+  auto echo = by.spawn_region("echo", [](partition*) -> caf::behavior {
+    return {[](const std::string& key, const std::string& text) {
+              return text == "much" ? std::string(2 << 20, 'x') : key + '.';
+            },
+            [](const std::string& key, const test::Add&) { return key + '+'; }};
+  });
+  REQUIRE_FALSE(nats.feed(by, echo, {.subject = "echo"}));
+  REQUIRE_FALSE(by.start());
+  REQUIRE(chaos::eventually(30s, [&] {
+    return ask(office, "echo", "x", "").find("unknown_type")
+           != std::string::npos;
+  }));
+  boost::asio::ip::tcp::iostream line{office.host, office.port};
+  line.expires_after(60s);
+  line << "CONNECT {\"headers\":true,\"verbose\":false}\r\nSUB back 1\r\n";
+  // The first line of the answer that is neither NATS' nor empty.
+  auto answer = [&](const std::string& headers, const std::string& data = "") {
+    auto head = "NATS/1.0\r\n" + headers + "\r\n";
+    line << "HPUB echo back " << head.size() << ' ' << head.size() + data.size()
+         << "\r\n"
+         << head << data << "\r\n"
+         << std::flush;
+    std::string text;
+    while (std::getline(line, text, '\r') && line.ignore()
+           && (text.empty() || std::isupper(text[0]))) {
+    }
+    return text;
+  };
+  std::string key = "troupe-key: alice\r\n", empty = "tracestate: \r\n";
+  auto type = "Troupe-Type: " + test::Add{}.GetTypeName() + "\r\n";
+  CHECK(answer(key) == "alice.");
+  CHECK(answer(empty + key) == "alice.");
+  CHECK(answer(key + empty) == "alice.");
+  CHECK(answer(key + empty + type) == "alice+");
+  CHECK(answer("troupe-type: \r\n" + key) == "alice.");
+  CHECK(answer("troupe-key: \r\n" + type) == "+");
+  CHECK(answer(key, "much") == "troupe-error: message_too_large");
+}
