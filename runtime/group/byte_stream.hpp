@@ -30,13 +30,13 @@ public:
 };
 
 /// A message behind its length (four bytes, little endian). False also if it
-/// could not be read again: it has more than 2 GiB, or a `string` that is not
-/// UTF-8.
+/// could not be read again: it has more than 2 GiB or a `string` that is not
+/// UTF-8, or lacks a required field.
 inline bool write_message(byte_sink& to,
                           const google::protobuf::MessageLite& x) {
   std::string text;
   std::unique_ptr<google::protobuf::MessageLite> again{x.New()};
-  if (!x.SerializeToString(&text) || !again->ParseFromString(text))
+  if (!x.SerializePartialToString(&text) || !again->ParseFromString(text))
     return false;
   char head[4];
   for (int i = 0; i < 4; ++i)

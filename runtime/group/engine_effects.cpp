@@ -99,8 +99,19 @@ void engine::on(restore_snapshot&) {
       core.restored(members);
     });
   };
-  with_machine(
-      [this, restored] { writer_->restore(machine_->make(), restored); });
+  with_machine([this, restored] {
+    auto cannot = [this](const std::string& why) {
+      end_by_itself(
+          {group_code::disk, "no state machine for a snapshot: " + why});
+    };
+    try {
+      writer_->restore(machine_->make(), restored);
+    } catch (const std::exception& why) {
+      cannot(why.what());
+    } catch (...) {
+      cannot("its factory has thrown");
+    }
+  });
 }
 
 void engine::on(read_chunk& x) {

@@ -60,6 +60,8 @@ public:
   using command = typename M::command;
   using result = typename M::result;
 
+  /// `make` is called again for each snapshot that comes, while the machine
+  /// before still lives. If it throws then, the member ends.
   explicit group(
       group_options options, typename typed_machine<M>::factory make =
                                  [] { return std::make_unique<M>(); })
@@ -85,8 +87,12 @@ public:
       void fail(const refusal& why) override { done_(outcome<result>{why}); }
       F done_;
     };
-    auto text = what.SerializeAsString();
     auto waits = std::make_unique<waiting>(std::move(done));
+    if (!what.IsInitialized())
+      return waits->fail(
+          {group_code::invalid,
+           "the command lacks " + what.InitializationErrorString()});
+    auto text = what.SerializeAsString();
     if (text.empty() && what.ByteSizeLong() > 0) // beyond 2 GiB
       return waits->fail({group_code::too_big, {}});
     engine_.propose(text, std::move(waits));

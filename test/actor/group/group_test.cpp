@@ -6,6 +6,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
+#include <google/protobuf/descriptor.pb.h>
 
 #include <test/actor/key_files.hpp>
 #include <test/catch.hpp>
@@ -336,4 +337,19 @@ TEST_CASE("group: members with certificates, and who has none",
   group<adder> b{second};
   REQUIRE_FALSE(b.start());
   CHECK(b.propose(number(5)).get()->value() == 5);
+}
+
+TEST_CASE("group: a command that lacks a required field is refused",
+          "[actor][group]") {
+  struct namer : adder {
+    using command = google::protobuf::UninterpretedOption::NamePart;
+    applied_result<result> apply(log_index, const command&) { return result{}; }
+  };
+  scratch files;
+  group<namer> one{options_at(files.path)};
+  REQUIRE_FALSE(one.start());
+  auto got = one.propose({}).get();
+  REQUIRE_FALSE(got);
+  CHECK(got.error().why == group_code::invalid);
+  CHECK_THAT(got.error().text(), Catch::Contains("name_part"));
 }

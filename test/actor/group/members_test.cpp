@@ -567,3 +567,29 @@ TEST_CASE("[HR-6] group: leadership is handed over under load without the wait "
   for (auto& [i, us] : slowest_us)
     CHECK(us < 3'000'000 + stalls.longest_us());
 }
+
+TEST_CASE("group: who cannot make a machine for a snapshot ends, and says why",
+          "[actor][group]") {
+  std::promise<std::string> ended;
+  members x;
+  x.change = [&](group_options& o) {
+    o.settings.snapshots = snapshot_policy::every_changes(5);
+    o.settings.log_tail = 0;
+    o.on_end = [&](const refusal& why) { ended.set_value(why.text()); };
+  };
+  x.start(1);
+  for (int i = 0; i < 20; ++i)
+    REQUIRE(x[1].propose(number(1)).get());
+  auto options = x.options(2);
+  options.join = {x[1].address()};
+  options.join_votes = false;
+  int made = 0;
+  group<gated> late{options, [&] {
+                      if (++made > 1)
+                        throw std::runtime_error{"its file is locked"};
+                      return std::make_unique<gated>(std::make_shared<gate>());
+                    }};
+  auto why = late.start();
+  CHECK_THAT(why ? why->text() : ended.get_future().get(),
+             Catch::Contains("its file is locked"));
+}
