@@ -73,6 +73,7 @@ std::shared_ptr<publisher> publisher::make(std::shared_ptr<connection> by) {
 
 publisher::publisher(std::shared_ptr<connection> by)
     : number_(next_number()), by_(std::move(by)), worker_([this] { look(); }) {
+  worker_.post([] {}); // if there is no thread, who makes this one hears it
 }
 
 publisher::~publisher() {

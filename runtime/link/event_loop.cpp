@@ -112,8 +112,12 @@ std::uint64_t event_loop::let_go() {
 
 // True: still in charge afterwards.
 bool event_loop::perform(deferred_work& what) {
-  if (!std::exchange(both_run_, true))
-    threads_[1] = std::thread{[this] { run(1, false); }};
+  try {
+    if (!both_run_)
+      threads_[1] = std::thread{[this] { run(1, false); }};
+    both_run_ = true;
+  } catch (const std::system_error&) { // none is to be had: perhaps next time
+  }
   under_way_ = &what;
   auto away = let_go();
   // While work comes and ends the timer is put off, and wakes nobody.
