@@ -51,7 +51,7 @@ std::string text_of(const caf::error& err) {
   auto& context = err.context();
   if (context.size() == 1 && context.match_element<std::string>(0))
     return context.get_as<std::string>(0);
-  return to_string(context);
+  return in_words([&] { return to_string(context); });
 }
 
 } // namespace troupe

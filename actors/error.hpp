@@ -45,4 +45,16 @@ std::optional<std::chrono::milliseconds> retry_after(errc code);
 /// The sentence in an error's context, if there is one.
 std::string text_of(const caf::error& err);
 
+/// What `f` returns. It may call `to_string` or a renderer of the program's, on
+/// a thread of troupe's: if that throws, this says so.
+template <class F>
+std::string in_words(F f) {
+  try {
+    return f();
+  } catch (...) {
+    return "(it cannot be shown: " + text_of(error_of(std::current_exception()))
+           + ')';
+  }
+}
+
 } // namespace troupe

@@ -99,7 +99,7 @@ void queue_line::answer(const std::string& to, const caf::message& what) const {
   auto code = code_of(why);
   if (why && code == errc::none) { // the handler's own
     code = errc::handler_failed;
-    form.data = caf::to_string(why);
+    form.data = in_words([&] { return caf::to_string(why); });
   } else if (why) {
     form.data = troupe::text_of(why);
   }

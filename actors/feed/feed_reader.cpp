@@ -313,7 +313,9 @@ void feed_reader::take_inbox() {
     done_ += became == feed::outcome::done;
     failed_ += became == feed::outcome::failed;
     core_->answered(p, attempt, became,
-                    why ? home_system().render(why) : std::string{}, now);
+                    why ? in_words([&] { return home_system().render(why); })
+                        : std::string{},
+                    now);
   }
   for (auto& [by, turn, what] : all.events) {
     if (turn != ways_[static_cast<std::size_t>(by)].turn)

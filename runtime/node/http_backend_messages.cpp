@@ -60,8 +60,9 @@ http::send_reply with_answer(http::send_reply out,
     return out;
   auto* reply = as_protobuf(content.content(), 0);
   if (!reply) {
-    out.detail = "the answer is no protobuf message: "
-                 + for_people(to_string(content), 200);
+    out.detail =
+        "the answer is no protobuf message: "
+        + for_people(in_words([&] { return to_string(content); }), 200);
     return out;
   }
   out.type = reply->GetTypeName();

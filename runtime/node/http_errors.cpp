@@ -46,7 +46,9 @@ http::api_errc to_api(errc code) {
 http::api_error to_api(const caf::error& err, caf::actor_system& sys) {
   auto code = code_of(err);
   if (code == errc::none)
-    return {http::api_errc::handler_failed, sys.render(err), {}};
+    return {http::api_errc::handler_failed,
+            in_words([&] { return sys.render(err); }),
+            {}};
   auto text = text_of(err);
   return {to_api(code), text.empty() ? std::string{to_string(code)} : text, {}};
 }

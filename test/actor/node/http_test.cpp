@@ -47,6 +47,29 @@ caf::behavior idle(partition*) {
   return {[](const std::string&, int x) { return x; }};
 }
 
+struct wordless {};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, wordless&) {
+  return f();
+}
+
+std::string to_string(const wordless&) {
+  throw std::runtime_error{"no words"};
+}
+
+node_options with_odd_types(const std::string& name) {
+  auto out = with_http(name);
+  out.configure_caf = [](caf::actor_system_config& to) {
+    to.add_message_type<wordless>("wordless");
+    to.add_error_category(caf::atom("odd"), [](std::uint8_t, caf::atom_value,
+                                               const caf::message&) {
+      return to_string(wordless{});
+    });
+  };
+  return out;
+}
+
 } // namespace
 
 TEST_CASE("node: a message over HTTP that nobody waits for is refused aloud",
@@ -124,15 +147,19 @@ TEST_CASE("node: HTTP says what it cannot show of an answer", "[actor][node]") {
         promise.deliver(google::protobuf::UninterpretedOption::NamePart{});
       else if (key == "two")
         promise.deliver(what, 7);
+      else if (key == "wordless")
+        promise.deliver(wordless{});
+      else if (key == "error")
+        promise.deliver(caf::error{7, caf::atom("odd")});
       else
         promise.deliver(large);
       return promise;
     }};
   };
-  node a{with_http("a")};
+  node a{with_odd_types("a")};
   a.spawn_region("r", odd);
   REQUIRE_FALSE(a.start());
-  auto options = with_http("b");
+  auto options = with_odd_types("b");
   options.join = {a.address()};
   node b{options};
   b.proxy_region("r");
@@ -143,9 +170,11 @@ TEST_CASE("node: HTTP says what it cannot show of an answer", "[actor][node]") {
       auto out = post(*by, "/v1/regions/r/send?key=" + key,
                       R"({"type":"google.protobuf.SourceContext",)"
                       R"("message":{},"timeout_ms":20000})");
-      CHECK(out["http"] == "200");
+      CHECK(out["http"] == (key == "error" ? "409" : "200"));
       return out;
     };
+    for (auto* key : {"wordless", "error"})
+      CHECK_THAT(ask(key)["detail"].dump(), Catch::Contains("no words"));
     CHECK(ask("large")["message"]["fileName"] == std::string(1 << 20, 'x'));
     CHECK(ask("two")["detail"] == "the answer has 2 values: this is the first");
     auto unfinished = ask("unfinished");
