@@ -38,6 +38,7 @@ public:
   explicit commands(caf::actor_system& sys) : sys_(sys) {}
 
   void name(const google::protobuf::Descriptor* type, namer f);
+  void forget_namers() { namers_.clear(); }
 
   /// A message begins. If it has taken effect already, what it was answered.
   std::optional<caf::message> begin(const caf::mailbox_element& what);

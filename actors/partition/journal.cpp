@@ -106,6 +106,12 @@ void journal::take(const google::protobuf::Message& prototype, apply f) {
        std::move(f)});
 }
 
+void journal::forget_hooks() {
+  takers_.clear();
+  if (commands_)
+    commands_->forget_namers();
+}
+
 void journal::record(const std::string& key,
                      const google::protobuf::Message& event) {
   auto* type = event.GetDescriptor();

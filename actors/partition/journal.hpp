@@ -67,6 +67,8 @@ public:
       const google::protobuf::Descriptor* type,
       std::function<std::optional<std::string>(const caf::type_erased_tuple&)>
           name);
+  /// The actor has ended.
+  void forget_hooks();
   bool has_commands() const { return commands_ != nullptr; }
   /// A message begins. If it has taken effect already, what it was answered.
   std::optional<caf::message> known_answer(const caf::mailbox_element& what);

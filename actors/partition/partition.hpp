@@ -416,6 +416,7 @@ private:
                                               caf::message_view& x);
   bool has_leftovers();
   void collect_mailbox(const caf::error& reason);
+  void forget_hooks();
   void answer(const ledger::list<ledger::request>& open, const caf::error& why);
   void give_back_rest();
   std::optional<partition_state> saved_state(); // of its own, once

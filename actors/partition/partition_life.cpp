@@ -414,9 +414,23 @@ void partition::collect_mailbox(const caf::error& reason) {
     ; // until all queues are empty
 }
 
+// As CAF does with its behavior: they may hold actors that hold this one.
+void partition::forget_hooks() {
+  if (!aside_)
+    return;
+  aside_->start = {};
+  aside_->stop = {};
+  aside_->save = {};
+  aside_->load = {};
+  aside_->keys.reset();
+  if (aside_->events)
+    aside_->events->forget_hooks();
+}
+
 // The actor ends by itself. If nobody had asked it to, that is a failure of it.
 // What it had not begun goes back to the routers.
 bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
+  forget_hooks();
   if (getf(is_cleaned_up_flag) || phase_ == phase::done)
     return super::cleanup(std::move(reason), host);
   auto text = reason ? words_for(reason) : "it quit by itself";

@@ -60,7 +60,7 @@ data_plane::~data_plane() = default;
 
 void data_plane::ends_waiting(const caf::strong_actor_ptr& who,
                               caf::message_id request) {
-  if (timers_)
+  if (timers_ && who->home_system == &sys_) // they go by its id
     timers_->answered(who, request);
 }
 
@@ -214,12 +214,14 @@ void data_plane::lease_extended(boot_time end) {
 
 void data_plane::stalled(caf::strong_actor_ptr who) {
   std::lock_guard guard{mutex_};
-  stalled_.push_back(std::move(who));
+  if (!ended_)
+    stalled_.push_back(std::move(who));
 }
 
 void data_plane::will_report(caf::strong_actor_ptr who) {
   std::lock_guard guard{mutex_};
-  reports_.push_back(std::move(who));
+  if (!ended_)
+    reports_.push_back(std::move(who));
 }
 
 bool data_plane::env::is_crowded() {
@@ -335,6 +337,23 @@ void data_plane::stop() {
     fail_requests(
         e, [](auto&) { return true; }, errc::stopping);
   });
+}
+
+// The system waits for all actors, also for those that only a partition holds.
+void data_plane::end() {
+  std::vector<caf::strong_actor_ptr> stalled, reports; // end without the lock
+  {
+    std::lock_guard guard{mutex_};
+    ended_ = true;
+    stalled.swap(stalled_);
+    reports.swap(reports_);
+  }
+  std::shared_lock guard{regions_mutex_};
+  auto regions = by_slot_;
+  guard.unlock();
+  for (auto* one : regions)
+    caf::actor_cast<caf::monitorable_actor*>(one->router)
+        ->cleanup(caf::exit_reason::user_shutdown, nullptr);
 }
 
 void data_plane::refuse_held(

@@ -184,6 +184,9 @@ public:
               keep::scribe* events = nullptr);
   /// Nothing is accepted any more; what is held is answered.
   void stop();
+  /// The node has ended: so have its routers, and no partition is held any
+  /// more.
+  void end();
 
   /// Requests that expire, and wait here for the owners of partitions of which
   /// `where` holds, are refused: none of them has run.
@@ -272,6 +275,9 @@ public:
                    const caf::type_erased_tuple& content);
   void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
                    std::string_view payload);
+  /// What is no answer, to an actor there.
+  void send_word(const remote_sender& to, epoch at,
+                 const caf::mailbox_element& what);
 
   /// An answer to the request is on its way to who asked: its timeout, if it
   /// has one, goes.
@@ -392,6 +398,7 @@ private:
   void note_active(region_plane& region, partition_id p);
   void note_held(region_plane& region, partition_id p, env& e);
   void drop(dead_letter letter);
+  void drop_word(dead_letter letter);
 
   caf::actor_system& sys_;
   plane_listener& listener_;
@@ -425,6 +432,7 @@ private:
 
   std::mutex mutex_; // guards what follows
   std::set<std::pair<region_plane*, partition_id>> active_; // need ticks
+  bool ended_ = false;
   std::vector<caf::strong_actor_ptr> stalled_;
   std::vector<caf::strong_actor_ptr> reports_; // who has something to report
   boot_time reported_at_{0};

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/data_frames.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
@@ -154,10 +155,14 @@ void data_plane::on_answer(node_id from, std::string_view frame,
   if (incarnation{header.asked_by} != config_.started)
     return;
   if (header.request == 0) {
-    if (auto source = senders_->find(header.sender))
-      source->enqueue(wire_element::make(sys_, std::nullopt, answer.payload),
-                      ctx);
-    return;
+    auto source = senders_->find(header.sender);
+    if (!source)
+      return;
+    auto word = wire_element::make(sys_, std::nullopt, answer.payload);
+    if (static_cast<wire_element&>(*word).read()) // it would come as an error
+      return drop_word(
+          {{}, 0, {}, errc::unknown_type, type_name_of(answer.payload)});
+    return source->enqueue(std::move(word), ctx);
   }
   auto seq = sequence_of(header.request);
   auto* found = find_slot_numbered(
@@ -223,6 +228,7 @@ void data_plane::owner_lost(node_id node, incarnation upto, log_index at) {
 
 void data_plane::end_streams(node_id node, incarnation upto, log_index at,
                              bool in_order) {
+  senders_->end_stand_ins(node, upto);
   learn_room(node, any_room); // if it lives it says so again
   each_slot([&](slot& here, env& e) {
     if (here.core.out().streams_to(node, upto, at)) {

@@ -4,6 +4,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/payload/payload.hpp>
+#include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/data_frames.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
@@ -40,6 +41,8 @@ link::send_result data_plane::send(node_id to, frame_kind kind,
 
 // -- the forms of a message ---------------------------------------------------
 
+static constexpr std::size_t headers = 4096; // of a frame, there and back
+
 // Its bytes, in `room` if they are not there yet. None: it cannot travel, and
 // its sender knows.
 std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
@@ -49,7 +52,7 @@ std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
   auto& element = *msg.element;
   auto error = encode_payload(sys_, element.content(), 1, room);
   if (!error
-      && room.size() + key_of(element).size() + 4096 // headers, there and back
+      && room.size() + key_of(element).size() + headers
              > config_.settings.frame_bytes_max)
     error = payload_error{payload_error_kind::too_large,
                           std::to_string(room.size()) + " bytes"};
@@ -128,10 +131,8 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
       msg.request =
           (std::uint64_t{region.slots.number_of(p)} << sequence_bits) | seq;
     }
-    if (!asks) { // that hears one answer
-      senders_->remember(element.sender);
-      msg.sender = element.sender->id();
-    }
+    if (!asks) // that hears one answer
+      msg.sender = senders_->remember(sys_, element.sender);
   } else if (msg.request != 0) {
     auto* open = find_request(at, msg.request);
     if (!open) { // answered already, with an error
@@ -282,6 +283,23 @@ void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
   send_answer(to, request, at, room.bytes);
 }
 
+// An error in its place would end an actor that has not asked for anything.
+void data_plane::send_word(const remote_sender& to, epoch at,
+                           const caf::mailbox_element& what) {
+  scratch_bytes<payload_bytes> room;
+  auto error = encode_payload(sys_, what.content(), 0, room.bytes);
+  if (!error && room.bytes.size() + headers <= config_.settings.frame_bytes_max)
+    return send_answer(to, 0, at, room.bytes);
+  const auto* from = as_partition(what.sender);
+  drop_word({from ? from->region() : "",
+             from ? from->number() : 0,
+             {},
+             error && error->kind != payload_error_kind::too_large
+                 ? errc::unknown_type
+                 : errc::message_too_large,
+             type_name_of(sys_, what.content(), 0)});
+}
+
 void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
                              epoch at, std::string_view payload) {
   scratch_bytes<head_bytes> head;
@@ -297,11 +315,13 @@ void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
   bool fits = request != 0 && payload.size() <= small;
   auto sent = deliver(
       fits ? link::frame_class::reserved : link::frame_class::answer, payload);
+  if (request == 0)
+    return;
   if (sent == link::send_result::too_large)
     deliver(link::frame_class::reserved,
             refusal(sys_, errc::outcome_unknown,
                     "the answer is larger than a frame may be"));
-  else if (sent == link::send_result::overloaded && request != 0)
+  else if (sent == link::send_result::overloaded)
     deliver(link::frame_class::reserved,
             refusal(sys_, errc::outcome_unknown,
                     "the link had no room for the answer"));

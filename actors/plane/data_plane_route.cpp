@@ -39,7 +39,7 @@ errc data_plane::accept(region_plane& to, caf::mailbox_element_ptr&& what,
     return refuse(*what, to, errc::malformed_message,
                   "a message to region '" + to.name
                       + "' has a std::string or a to_partition first");
-  auto& [p, key] = content.get_as<to_partition>(0);
+  auto [p, key] = content.get_as<to_partition>(0);
   if (key.size() > config_.settings.key_bytes_max)
     return refuse_key(*what, to, key.size());
   if (p >= partitions)
@@ -47,7 +47,8 @@ errc data_plane::accept(region_plane& to, caf::mailbox_element_ptr&& what,
                   "region '" + to.name + "' has " + std::to_string(partitions)
                       + " partitions, counted from 0");
   // What the actor sees is (key, payload...).
-  auto seen = caf::make_message(key) + what->copy_content_to_message().drop(1);
+  auto seen = caf::make_message(std::move(key))
+              + what->move_content_to_message().drop(1);
   auto element =
       caf::make_mailbox_element(std::move(what->sender), what->mid,
                                 std::move(what->stages), std::move(seen));
@@ -196,7 +197,8 @@ errc data_plane::accept_locked(region_plane& to, partition_id p,
   if (msg.path.size() > config_.settings.hop_limit)
     return refuse(*what, to, errc::hop_limit,
                   "the message passed " + std::to_string(msg.path.size())
-                      + " nodes already");
+                      + " nodes already",
+                  msg.acted);
   msg.origin = config_.self;
   msg.bytes = element_bytes;
   if (auto* wire = exactly<wire_element>(*what))
@@ -332,6 +334,12 @@ void data_plane::dropped(const std::string& region, partition_id p,
 void data_plane::drop(dead_letter letter) {
   counters_.drop(letter.why);
   listener_.lost_message(std::move(letter));
+}
+
+// No router has accepted it.
+void data_plane::drop_word(dead_letter letter) {
+  counters_.accepted.add(1);
+  drop(std::move(letter));
 }
 
 void data_plane::fail_requests(

@@ -1,5 +1,6 @@
 #include <troupe/actors/plane/remote_sender.hpp>
 
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
 
@@ -14,6 +15,13 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
                             caf::execution_unit* ctx) {
   if (handle_system_message(*what, ctx, false))
     return;
+  if (what->sender && what->mid.is_request())
+    what->sender->enqueue(
+        nullptr, what->mid.response_id(),
+        caf::make_message(make_error(
+            errc::outcome_unknown,
+            "a sender on another node takes messages, but cannot answer")),
+        ctx);
   epoch at;
   auto* from = as_partition(what->sender);
   if (!from && !what->mid.is_response()) // as by anon_send
@@ -33,7 +41,7 @@ void remote_sender::send(const caf::mailbox_element& what, epoch at) const {
   if (what.mid.is_response())
     answer(what.mid, at, what.content());
   else if (sender_ != 0)
-    plane_.send_answer(*this, 0, at, what.content());
+    plane_.send_word(*this, at, what);
 }
 
 // Who remembers it is told, as of any other actor.

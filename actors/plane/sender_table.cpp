@@ -16,7 +16,7 @@ namespace troupe {
 
 namespace {
 
-constexpr std::size_t stand_ins_max = 1 << 12; // in each part
+constexpr std::size_t stand_ins_max = 1 << 12; // unused ones, in each part
 
 std::uint64_t next_serial() {
   static std::atomic<std::uint64_t> last{0};
@@ -24,6 +24,20 @@ std::uint64_t next_serial() {
 }
 
 } // namespace
+
+// They are to end without the lock.
+template <class F>
+void sender_table::part::take_out(std::vector<caf::strong_actor_ptr>& to,
+                                  F which) {
+  last = nullptr;
+  for (auto one = stand_ins.begin(); one != stand_ins.end();)
+    if (which(one->first, *one->second)) {
+      to.push_back(std::move(one->second));
+      one = stand_ins.erase(one);
+    } else {
+      ++one;
+    }
+}
 
 sender_table::sender_table() : serial_(next_serial()) {
 }
@@ -33,15 +47,15 @@ caf::strong_actor_ptr sender_table::stand_in(caf::actor_system& sys,
                                              node_start origin,
                                              std::uint64_t sender) {
   auto& in = part_of(sender);
-  // Those in use live on; others end unlocked.
-  std::unique_ptr<decltype(in.stand_ins)> unlisted;
+  std::vector<caf::strong_actor_ptr> unused;
   stand_in_key key{origin, sender};
   std::lock_guard guard{in.mutex};
   if (in.last && in.last->first == key)
     return in.last->second;
-  if (in.stand_ins.size() > stand_ins_max)
-    unlisted = std::make_unique<decltype(in.stand_ins)>(
-        std::exchange(in.stand_ins, {}));
+  if (in.stand_ins.size() > stand_ins_max + 2 * in.in_use) {
+    in.take_out(unused, [](auto&, auto& one) { return one.strong_refs == 1; });
+    in.in_use = in.stand_ins.size();
+  }
   auto& found = *in.stand_ins.try_emplace(key).first;
   if (!found.second)
     found.second = make_plain_actor<remote_sender>(sys, plane, origin, sender);
@@ -49,31 +63,51 @@ caf::strong_actor_ptr sender_table::stand_in(caf::actor_system& sys,
   return found.second;
 }
 
-void sender_table::remember(const caf::strong_actor_ptr& who) {
+void sender_table::end_stand_ins(node_id node, incarnation upto) {
+  std::vector<caf::strong_actor_ptr> ended;
+  for (auto& in : parts_) {
+    std::lock_guard guard{in.mutex};
+    in.take_out(ended, [&](const stand_in_key& key, auto&) {
+      return key.origin.node == node && key.origin.started <= upto;
+    });
+  }
+  for (auto& one : ended)
+    static_cast<remote_sender*>(one->get())
+        ->cleanup(caf::exit_reason::remote_link_unreachable, nullptr);
+}
+
+std::uint64_t sender_table::remember(const caf::actor_system& ours,
+                                     const caf::strong_actor_ptr& who) {
+  // Each actor system counts for itself.
+  std::uint64_t id = who->id();
+  if (who->home_system != &ours)
+    id |= std::uint64_t{1} << 63
+          | std::hash<std::string>{}(to_string(who->home_system->node())) << 44;
   // Neither actor ids nor our serials are used again: whom this thread has once
   // remembered it need not look up.
   thread_local std::array<std::pair<std::uint64_t, std::uint64_t>, 512>
       lately{};
-  auto& last = lately[who->id() % lately.size()];
-  if (last == std::pair{serial_, std::uint64_t{who->id()}})
-    return;
-  last = {serial_, who->id()};
+  auto& last = lately[id % lately.size()];
+  if (last == std::pair{serial_, id})
+    return id;
+  last = {serial_, id};
   {
-    auto& in = part_of(who->id());
+    auto& in = part_of(id);
     std::lock_guard guard{in.mutex};
-    auto& known = in.senders[who->id()];
+    auto& known = in.senders[id];
     if (known)
-      return;
+      return id;
     known = caf::weak_actor_ptr{who->get()->ctrl()};
   }
   // Runs at once for an actor that is gone already: not under the lock.
-  who->get()->attach_functor([weak = weak_from_this(), id = who->id()] {
+  who->get()->attach_functor([weak = weak_from_this(), id] {
     if (auto table = weak.lock()) {
       auto& in = table->part_of(id);
       std::lock_guard guard{in.mutex};
       in.senders.erase(id);
     }
   });
+  return id;
 }
 
 caf::strong_actor_ptr sender_table::find(std::uint64_t sender) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <unordered_map>
+#include <vector>
 
 #include <caf/actor_control_block.hpp>
 #include <caf/fwd.hpp>
@@ -29,9 +30,13 @@ public:
   caf::strong_actor_ptr stand_in(caf::actor_system& sys, data_plane& plane,
                                  node_start origin, std::uint64_t sender);
 
+  /// That start of a node is over, and those before: so are their stand-ins.
+  void end_stand_ins(node_id node, incarnation upto);
+
   /// An actor here sent something to another node: what that sends back finds
-  /// it for as long as it lives.
-  void remember(const caf::strong_actor_ptr& who);
+  /// it, by the number that is returned, for as long as it lives.
+  std::uint64_t remember(const caf::actor_system& ours,
+                         const caf::strong_actor_ptr& who);
   /// None: it is gone, or never sent anything.
   caf::strong_actor_ptr find(std::uint64_t sender);
 
@@ -55,7 +60,11 @@ private:
     small_mutex mutex;
     stand_in_map stand_ins;
     stand_in_map::value_type* last = nullptr; // of them: many come in a row
+    std::size_t in_use = 0;                   // when they were looked at
     std::unordered_map<std::uint64_t, caf::weak_actor_ptr> senders;
+
+    template <class F>
+    void take_out(std::vector<caf::strong_actor_ptr>& to, F which);
   };
   part& part_of(std::uint64_t sender) { return parts_[sender % parts_.size()]; }
 

@@ -42,6 +42,8 @@ void router::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   bool addressed = content.size() > 1
                    && (content.match_element<std::string>(0)
                        || content.match_element<to_partition>(0));
+  if (content.match_elements<caf::exit_msg>()) // it ends with its node alone
+    return unlink_from(content.get_as<caf::exit_msg>(0).source);
   if (!addressed && handle_system_message(*what, ctx, false))
     return;
   plane_.accept(region_, std::move(what), ctx);

@@ -18,6 +18,7 @@ event_feed::event_feed(metrics::registry& to)
 }
 
 void event_feed::add(const proto::Event& event) {
+  std::vector<caf::strong_actor_ptr> ended; // they go without the lock
   std::lock_guard guard{mutex_};
   auto row = to_row(event);
   if (row.time_ms == 0) // from before its core was told the time
@@ -40,7 +41,12 @@ void event_feed::add(const proto::Event& event) {
   else
     cluster_.append(std::move(row));
   for (auto& who : subscribers_)
-    static_cast<event_subscriber*>(who->get())->tell(told);
+    if (auto* one = static_cast<event_subscriber*>(who->get());
+        one->has_ended())
+      ended.push_back(std::exchange(who, nullptr));
+    else
+      one->tell(told);
+  std::erase(subscribers_, nullptr);
 }
 
 bool event_feed::begin() {

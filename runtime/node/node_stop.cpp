@@ -162,6 +162,7 @@ void node::impl::stop(stop_kind how) {
   else if (links_)
     links_->abandon();
   stop_core();
+  member_->plane().end();
   if (disk_)
     disk_->stop();
   disk_.reset();

@@ -118,6 +118,7 @@ void process::end(bool in_order) {
   member_->end();
   virtual_scheduler::of(*system_).end_actors();
   plane().stop();
+  plane().end();
 }
 
 void process::resume() {

@@ -325,3 +325,22 @@ TEST_CASE("partition: an error message does not end it", "[actor][partition]") {
   w.run();
   CHECK(w.answers == lines{"2"});
 }
+
+TEST_CASE("partition: a plane that has ended holds none, nor what they hold",
+          "[actor][partition]") {
+  world w{2};
+  w.place(1, epoch{5}, [](partition*) -> caf::behavior {
+    return {[](const std::string&, int) {}};
+  });
+  if (GENERATE(false, true)) // else it has something to report
+    w.lease(1, 0s);
+  w.tell(2, std::string{"k"}, 1);
+  w.run();
+  auto address = w.actor(1, epoch{5}).address();
+  w.kill(1, epoch{5});
+  w.run();
+  w.on(1).actors.clear();
+  CHECK(caf::actor_cast<caf::strong_actor_ptr>(address));
+  w.on(1).plane->end();
+  CHECK_FALSE(caf::actor_cast<caf::strong_actor_ptr>(address));
+}
