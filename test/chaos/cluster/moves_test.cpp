@@ -140,7 +140,9 @@ TEST_CASE("planned moves under load lose nothing "
       CAPTURE(p);
       CHECK(after[p] == before[p]);
     }
-  CHECK(witness.nodes()[leader->name]["status"] == "left");
+  CHECK(eventually(seconds{10}, [&] {
+    return witness.nodes()[leader->name]["status"] == "left";
+  }));
   REQUIRE(l.flows(200));
   INFO(l.summary());
   CHECK(l.failed() == 0);

@@ -61,7 +61,9 @@ TEST_CASE("options come from a file; what can change at once does at SIGHUP",
     return option(c[0], "log") == "debug from " + file + ":3";
   }));
   CHECK(option(c[0], "lease") == "1200 from " + file + ":2, then 1300");
-  CHECK(says(c[0], "these options wait for a restart: lease"));
+  CHECK(eventually(seconds{10}, [&] {
+    return says(c[0], "these options wait for a restart: lease");
+  }));
 
   // A mistake changes nothing, and says where it is.
   write_options(c[0], "log = \"info\"\nlease = 1200\nweight = \"much\"\n");

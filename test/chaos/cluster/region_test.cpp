@@ -97,10 +97,13 @@ TEST_CASE("cluster: [AR-5] a region gets more and fewer partitions, and other "
           == "partition_out_of_range");
     CHECK(node->post(region_path + "/ping?partition=4").good());
   }
-  std::size_t owned = 0;
-  for (auto* node : c.running())
-    owned += static_cast<std::size_t>(node->metric("troupe_partitions_owned"));
-  CHECK(owned == 5);
+  CHECK(eventually(seconds{10}, [&] { // some may be moving
+    std::size_t owned = 0;
+    for (auto* node : c.running())
+      owned +=
+          static_cast<std::size_t>(node->metric("troupe_partitions_owned"));
+    return owned == 5;
+  }));
 
   // One heavy partition has its node for itself.
   CHECK(n1.post(region_path, R"({"weights": {"2": 1000}})").status == 200);

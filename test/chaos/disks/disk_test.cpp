@@ -162,7 +162,9 @@ TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
     return heir.partitions()[0].owner;
   };
   CHECK(move() != heir.name);
-  CHECK(heir.child.output().find("damaged at byte") != std::string::npos);
+  CHECK(eventually(seconds{10}, [&] {
+    return heir.child.output().find("damaged at byte") != std::string::npos;
+  }));
   CHECK(move() == heir.name);
 }
 

@@ -108,8 +108,8 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
                      R"({"type": "counter.)" + type + R"(", "message": {}})");
   };
   auto count = [&] { return send("Get").body()["message"]["applied"]; };
-  auto keepers = [&] {
-    return c[0].get("/v1/regions/counter").body()["partitions"][0]["keepers"];
+  auto keepers = [&](std::size_t by = 0) {
+    return c[by].get("/v1/regions/counter").body()["partitions"][0]["keepers"];
   };
   earlier.start();
   c.wait_settled();
@@ -120,7 +120,8 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
   earlier.child.kill();
   REQUIRE(send("Add").good());
   REQUIRE(count() != older);
-  REQUIRE(keepers() == json::array({last.name}));
+  // By the owner's map: an answer does not wait for that of others.
+  REQUIRE(keepers(3) == json::array({last.name}));
   last.child.kill();
   earlier.start();
   auto move = R"({"region": "counter", "partition": 0, "accept_loss": true, )"

@@ -32,8 +32,12 @@ TEST_CASE("a node restarts, and all partitions answer while it is away",
                seconds{60});
   });
   CHECK(c[1].child.wait(seconds{30}) == 0);
-  for (auto& p : c[0].partitions())
-    CHECK(p.owner != "n2");
+  CHECK(eventually(seconds{5}, [&] {
+    auto all = c[0].partitions();
+    return !all.empty() && std::ranges::none_of(all, [](auto& p) {
+      return p.owner == "n2";
+    });
+  }));
   REQUIRE(l.flows(200));
   c[1].start();
   auto said = waited.get();

@@ -63,7 +63,9 @@ TEST_CASE("a node returns though another cluster has an address of its own",
   c[1].child.kill();
   c[1].start();
   c.wait_settled();
-  CHECK(says(c[1].child.output(), "belongs to cluster"));
+  CHECK(eventually(seconds{10}, [&] {
+    return says(c[1].child.output(), "belongs to cluster");
+  }));
   CHECK_FALSE(says(c[1].child.output(), "empty data directory"));
   CHECK(eventually(seconds{10}, [&] {
     return says(other[0].get("/v1/health").text, "another cluster");

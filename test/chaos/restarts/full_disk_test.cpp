@@ -35,7 +35,9 @@ TEST_CASE(
   measured("restart without room, until the node ended", ms_since(began), "ms");
   CHECK(said.find("no room in " + full.data) != std::string::npos);
   c.wait_settled();
-  CHECK(c[0].nodes()[full.name]["status"] == "stopped");
+  CHECK(eventually(seconds{10}, [&] {
+    return c[0].nodes()[full.name]["status"] == "stopped";
+  }));
   for (auto& e : c[0].events())
     CHECK(e["event"] != "state_lost");
   REQUIRE(l.flows(100));

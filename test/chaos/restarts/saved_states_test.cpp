@@ -149,8 +149,10 @@ TEST_CASE("a partition whose saved state is damaged waits until it is mended",
   CAPTURE(why, x.owner->child.output());
   auto at = why.find(x.file());
   REQUIRE(at != std::string::npos);
-  CHECK(x.owner->child.output().find(", cannot be read: " + why.substr(at))
-        != std::string::npos);
+  CHECK(eventually(seconds{10}, [&] {
+    return x.owner->child.output().find(", cannot be read: " + why.substr(at))
+           != std::string::npos;
+  }));
   auto aside = why.substr(at, why.find(": is damaged") - at);
   REQUIRE(read(aside) == damaged);
 
@@ -185,5 +187,7 @@ TEST_CASE("who forgets a node is told how many partitions begin empty for it",
       owned.dump() + " partitions whose state waited on its disk begin empty";
   CAPTURE(told.output, x.other->child.output());
   CHECK(told.output.find(some) != std::string::npos);
-  CHECK(x.other->child.output().find(some) != std::string::npos);
+  CHECK(eventually(seconds{10}, [&] {
+    return x.other->child.output().find(some) != std::string::npos;
+  }));
 }

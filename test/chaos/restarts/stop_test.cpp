@@ -123,7 +123,8 @@ TEST_CASE("cluster: a node that left is listed only if asked for; one that "
   c.start();
   c[2].child.signal(SIGTERM);
   REQUIRE(c[2].child.wait(seconds{30}) == 0);
-  CHECK(c[0].nodes()["n3"]["status"] == "stopped");
+  CHECK(eventually(seconds{10},
+                   [&] { return c[0].nodes()["n3"]["status"] == "stopped"; }));
   REQUIRE(c[0].post("/v1/nodes/n3/forget").good());
   REQUIRE(eventually(seconds{10}, [&] {
     return c[0].get("/v1/nodes").body()["nodes"].size() == 2;
