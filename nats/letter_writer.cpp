@@ -52,9 +52,7 @@ failure letter_writer::address(const std::string& key, const std::string& cause,
             "without {{key}} in the outlet's subject it goes into a header"};
   to.subject = std::move(*subject);
   if (!pattern_.has_key()) {
-    if (std::any_of(key.begin(), key.end(),
-                    [](unsigned char c) { return c < 0x20; })
-        || key.starts_with(' ') || key.ends_with(' '))
+    if (!fits_header(key))
       return wrong("a header cannot have this key: write {{key}} into the "
                    "outlet's subject");
     to.key = key;

@@ -1,5 +1,6 @@
 #include <troupe/nats/message_form.hpp>
 
+#include <algorithm>
 #include <cstdlib>
 #include <locale>
 #include <span>
@@ -33,8 +34,8 @@ struct known_headers {
   }
 };
 
-// The library knows no empty header: it takes the next line for its value, and
-// behind the last line it fails once.
+// The library knows no empty header: it takes the next line for its value. If
+// there is no next line, the first call fails, and the second finds the others.
 known_headers headers_of(natsMsg* what) {
   const char** names = nullptr;
   int count = 0;
@@ -72,6 +73,13 @@ static bool is_json(std::string_view content_type) {
 static complaints& oddities() {
   static complaints all;
   return all;
+}
+
+bool fits_header(std::string_view key) {
+  auto colon = key.find(": ");
+  return std::ranges::none_of(key, [](unsigned char c) { return c < 0x20; })
+         && trimmed(key) == key
+         && (colon == key.npos || !known_headers{}.named(key.substr(0, colon)));
 }
 
 std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by) {

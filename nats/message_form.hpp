@@ -14,6 +14,9 @@
 
 namespace troupe::nats {
 
+/// Whether the key comes out of a header as it went in.
+bool fits_header(std::string_view key);
+
 /// Nothing: the message has another subject.
 std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by);
 

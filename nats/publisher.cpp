@@ -73,7 +73,7 @@ std::shared_ptr<publisher> publisher::make(std::shared_ptr<connection> by) {
 
 publisher::publisher(std::shared_ptr<connection> by)
     : number_(next_number()), by_(std::move(by)), worker_([this] { look(); }) {
-  worker_.post([] {}); // if there is no thread, who makes this one hears it
+  worker_.post([] {}); // a lack of threads shows here, not in a sender
 }
 
 publisher::~publisher() {
@@ -204,7 +204,7 @@ std::string publisher::open() {
 }
 
 bool publisher::may_send() {
-  if ((again_ || singly_) && !on_their_way_.empty())
+  if (again_ && !on_their_way_.empty())
     return false;
   if (std::exchange(again_, false))
     next_ = first_;
@@ -212,8 +212,12 @@ bool publisher::may_send() {
 }
 
 natsMsg* publisher::next_message(std::string& id) {
-  while (next_ < first_ + open_.size()
-         && open_[next_ - first_].now != state::waits)
+  auto may_leave = [this](const open_letter& one) {
+    auto ahead = refused_.find(one.what.subject);
+    return one.now == state::waits
+           && (ahead == refused_.end() || next_ <= ahead->second);
+  };
+  while (next_ < first_ + open_.size() && !may_leave(open_[next_ - first_]))
     ++next_;
   if (next_ == first_ + open_.size())
     return nullptr;
@@ -240,12 +244,12 @@ void publisher::acknowledged(const natsMsg* which, const jsPubAckErr* why) {
     auto found = on_their_way_.extract(which);
     if (!found)
       return;
-    // What waited behind the first that is stored goes on at once.
-    if (why && why->ErrCode != 0 && passes(why->ErrCode))
-      singly_ = true;
-    else if (!why && !again_ && std::exchange(singly_, false)
-             && !std::exchange(sends_, true))
-      worker_.post([this] { send_all(); });
+    if (why && why->ErrCode != 0 && passes(why->ErrCode)) {
+      auto number = found.mapped();
+      auto& subject = open_[number - first_].what.subject;
+      auto& first = refused_.try_emplace(subject, number).first->second;
+      first = std::min(first, number);
+    }
     if (!why)
       end(found.mapped(), errc::none, {}, final);
     else if (passes(why->ErrCode))
@@ -273,6 +277,11 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
                     verdicts& to) {
   auto& one = open_[number - first_];
   one.now = state::over;
+  if (auto held = refused_.find(one.what.subject);
+      held != refused_.end() && held->second == number) {
+    refused_.erase(held);
+    again_ = true; // for those behind it
+  }
   if (code != errc::none)
     lose(one.what.subject, why);
   to.push_back({std::move(one.what.answer), std::move(one.what.awaited),

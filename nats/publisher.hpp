@@ -104,9 +104,11 @@ private:
   std::uint64_t first_ = 0; // the number of the front
   std::uint64_t next_ = 0;  // to leave
   std::unordered_map<const natsMsg*, std::uint64_t> on_their_way_;
+  // By subject, the first that a stream had no room for: later ones wait, or a
+  // smaller one would overtake it.
+  std::unordered_map<std::string, std::uint64_t> refused_;
   bool sends_ = false;   // the worker is about to look for more
   bool again_ = false;   // from the first that is not stored
-  bool singly_ = false;  // a stream had no room: a smaller one might overtake
   std::string trouble_;  // the last that came back, and why
   std::size_t lost_ = 0; // see take_lost
   told told_of_delay_{};

@@ -86,7 +86,7 @@ TEST_CASE("outlet: what actors send is stored, or it is said why not",
   CHECK(ask(by, self, *json, "bob", add) == "stored");
   CHECK(office.letter(3)
         == "mail.json " + add.GetTypeName() + " {\"by_how_much\":\"3\"}");
-  for (auto* key : {" bob", "bob "}) // a header would lose the space
+  for (auto* key : {" bob", "bob ", "troupe-type: bob"}) // none comes back so
     CHECK(ask(by, self, *json, key, add) == "malformed_message");
   google::protobuf::UninterpretedOption::NamePart unfinished;
   CHECK(ask(by, self, *out, "bob", unfinished) == "stored");
@@ -164,10 +164,10 @@ TEST_CASE("outlet: while the account's quota is used up messages wait",
   }));
 }
 
-TEST_CASE("outlet: what a stream cannot take now goes again, and alone",
+TEST_CASE("outlet: what a stream cannot take now holds up its own subject",
           "[actor][nats]") {
   post_office office;
-  listener stream{office, "busy.>"};
+  listener stream{office, "busy.alice"};
   nats::client nats{{.servers = {office.url()}}};
   auto out = nats.publisher({.subject = "busy.{{key}}", .patience = 1h});
   // No room; the first try is not through yet; too many requests.
@@ -178,6 +178,9 @@ TEST_CASE("outlet: what a stream cannot take now goes again, and alone",
   CHECK(stream.next(refusal.c_str()) == "large");
   CHECK(stream.next(refusal.c_str()) == "large");
   REQUIRE(out->send("alice", std::string{"small"}) == errc::none);
+  listener others{office, "busy.bob"};
+  REQUIRE(out->send("bob", std::string{"other"}) == errc::none);
+  CHECK(others.next(stored) == "other");
   for (int i = 0; i < 3; ++i)
     REQUIRE(stream.next(refusal.c_str()) == "large");
   CHECK(stream.next(stored) == "large");
