@@ -60,7 +60,7 @@ data_plane::~data_plane() = default;
 
 void data_plane::ends_waiting(const caf::strong_actor_ptr& who,
                               caf::message_id request) {
-  if (timers_ && who->home_system == &sys_) // they go by its id
+  if (timers_ && who->home_system == &sys_) // ids of others may be ours too
     timers_->answered(who, request);
 }
 

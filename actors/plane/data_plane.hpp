@@ -275,7 +275,7 @@ public:
                    const caf::type_erased_tuple& content);
   void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
                    std::string_view payload);
-  /// What is no answer, to an actor there.
+  /// Sends a plain message to an actor there.
   void send_word(const remote_sender& to, epoch at,
                  const caf::mailbox_element& what);
 

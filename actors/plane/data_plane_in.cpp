@@ -158,8 +158,9 @@ void data_plane::on_answer(node_id from, std::string_view frame,
     auto source = senders_->find(header.sender);
     if (!source)
       return;
+    // What cannot be read shows as an error, which would end that actor.
     auto word = wire_element::make(sys_, std::nullopt, answer.payload);
-    if (static_cast<wire_element&>(*word).read()) // it would come as an error
+    if (static_cast<wire_element&>(*word).read())
       return drop_word(
           {{}, 0, {}, errc::unknown_type, type_name_of(answer.payload)});
     return source->enqueue(std::move(word), ctx);
@@ -220,6 +221,9 @@ void data_plane::session_ended(const link::session_end& end) {
       if (auto what = read_message(sys_, frame.payload, config_.now))
         came_back(end.peer, std::move(*what), std::nullopt);
   end_streams(end.peer, upto, log_index{~0ull}, in_order);
+  if (end.reason != link::end_reason::peer_forgot
+      && end.reason != link::end_reason::stopped)
+    senders_->end_stand_ins(end.peer, upto);
 }
 
 void data_plane::owner_lost(node_id node, incarnation upto, log_index at) {
@@ -228,7 +232,6 @@ void data_plane::owner_lost(node_id node, incarnation upto, log_index at) {
 
 void data_plane::end_streams(node_id node, incarnation upto, log_index at,
                              bool in_order) {
-  senders_->end_stand_ins(node, upto);
   learn_room(node, any_room); // if it lives it says so again
   each_slot([&](slot& here, env& e) {
     if (here.core.out().streams_to(node, upto, at)) {

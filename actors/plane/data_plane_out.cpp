@@ -61,7 +61,7 @@ std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
   auto code = error->kind == payload_error_kind::too_large
                   ? errc::message_too_large
                   : errc::unknown_type;
-  tell(element.sender, element.mid, make_error(code, error->text), msg.acted);
+  tell(element.sender, element.mid, make_error(code, error->text));
   here.refused = code;
   dropped(here.region.name, here.p, element, code);
   here.messages.push_back(std::move(msg.element));

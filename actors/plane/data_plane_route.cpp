@@ -231,7 +231,7 @@ errc data_plane::accept_locked(region_plane& to, partition_id p,
   }
   if (stopped)
     return refuse(*msg.element, to, errc::stopping, "this node is stopping",
-                  msg.acted);
+                  msg.acted || !msg.path.empty());
   if (crowded && keeps == overload::is_kept)
     return errc::overloaded;
   if (crowded)
@@ -266,7 +266,7 @@ void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
 errc data_plane::refuse(caf::mailbox_element& what, const region_plane& region,
                         errc code, std::string detail, bool acted) {
   bool forwarded = !take_over(what, acted).empty();
-  if (forwarded && (code == errc::not_owner || code == errc::stopping))
+  if (forwarded && code == errc::not_owner)
     code = errc::outcome_unknown; // its handler began
   counters_.accepted.add(1);
   auto& content = what.content();
@@ -311,7 +311,7 @@ void data_plane::refuse(env& here, envelope& msg, errc code) {
             : code == errc::no_quorum
                 ? "no majority of the voters is heard: " + where
                 : where);
-  // For that, clients ask another node by themselves.
+  // After `stopping` clients ask another node, but a handler has run already.
   bool would_repeat = code == errc::stopping && !msg.path.empty();
   if (msg.element->sender) {
     tell(msg.element->sender, msg.element->mid, std::move(why),

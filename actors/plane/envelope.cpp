@@ -20,7 +20,6 @@ caf::error after_acting(const caf::type_erased_tuple& answer) {
   auto& why = answer.get_as<caf::error>(0);
   switch (code_of(why)) {
   case errc::unknown_region:
-  case errc::unknown_type:
   case errc::overloaded:
   case errc::expired:
   case errc::no_owner:

@@ -60,7 +60,7 @@ private:
     small_mutex mutex;
     stand_in_map stand_ins;
     stand_in_map::value_type* last = nullptr; // of them: many come in a row
-    std::size_t in_use = 0;                   // when they were looked at
+    std::size_t in_use = 0;                   // of them, at the last sweep
     std::unordered_map<std::uint64_t, caf::weak_actor_ptr> senders;
 
     template <class F>

@@ -18,7 +18,6 @@ event_feed::event_feed(metrics::registry& to)
 }
 
 void event_feed::add(const proto::Event& event) {
-  std::vector<caf::strong_actor_ptr> ended; // they go without the lock
   std::lock_guard guard{mutex_};
   auto row = to_row(event);
   if (row.time_ms == 0) // from before its core was told the time
@@ -41,12 +40,7 @@ void event_feed::add(const proto::Event& event) {
   else
     cluster_.append(std::move(row));
   for (auto& who : subscribers_)
-    if (auto* one = static_cast<event_subscriber*>(who->get());
-        one->has_ended())
-      ended.push_back(std::exchange(who, nullptr));
-    else
-      one->tell(told);
-  std::erase(subscribers_, nullptr);
+    static_cast<event_subscriber*>(who->get())->tell(told);
 }
 
 bool event_feed::begin() {
@@ -63,6 +57,15 @@ void event_feed::subscribe(caf::actor_system& sys, const caf::actor& who) {
   auto teller = make_plain_actor<event_subscriber>(sys, who);
   std::lock_guard guard{mutex_};
   subscribers_.push_back(std::move(teller));
+}
+
+void event_feed::drop_ended() {
+  std::vector<caf::strong_actor_ptr> ended; // they go without the lock
+  std::lock_guard guard{mutex_};
+  for (auto& who : subscribers_)
+    if (static_cast<event_subscriber*>(who->get())->has_ended())
+      ended.push_back(std::exchange(who, nullptr));
+  std::erase(subscribers_, nullptr);
 }
 
 void event_feed::let_go() {

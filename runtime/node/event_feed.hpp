@@ -33,6 +33,8 @@ public:
   }
 
   void subscribe(caf::actor_system& sys, const caf::actor& who);
+  /// Lets go of subscribers that have ended. Their destructors may run.
+  void drop_ended();
   /// Nobody is told any more. Before the system ends: see event_subscriber.
   void let_go();
 

@@ -51,6 +51,7 @@ void node::impl::ticked(const node_core& core, boot_time late) {
 }
 
 void node::impl::tell_of(const node_core& core, boot_time now) {
+  events_.drop_ended();
   auto lines = events_.take_lines(now);
   // Elected in what is history to it.
   auto& led = core.leadership();

@@ -212,6 +212,20 @@ TEST_CASE("routing: a stop does not call refused what was handed on",
              Catch::Contains(is_handed_on ? "outcome_unknown" : "stopping"));
 }
 
+TEST_CASE("routing: nor what a handler hands on behind the stop",
+          "[actor][routing]") {
+  world w{1, 2};
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    return {[&, self](const std::string& key, int x) {
+      w.on(1).plane->stop();
+      return self->delegate(w.router(1), to_partition{1, key}, x);
+    }};
+  });
+  w.ask(1, to_partition{0, "k"}, 1);
+  w.run();
+  CHECK(w.answers == lines{"error outcome_unknown"});
+}
+
 TEST_CASE("routing: an ask says by which nodes it was answered",
           "[actor][routing]") {
   world w{2};

@@ -113,10 +113,10 @@ TEST_CASE("subscribers: who monitors one hears of the end of its node",
   paper w;
   w.subscribe();
   w.in_partition([&](partition* self) { self->monitor(w.senders.at(0)); });
-  w.on(1).plane->owner_lost(node_id{2}, incarnation{0}, log_index{9});
-  w.run();
-  CHECK(w.answers.empty());
   w.on(1).plane->owner_lost(node_id{2}, incarnation{1}, log_index{9});
+  w.run();
+  CHECK(w.answers.empty()); // it may only be cut off
+  w.goodbye(2, 1);
   w.run();
   CHECK(w.answers == lines{"down"});
 }

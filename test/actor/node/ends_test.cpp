@@ -77,14 +77,11 @@ TEST_CASE("ends: a router ends with its node, not with who is linked to it",
 
 TEST_CASE("ends: a subscriber that has ended is let go", "[actor][node]") {
   node n;
-  auto r = n.spawn_region("r", mirror, {.partitions = 1});
   REQUIRE_FALSE(n.start());
   auto who = n.system().spawn(helper);
   n.subscribe(who);
   caf::anon_send_exit(who, caf::exit_reason::kill);
   auto address = std::exchange(who, nullptr).address();
-  CHECK(eventually([&] {
-    caf::anon_send(r.router(), to_partition{9, "k"}, 1); // a dead letter
-    return !caf::actor_cast<caf::strong_actor_ptr>(address);
-  }));
+  CHECK(eventually(
+      [&] { return !caf::actor_cast<caf::strong_actor_ptr>(address); }));
 }
