@@ -21,10 +21,10 @@ partition::partition(caf::actor_config& cfg, partition_context context)
     aside_.own().state = std::move(context.state);
   if (region_->durable)
     events();
-  set_default_handler(no_handler);
+  super::set_default_handler(no_handler);
   set_exception_handler(
       [](caf::scheduled_actor*, std::exception_ptr& x) { return error_of(x); });
-  set_error_handler([](caf::scheduled_actor* self, caf::error& why) {
+  super::set_error_handler([](caf::scheduled_actor* self, caf::error& why) {
     static_cast<partition*>(self)->on_error(why);
   });
 }

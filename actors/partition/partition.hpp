@@ -158,6 +158,31 @@ public:
   /// what such an `f` asks for when nothing else keeps it from moving.
   void when_kept(std::function<void()> f);
 
+  // -- as in CAF, but these stay set if they throw
+  // ------------------------------
+
+  template <class F = default_handler>
+  void set_default_handler(F f) {
+    super::set_default_handler(std::move(f));
+    keep_set(&partition::default_handler_);
+  }
+  template <class F = error_handler>
+  void set_error_handler(F f) {
+    super::set_error_handler(std::move(f));
+    keep_set(&partition::error_handler_);
+  }
+  template <class F = down_handler>
+  void set_down_handler(F f) {
+    super::set_down_handler(std::move(f));
+    keep_set(&partition::down_handler_);
+  }
+  template <class F = exit_handler>
+  void set_exit_handler(F f) {
+    super::set_exit_handler(std::move(f));
+    keep_set(&partition::exit_handler_);
+    aside_.own().traps_exits = true;
+  }
+
   // -- what CAF calls ---------------------------------------------------------
 
   using super::enqueue;
@@ -315,6 +340,10 @@ private:
     ledger::list<ledger::request> broken; // with the promises of who throws now
     std::atomic<std::size_t> backlog{0};
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
+    std::uint8_t turns = 0;      // that others have had since it is to stop
+    bool gives_turn = false;     // the last of them is not over
+    bool traps_exits = false;    // the program has a handler for them
+    bool start_awaits = false;   // `start` has left requests that it awaits
     bool calls_back = false;     // one of them runs
     bool stops = false;          // `stop` runs
     bool stopped = false;        // `stop` has been called
@@ -401,6 +430,30 @@ private:
   void on_save_again();
   void on_go_on();
   void on_error(const caf::error& why);
+  bool is_in_start() const {
+    return phase_ == phase::starting || (aside_ && aside_->start_awaits);
+  }
+  bool gives_turn();
+  // CAF takes a handler out while it runs, and an exception leaves it out.
+  template <class Result, class Arg>
+  void keep_set(std::function<Result(caf::scheduled_actor*, Arg&)>
+                    caf::scheduled_actor::*where) {
+    using handler = std::function<Result(caf::scheduled_actor*, Arg&)>;
+    struct kept {
+      Result operator()(caf::scheduled_actor* self, Arg& x) {
+        try {
+          return f(self, x);
+        } catch (...) {
+          if (auto& slot = self->*where; !slot)
+            slot = std::move(*this);
+          throw;
+        }
+      }
+      handler f;
+      handler caf::scheduled_actor::*where;
+    };
+    this->*where = kept{std::move(this->*where), where};
+  }
   caf::error for_open(const ledger::request& what, const caf::error& why);
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
                      const caf::actor_control_block* source);

@@ -154,7 +154,7 @@ void partition::on_error(const caf::error& why) {
   if (!x || !x->mid.is_response())
     return;
   tell_failure("a request without a handler of errors", why);
-  if (phase_ == phase::starting)
+  if (is_in_start())
     start_later();
 }
 
@@ -162,9 +162,10 @@ void partition::on_error(const caf::error& why) {
 
 // on_start has thrown, or what it awaited has failed.
 void partition::start_later() {
-  if (phase_ == phase::starting)
+  if (is_in_start())
     awaited_responses_.clear();
   aside_.own().unstarted = true;
+  aside_->start_awaits = false;
   delayed_send(this, pause,
                partition_control{partition_control::kind::begin_again, {}});
 }
@@ -183,6 +184,7 @@ void partition::start_again() {
     hook_has_thrown("on_start");
     return start_later();
   }
+  aside_->start_awaits = true;
   begun_if_answered();
 }
 
@@ -221,6 +223,7 @@ void partition::on_go_on() {
   take_up_unbegun();
   owed_.wait_for_last(false);
   aside_->stopped = aside_->overdue = false;
+  aside_->turns = 0;
   if (region_->durable)
     aside_->events->goes_on();
   if (aside_->keys) // `before_stop` may have ended their work

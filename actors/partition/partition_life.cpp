@@ -76,6 +76,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     stalled_ = false;
     finish_if_idle();
     break;
+  case kind::turn_over:
+    aside_->gives_turn = false;
+    [[fallthrough]];
   case kind::answered:
     finish_if_idle();
     break;
@@ -126,6 +129,8 @@ void partition::on_begin() {
 // What on_start awaits belongs to the start: until that is there, no message
 // begins, and the state that it started from is still the newest.
 void partition::begun_if_answered() {
+  if (aside_ && awaited_responses_.empty())
+    aside_->start_awaits = false;
   if (phase_ != phase::starting || !awaited_responses_.empty()
       || (aside_ && aside_->unstarted))
     return;
@@ -185,8 +190,9 @@ void partition::take_up_unbegun() {
     get_normal_queue().cache().prepend(*std::exchange(aside_->put_off, {}));
 }
 
+static constexpr int turns_max = 16; // of what its handlers send to itself
+
 void partition::on_marker(int turns) {
-  constexpr int turns_max = 16; // of what its handlers send to itself
   if (phase_ == phase::starting) {
     awaited_responses_.clear();
     saved_ = true;
@@ -199,6 +205,8 @@ void partition::on_marker(int turns) {
         to_element({partition_control::kind::marker, {}, {}, turns + 1}),
         nullptr);
   phase_ = phase::closing;
+  if (turns > 0)
+    aside_.own().turns = static_cast<std::uint8_t>(turns);
   // What has been open for that long already may never be answered, unless this
   // actor awaits an answer itself.
   auto patience = static_cast<std::uint32_t>(
@@ -263,10 +271,25 @@ void partition::finish_if_idle() {
   if ((!is_late && (owed_.open() > 0 || awaits_answer())) || unsaved_
       || !is_kept())
     return;
-  if (gate_open())
-    finish();
-  else
+  if (!gate_open())
     wait_for_gate();
+  else if (!gives_turn())
+    finish();
+}
+
+// To what was skipped, or has come, while it waited for answers: a state in
+// memory would lack it.
+bool partition::gives_turn() {
+  if (region_->durable || begins_no_more())
+    return false;
+  if (aside_ && aside_->gives_turn)
+    return true;
+  if ((mailbox().empty() && !has_leftovers())
+      || aside_.own().turns >= turns_max)
+    return false;
+  ++aside_->turns;
+  enqueue(to_element({partition_control::kind::turn_over, {}}), nullptr);
+  return aside_->gives_turn = true;
 }
 
 void partition::on_deadline() {

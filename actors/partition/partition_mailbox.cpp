@@ -209,9 +209,18 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   }
   auto& content = x.content();
   bool exits = content.size() == 1 && content.match_element<caf::exit_msg>(0);
-  if (exits
-      && content.get_as<caf::exit_msg>(0).reason == caf::exit_reason::kill)
-    quit(caf::exit_reason::kill); // CAF would let it wait for awaited answers
+  if (exits) {
+    auto& [from, why] = content.get_as<caf::exit_msg>(0);
+    // CAF would let them wait for awaited answers. A conflict is the node's
+    // word.
+    if (why == caf::exit_reason::kill
+        || (!from && code_of(why) == errc::conflict))
+      quit(why);
+    else if (aside_ && aside_->traps_exits)
+      exits = false; // a message like others
+    else if (from && aside_ && (aside_->stopped || unsaved_))
+      return invoke_message_result::consumed; // `before_stop` may have ended it
+  }
   if (!exits && waits_to_begin())
     return invoke_message_result::skipped; // on_load and on_start come first
   if (!exits && must_wait())
@@ -230,7 +239,7 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
     if (ends_by_policy() || must_end())
       throw;
     answer_thrown(x, mid, nullptr);
-    if (phase_ == phase::starting)
+    if (is_in_start())
       start_later();
   }
   finish_if_idle();
