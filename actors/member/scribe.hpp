@@ -67,7 +67,7 @@ public:
   /// So much waits for disks that no message should begin.
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
 
-  /// Rows of partitions here are on their way to a disk. It may wait.
+  /// Rows of partitions here are on their way to a disk. Takes the lock.
   bool has_unkept();
 
   /// Runs `f` once all that was given until now is on the disk.

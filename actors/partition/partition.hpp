@@ -158,8 +158,7 @@ public:
   /// what such an `f` asks for when nothing else keeps it from moving.
   void when_kept(std::function<void()> f);
 
-  // -- as in CAF, but these stay set if they throw
-  // ------------------------------
+  // -- as in CAF, but these stay set if they throw ----------------------------
 
   template <class F = default_handler>
   void set_default_handler(F f) {

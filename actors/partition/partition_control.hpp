@@ -23,7 +23,7 @@ struct partition_control {
     kill,        // begin nothing more
     gate_opened, // the lease holds again
     answered,    // the last open request, while it stops
-    turn_over,   // of what came while it waited for that
+    turn_over,   // behind what came while it waited for answers
     follow,      // another node owns the partition: load, or apply its events
     keys,        // there are others
     kept,        // what `when_kept` was given may be called

@@ -20,9 +20,9 @@ namespace troupe {
 static constexpr auto pause = std::chrono::seconds{1}; // between two attempts
 
 std::string partition::words_for(const caf::error& why) const {
-  return for_people(code_of(why) != errc::none ? text_of(why) : in_words([&] {
-    return home_system().render(why);
-  }));
+  if (code_of(why) != errc::none)
+    return for_people(text_of(why));
+  return for_people(in_words([&] { return home_system().render(why); }));
 }
 
 std::string partition::words_for(const caf::mailbox_element& x) const {

@@ -211,8 +211,8 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   bool exits = content.size() == 1 && content.match_element<caf::exit_msg>(0);
   if (exits) {
     auto& [from, why] = content.get_as<caf::exit_msg>(0);
-    // CAF would let them wait for awaited answers. A conflict is the node's
-    // word.
+    // Neither waits for awaited answers, or is the program's to handle: with
+    // `conflict` the node ends a start that lacks events.
     if (why == caf::exit_reason::kill
         || (!from && code_of(why) == errc::conflict))
       quit(why);

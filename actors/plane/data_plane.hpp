@@ -184,8 +184,7 @@ public:
               keep::scribe* events = nullptr);
   /// Nothing is accepted any more; what is held is answered.
   void stop();
-  /// The node has ended: so have its routers, and no partition is held any
-  /// more.
+  /// With the node: ends the routers, and lets go of all partitions.
   void end();
 
   /// Requests that expire, and wait here for the owners of partitions of which

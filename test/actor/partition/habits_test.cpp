@@ -44,6 +44,10 @@ TEST_CASE("habits: handlers of its own outlive an exception of theirs",
       throw std::runtime_error{"once"};
   };
   w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->set_default_handler(caf::skip); // all of CAF's forms are taken
+    self->set_default_handler(caf::print_and_drop);
+    self->set_down_handler(nullptr);
+    self->set_error_handler({});
     self->set_default_handler(
         [&](caf::scheduled_actor*,
             caf::message_view&) -> caf::result<caf::message> {
