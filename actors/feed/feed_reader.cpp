@@ -312,9 +312,8 @@ void feed_reader::take_inbox() {
                                     : feed::outcome::unreachable;
     done_ += became == feed::outcome::done;
     failed_ += became == feed::outcome::failed;
-    core_->answered(p, attempt, became,
-                    why ? in_words([&] { return home_system().render(why); })
-                        : std::string{},
+    auto render = [this, &of = why] { return home_system().render(of); };
+    core_->answered(p, attempt, became, why ? in_words(render) : std::string{},
                     now);
   }
   for (auto& [by, turn, what] : all.events) {
