@@ -154,13 +154,7 @@ failure node::impl::check_regions() const {
 region node::impl::host(const std::string& name, region_options options,
                         partition_factory make) {
   hosted_region region;
-  auto flaw = read_settings(name, options, region.settings);
-  region.hosts = static_cast<bool>(make);
-  region.make = std::move(make);
-  region.on_exception = options.on_exception;
-  region.standby = options.standby;
-  if (options.only && !flaw)
-    region.only = options.only->number();
+  auto flaw = read_region(name, options, std::move(make), region);
   auto partitions = std::clamp(options.partitions, 1u, partitions_max);
   std::unique_lock guard{regions_mutex_};
   if (auto known = regions_.find(name);

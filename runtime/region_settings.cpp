@@ -56,6 +56,18 @@ failure read_settings(const std::string& name, const region_options& from,
   return from.only ? read_only(*from.only, to) : failure{};
 }
 
+failure read_region(const std::string& name, const region_options& from,
+                    partition_factory make, hosted_region& to) {
+  auto flaw = read_settings(name, from, to.settings);
+  to.hosts = static_cast<bool>(make);
+  to.make = std::move(make);
+  to.on_exception = from.on_exception;
+  to.standby = from.standby;
+  if (from.only && !flaw)
+    to.only = from.only->number();
+  return flaw;
+}
+
 failure check_settings(const region_settings& what, bool is_own_strategy) {
   auto invalid = [](std::string detail, std::string hint) {
     return failure{errc::invalid_setting, std::move(detail), std::move(hint)};

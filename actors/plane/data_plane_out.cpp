@@ -43,6 +43,11 @@ link::send_result data_plane::send(node_id to, frame_kind kind,
 
 static constexpr std::size_t headers = 4096; // of a frame, there and back
 
+static errc why_not(const payload_error& error) {
+  return error.kind == payload_error_kind::too_large ? errc::message_too_large
+                                                     : errc::unknown_type;
+}
+
 // Its bytes, in `room` if they are not there yet. None: it cannot travel, and
 // its sender knows.
 std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
@@ -58,9 +63,7 @@ std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
                           std::to_string(room.size()) + " bytes"};
   if (!error)
     return room;
-  auto code = error->kind == payload_error_kind::too_large
-                  ? errc::message_too_large
-                  : errc::unknown_type;
+  auto code = why_not(*error);
   tell(element.sender, element.mid, make_error(code, error->text));
   here.refused = code;
   dropped(here.region.name, here.p, element, code);
@@ -294,9 +297,7 @@ void data_plane::send_word(const remote_sender& to, epoch at,
   drop_word({from ? from->region() : "",
              from ? from->number() : 0,
              {},
-             error && error->kind != payload_error_kind::too_large
-                 ? errc::unknown_type
-                 : errc::message_too_large,
+             error ? why_not(*error) : errc::message_too_large,
              type_name_of(sys_, what.content(), 0)});
 }
 

@@ -23,19 +23,13 @@ cluster::~cluster() = default;
 region cluster::host(const std::string& name, region_options options,
                      partition_factory make) {
   hosted_region region;
-  auto why = read_settings(name, options, region.settings);
+  auto why = read_region(name, options, std::move(make), region);
   if (!why)
     why = check_settings(region.settings,
                          impl_->strategies_.contains(options.strategy));
   if (why)
     throw std::logic_error{"region '" + name + "': " + why.detail + "; "
                            + why.hint};
-  region.hosts = true;
-  region.make = std::move(make);
-  region.on_exception = options.on_exception;
-  region.standby = options.standby;
-  if (options.only)
-    region.only = options.only->number();
   impl_->regions_[name] = region;
   for (auto& m : impl_->machines_)
     if (m->running)

@@ -29,14 +29,17 @@ TEST_CASE("a lost node and a lost majority are told at once, and requests are "
     return says(one, "n3 is lost") && says(one, "their owner is lost");
   }));
   CHECK(problems()[0]["what"] == "n3 is down");
+  std::string metrics;
+  CHECK(eventually(seconds{10}, [&] { // that line comes before the starts
+    metrics = one.get("/metrics").text;
+    return metrics.find("stage=\"running\"} 12\n") != std::string::npos;
+  }));
   for (auto line :
        {"troupe_nodes{status=\"down\"} 1\n", "troupe_voters 3\n",
         "troupe_partitions{region=\"counter\",stage=\"running\"} 12\n",
         "troupe_events_total{event=\"node_down\"} 1\n", "troupe_links 1\n",
         "troupe_certificate_expires_seconds{use=\"links\"} +Inf\n"})
-    CHECK(eventually(seconds{10}, [&] {
-      return one.get("/metrics").text.find(line) != std::string::npos;
-    }));
+    CHECK(metrics.find(line) != std::string::npos);
   c[1].child.kill();
   std::vector<std::future<answer>> first;
   for (int p = 0; p < 12; ++p)
