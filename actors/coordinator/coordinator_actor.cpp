@@ -334,7 +334,7 @@ caf::actor coordinator_actor::stand_by(partition_key key) {
 void coordinator_actor::on(const region_changed& x) {
   auto* region = core_->map().region(x.region);
   if (!region)
-    return;
+    return region_deleted(x.region);
   plane_.region_known(x.region, region->settings.name,
                       region->settings.partitions, region->settings.durable());
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end())
@@ -428,6 +428,10 @@ void coordinator_actor::start(const start_actor& x) {
                                       true});
     return core_->actor_unknown(now(), x.key, x.epoch);
   }
+  if (has_forerunner(x.key))
+    return core_->actor_failed(
+        now(), x.key, x.epoch,
+        "an actor of the deleted region of this name has not ended");
   caf::actor actor;
   std::string why = "the region's factory made no actor";
   try {

@@ -118,6 +118,9 @@ private:
   void wish_for_keepers();
   void look_at_remnants();
   void offer_spare_copies();
+  void region_deleted(region_id id);
+  void drop_deleted();
+  bool has_forerunner(partition_key key);
   void look_at_keys();
   void weigh_keys(const region_record& of);
   std::string region_name(region_id id) const;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <troupe/actors/coordinator/row_port.hpp>
 #include <troupe/cluster/node/effects.hpp>
@@ -28,6 +29,8 @@ public:
   virtual void perform(const keep_on_disk& what, const std::string& region) = 0;
   virtual void perform(const drop_from_disk& what,
                        const std::string& region) = 0;
+  /// Those of all other regions than these. Ends in nothing.
+  virtual void drop_states_except(std::vector<std::string> /*regions*/) {}
   /// Ends in `state_read`.
   virtual void perform(const read_from_disk& what,
                        const std::string& region) = 0;

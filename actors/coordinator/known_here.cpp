@@ -112,6 +112,7 @@ void coordinator_actor::offer_spare_copies() {
   if (!events || !core_->joined() || now() < offer_spare_copies_)
     return;
   offer_spare_copies_ = now() + interval;
+  drop_deleted();
   std::map<node_id, std::vector<partition_key>> by_owner;
   for (auto key : disk_.rows().partitions())
     if (auto* a = core_->map().find(key);

@@ -38,6 +38,7 @@ public:
   /// For so long, with one tick or frame.
   virtual void was_busy(boot_time) {}
   virtual void region_changed(const region_record& region) = 0;
+  virtual void region_deleted(region_id) {}
   virtual void partition_changed(const region_record& region,
                                  partition_id p) = 0;
   /// The nodes of the map.

@@ -113,6 +113,17 @@ public:
     }
   }
 
+  /// Ends those of a region.
+  void clear(region_id region) {
+    auto is_its = [&](partition_key key) { return key.region == region; };
+    std::erase_if(wanted_, is_its);
+    std::erase_if(loading_, is_its);
+    std::erase_if(failed_, [&](auto& one) { return is_its(one.first); });
+    for (auto i = all_.lower_bound({region, 0});
+         i != all_.end() && is_its(i->first);)
+      want((i++)->first, false);
+  }
+
   /// Ends all of them.
   void clear() {
     wanted_.clear();

@@ -86,6 +86,8 @@ public:
   /// Once it takes rows, only the owner can tell whether a copy is still spare:
   /// it is asked to have these deleted.
   void offer(node_id owner, std::span<const partition_key> spare);
+  /// Their region was deleted: so is what this disk has of them.
+  void drop(std::vector<partition_key> keys);
   /// What the owner of partitions here has to say of their keepers, as
   /// copies::look.
   std::vector<finding> look(boot_time patience,
@@ -174,6 +176,7 @@ private:
   void done();
   void record(tray& from);
   void record(caf::strong_actor_ptr who, row what);
+  void erase(partition_key key);
   void drop_replaced_states();
   void give_up_half_states();
   void let_states_pass();

@@ -18,13 +18,26 @@ void scribe::open(const std::function<bool(partition_key)>& spare) {
   std::erase_if(stale, [&](partition_key key) { return !spare(key); });
   later([this, stale = std::move(stale)] {
     open_ = true;
-    for (auto key : stale) {
-      next().put({row::kind::gone, key, in_.disk.last(key).epoch});
-      taker_.gone(key);
-    }
+    for (auto key : stale)
+      erase(key);
     for (auto& one : std::exchange(early_, {}))
       take(one.from, one.bytes);
   });
+}
+
+void scribe::drop(std::vector<partition_key> keys) {
+  later([this, keys = std::move(keys)] {
+    for (auto key : keys) {
+      copies_.drop(key);
+      owners_.erase(key);
+      erase(key);
+    }
+  });
+}
+
+void scribe::erase(partition_key key) {
+  next().put({row::kind::gone, key, in_.disk.last(key).epoch});
+  taker_.gone(key);
 }
 
 void scribe::offer(node_id owner, std::span<const partition_key> spare) {

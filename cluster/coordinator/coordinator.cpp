@@ -169,6 +169,10 @@ void coordinator::failed(const proposal& what, errc code) {
   drop_plans();
 }
 
+void coordinator::drop_deleted(const shard_map& map) {
+  std::erase_if(work_, [&](auto& kv) { return map.is_deleted(kv.first); });
+}
+
 void coordinator::drop_plans() {
   for (auto& [id, work] : work_)
     work.plan.reset();
@@ -214,13 +218,15 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
   }
   if (what.nodes || !what.regions.empty())
     drop_plans();
-  if (!what.regions.empty())
-    parking_.look_again();
   for (auto id : what.regions) {
     loads_.changed(id);
     auto& work = work_[id];
     work.changed = now;
     work.unbalanced = work.orphaned = true;
+  }
+  if (!what.regions.empty()) {
+    parking_.look_again();
+    drop_deleted(map);
   }
   for (auto id : what.lost) {
     reports_.lost(id);
@@ -256,6 +262,7 @@ void coordinator::look_at_all(boot_time now, const shard_map& map) {
   under_way_ = partitions_under_way{settings_.move_step};
   loads_ = {};
   away_ = {};
+  drop_deleted(map);
   for (auto& [id, region] : map.regions()) {
     auto& work = work_[id];
     work.changed = now;

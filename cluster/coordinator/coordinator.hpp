@@ -244,6 +244,8 @@ private:
                           bool asked_for) const;
   failure weights_refusal(const proto::ConfigureRegion&,
                           const shard_map&) const;
+  static failure level_lacks(const shard_map&, std::uint32_t level,
+                             const std::string& what);
   failure region_refusal(const proto::ConfigureRegion&, const shard_map&) const;
   static void add_rows(proto::CommandReply& to, const region_record&,
                        const placement_plan&, const shard_map&);
@@ -303,6 +305,7 @@ private:
       asked.clear();
     }
   };
+  void drop_deleted(const shard_map& map);
   void drop_plans();
   void drop_idle_times();
   std::map<region_id, region_work> work_;

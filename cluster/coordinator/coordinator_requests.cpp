@@ -14,7 +14,8 @@ namespace {
 bool may_ask(const proto::MapCommand& what) {
   return what.has_admit_node() || what.has_node_up() || what.has_set_intent()
          || what.has_announce_region() || what.has_configure_region()
-         || what.has_raise_level() || what.has_keep();
+         || what.has_delete_region() || what.has_raise_level()
+         || what.has_keep();
 }
 
 std::string cause_of(const proto::CommandRequest& what) {
@@ -79,6 +80,10 @@ void coordinator::request(boot_time now, command_origin from,
       if (!refused && what.asked_by() != by_keys)
         refused = weights_refusal(what.map().configure_region(), map);
       tell_cause(*entry.command.mutable_configure_region(), cause, map.level());
+    } else if (what.map().has_delete_region()) {
+      refused =
+          level_lacks(map, map_level_deletions, "no region can be deleted");
+      entry.command.mutable_delete_region()->set_cause(cause);
     }
     if (refused)
       answer(from, refused.code, refused.detail, refused.hint);

@@ -22,23 +22,29 @@ void coordinator::add_rows(proto::CommandReply& to, const region_record& region,
     add(a.partition, {}, a.to);
 }
 
+failure coordinator::level_lacks(const shard_map& map, std::uint32_t level,
+                                 const std::string& what) {
+  if (map.level() >= level)
+    return {};
+  return {errc::conflict,
+          what + " while the cluster's map is at level "
+              + std::to_string(map.level()),
+          "finish the upgrade first: troupectl upgrade finish"};
+}
+
 // What the map would not refuse, and could not carry out.
 failure coordinator::region_refusal(const proto::ConfigureRegion& what,
                                     const shard_map& map) const {
-  auto too_early = [&](const std::string& text) {
-    return failure{errc::conflict,
-                   text + " while the cluster's map is at level "
-                       + std::to_string(map.level()),
-                   "finish the upgrade first: troupectl upgrade finish"};
-  };
-  if (map.level() < 2
-      && (what.has_roles() || what.has_keep_running() || what.has_overrun()))
-    return too_early("roles, keep_running and overrun cannot be changed");
-  if (map.level() < map_level_wishes
-      && (what.has_wants() || what.has_spill_ms()))
-    return too_early("partitions can want nothing");
-  if (map.level() < map_level_copies && what.copies_min() > 0)
-    return too_early("copies_min cannot be changed");
+  failure early;
+  if (what.has_roles() || what.has_keep_running() || what.has_overrun())
+    early = level_lacks(map, 2,
+                        "roles, keep_running and overrun cannot be changed");
+  if (!early && (what.has_wants() || what.has_spill_ms()))
+    early = level_lacks(map, map_level_wishes, "partitions can want nothing");
+  if (!early && what.copies_min() > 0)
+    early = level_lacks(map, map_level_copies, "copies_min cannot be changed");
+  if (early)
+    return early;
   if (auto* region = map.region(what.region());
       region && region->settings.durable() && what.keep_running())
     return {errc::invalid_setting,

@@ -56,6 +56,9 @@ applied shard_map::apply(log_index at, const proto::MapEntry& entry) {
     case one::kConfigureRegion:
       result = on(ctx, command.configure_region());
       break;
+    case one::kDeleteRegion:
+      result = on(ctx, command.delete_region());
+      break;
     case one::kPause:
       result = on(ctx, command.pause());
       break;

@@ -32,7 +32,7 @@ struct command_result {
 /// What an entry changed, for those who act on it.
 struct applied {
   std::vector<partition_key> partitions; // sorted, each once
-  std::vector<region_id> regions;        // new, or with other settings or hosts
+  std::vector<region_id> regions;        // new, deleted, or changed
   bool nodes = false;
   /// Nodes whose process of before is gone: down, left, started anew, removed.
   std::vector<node_id> lost; // sorted, each once
@@ -45,7 +45,7 @@ struct applied {
 /// View:       every node holds one; equal at equal versions.
 /// In:         entries of the log in order; snapshots.
 /// Out:        what changed, and the events of it, numbered without gaps.
-/// Invariants: [INV-MAP-1..6] in cluster/README.md.
+/// Invariants: [INV-MAP-1..7] in cluster/README.md.
 /// Errors:     a command that contradicts the map is refused as a value and
 ///             changes nothing; a row that names another epoch is ignored. What
 ///             this release does not know must not get here: `unknown_part`.
@@ -94,6 +94,11 @@ public:
   const region_record* region(region_id id) const;
   const region_record* region(std::string_view name) const;
   const assignment* find(partition_key key) const;
+  /// Not one that this map does not know yet.
+  bool is_deleted(region_id id) const {
+    return id.value < next_region_ && !regions_.contains(id);
+  }
+  bool has_deleted() const { return regions_.size() + 1 < next_region_; }
 
   /// A host of the region that may own partitions of it.
   static bool can_host(const region_record& region, const node_record& node);
@@ -122,6 +127,7 @@ private:
   command_result on(apply_context&, const proto::SetIntent&);
   command_result on(apply_context&, const proto::AnnounceRegion&);
   command_result on(apply_context&, const proto::ConfigureRegion&);
+  command_result on(apply_context&, const proto::DeleteRegion&);
   command_result on(apply_context&, const proto::Pause&);
   command_result on(apply_context&, const proto::Assign&);
   command_result on(apply_context&, const proto::Started&);
@@ -140,6 +146,7 @@ private:
   void retire(apply_context&, node_id id);
   void forget_left(apply_context&);
   failure stranded_by(const node_record& node) const;
+  failure in_use(const region_record& region, bool force) const;
   void forget_copies(apply_context&, node_id gone);
   void unassign_all(apply_context&, node_id owner, bool keep_restarting);
   assignment* find_row(const proto::PartitionRow& row);

@@ -245,7 +245,9 @@ private:
   void apply(boot_time now, const std::vector<raft::entry>& entries);
   void apply_one(boot_time now, const raft::entry& entry);
   void publish(boot_time now, troupe::applied what);
+  void publish_gone(const std::map<region_id, region_settings>& before);
   void publish_all(boot_time now, const std::vector<node_id>& lost);
+  void forget_deleted(boot_time now);
   void begin_routing();
   void lose(boot_time now, node_id id);
   void restore(boot_time now, const raft::snapshot_meta& meta,
@@ -274,6 +276,8 @@ private:
   void forget_transfers();
   void watch_handlers(boot_time now);
   void watch_lease(boot_time now);
+  void tell_degraded(boot_time now, region_id id, proto::EventKind kind,
+                     const char* cause);
   void watch_disks(boot_time now);
   outage_set own_outages(boot_time now);
   void watch_stranded(boot_time now);
@@ -303,6 +307,7 @@ private:
   boot_time next_members_{0}; // look for changes of `members`
   struct degradation {
     boot_time since;
+    std::string region;
     std::size_t alerts = 0; // given
   };
   std::map<region_id, degradation> degraded_;
@@ -355,6 +360,7 @@ private:
     region_settings settings;
     bool hosts = false;
     bool refused = false;
+    region_id stray = {}; // not the program's: that this node does not host it
   };
   std::map<std::string, announcement> announced_;
   boot_time announce_at_{0};

@@ -291,6 +291,20 @@ void node_core::announce_all(boot_time now) {
   send_commands(now);
 }
 
+// What was said of a deleted region would make it again.
+void node_core::forget_deleted(boot_time now) {
+  auto is_gone = [&](auto& kv) {
+    return kv.second.stray && map_.is_deleted(kv.second.stray);
+  };
+  if (std::erase_if(announced_, is_gone) > 0)
+    std::erase_if(commands_, [](auto& kv) { return kv.second.own; });
+  std::erase_if(degraded_, [&](auto& kv) {
+    if (map_.is_deleted(kv.first))
+      tell_degraded(now, kv.first, proto::EVENT_KIND_RESTORED, "taken away");
+    return map_.is_deleted(kv.first);
+  });
+}
+
 // -- partitions ---------------------------------------------------------------
 
 void node_core::actor_started(boot_time now, partition_key key, epoch at) {
@@ -316,14 +330,16 @@ void node_core::actor_failed(boot_time now, partition_key key, epoch at,
 
 // The map has to know, or it would be given such partitions again and again.
 void node_core::actor_unknown(boot_time now, partition_key key, epoch at) {
-  auto settings = map_.region(key.region)->settings;
-  host_.failed(key, at,
-               "this node does not host region '" + settings.name + "'", true);
-  auto said = announced_.find(settings.name);
-  if (said == announced_.end() || said->second.hosts)
-    announce(now, std::move(settings), false);
-  else
-    pump(now);
+  auto* region = map_.region(key.region);
+  auto name = region ? region->settings.name : std::string{};
+  host_.failed(key, at, "this node does not host region '" + name + "'", true);
+  auto said = announced_.find(name);
+  if (region && (said == announced_.end() || said->second.hosts)) {
+    announced_[name] = {region->settings, false, false, key.region};
+    announce_at_ = boot_time{0};
+    announce_all(now);
+  }
+  pump(now);
 }
 
 void node_core::actor_unsaved(boot_time now, partition_key key, epoch at) {
@@ -420,6 +436,20 @@ void node_core::watch_handlers(boot_time now) {
   }
 }
 
+void node_core::tell_degraded(boot_time now, region_id id,
+                              proto::EventKind kind, const char* cause) {
+  auto& one = degraded_.at(id);
+  proto::Event event;
+  event.set_kind(kind);
+  event.set_node(config_.self.value);
+  event.set_node_name(map_.name_of(config_.self));
+  event.set_region(one.region);
+  event.set_cause(cause);
+  event.set_duration_us(
+      static_cast<std::uint64_t>((now - one.since).count() / 1000));
+  local_event(now, std::move(event));
+}
+
 // Regions that run on without a lease: said when it begins, again when it has
 // lasted, and when it is over.
 void node_core::watch_lease(boot_time now) {
@@ -428,19 +458,6 @@ void node_core::watch_lease(boot_time now) {
       {std::chrono::seconds{10}, "warning"},
       {std::chrono::minutes{1}, "critical"},
   }};
-  auto say = [&](region_id id, proto::EventKind kind, const char* cause,
-                 boot_time since) {
-    proto::Event event;
-    event.set_kind(kind);
-    event.set_node(config_.self.value);
-    event.set_node_name(map_.name_of(config_.self));
-    if (auto* region = map_.region(id))
-      event.set_region(region->settings.name);
-    event.set_cause(cause);
-    event.set_duration_us(
-        static_cast<std::uint64_t>((now - since).count() / 1000));
-    local_event(now, std::move(event));
-  };
   bool over = lease_.end() != boot_time{0} && now >= lease_.end();
   auto runs_on = [&](const region_record& region) {
     return over && region.settings.keep_running
@@ -457,18 +474,19 @@ void node_core::watch_lease(boot_time now) {
     if (!runs_on(region)) {
       if (i == degraded_.end())
         continue;
-      say(id, proto::EVENT_KIND_RESTORED, over ? "taken away" : "lease again",
-          i->second.since);
+      tell_degraded(now, id, proto::EVENT_KIND_RESTORED,
+                    over ? "taken away" : "lease again");
       degraded_.erase(i);
       continue;
     }
     if (i == degraded_.end())
-      i = degraded_.emplace(id, degradation{lease_.end()}).first;
+      i = degraded_.emplace(id, degradation{lease_.end(), region.settings.name})
+              .first;
     auto& one = i->second;
     if (one.alerts < alerts.size()
         && now - one.since >= alerts[one.alerts].first)
-      say(id, proto::EVENT_KIND_DEGRADED, alerts[one.alerts++].second,
-          one.since);
+      tell_degraded(now, id, proto::EVENT_KIND_DEGRADED,
+                    alerts[one.alerts++].second);
   }
 }
 

@@ -70,9 +70,11 @@ void node_core::publish(boot_time now, troupe::applied what) {
       announce_at_ = boot_time{0};
   for (auto id : what.regions)
     emit(region_changed{id});
+  if (!what.regions.empty())
+    forget_deleted(now);
   for (auto key : what.partitions) {
     auto* a = map_.find(key);
-    if (!a) { // the region shrank
+    if (!a) { // the region shrank, or was deleted
       route nowhere;
       nowhere.version = applied();
       if (routing_)
@@ -141,6 +143,27 @@ void node_core::begin_routing() {
       emit(route_changed{{id, p}, route_of(region.partitions[p])});
 }
 
+// Partitions that a snapshot has no more, before their actors are ended. A
+// region that has the name of a deleted one has its slots, for whose routes
+// these must not be too new.
+void node_core::publish_gone(
+    const std::map<region_id, region_settings>& before) {
+  for (auto& [id, settings] : before) {
+    if (map_.is_deleted(id))
+      emit(region_changed{id});
+    auto* heir = map_.region(settings.name);
+    for (partition_id p = 0; routing_ && p < settings.partitions; ++p) {
+      if (map_.find({id, p}))
+        continue;
+      auto* next = heir ? map_.find({heir->id, p}) : nullptr;
+      route nowhere;
+      nowhere.version =
+          next ? log_index{next->version.value - 1} : map_.version();
+      emit(route_changed{{id, p}, nowhere});
+    }
+  }
+}
+
 void node_core::publish_all(boot_time now, const std::vector<node_id>& lost) {
   std::map<region_id, std::size_t> known;
   for (auto& [id, region] : map_.regions()) {
@@ -171,6 +194,9 @@ void node_core::restore(boot_time now, const raft::snapshot_meta& meta,
   std::map<node_id, incarnation> before;
   for (auto& [id, node] : map_.nodes())
     before[id] = node.incarnation;
+  std::map<region_id, region_settings> regions;
+  for (auto& [id, region] : map_.regions())
+    regions[id] = region.settings;
   proto::MapSnapshot snapshot;
   if (!snapshot.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
       || !map_.restore(snapshot)) {
@@ -196,6 +222,8 @@ void node_core::restore(boot_time now, const raft::snapshot_meta& meta,
     if (auto* node = map_.node(id);
         !node || node->incarnation != started || node->liveness != liveness::up)
       lost.push_back(id);
+  publish_gone(regions);
+  forget_deleted(now);
   publish_all(now, lost);
   if (lease_.applied(applied()))
     emit(lease_extended{lease_.end()});

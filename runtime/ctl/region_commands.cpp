@@ -6,6 +6,7 @@
 
 #include <troupe/runtime/ctl/failure.hpp>
 #include <troupe/runtime/ctl/table.hpp>
+#include <troupe/runtime/ctl/waiting.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
 #include <algorithm>
@@ -175,6 +176,27 @@ void region(session& with, const region_options& options) {
   });
 }
 
+void add_delete(CLI::App& app, session& with) {
+  auto options = std::make_shared<region_options>();
+  auto* x = add_command(app, "delete-region",
+                        "Deletes a region that no program has any more, and "
+                        "all that it has stored",
+                        "troupectl delete-region counter");
+  x->add_option("REGION", options->region, "The region's name")->required();
+  x->add_flag("--force", options->force,
+              "Though nodes have not said that their programs lack it");
+  x->callback([&with, options] {
+    auto text = with.post_text(
+        "/v1/regions/" + http::percent_encode(options->region) + "/delete",
+        json{{"force", options->force}}.dump());
+    wait_for_version(with, number_of(with.parse(text), "map_version"));
+    with.record(text, [](const json& answer) {
+      return printable("region " + text_of(answer, "region") + " is deleted")
+             + '\n';
+    });
+  });
+}
+
 } // namespace
 
 void add_region_commands(CLI::App& app, session& with) {
@@ -227,6 +249,7 @@ void add_region_commands(CLI::App& app, session& with) {
   x->add_flag("--dry-run", options->dry_run,
               "Only show what would change, and move");
   x->callback([&with, options] { region(with, *options); });
+  add_delete(app, with);
 }
 
 } // namespace troupe::ctl

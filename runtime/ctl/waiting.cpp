@@ -374,7 +374,7 @@ void wait_for_restart(session& with, const std::string& node,
 
 std::string wait_for_version(session& with, std::uint64_t map_version) {
   json status;
-  poll(with, "the upgrade", [&] {
+  poll(with, "the change", [&] {
     status = with.get("/v1/status");
     return number_of(status, "map_version") >= map_version;
   });

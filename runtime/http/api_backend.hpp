@@ -101,6 +101,11 @@ public:
   virtual void try_region(region_change change,
                           callback<region_trial> done) = 0;
 
+  /// With all that it has stored. Refused while a partition has an owner, and
+  /// unforced while a member is among its hosts.
+  virtual void delete_region(const caller& by, std::string region, bool force,
+                             callback<region_changed> done) = 0;
+
   /// The map may hold from now on what its nodes' release of troupe can.
   /// Refused until all of them can.
   virtual void finish_upgrade(const caller& by,

@@ -165,7 +165,9 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                   "start " + node + or_lose(partitions.front())});
   if (free > 0 && region.hosts.empty())
     to.push_back({false, "region " + region.region + " is in no node's program",
-                  "start one that hosts it, unless it is of no use any more"});
+                  "start one that hosts it; or, if all that it has stored may "
+                  "go: troupectl delete-region "
+                      + region.region});
   else if (free > 0 && idle.all && !idle.text.empty())
     to.push_back({true,
                   std::to_string(free) + " partitions of region "

@@ -231,6 +231,32 @@ milliseconds post_region(api_call& call, respond done) {
   return change ? call.limits.command_timeout : milliseconds{};
 }
 
+result<bool> parse_force(const api_call& call) {
+  bool force = false;
+  if (call.body.empty())
+    return force;
+  auto members = split_json_object(call.body);
+  if (!members)
+    return members.error();
+  for (auto& [name, raw] : *members)
+    if (name != "force" || !read_flag(json::parse(raw), force))
+      return api_error{api_errc::malformed,
+                       '"' + name + "\" is not as it has to be",
+                       R"(send no body, or {"force": true})"};
+  return force;
+}
+
+milliseconds post_delete(api_call& call, respond done) {
+  auto force = parse_force(call);
+  if (!force) {
+    done(to_answer(force.error()));
+    return {};
+  }
+  call.backend.delete_region(call.who, call.args[0], *force,
+                             answering<region_changed>(std::move(done), 200));
+  return call.limits.command_timeout;
+}
+
 } // namespace
 
 std::span<const route> region_routes() {
@@ -238,6 +264,7 @@ std::span<const route> region_routes() {
       {"GET", "/v1/regions", role::read, {}, get_regions},
       {"GET", "/v1/regions/{region}", role::read, {}, get_region},
       {"POST", "/v1/regions/{region}", role::operate, {}, post_region},
+      {"POST", "/v1/regions/{region}/delete", role::admin, {}, post_delete},
   };
   return table;
 }

@@ -1,6 +1,7 @@
 #include <troupe/runtime/log/partition_state_files.hpp>
 
 #include <cctype>
+#include <set>
 
 #include <troupe/runtime/log/bytes.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
@@ -20,7 +21,7 @@ constexpr std::string_view suffix = ".state";
 
 // Letters, digits and what else no file system minds; the rest as %xx. Upper
 // case is escaped too, for file systems that do not tell it apart.
-std::string file_name(std::string_view region, partition_id partition) {
+std::string stem_of(std::string_view region) {
   std::string to;
   for (unsigned char c : region) {
     if ((c >= 'a' && c <= 'z') || std::isdigit(c) || c == '_' || c == '-')
@@ -28,7 +29,12 @@ std::string file_name(std::string_view region, partition_id partition) {
     else
       to += "%" + to_hex({reinterpret_cast<const char*>(&c), 1});
   }
-  return to + "." + std::to_string(partition) + std::string{suffix};
+  return to;
+}
+
+std::string file_name(std::string_view region, partition_id partition) {
+  return stem_of(region) + "." + std::to_string(partition)
+         + std::string{suffix};
 }
 
 } // namespace
@@ -168,6 +174,27 @@ result<void> partition_state_files::remove_all() {
   for (auto& name : names)
     if (auto rc = fs_->unlink(directory_ + "/" + name); rc != 0)
       return failed_call("delete", directory_ + "/" + name, rc);
+  return {};
+}
+
+result<void>
+partition_state_files::remove_except(const std::vector<std::string>& regions) {
+  std::set<std::string> stems;
+  for (auto& region : regions)
+    stems.insert(stem_of(region));
+  std::vector<std::string> names;
+  if (auto rc = fs_->list(directory_, names); rc != 0)
+    return failed_call("list", directory_, rc);
+  for (auto& name : names) {
+    auto dot = name.find('.');
+    auto end = name.find_first_not_of("0123456789", dot + 1);
+    if (dot == name.npos || end == name.npos || end == dot + 1
+        || !std::string_view{name}.substr(end).starts_with(suffix)
+        || stems.contains(name.substr(0, dot)))
+      continue;
+    if (auto rc = fs_->unlink(directory_ + "/" + name); rc != 0)
+      return failed_call("delete", directory_ + "/" + name, rc);
+  }
   return {};
 }
 

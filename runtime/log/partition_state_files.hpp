@@ -48,6 +48,8 @@ public:
   result<void> remove(std::string_view region, partition_id partition);
   /// All of them: after the restart, when none may be read again.
   result<void> remove_all();
+  /// Those of all other regions than these, also what could not be read.
+  result<void> remove_except(const std::vector<std::string>& regions);
   result<void> sync();
 
 private:

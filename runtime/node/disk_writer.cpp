@@ -63,6 +63,10 @@ void disk_writer::perform(const drop_from_disk& what,
   give(state{state::task::drop, what.key, region});
 }
 
+void disk_writer::drop_states_except(std::vector<std::string> regions) {
+  give(state{state::task::drop_others, {}, {}, {}, {}, std::move(regions)});
+}
+
 // Events may lie all over their log, and that of the map cannot wait for long.
 void disk_writer::perform(const read_from_disk& what,
                           const std::string& region) {
@@ -216,6 +220,9 @@ disk::result<void> disk_writer::see_to_states(std::deque<state>& jobs) {
     } else if (one.what == state::task::drop) {
       if (auto removed = states_.remove(one.region, one.key.partition);
           !removed)
+        return removed;
+    } else if (one.what == state::task::drop_others) {
+      if (auto removed = states_.remove_except(one.regions); !removed)
         return removed;
     } else {
       auto saved = keep(one);

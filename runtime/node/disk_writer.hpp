@@ -64,6 +64,7 @@ public:
   void perform(const store_snapshot& what) override;
   void perform(const keep_on_disk& what, const std::string& region) override;
   void perform(const drop_from_disk& what, const std::string& region) override;
+  void drop_states_except(std::vector<std::string> regions) override;
   void perform(const read_from_disk& what, const std::string& region) override;
   bool has_state(partition_key key, const std::string& region,
                  epoch at) const override;
@@ -83,12 +84,13 @@ private:
   };
   using job = std::variant<raft::persist_batch, snapshot>;
   struct state {
-    enum class task { keep, drop, read };
+    enum class task { keep, drop, drop_others, read };
     task what{};
     partition_key key;
     std::string region;
     troupe::epoch epoch = {};
     partition_state kept = {};
+    std::vector<std::string> regions = {}; // that are no others
   };
 
   void give(job what);

@@ -75,6 +75,9 @@ std::optional<log_line> line_of(const proto::Event& x) {
   case proto::EVENT_KIND_REGION_CONFIGURED:
     return log_line{level_enum::info,
                     "region " + in_quotes(x.region()) + more(x.text())};
+  case proto::EVENT_KIND_REGION_DELETED:
+    return log_line{level_enum::info, "region " + in_quotes(x.region())
+                                          + " is deleted" + more(x.cause())};
   case proto::EVENT_KIND_LEVEL_RAISED:
     return log_line{level_enum::info,
                     "the map's level is raised" + more(x.text())};

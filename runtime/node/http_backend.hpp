@@ -69,6 +69,8 @@ public:
                  http::callback<http::region_changed> done) override;
   void try_region(http::region_change change,
                   http::callback<http::region_trial> done) override;
+  void delete_region(const http::caller& by, std::string region, bool force,
+                     http::callback<http::region_changed> done) override;
   void finish_upgrade(const http::caller& by,
                       http::callback<http::upgrade_finished> done) override;
   void forget(const http::caller& by, std::string node,

@@ -164,6 +164,20 @@ void http_backend::try_region(http::region_change change,
   });
 }
 
+void http_backend::delete_region(const http::caller& by, std::string region,
+                                 bool force,
+                                 http::callback<http::region_changed> done) {
+  proto::CommandRequest what;
+  auto& cmd = *what.mutable_map()->mutable_delete_region();
+  cmd.set_region(region);
+  cmd.set_force(force);
+  command(by, std::move(what), [region, done](const proto::CommandReply& r) {
+    if (r.code() != 0)
+      return done(to_api(r));
+    done(http::region_changed{region, r.index()});
+  });
+}
+
 void http_backend::finish_upgrade(const http::caller& by,
                                   http::callback<http::upgrade_finished> done) {
   proto::CommandRequest what;

@@ -21,17 +21,20 @@ std::string http_backend::metrics_text() {
     to.level("troupe_nodes", "nodes of the cluster, as this one knows them",
              {{"status", std::string{http::to_string(state)}}})
         .set(nodes_by_state[state]);
+  metrics::registry of_regions; // anew each time, as they may be deleted
   for (auto& region : regions()) {
-    to.level("troupe_parked_partitions",
-             "partitions that wait for a node that has what they want",
-             {{"region", region.region}})
+    of_regions
+        .level("troupe_parked_partitions",
+               "partitions that wait for a node that has what they want",
+               {{"region", region.region}})
         .set(region.parked);
     for (auto& [stage, count] : {std::pair{"unassigned", region.unassigned},
                                  std::pair{"starting", region.starting},
                                  std::pair{"running", region.running},
                                  std::pair{"pausing", region.pausing}})
-      to.level("troupe_partitions", "partitions of the cluster, by stage",
-               {{"region", region.region}, {"stage", stage}})
+      of_regions
+          .level("troupe_partitions", "partitions of the cluster, by stage",
+                 {{"region", region.region}, {"stage", stage}})
           .set(count);
   }
   auto counts = [nodes = node_.map.nodes()](node_id id) {
@@ -47,10 +50,11 @@ std::string http_backend::metrics_text() {
                                     a.keepers->nodes.end(), std::cref(counts)))
                          : 0];
     for (auto& [disks, partitions] : copies)
-      to.level("troupe_durable_partitions",
-               "durable partitions, by how many disks have them; 3: all",
-               {{"region", region.settings.name},
-                {"disks", std::to_string(disks)}})
+      of_regions
+          .level("troupe_durable_partitions",
+                 "durable partitions, by how many disks have them; 3: all",
+                 {{"region", region.settings.name},
+                  {"disks", std::to_string(disks)}})
           .set(partitions);
   }
   auto now = node_.map.state();
@@ -58,7 +62,7 @@ std::string http_backend::metrics_text() {
       .set(static_cast<double>(now.members.voters.size()));
   to.level("troupe_term", "of the coordinator group; it grows with elections")
       .set(static_cast<double>(now.leadership.term.value));
-  return to.text();
+  return to.text() + of_regions.text();
 }
 
 } // namespace troupe

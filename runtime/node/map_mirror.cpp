@@ -54,6 +54,11 @@ void map_mirror::update(const region_record& region, partition_id p) {
     i->second.partitions.follow(p, region.partitions);
 }
 
+void map_mirror::erase(region_id id) {
+  std::lock_guard guard{mutex_};
+  regions_.erase(id);
+}
+
 void map_mirror::happened(const proto::Event& event, boot_time now) {
   std::lock_guard guard{mutex_};
   if (event.kind() == proto::EVENT_KIND_DEGRADED)

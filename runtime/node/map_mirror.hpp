@@ -55,6 +55,7 @@ public:
   /// One partition of it has changed.
   void update(const region_record& region, partition_id p);
   /// Of the node itself.
+  void erase(region_id id);
   void happened(const proto::Event& event, boot_time now);
   /// A handler does not return, or it has.
   void handler_hangs(const hanging_handler& which, bool still, boot_time now);

@@ -65,6 +65,7 @@ public:
   bool rests() override { return !http_ || http_->rests(); }
   void was_busy(boot_time time) override { busy_.observe(in_seconds(time)); }
   void region_changed(const region_record& region) override;
+  void region_deleted(region_id id) override { mirror_.erase(id); }
   void partition_changed(const region_record& region, partition_id p) override;
   void nodes_changed(const node_core& core) override;
   void happened(const proto::Event& event) override;

@@ -227,3 +227,16 @@ TEST_CASE("troupectl: forget waits until the node is no member",
   CHECK_FALSE(contains(f.run({"nodes"}).out, "n3"));
   CHECK(f.run({"forget", "n9"}).code == 1);
 }
+
+TEST_CASE("troupectl: a region is deleted, by force only if that is said",
+          "[unit][ctl]") {
+  ctl_fixture f;
+  auto x = f.run({"delete-region", "counter"});
+  CHECK(x.code == 0);
+  CHECK(x.out == "region counter is deleted\n");
+  CHECK(f.backend.changed.region == "counter");
+  CHECK_FALSE(f.backend.changed.force);
+  CHECK(f.run({"delete-region", "a/b", "--force"}).code == 0);
+  CHECK(f.backend.changed.region == "a/b");
+  CHECK(f.backend.changed.force);
+}

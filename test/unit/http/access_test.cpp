@@ -75,6 +75,7 @@ const std::map<std::string, std::string> needed = {
     {"POST /v1/nodes/{name}/drain", "operate"},
     {"POST /v1/nodes/{name}/undrain", "operate"},
     {"POST /v1/nodes/{name}/restart", "operate"},
+    {"POST /v1/regions/{region}/delete", "admin"},
     {"POST /v1/nodes/{name}/forget", "admin"},
     {"POST /v1/nodes/{name}/reload", "admin"},
     {"POST /v1/upgrade", "admin"},

@@ -258,6 +258,17 @@ void fake_backend::try_region(region_change change,
                     {100, {{"counter", 3, "n1", "n2"}}, ""}});
 }
 
+void fake_backend::delete_region(const caller& by, std::string region,
+                                 bool force, callback<region_changed> done) {
+  asked_by = by.name();
+  if (failed(done))
+    return;
+  changed = {};
+  changed.region = region;
+  changed.force = force;
+  done(region_changed{region, 1});
+}
+
 void fake_backend::finish_upgrade(const caller& by,
                                   callback<upgrade_finished> done) {
   asked_by = by.name();

@@ -41,6 +41,8 @@ public:
   void configure(const caller& by, region_change change,
                  callback<region_changed> done) override;
   void try_region(region_change change, callback<region_trial> done) override;
+  void delete_region(const caller& by, std::string region, bool force,
+                     callback<region_changed> done) override;
   void finish_upgrade(const caller& by,
                       callback<upgrade_finished> done) override;
   void forget(const caller& by, std::string node,

@@ -236,3 +236,49 @@ TEST_CASE("map: after a command another durability agrees no more than before",
   mine.durability = durability::replicated;
   CHECK_FALSE(l.map.region("r")->agrees(mine, l.map.level()));
 }
+
+TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
+          "all [INV-MAP-7]",
+          "[unit][map]") {
+  options_lab lab;
+  auto more = options_lab::said();
+  for (auto* name : {"r.feed.S", "r2", "r2.feed.S"}) {
+    more.name = name;
+    REQUIRE_FALSE(lab.announce(more));
+  }
+  auto remove = [&](bool force) {
+    proto::MapEntry entry;
+    auto& cmd = *entry.add_commands()->mutable_delete_region();
+    cmd.set_region("r");
+    cmd.set_force(force);
+    return lab.apply(entry);
+  };
+  CHECK(remove(false).results[0].refused.detail
+        == "region 'r' may still be in the program of n1");
+  proto::MapEntry assign;
+  auto& row = *assign.add_commands()->mutable_assign()->add_rows();
+  row.set_region(lab.map.region("r.feed.S")->id.value);
+  row.set_node(1);
+  lab.apply(assign);
+  CHECK(remove(true).results[0].refused.detail
+        == "region 'r.feed.S' has partitions on n1");
+  CHECK_FALSE(lab.map.has_deleted());
+  proto::MapEntry left;
+  left.add_commands()->mutable_node_left()->set_node(1);
+  left.mutable_commands(0)->mutable_node_left()->set_incarnation(1);
+  lab.apply(left);
+  auto done = remove(false);
+  CHECK(done.regions == std::vector{region_id{1}, region_id{2}});
+  CHECK(done.partitions.size() == 4);
+  CHECK(done.events.size() == 2);
+  CHECK(remove(true).results[0].refused.code == errc::unknown_region);
+  proto::MapSnapshot saved;
+  lab.map.save(saved);
+  REQUIRE(lab.map.restore(saved));
+  CHECK(lab.map.has_deleted());
+  CHECK(lab.map.is_deleted(region_id{2}));
+  CHECK_FALSE(lab.map.is_deleted(region_id{3}));
+  CHECK_FALSE(lab.map.is_deleted(region_id{5}));
+  REQUIRE_FALSE(lab.announce(options_lab::said()));
+  CHECK(lab.map.region("r")->id == region_id{5});
+}

@@ -1,0 +1,50 @@
+// What a node does about regions that were deleted.
+#include <troupe/actors/coordinator/coordinator_actor.hpp>
+
+#include <algorithm>
+
+namespace troupe {
+
+void coordinator_actor::region_deleted(region_id id) {
+  standbys_.clear(id);
+  std::vector<partition_key> waiting;
+  for (auto& [key, actor] : failed_)
+    if (key.region == id)
+      waiting.push_back(key);
+  for (auto key : waiting)
+    abandon_failed(key);
+  ports_.region_deleted(id);
+  offer_spare_copies_ = boot_time{0};
+}
+
+// Not while the map is history: a region may have been made again since, and
+// have saved states. Rows of a former owner may come late, so it is repeated.
+void coordinator_actor::drop_deleted() {
+  auto& map = core_->map();
+  if (!map.has_deleted())
+    return;
+  std::vector<std::string> names;
+  for (auto& [id, region] : map.regions())
+    names.push_back(region.settings.name);
+  disk_.drop_states_except(std::move(names));
+  auto rows = disk_.rows().partitions();
+  std::erase_if(rows,
+                [&](partition_key key) { return !map.is_deleted(key.region); });
+  if (!rows.empty())
+    plane_.events()->drop(std::move(rows));
+}
+
+// A region that is made again has the slots of the one before, where an actor
+// of a node that was cut off may not have ended yet.
+bool coordinator_actor::has_forerunner(partition_key key) {
+  auto& map = core_->map();
+  for (region_id id{1}; map.has_deleted() && id < key.region; ++id.value)
+    if (auto old = actors_.get({id, key.partition});
+        old
+        && as_partition(caf::actor_cast<caf::strong_actor_ptr>(old))->region()
+               == region_name(key.region))
+      return true;
+  return false;
+}
+
+} // namespace troupe

@@ -1,0 +1,64 @@
+// A region that no program has any more goes, with all that it has stored.
+#include <algorithm>
+
+#include <troupe/cluster/feed/reader_region.hpp>
+#include <troupe/cluster/map/apply_context.hpp>
+#include <troupe/cluster/text.hpp>
+
+namespace troupe {
+
+// Whatever is forced, no owner is taken by surprise: a region of the same name
+// may start at once. [INV-MAP-7]
+failure shard_map::in_use(const region_record& region, bool force) const {
+  auto quoted = "region '" + region.settings.name + "'";
+  auto& rows = region.partitions;
+  if (auto owned = std::find_if(rows.begin(), rows.end(),
+                                [](auto& a) { return bool{a.owner}; });
+      owned != rows.end())
+    return {errc::conflict,
+            quoted + " has partitions on " + name_of((*owned).owner),
+            "take it out of the programs of all nodes first"};
+  std::vector<std::string> hosts;
+  for (auto id : region.hosts)
+    if (auto* host = node(id);
+        host != nullptr
+        && (host->is_member() || host->intent == intent::restart))
+      hosts.push_back(host->name);
+  if (hosts.empty() || force)
+    return {};
+  return {errc::conflict,
+          quoted + " may still be in the program of " + list_of(hosts),
+          "a node says that it is not once it is given a partition of it; "
+          "with --force (\"force\": true) it is deleted without that"};
+}
+
+command_result shard_map::on(apply_context& ctx,
+                             const proto::DeleteRegion& cmd) {
+  if (region(cmd.region()) == nullptr)
+    return refuse(errc::unknown_region, "no region '" + cmd.region() + "'",
+                  "list the regions with 'troupectl regions'");
+  // A reader that stayed would skip for the next region what this one has had.
+  std::vector<region_id> all;
+  for (auto& [id, one] : regions_) {
+    auto reads = feed::reader_region::from(one.settings.name);
+    if (one.settings.name != cmd.region()
+        && !(reads && reads->region == cmd.region()))
+      continue;
+    if (auto why = in_use(one, cmd.force()))
+      return {why, {}, {}};
+    all.push_back(id);
+  }
+  for (auto id : all) {
+    auto gone = std::move(regions_.extract(id).mapped().settings);
+    for (partition_id p = 0; p < gone.partitions; ++p)
+      ctx.out.partitions.push_back({id, p});
+    ctx.out.regions.push_back(id);
+    auto& event = emit(ctx, proto::EVENT_KIND_REGION_DELETED);
+    event.set_region(gone.name);
+    event.set_cause(cmd.cause());
+    event.set_text(std::to_string(gone.partitions) + " partitions");
+  }
+  return {};
+}
+
+} // namespace troupe

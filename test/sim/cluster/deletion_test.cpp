@@ -1,0 +1,76 @@
+// A region is deleted under nodes whose programs have it still.
+#include "cluster.hpp"
+
+using namespace troupe;
+using namespace troupe::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+errc delete_a(cluster& c, bool force) {
+  proto::CommandRequest what;
+  auto& cmd = *what.mutable_map()->mutable_delete_region();
+  cmd.set_region("a");
+  cmd.set_force(force);
+  std::optional<errc> out;
+  c.w.leader()->request(what, [&](const proto::CommandReply& reply) {
+    out = static_cast<errc>(reply.code());
+  });
+  c.reach([&] { return out.has_value(); });
+  return out.value_or(errc::none);
+}
+
+/// Only node 1 may run partitions.
+cluster_options on_one_node(std::uint64_t seed) {
+  auto out = cluster::with(5, 6, false, seed);
+  out.labelled = 5;
+  out.region.wants = {{{0, 5}, "kind=a"}};
+  out.region.spill = never_spills;
+  return out;
+}
+
+} // namespace
+
+TEST_CASE("deletion: the owner hears of it last, when the region is made again "
+          "[INV-MAP-7]",
+          "[sim][regions]") {
+  auto options = on_one_node(GENERATE(range(1, 9)));
+  options.region.keep_running = GENERATE(false, true);
+  if (GENERATE(false, true)) { // it gets a snapshot
+    options.settings.snapshot_every = 2;
+    options.settings.keep_tail = 0;
+  }
+  cluster c{options};
+  c.send_all(2);
+  c.calm();
+  CHECK(delete_a(c, true) == errc::conflict);
+  c.w.isolate(node_id{1});
+  c.reach([&] {
+    return c.w.leader() != nullptr && c.w.leader()->id() != node_id{1}
+           && c.row(5).parked;
+  });
+  c.w.run_for(1s);
+  CHECK(delete_a(c, false) == errc::conflict);
+  REQUIRE(delete_a(c, true) == errc::none);
+  c.w.run_for(2s);
+  c.w.stop_faults();
+  c.calm();
+  CHECK(c.map().is_deleted(region_id{1}));
+  CHECK(c.region().id == region_id{2});
+  auto& owner = c.node(node_id{1});
+  CHECK(owner.core().degraded_since() == boot_time{0});
+  for (partition_id p = 0; p < 6; ++p) {
+    CHECK(c.runs(p, owner.id()));
+    CHECK_FALSE(owner.has_actor(c.key(p)));
+  }
+}
+
+TEST_CASE("deletion: not while an earlier release may be a member",
+          "[sim][regions]") {
+  auto options = on_one_node(1);
+  options.level = map_level_deletions - 1;
+  options.labelled = 0;
+  cluster c{options};
+  CHECK(delete_a(c, true) == errc::conflict);
+  CHECK(c.region().id == region_id{1});
+}
