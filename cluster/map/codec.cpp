@@ -145,6 +145,7 @@ void to_proto(const node_record& from, proto::NodeRecord& to) {
   to.set_margin_ms(static_cast<std::uint64_t>(from.margin.count()));
   to.set_keeps_disk(from.keeps_disk);
   to.set_reserved(from.reserved);
+  to.set_stopped(from.stopped);
 }
 
 std::optional<node_record> from_proto(const proto::NodeRecord& from) {
@@ -173,6 +174,7 @@ std::optional<node_record> from_proto(const proto::NodeRecord& from) {
   to.margin = time_of(from.margin_ms());
   to.keeps_disk = from.keeps_disk();
   to.reserved = from.reserved();
+  to.stopped = from.stopped();
   return to;
 }
 

@@ -30,6 +30,7 @@ constexpr std::ptrdiff_t left_nodes_max = 16;
 void shard_map::set_liveness(apply_context& ctx, node_record& node,
                              liveness next) {
   node.liveness = next;
+  node.stopped = false;
   node.since_us = ctx.time_us;
   ctx.out.nodes = true;
 }
@@ -197,6 +198,7 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeDown& cmd) {
   event.set_cause(cmd.cause());
   event.set_duration_us(since(ctx, node.since_us));
   set_liveness(ctx, node, liveness::down);
+  node.stopped = node.intent == intent::drain && cmd.cause() == "stopped";
   if (given_up)
     node.intent = intent::none;
   ctx.out.lost.push_back(node.id);

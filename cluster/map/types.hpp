@@ -87,6 +87,7 @@ struct node_record {
   std::chrono::milliseconds margin{0};
   bool keeps_disk = false; // its data directory outlives the process
   bool reserved = false;   // for partitions that want a label of it
+  bool stopped = false;    // down, in order after a drain; decides nothing
 
   /// Nodes of one may be lost together. Those that name none share one.
   std::string_view zone() const {

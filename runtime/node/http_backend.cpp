@@ -79,19 +79,6 @@ std::string http_backend::url() const {
 
 // -- queries ------------------------------------------------------------------
 
-// The map tells a node that stopped from one that died by the event alone.
-bool http_backend::stopped(const node_record& node) const {
-  if (node.intent != intent::drain)
-    return false;
-  auto page = node_.events.ring(http::event_sequence::cluster)
-                  .after(0, std::numeric_limits<std::size_t>::max());
-  auto last =
-      std::find_if(page.events.rbegin(), page.events.rend(), [&](auto& row) {
-        return row.kind == "node_down" && row.node == node.name;
-      });
-  return last != page.events.rend() && last->cause == "stopped";
-}
-
 http::node_state http_backend::state_of(const node_record& node,
                                         const map_mirror::summary& now) const {
   using http::node_state;
@@ -100,7 +87,7 @@ http::node_state http_backend::state_of(const node_record& node,
     return node_state::joining;
   case liveness::down:
     return node.intent == intent::restart ? node_state::restarting
-           : stopped(node)                ? node_state::stopped
+           : node.stopped                 ? node_state::stopped
                                           : node_state::down;
   case liveness::left:
   case liveness::removed:

@@ -97,8 +97,6 @@ public:
   bool rests() { return asks_.rest(); }
 
 private:
-  /// The last that was heard of the node is that it stopped in order.
-  bool stopped(const node_record& node) const;
   http::node_state state_of(const node_record& node,
                             const map_mirror::summary& now) const;
   /// No majority is heard for longer than an election takes: what needs one is

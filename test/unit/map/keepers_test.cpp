@@ -195,3 +195,24 @@ TEST_CASE("keepers: of three two stay [INV-KEEP-8]", "[unit][map][keepers]") {
   r.keep({1});
   CHECK(r.keepers() == ids({1, 3}));
 }
+
+TEST_CASE("map: a node that has stopped is told from a dead one without events",
+          "[unit][map]") {
+  kept_partition x;
+  auto& wish = *x.entry.add_commands()->mutable_set_intent();
+  wish.set_node(2);
+  wish.set_intent(proto::INTENT_DRAIN);
+  bool stops = GENERATE(false, true);
+  auto& down = *x.entry.add_commands()->mutable_node_down();
+  down.set_node(2);
+  down.set_incarnation(1);
+  down.set_cause(stops ? "stopped" : "silent");
+  x.apply();
+  proto::MapSnapshot saved;
+  x.map.save(saved);
+  saved.clear_events();
+  REQUIRE(x.map.restore(saved));
+  CHECK(x.map.node(node_id{2})->stopped == stops);
+  x.leave(2);
+  CHECK_FALSE(x.map.node(node_id{2})->stopped);
+}
