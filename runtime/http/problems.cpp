@@ -28,13 +28,18 @@ void add_quorum(std::vector<problem>& to, const health& now,
       silent.push_back(node.name);
   if (now.quorum)
     return;
-  auto since =
-      now.never_heard
-          ? "since this node started, " + seconds_of(now.age)
-                + " ago: nothing works here, and what is shown is what its "
-                  "disk had"
-          : "for " + seconds_of(now.age)
-                + ": nothing works here, and all that is shown is as old";
+  if (now.ready) // its lease holds, and its partitions serve
+    return to.push_back(
+        {false, "no leader is known right now", "wait for the election"});
+  std::string stands = status.degraded.empty()
+                           ? "nothing works here"
+                           : "only regions with keep_running work here";
+  auto since = now.never_heard
+                   ? "since this node started, " + seconds_of(now.age)
+                         + " ago: " + stands
+                         + ", and what is shown is what its disk had"
+                   : "for " + seconds_of(now.age) + ": " + stands
+                         + ", and all that is shown is as old";
   to.push_back({true,
                 "no majority of the voters (" + list_of(status.voters, "none")
                     + ") is heard " + since,
@@ -224,20 +229,38 @@ void add_unmet(std::vector<problem>& to, const region_view& region) {
   }
 }
 
+bool awaits_restart(const partition_row& p) {
+  return p.stage == partition_stage::pausing && p.next == p.owner;
+}
+
+void add_returns(std::vector<problem>& to, const region_view& region,
+                 const std::vector<node_row>& nodes) {
+  std::map<std::string, std::size_t> saved; // partitions, by their owner
+  for (auto& p : region.partitions)
+    if (awaits_restart(p) && !runs(nodes, p.owner))
+      ++saved[p.owner];
+  std::string then = region.settings.durability == "none"
+                         ? "they begin empty"
+                         : "other keepers go on";
+  for (auto& [node, partitions] : saved)
+    to.push_back({true,
+                  std::to_string(partitions) + " partitions of region "
+                      + region.region + " wait for the return of " + node,
+                  "start it; if it is gone for good, " + then
+                      + " after: troupectl forget " + node});
+}
+
 // So many disks are never given up: answers wait for the one that is away.
 void add_keepers(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes, std::uint32_t level) {
   auto serves = [&](const std::string& name) { return runs(nodes, name); };
   std::map<std::string, std::size_t> waits;  // partitions, by who is away
   std::map<std::string, std::size_t> needed; // though it is drained
-  std::map<std::string, std::size_t> saved;  // for the return of their owner
   auto least =
       keepers_min(region.settings.copies_min, region.hosts.size(), level);
   for (auto& p : region.partitions)
-    if (p.stage == partition_stage::pausing && p.next == p.owner)
-      saved[p.owner] += !serves(p.owner);
-    else if (p.stage != partition_stage::unassigned
-             && p.keepers.size() <= least)
+    if (!awaits_restart(p) && p.stage != partition_stage::unassigned
+        && p.keepers.size() <= least)
       for (auto& name : p.keepers) {
         waits[name] += !serves(name);
         auto* node = find(nodes, name);
@@ -269,14 +292,6 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
                         + node,
                     "before it is stopped, start another node that hosts "
                         + region.region + or_fewer});
-  for (auto& [node, partitions] : saved)
-    if (partitions > 0)
-      to.push_back({true,
-                    std::to_string(partitions) + " partitions of region "
-                        + region.region + " wait for the return of " + node,
-                    "start it; if it is gone for good, other keepers go on "
-                    "after: troupectl forget "
-                        + node});
   for (auto& [node, partitions] : waits)
     if (partitions > 0)
       to.push_back({true,
@@ -360,14 +375,15 @@ std::vector<problem> problems_of(api_backend& of) {
     add_reserve(out, nodes);
   for (auto& row : of.regions()) {
     bool durable = row.settings.durability != "none";
-    if (row.unassigned == 0 && row.unmet == 0 && !durable && !row.other_keys
-        && row.settings.roles.empty())
+    if (row.unassigned == 0 && row.pausing == 0 && row.unmet == 0 && !durable
+        && !row.other_keys && row.settings.roles.empty())
       continue;
     if (auto region = of.region(row.region)) {
       add_partitions(out, *region, nodes);
       add_roles(out, *region, nodes);
       add_unmet(out, *region);
       add_keys(out, *region);
+      add_returns(out, *region, nodes);
       if (durable)
         add_keepers(out, *region, nodes, status.map_level);
     }

@@ -20,6 +20,7 @@ struct sick_backend : fake_backend {
   std::vector<region_row> regions() override {
     auto out = fake_backend::regions();
     out[0].unassigned = unassigned;
+    out[0].pausing = saved_on.empty() ? 0 : 4;
     if (durable || !keepers.empty())
       out[0].settings.durability = "replicated";
     out[0].other_keys = !other_keys.empty();
@@ -120,6 +121,20 @@ TEST_CASE("problems: a lost majority comes first", "[unit][http]") {
   CHECK(all[1].step == "start again: n3");
 }
 
+TEST_CASE("problems: what works without a leader is not said to stand still",
+          "[unit][http]") {
+  sick_backend x;
+  health now{true, true, ""};
+  now.quorum = false;
+  x.set_health(now);
+  REQUIRE(problems_of(x).size() == 1);
+  CHECK_FALSE(problems_of(x)[0].urgent);
+  now.ready = x.sound = false;
+  x.set_health(now);
+  CHECK(problems_of(x)[0].what.find("only regions with keep_running work")
+        != std::string::npos);
+}
+
 TEST_CASE("problems: partitions without an owner, and why", "[unit][http]") {
   sick_backend x;
   x.unassigned = 3;
@@ -155,10 +170,12 @@ TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
       != std::string::npos);
 }
 
-TEST_CASE("problems: durable partitions that wait for their owner's return",
+TEST_CASE("problems: partitions that wait for their owner's return",
           "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2"};
+  x.durable = GENERATE(false, true);
+  if (x.durable)
+    x.keepers = {"n1", "n2"};
   x.saved_on = "n2";
   CHECK(problems_of(x).empty());
   x.states[1] = node_state::down;
@@ -166,6 +183,7 @@ TEST_CASE("problems: durable partitions that wait for their owner's return",
   CHECK(first.what
         == "4 partitions of region counter wait for the return of n2");
   CHECK(first.step.ends_with("troupectl forget n2"));
+  CHECK((first.step.find("begin empty") == std::string::npos) == x.durable);
 }
 
 TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
