@@ -1,1 +1,1 @@
-troupe_library(troupe_metrics Threads::Threads)
+troupe_library(troupe_metrics troupe_text Threads::Threads)

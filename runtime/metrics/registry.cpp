@@ -1,6 +1,7 @@
 #include <troupe/runtime/metrics/registry.hpp>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/text.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -43,7 +44,8 @@ std::string written(const labels& with) {
     TROUPE_ASSERT(good_name(name, false), "label name '{}'", name);
     if (!out.empty())
       out += ',';
-    out += name + "=\"" + escaped(value, true) + '"';
+    out += name + "=\"" + escaped(for_people(value, 3 * value.size() + 3), true)
+           + '"';
   }
   return out;
 }

@@ -35,7 +35,7 @@ node_metrics::node_metrics(metrics::registry& to, plane_counters& messages,
                    errc::message_too_large, errc::overloaded, errc::expired,
                    errc::no_owner, errc::moved, errc::outcome_unknown,
                    errc::hop_limit, errc::stopping, errc::quarantined,
-                   errc::not_owner, errc::wrong_state}) {
+                   errc::not_owner, errc::wrong_state, errc::no_quorum}) {
     auto& value = messages.dropped[static_cast<std::size_t>(why)];
     gauges_.push_back(
         to.computed("troupe_messages_dropped_total",

@@ -42,6 +42,13 @@ TEST_CASE("metrics: label values are escaped", "[unit][metrics]") {
         != std::string::npos);
 }
 
+TEST_CASE("metrics: label values are UTF-8, and whole", "[unit][metrics]") {
+  registry all;
+  std::string more(2000, 'x');
+  all.count("x", "X.", {{"name", "caf\xe9" + more}});
+  CHECK(all.text().find("\"caf\xef\xbf\xbd" + more + '"') != std::string::npos);
+}
+
 TEST_CASE("metrics: the same name and labels are the same metric",
           "[unit][metrics]") {
   registry all;
