@@ -309,7 +309,8 @@ struct bootstrap::impl {
         if (auto ask = search.next_ask(now))
           out.push_back(ask_to_join{ask->to, std::move(ask->request),
                                     names.name_of(ask->to)});
-    } else if (council && !pending && objection().sentence.empty()) {
+    } else if (council && !pending && heard_all()
+               && objection().sentence.empty()) {
       if (auto set = council->next_vote(now))
         persist(std::move(*set), out);
     }
@@ -539,7 +540,7 @@ time_point bootstrap::wake_at() const {
   auto result = time_point::max();
   if (auto at = self.search.wake_at(self.now))
     result = std::min(result, *at);
-  if (self.search.cluster() && !self.heard_all())
+  if ((self.search.cluster() || self.council) && !self.heard_all())
     result = std::min(result, self.heard_by);
   if (auto at = self.polls.wake_at(); at && !self.search.asking())
     result = std::min(result, *at);

@@ -165,6 +165,8 @@ std::string cluster_search::status() const {
   auto text = "found cluster " + to_hex(*cluster_);
   if (asked_)
     return text + ": asking " + asked_->to + " to be let in" + word_;
+  if (members_.empty())
+    return text + ": nobody answers as its member any more";
   if (std::none_of(members_.begin(), members_.end(),
                    [](auto& row) { return row.second.can_forward; }))
     return text + ": waiting for a member that sees a leader" + word_;
@@ -172,9 +174,13 @@ std::string cluster_search::status() const {
 }
 
 std::string cluster_search::hint() const {
-  return cluster_ && has_others() && !asked_
-             ? "start this node with a join list of one of them"
-             : "";
+  if (!cluster_ || asked_)
+    return {};
+  if (has_others())
+    return "start this node with a join list of one of them";
+  return members_.empty() ? "if that cluster is gone for good, and another is "
+                            "to be founded, start this node again"
+                          : "";
 }
 
 } // namespace troupe::boot

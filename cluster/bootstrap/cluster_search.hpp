@@ -35,7 +35,10 @@ public:
             time_point now);
 
   /// The address answered, but not as a member.
-  void forget(const boot::address& at) { listed_.erase(at); }
+  void forget(const boot::address& at) {
+    listed_.erase(at);
+    members_.erase(at);
+  }
 
   /// The cluster that was heard first.
   const std::optional<cluster_id>& cluster() const { return cluster_; }

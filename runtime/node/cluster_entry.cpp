@@ -172,10 +172,18 @@ void cluster_entry::ask(const boot::address& to, const boot::address& name,
     bool told = why.code == link::refusal_code::malformed;
     happened(boot::failed{from, told ? "" : std::move(why.text)});
   };
-  if (name.empty())
-    ask_each(to, request, done);
+  if (auto by = name.empty() ? found_by(to) : name; !by.empty())
+    introduce(to, by, request, done);
   else
-    introduce(to, name, request, done);
+    ask_each(to, request, done);
+}
+
+// Who has answered is asked again at its address, for which its certificate
+// need not be.
+std::string cluster_entry::found_by(const std::string& address) {
+  std::lock_guard guard{found_mutex_};
+  auto found = found_.find(address);
+  return found == found_.end() ? "" : found->second;
 }
 
 void cluster_entry::look_up(const boot::address& name) {
@@ -196,8 +204,11 @@ void cluster_entry::ask_each(const std::string& entry,
     if (!name && found.all.size() <= 1)
       return introduce(to, "", request, done);
     std::set<std::string> all{found.all.begin(), found.all.end()};
-    for (auto& one : boot::some_of(all, boot::asked_by_name_max, turn))
+    for (auto& one : boot::some_of(all, boot::asked_by_name_max, turn)) {
+      if (std::lock_guard guard{found_mutex_}; !name)
+        found_[one] = to;
       introduce(one, to, request, done);
+    }
   });
 }
 

@@ -71,6 +71,7 @@ private:
   void happened(const Event& event);
   void ask(const boot::address& to, const boot::address& name,
            const std::string& request);
+  std::string found_by(const std::string& address);
   void look_up(const boot::address& name);
   using introduced = std::function<void(
       const std::string& from, link::transport::introduction_result result)>;
@@ -92,6 +93,9 @@ private:
   int unknown_rounds_ = 0; // of which nobody said otherwise
   bool warned_ = false;    // of strangers
   std::size_t turn_ = 0;   // of those that a name stands for
+
+  std::mutex found_mutex_;
+  std::map<std::string, std::string> found_; // names, by address; guarded by it
 
   mutable std::mutex mutex_; // guards what follows
   std::condition_variable changed_;

@@ -47,6 +47,23 @@ std::future<failure> start(node& x) {
 
 } // namespace
 
+TEST_CASE("node: a member whose name has two addresses is joined over TLS",
+          "[actor][node]") {
+  service all;
+  key_files keys;
+  keys.write({"*.pods.test"});
+  auto pod = [&](int i) {
+    auto out = all.pod(i, i);
+    out.join.pop_back();
+    out.tls = keys.options();
+    return out;
+  };
+  node founder{pod(1)}, second{pod(2)};
+  REQUIRE_FALSE(founder.start());
+  all.names.set("n1.pods.test", {all.number(1), all.number(9)});
+  CHECK_FALSE(second.start());
+}
+
 TEST_CASE(
     "node: of pods with the same options one founds, the others join, and "
     "it joins them after the loss of its disk",
