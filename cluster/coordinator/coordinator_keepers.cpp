@@ -37,20 +37,20 @@ static node_id spreader(const keeper_places& places, partition_id p,
                         const std::map<node_id, std::size_t>& copies,
                         const outage_set& outages) {
   auto& nodes = a.keepers->nodes;
-  std::size_t most = 0;
-  auto needed = fit::last;
+  // Of those that share a zone, the one that `spare` would name.
+  std::pair<fit, std::size_t> worst{};
   for (auto id : nodes)
-    if (auto beside = places.neighbours(id, nodes);
-        beside > 0 && id != a.owner) {
-      most = std::max(most, beside);
-      needed = std::min(needed, places.fit_of(id, p));
-    }
-  auto best =
-      most > 0 ? emptiest(places, p, a, nodes, copies, outages) : node_id{};
-  return best && places.neighbours(best, nodes) < most
-                 && places.fit_of(best, p) <= needed
-             ? best
-             : node_id{};
+    if (auto beside = places.neighbours(id, nodes); beside > 0 && id != a.owner)
+      worst = std::max(worst, {places.fit_of(id, p), beside});
+  if (worst.second == 0)
+    return {};
+  auto better = copies;
+  std::erase_if(better, [&](auto& one) {
+    return !places.takes(one.first, *a.keepers)
+           || places.fit_of(one.first, p) > worst.first
+           || places.neighbours(one.first, nodes) >= worst.second;
+  });
+  return emptiest(places, p, a, nodes, better, outages);
 }
 
 // Of too many keepers: one that is not up, or not for the owner; else one that

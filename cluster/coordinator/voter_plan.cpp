@@ -24,6 +24,14 @@ public:
         std::any_of(map.nodes().begin(), map.nodes().end(), [](auto& x) {
           return x.second.liveness == liveness::up && keeps_disk(x.second);
         });
+    std::size_t all = 0;
+    std::size_t weighty = 0;
+    for (auto& [id, node] : map.nodes())
+      if (node.is_member() && !forgets(id) && is_host(node)) {
+        ++all;
+        weighty += node.weight > 0 ? 1 : 0;
+      }
+    lacks_third_ = weighty < 3 && all >= 3;
   }
 
   bool goes(node_id id) const {
@@ -79,14 +87,14 @@ private:
   static bool keeps_disk(const node_record& x) {
     return x.lease.count() == 0 || x.keeps_disk;
   }
+  bool is_host(const node_record& x) const {
+    return std::ranges::any_of(map_.regions(), [&](auto& region) {
+      return shard_map::can_host(region.second, x);
+    });
+  }
   bool hosts(const node_record& x) const {
-    auto& regions = map_.regions();
-    return regions.empty()
-           || (x.weight > 0
-               && std::any_of(regions.begin(), regions.end(),
-                              [&](auto& region) {
-                                return map_.can_host(region.second, x);
-                              }));
+    return map_.regions().empty()
+           || ((x.weight > 0 || lacks_third_) && is_host(x));
   }
 
   const shard_map& map_;
@@ -94,6 +102,7 @@ private:
   const std::set<node_id>& leaving_;
   bool settled_;
   bool any_disk_ = false;
+  bool lacks_third_ = false; // without those of the weight 0
 };
 
 } // namespace

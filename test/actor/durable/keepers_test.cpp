@@ -257,6 +257,27 @@ TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
   CHECK(all_have(bank, 4, 2));
 }
 
+TEST_CASE("durable: keepers spread over zones as far as their wishes allow",
+          "[actor][durable][keepers]") {
+  auto gpu = in_zone(0);
+  gpu.labels["gpu"] = "yes";
+  bool comes_later = GENERATE(false, true); // the second that has one
+  cluster c{3, {.nodes = {gpu, comes_later ? in_zone(0) : gpu, in_zone(0)}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "gpu=yes"}}});
+  c.settle();
+  deposit(bank, 0);
+  c.run_for(2s);
+  if (comes_later)
+    c.add_node(gpu);
+  auto far = c.add_node(in_zone(1));
+  c.settle();
+  c.run_for(20s);
+  CHECK(std::ranges::count(bank.keepers(0), far) == 1);
+}
+
 TEST_CASE("durable: answers do not wait for a node that was lost while it came "
           "to keep them",
           "[actor][durable][keepers]") {

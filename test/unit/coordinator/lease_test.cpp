@@ -120,6 +120,31 @@ TEST_CASE("voters: three, or five of five and more", "[unit][coordinator]") {
   CHECK(large.members.voters.size() == 5);
 }
 
+TEST_CASE("voters: a node of the weight 0 votes where it makes three",
+          "[unit][coordinator]") {
+  auto [nodes, weighty, voters] = GENERATE(
+      table<unsigned, unsigned, unsigned>({{3, 2, 3}, {2, 1, 1}, {5, 3, 3}}));
+  group g{nodes};
+  g.members.voters = {node_id{1}};
+  g.members.learners.clear();
+  proto::MapEntry entry;
+  for (std::uint64_t id = 1; id <= nodes; ++id) {
+    auto& up = *entry.add_commands()->mutable_node_up();
+    up.set_node(id);
+    up.set_incarnation(1);
+    up.set_weight(id <= weighty ? 100 : 0);
+    auto& host = *entry.add_commands()->mutable_announce_region();
+    host.set_node(id);
+    host.set_incarnation(1);
+    host.mutable_settings()->set_partitions(1);
+    host.set_hosts(true);
+  }
+  g.map.apply(log_index{++g.at}, entry);
+  g.settle(1);
+  CHECK(g.members.voters.size() == voters);
+  CHECK(g.members.voters.back().value == voters);
+}
+
 TEST_CASE("voters: [AR-12] as nodes die one after another, those who live take "
           "over",
           "[unit][coordinator]") {
