@@ -87,7 +87,7 @@ namespace {
 
 // A partition whose mailbox is never empty lets others run after this time, or
 // after the message that takes longer. The clock is looked at after one
-// message, two, four, and so on while they are short.
+// message, two, four, and so on while they are short: slow ones may follow.
 class turn {
 public:
   bool is_over(std::size_t handled) {
@@ -97,12 +97,14 @@ public:
     if (look_at_ == 1)
       begun_ = now;
     over_ = now - begun_ >= limit;
-    look_at_ = now - begun_ < limit / 4 ? handled * 2 : handled + 1;
+    look_at_ =
+        handled + (now - begun_ < limit / 4 ? std::min(handled, step_max) : 1);
     return over_;
   }
 
 private:
   static constexpr auto limit = std::chrono::milliseconds{5};
+  static constexpr std::size_t step_max = 32;
   std::size_t look_at_ = 1;
   std::chrono::steady_clock::time_point begun_;
   bool over_ = false;

@@ -244,12 +244,14 @@ void run_queue::steal(worker& who, bool from_busy) {
   last_patrol_ = std::chrono::steady_clock::now();
   worker* from = nullptr;
   std::size_t most = 0;
+  bool is_stuck = false;
   for (auto* one : workers_) {
     auto turns = one->turns_.load(std::memory_order_relaxed);
     bool stuck = std::exchange(one->seen_, turns) == turns;
     auto size = one->own_.size();
     auto count = stuck ? size : from_busy ? size / 2 : 0;
-    if (count > most) {
+    if (count > 0 && std::pair{stuck, count} > std::pair{is_stuck, most}) {
+      is_stuck = stuck;
       most = count;
       from = one;
     }
