@@ -115,7 +115,8 @@ public:
 
   /// Reads again what `read_options` has read, after `start`. What can change
   /// while the node runs does; the rest waits for a restart. A file with a
-  /// mistake changes nothing.
+  /// mistake changes nothing. If a file that it names cannot be used, other
+  /// options are `taken` all the same.
   reloaded reload();
 
   /// Asks `wait` to do that. May be called in a signal handler.

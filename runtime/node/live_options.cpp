@@ -87,6 +87,8 @@ node::reloaded live_options::reload() {
     }
     row = next[i];
   }
+  if (out.why && !out.taken.empty())
+    out.why.detail += "; taken all the same: " + list_of(out.taken);
   sources_ = read->sources;
   std::lock_guard guard{mutex_};
   now_ = std::move(options);

@@ -1,9 +1,12 @@
 #include <troupe/runtime/node_options.hpp>
 
 #include <algorithm>
+#include <set>
 
+#include <troupe/cluster/bootstrap/codec.hpp>
 #include <troupe/cluster/bootstrap/seed_names.hpp>
 #include <troupe/cluster/link/settings.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/link/host_port.hpp>
 #include <troupe/runtime/options/sources.hpp>
 
@@ -56,7 +59,8 @@ failure flaw_of(const node_options& options) {
             + std::to_string(fact_bytes_max * s.heartbeat_facts_max)
             + ", or allow fewer facts");
   if (options.name.size() > 200
-      || options.name.find_first_of(" \t\n/?#%") != std::string::npos)
+      || options.name.find_first_of(" /?#%") != std::string::npos
+      || (!options.name.empty() && !boot::valid_text(options.name)))
     return invalid_setting("the name '" + options.name + "' cannot be used",
                            "use letters, digits, dashes and dots, at most 200");
   if (!is_address(options.listen))
@@ -116,15 +120,24 @@ failure flaw_of(const node_options& options) {
   if (options.expect > 0 && options.join.empty())
     return invalid_setting("expect is set without join",
                            "list the founders' addresses in join");
-  auto founders =
-      std::count_if(options.join.begin(), options.join.end(),
-                    [](auto& entry) { return !boot::name_in(entry); });
+  std::set<std::string_view> listed;
+  for (auto& entry : options.join)
+    if (!boot::name_in(entry))
+      listed.insert(trimmed(entry));
+  auto founders = listed.size();
   if (options.expect > founders)
     return invalid_setting("expect is " + std::to_string(options.expect)
                                + ", but join lists " + std::to_string(founders),
                            "list all founders in join; a dns+ entry counts for "
                            "none, since two nodes may be told different "
                            "addresses");
+  if (options.expect > 0 && std::size_t{2} * options.expect <= founders)
+    return invalid_setting(
+        "expect " + std::to_string(options.expect) + " of "
+            + std::to_string(founders)
+            + " addresses in join: two groups could form",
+        "expect more than half of the list, or make it "
+        "shorter; once the cluster exists, leave expect out");
   return {};
 }
 

@@ -100,7 +100,7 @@ public:
       auto* inner = value.as<toml_value::table>();
       if (auto* row = find_option(path))
         take(*row, value);
-      else if (inner && !inner->empty())
+      else if (inner && (!inner->empty() || has_options(path + '.')))
         read(value, path + '.');
       else
         complain(value, no_such_option(path));
@@ -110,6 +110,12 @@ public:
   file_options out;
 
 private:
+  static bool has_options(const std::string& prefix) {
+    return std::ranges::any_of(option_rows(), [&](auto& row) {
+      return std::string_view{row.name}.starts_with(prefix);
+    });
+  }
+
   void complain(const toml_value& about, failure why) {
     out.problems.push_back(file_.refuse(about, why.detail, why.hint));
   }

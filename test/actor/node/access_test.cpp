@@ -278,6 +278,8 @@ TEST_CASE(
   CHECK(problems().find("whoever reaches") == std::string::npos);
   configure("http.access = \"" + data.path + "\"\n");
   CHECK(a.reload().why.detail == data.path + " is a directory");
+  configure("http.access = \"" + data.path + "\"\nmoves_max = 7\n");
+  CHECK(a.reload().why.detail.ends_with("taken all the same: moves_max"));
   CHECK(ask_as("alice", a, "GET", "/v1/status")["http"] == "200");
   configure("");
   CHECK_FALSE(a.reload().why);

@@ -172,6 +172,9 @@ TEST_CASE("node options: a name of several nodes counts for no founder",
   CHECK(why.hint.find("a dns+ entry counts for none") != std::string::npos);
   CHECK(joins({"n1.pods.test:7101", "dns+pods.test:7101"}, 2).detail
         == "expect is 2, but join lists 1");
+  CHECK(joins({"a:1", "a:1"}, 2).detail == "expect is 2, but join lists 1");
+  CHECK(joins({"a:1", "b:1"}, 1).detail.ends_with("two groups could form"));
+  CHECK_FALSE(joins({"a:1", "b:1", "c:1"}, 2));
   for (auto wrong : {"dns+", "dns+pods.test", "dns+:7101", "dns+pods.test:x"}) {
     why = joins({wrong});
     CHECK(why.detail

@@ -251,6 +251,20 @@ TEST_CASE("options: what Kubernetes and others put into the environment is "
            "600000, or a time such as 2s");
 }
 
+TEST_CASE("options: a table may be empty, but not unknown", "[unit][options]") {
+  start x{"[http]\n# listen = \"127.0.0.1:8101\"\n[tls]\n"};
+  CHECK_FALSE(x.read({"--config=" + x.path}));
+  start y{"[htpp]\n"};
+  CHECK(y.read({"--config=" + y.path}));
+}
+
+TEST_CASE("options: a name with the end of a line of Windows is refused",
+          "[unit][options]") {
+  node_options options;
+  options.name = "n1\r";
+  CHECK(check(options).detail.ends_with("cannot be used"));
+}
+
 TEST_CASE("options: a file names them with dots or in tables",
           "[unit][options]") {
   start x{"join = [\"a:1\", \"b:2\"]\nexpect = 2\ninsecure = false\n"
