@@ -107,7 +107,8 @@ void client::refuse(unsigned status, const std::string& body) const {
                     status >= 500};
   }
   failure why{code, error + ": " + text("detail"), text("hint"), body};
-  if (error == "stopping") // it has not begun what was asked for
+  // It has not begun what was asked for.
+  if (error == "stopping" || (x.contains("has_map") && x["has_map"] == false))
     throw no_answer{why};
   throw why;
 }

@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/commands.hpp>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/certs.hpp>
 #include <troupe/runtime/ctl/failure.hpp>
 #include <troupe/runtime/ctl/raft_inspect.hpp>
@@ -64,6 +65,21 @@ void add_options(CLI::App& app, session& with) {
   app.footer(exit_codes);
 }
 
+// CLI11 takes '' for 0, and 010 for 8.
+void read_numbers_as_decimal(CLI::App& app) {
+  auto decimal = [](std::string& text) -> std::string {
+    if (text.empty() || text.find_first_not_of("0123456789") != text.npos)
+      return "'" + for_people(text, 40) + "' is no whole number from 0 on";
+    text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
+    return {};
+  };
+  for (auto* one : app.get_options())
+    if (one->get_type_name().starts_with("UINT"))
+      one->transform(CLI::Validator{decimal, ""});
+  for (auto* command : app.get_subcommands({}))
+    read_numbers_as_decimal(*command);
+}
+
 const char* name_of(exit_code code) {
   switch (code) {
   case exit_code::usage:
@@ -121,6 +137,7 @@ int run(int argc, char** argv) {
   add_feed_commands(app, with);
   add_token(app, with);
   add_certs_commands(app, with);
+  read_numbers_as_decimal(app);
   if (argc < 2) {
     std::fputs(app.help().c_str(), stderr);
     return static_cast<int>(exit_code::usage);

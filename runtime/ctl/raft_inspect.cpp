@@ -187,9 +187,11 @@ void show_log(const disk::opened_store& opened, bool begun) {
   line("files", number(opened.report.segments) + " in use, "
                     + number(opened.report.bytes) + " bytes");
   if (opened.report.segments == 0 && begun)
-    line("", "no file of a log, though it was begun: without it this one could "
-             "vote twice; restore the files, or let it join anew with an empty "
-             "directory");
+    throw failure{
+        exit_code::refused,
+        "no file of a log, though it was begun: without it this one "
+        "could vote twice",
+        "restore the files, or let it join anew with an empty directory"};
   if (opened.report.cut_bytes != 0)
     line("torn", number(opened.report.cut_bytes) + " bytes at "
                      + opened.report.cut_at
@@ -225,13 +227,13 @@ void inspect(const wishes& what) {
       state.log.size() - std::min<std::size_t>(state.log.size(), what.entries);
   for (auto i = skip; i < state.log.size(); ++i)
     line("entry", to_text(state.log[i], of_group));
-  if (!what.verify)
-    return;
-  verify(opened, who.node, of_group);
-  if (!of_group)
+  if (what.verify)
+    verify(opened, who.node, of_group);
+  if (what.verify && !of_group)
     verify_events(lock, who);
   check(disk::check_copy_mark(disk::posix_file_system(), what.directory));
-  line("verified", "all checksums hold, and a start would go well");
+  if (what.verify)
+    line("verified", "all checksums hold, and a start would go well");
 }
 
 } // namespace

@@ -28,12 +28,33 @@ bool is_away(const json& node) {
   return status == "down" || status == "stopped" || status == "left";
 }
 
+/// The address in the map may be one of its own machine's loopback interface.
+void check_is(session& with, client& node, const std::string& name,
+              const std::string& where) {
+  auto status = with.parse(node.get("/v1/status", with.request_timeout()));
+  if (auto is = text_of(status.value("node", json::object()), "name");
+      is != name)
+    throw failure{exit_code::unreachable,
+                  "from here " + where + " leads to " + is + ", not to " + name,
+                  "ask on its machine, or give it an http.listen or "
+                  "http.advertise that others reach"};
+}
+
+/// Only one without a map knows of no node at all.
+json known_nodes(session& with) {
+  auto nodes = with.get("/v1/nodes").value("nodes", json::array());
+  if (nodes.empty())
+    throw failure{exit_code::refused,
+                  "the node that is asked is no member of a cluster yet",
+                  "ask another with --addr"};
+  return nodes;
+}
+
 /// All that answer. `silent`: why others do not.
 std::vector<asked_node> ask_all(session& with,
                                 std::vector<std::string>& silent) {
   std::vector<asked_node> out;
-  auto nodes = with.get("/v1/nodes");
-  for (auto& node : nodes.value("nodes", json::array())) {
+  for (auto& node : known_nodes(with)) {
     auto name = text_of(node, "name");
     if (is_away(node)) {
       silent.push_back(name + " is " + text_of(node, "status"));
@@ -45,7 +66,9 @@ std::vector<asked_node> ask_all(session& with,
       continue;
     }
     try {
-      auto text = with.at(where).get("/v1/settings", with.request_timeout());
+      auto itself = with.at(where);
+      check_is(with, itself, name, where);
+      auto text = itself.get("/v1/settings", with.request_timeout());
       out.push_back({name, with.parse(text).value("settings", json::array())});
     } catch (const failure& why) {
       silent.push_back(name + ": " + why.what);
@@ -109,6 +132,7 @@ std::string reload(session& with, const std::string& name) {
   auto self = with.get("/v1/status").value("node", json::object());
   if (text_of(self, "name") == name)
     return ask(with.node());
+  known_nodes(with);
   auto node = read_node(with, name);
   if (node.is_null())
     throw failure{exit_code::refused, "there is no node '" + name + "'",
@@ -118,6 +142,7 @@ std::string reload(session& with, const std::string& name) {
     throw failure{exit_code::refused, name + " has no HTTP",
                   "send its process SIGHUP"};
   auto itself = with.at(where);
+  check_is(with, itself, name, where);
   return ask(itself);
 }
 

@@ -1,6 +1,7 @@
 #include <troupe/runtime/http/api.hpp>
 
 #include <troupe/runtime/http/host.hpp>
+#include <troupe/runtime/http/to_json.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
 #include <algorithm>
@@ -51,6 +52,18 @@ bool needs_map(const route& x) {
   return (x.method == "POST" && x.pattern != "/v1/nodes/{name}/reload")
          || x.pattern.starts_with("/v1/regions")
          || x.pattern.starts_with("/v1/feeds");
+}
+
+// Nothing was begun: a client may ask another node.
+api_answer without_map(const health& why) {
+  auto out = to_answer(
+      {api_errc::no_quorum, why.reason,
+       why.step.empty() ? "wait until GET /readyz says ok, or ask another node"
+                        : why.step});
+  auto body = json::parse(out.body);
+  body["has_map"] = false;
+  out.body = to_line(body);
+  return out;
 }
 
 } // namespace
@@ -181,12 +194,10 @@ api_verdict api::handle(api_request request, respond done) {
         == to->params.end())
       return refuse(unknown_parameter(name, *to), to->pattern);
   if (needs_map(*to))
-    if (auto x = backend_.health(); !x.has_map)
-      return refuse({api_errc::no_quorum, x.reason,
-                     x.step.empty()
-                         ? "wait until GET /readyz says ok, or ask another node"
-                         : x.step},
-                    to->pattern);
+    if (auto x = backend_.health(); !x.has_map) {
+      done(without_map(x));
+      return {to->pattern, {}};
+    }
   if (!who->name().empty() && to->method == "POST" && to->needs != role::send
       && to->needs != role::read)
     backend_.judged(judgement_of(request, *who));

@@ -148,3 +148,40 @@ TEST_CASE("troupectl: watch goes on through another node, with no event lost "
     numbers.push_back(json::parse(line).at("seq"));
   CHECK(numbers == std::vector{1, 2, 3, 4, 5});
 }
+
+TEST_CASE("troupectl: a node without a map is passed over", "[unit][ctl]") {
+  ctl_fixture newcomer, member;
+  http::health none{true, false, "not yet a member"};
+  none.has_map = false;
+  newcomer.backend.set_health(none);
+  auto both = newcomer.server.address() + ',' + member.server.address();
+  CHECK(ctl::run({"regions", "--addr", both}).code == 0);
+  CHECK(ctl::run({"region", "counter", "--weight", "1=5", "--addr", both}).code
+        == 0);
+  CHECK(member.backend.changed.weights.size() == 1);
+  CHECK(newcomer.run({"regions"}).code == 1);
+}
+
+TEST_CASE(
+    "troupectl: one node does not answer for others that have its address",
+    "[unit][ctl]") {
+  struct on_loopback : http::fake_backend {
+    std::vector<http::node_row> nodes() override {
+      auto out = fake_backend::nodes();
+      for (auto& one : out)
+        one.http = address;
+      return address.empty() ? std::vector<http::node_row>{} : out;
+    }
+    std::string address;
+  } backend;
+  http::http_server server{{}, backend, backend.metrics};
+  REQUIRE(server.start());
+  auto here = server.address();
+  CHECK(ctl::run({"settings", "--all", "--addr", here}).code == 1);
+  backend.address = here;
+  for (auto& x : {ctl::run({"settings", "--all", "--addr", here}),
+                  ctl::run({"reload", "n2", "--addr", here})}) {
+    CHECK(x.code == 3);
+    CHECK(contains(x.err, "leads to n1, not to n2"));
+  }
+}

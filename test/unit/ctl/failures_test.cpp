@@ -172,6 +172,17 @@ TEST_CASE("troupectl: numbers below zero are no numbers", "[unit][ctl]") {
   }
 }
 
+TEST_CASE("troupectl: numbers are decimal, and none is no zero",
+          "[unit][ctl]") {
+  ctl_fixture f;
+  CHECK(f.run({"move", "counter", "", "--to", "n2", "--empty"}).code == 2);
+  CHECK(f.run({"move", "counter", "0x1", "--to", "n3"}).code == 2);
+  CHECK(f.run({"ping", "counter", "--partition", ""}).code != 0);
+  CHECK(f.run({"region", "counter", "--partitions", "010"}).code == 0);
+  CHECK(f.backend.changed.partitions == 10);
+  CHECK(f.run({"move", "counter", "00", "--to", "n2"}).code == 0);
+}
+
 TEST_CASE("troupectl: with --json every failure is one object on standard "
           "error",
           "[unit][ctl]") {

@@ -165,8 +165,19 @@ TEST_CASE("inspect: a log that is gone is pointed out", "[unit][group]") {
       std::filesystem::remove(file.path());
   auto got = inspect(x.root + "/data");
   INFO(got.text);
+  CHECK(got.code == 1);
   CHECK(says(got, "no file of a log, though it was begun"));
   CHECK(says(got, "join anew with an empty directory"));
+}
+
+TEST_CASE("inspect: a directory that was refused as a copy is not sound",
+          "[unit][group]") {
+  place x;
+  std::ofstream{x.root + "/data/refused-as-copy"} << "a later start\n";
+  auto got = inspect(x.root + "/data");
+  INFO(got.text);
+  CHECK(got.code == 1);
+  CHECK(says(got, "refused-as-copy"));
 }
 
 TEST_CASE("inspect: a directory in use is shown as such, and not checked",
