@@ -319,6 +319,8 @@ void coordinator_actor::abandon_failed(partition_key key) {
 }
 
 caf::actor coordinator_actor::stand_by(partition_key key) {
+  if (has_forerunner(key))
+    return nullptr;
   auto& region = hosted_.at(region_name(key.region));
   caf::actor out;
   try {

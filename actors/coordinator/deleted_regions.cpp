@@ -13,6 +13,10 @@ void coordinator_actor::region_deleted(region_id id) {
       waiting.push_back(key);
   for (auto key : waiting)
     abandon_failed(key);
+  plane_.region_deleted(id);
+  for (auto& [name, here] : hosted_) // it is about to make that one again
+    if (core_->map().region(name) == nullptr)
+      plane_.region(name, here.settings.partitions);
   ports_.region_deleted(id);
   offer_spare_copies_ = boot_time{0};
 }

@@ -91,7 +91,10 @@ region_plane& data_plane::region(const std::string& name,
     found->router = caf::actor_cast<caf::actor>(
         make_plain_actor<router>(sys_, *this, *found));
   }
-  return *found;
+  auto& out = *found;
+  guard.unlock();
+  spread(out, partitions, true);
+  return out;
 }
 
 region_plane* data_plane::find(std::string_view name) {
@@ -104,18 +107,31 @@ void data_plane::region_known(region_id id, const std::string& name,
                               std::uint32_t partitions, bool durable) {
   auto& plane = region(name, partitions);
   plane.durable = durable;
-  bool other = plane.partitions != partitions;
+  plane.deleted = false;
+  spread(plane, partitions, false);
+  std::unique_lock guard{regions_mutex_};
+  by_id_[id.value] = &plane;
+  plane.id.store(id.value, std::memory_order_release);
+  if (id.value < first_ids_.size())
+    first_ids_[id.value].store(&plane, std::memory_order_release);
+}
+
+void data_plane::region_deleted(region_id id) {
+  region_plane* plane = nullptr;
+  if (find_slot(id.value, 0, &plane) && plane->id == id.value)
+    plane->deleted = true;
+}
+
+void data_plane::spread(region_plane& plane, std::uint32_t partitions,
+                        bool if_deleted) {
   {
     std::unique_lock guard{regions_mutex_};
-    by_id_[id.value] = &plane;
+    if (if_deleted && !plane.deleted)
+      return;
     plane.slots.grow(partitions, slots_);
-    plane.partitions.store(partitions, std::memory_order_release);
-    plane.id.store(id.value, std::memory_order_release);
-    if (id.value < first_ids_.size())
-      first_ids_[id.value].store(&plane, std::memory_order_release);
+    if (plane.partitions.exchange(partitions) == partitions)
+      return;
   }
-  if (!other)
-    return;
   plane.keys.spread_anew();
   // What is held was spread over the partitions there were before.
   for (partition_id p = 0; p < plane.slots.size(); ++p) {

@@ -84,6 +84,7 @@ struct region_plane {
   std::atomic<std::uint32_t> partitions{0}; // there may be more slots
   std::atomic<std::uint32_t> id{0};         // 0: not in the map yet
   std::atomic<bool> durable{false};
+  std::atomic<bool> deleted{false}; // from the map, and not made again yet
   /// The one that this process runs, where others run the rest alone.
   std::atomic<partition_id> only{any_partition};
   static constexpr partition_id any_partition = ~partition_id{0};
@@ -176,7 +177,8 @@ public:
 
   // -- assembly, in this order -----------------------------------------------
 
-  /// The region's slots and router; the same again for a name known already.
+  /// The region's slots and router; the same again for a name known already,
+  /// with these partitions if it was deleted.
   region_plane& region(const std::string& name, std::uint32_t partitions);
   region_plane* find(std::string_view name);
   /// The node has its id and its links: from here on messages leave.
@@ -236,6 +238,8 @@ public:
 
   void region_known(region_id id, const std::string& name,
                     std::uint32_t partitions, bool durable = false);
+  /// Its slots and its router stay, for the next one of that name.
+  void region_deleted(region_id id);
   /// All nodes know at least what that level of the map has.
   void set_level(std::uint32_t level) { level_ = level; }
   std::uint32_t level() const { return level_; }
@@ -329,6 +333,7 @@ private:
   slot* find_slot(partition_key key, region_plane** plane = nullptr) {
     return find_slot(key.region.value, key.partition, plane);
   }
+  void spread(region_plane& plane, std::uint32_t partitions, bool if_deleted);
   slot* find_slot_numbered(std::uint32_t number);
   template <class F>
   void with_slot(partition_key key, F f);

@@ -41,8 +41,9 @@ command_result shard_map::on(apply_context& ctx,
   std::vector<region_id> all;
   for (auto& [id, one] : regions_) {
     auto reads = feed::reader_region::from(one.settings.name);
-    if (one.settings.name != cmd.region()
-        && !(reads && reads->region == cmd.region()))
+    bool is_reader = reads && reads->region == cmd.region()
+                     && one.settings.durable() && one.settings.partitions == 1;
+    if (one.settings.name != cmd.region() && !is_reader)
       continue;
     if (auto why = in_use(one, cmd.force()))
       return {why, {}, {}};

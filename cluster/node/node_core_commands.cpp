@@ -187,7 +187,8 @@ proto::CommandRequest node_core::node_up() const {
   proto::CommandRequest what;
   what.set_level(map_level_newest);
   for (auto& [name, one] : announced_)
-    to_proto(one.settings, *what.add_regions());
+    if (!one.stray)
+      to_proto(one.settings, *what.add_regions());
   auto& up = *what.mutable_map()->mutable_node_up();
   up.set_node(config_.self.value);
   up.set_incarnation(config_.started.value);

@@ -242,8 +242,10 @@ TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
           "[unit][map]") {
   options_lab lab;
   auto more = options_lab::said();
-  for (auto* name : {"r.feed.S", "r2", "r2.feed.S"}) {
+  more.durability = durability::replicated;
+  for (auto* name : {"r.feed.S", "r.feed.of_the_program", "r2.feed.S"}) {
     more.name = name;
+    more.partitions = more.name.ends_with(".S") ? 1 : 2;
     REQUIRE_FALSE(lab.announce(more));
   }
   auto remove = [&](bool force) {
@@ -269,7 +271,7 @@ TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
   lab.apply(left);
   auto done = remove(false);
   CHECK(done.regions == std::vector{region_id{1}, region_id{2}});
-  CHECK(done.partitions.size() == 4);
+  CHECK(done.partitions.size() == 3);
   CHECK(done.events.size() == 2);
   CHECK(remove(true).results[0].refused.code == errc::unknown_region);
   proto::MapSnapshot saved;
