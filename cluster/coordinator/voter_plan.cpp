@@ -24,14 +24,7 @@ public:
         std::any_of(map.nodes().begin(), map.nodes().end(), [](auto& x) {
           return x.second.liveness == liveness::up && keeps_disk(x.second);
         });
-    std::size_t all = 0;
-    std::size_t weighty = 0;
-    for (auto& [id, node] : map.nodes())
-      if (node.is_member() && !forgets(id) && is_host(node)) {
-        ++all;
-        weighty += node.weight > 0 ? 1 : 0;
-      }
-    lacks_third_ = weighty < 3 && all >= 3;
+    find_thirds();
   }
 
   bool goes(node_id id) const {
@@ -87,6 +80,26 @@ private:
   static bool keeps_disk(const node_record& x) {
     return x.lease.count() == 0 || x.keeps_disk;
   }
+  // As many nodes of the weight 0 as make three with the others, if they do.
+  void find_thirds() {
+    std::size_t lacking = 3;
+    std::vector<node_id> light;
+    for (auto& [id, node] : map_.nodes()) {
+      if (!node.is_member() || forgets(id) || !is_host(node))
+        continue;
+      if (node.weight == 0)
+        light.push_back(id);
+      else if (--lacking == 0)
+        return;
+    }
+    if (light.size() < lacking)
+      return;
+    std::ranges::stable_sort(light, {}, [&](node_id id) {
+      return std::pair{goes(id) || !serves(id), !contains(members_.voters, id)};
+    });
+    light.resize(lacking);
+    thirds_.insert(light.begin(), light.end());
+  }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {
       return shard_map::can_host(region.second, x);
@@ -94,7 +107,7 @@ private:
   }
   bool hosts(const node_record& x) const {
     return map_.regions().empty()
-           || ((x.weight > 0 || lacks_third_) && is_host(x));
+           || ((x.weight > 0 || thirds_.contains(x.id)) && is_host(x));
   }
 
   const shard_map& map_;
@@ -102,7 +115,7 @@ private:
   const std::set<node_id>& leaving_;
   bool settled_;
   bool any_disk_ = false;
-  bool lacks_third_ = false; // without those of the weight 0
+  std::set<node_id> thirds_;
 };
 
 } // namespace

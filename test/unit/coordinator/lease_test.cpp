@@ -122,8 +122,8 @@ TEST_CASE("voters: three, or five of five and more", "[unit][coordinator]") {
 
 TEST_CASE("voters: a node of the weight 0 votes where it makes three",
           "[unit][coordinator]") {
-  auto [nodes, weighty, voters] = GENERATE(
-      table<unsigned, unsigned, unsigned>({{3, 2, 3}, {2, 1, 1}, {5, 3, 3}}));
+  auto [nodes, weighty, voters] = GENERATE(table<unsigned, unsigned, unsigned>(
+      {{3, 2, 3}, {2, 1, 1}, {5, 3, 3}, {5, 2, 3}, {6, 1, 3}}));
   group g{nodes};
   g.members.voters = {node_id{1}};
   g.members.learners.clear();
