@@ -90,6 +90,42 @@ TEST_CASE("node: a partition that is never done lets others run",
                    [&](const caf::error& why) { FAIL(to_string(why)); });
 }
 
+TEST_CASE("node: slow messages behind many fast ones let others run",
+          "[actor][node]") {
+  node_options options;
+  options.configure_caf = [](caf::actor_system_config& cfg) {
+    cfg.set("scheduler.max-threads", 1);
+  };
+  std::atomic<int> slow{0};
+  std::promise<int> slow_before_other;
+  caf::actor other;
+  node n{options};
+  auto r = n.spawn_region("r",
+                          [&](partition* self) {
+                            return caf::behavior{
+                                [=](const std::string&, int count) {
+                                  for (int i = 0; i < 2 * count; ++i)
+                                    self->send(self, i >= count);
+                                },
+                                [&, self](bool is_slow) {
+                                  if (is_slow && ++slow == 1)
+                                    self->send(other, 0);
+                                  if (is_slow)
+                                    std::this_thread::sleep_for(1ms);
+                                }};
+                          },
+                          {.partitions = 1});
+  REQUIRE_FALSE(n.start());
+  other = n.system().spawn([&](caf::event_based_actor* self) {
+    return caf::behavior{[&, self](int) {
+      slow_before_other.set_value(slow);
+      self->quit();
+    }};
+  });
+  caf::anon_send(r.router(), std::string{"k"}, 400);
+  CHECK(slow_before_other.get_future().get() < 100);
+}
+
 TEST_CASE("node: a handler that does not return is named, until it has",
           "[actor][node]") {
   auto options = test::with_http("a");
