@@ -159,25 +159,28 @@ failure client::feed(node& by, const region& to, feed_options options) {
   return {};
 }
 
-std::shared_ptr<nats::publisher> client::open_publisher() {
+std::shared_ptr<nats::publisher>
+client::open_publisher(std::shared_ptr<outlet_tally> tally) {
   static std::mutex mutex; // a client moves, and this is rare
   std::lock_guard guard{mutex};
-  return publishers_.emplace_back(
-      nats::publisher::make(std::make_shared<connection>(options_, false)));
+  return publishers_.emplace_back(nats::publisher::make(
+      std::make_shared<connection>(options_, false), std::move(tally)));
 }
 
 basic_result<caf::actor, failure> client::outlet(node& by,
                                                  outlet_options options) {
   if (auto why = letter_writer::problem_of(options))
     return why;
+  auto to = open_publisher(outlet_tally::of(by, options.subject));
   return caf::actor_cast<caf::actor>(make_plain_actor<jet_outlet>(
-      by.system(), open_publisher(), std::move(options)));
+      by.system(), std::move(to), std::move(options)));
 }
 
 basic_result<sender, failure> client::publisher(const outlet_options& options) {
   if (auto why = letter_writer::problem_of(options))
     return why;
-  return sender{std::make_shared<letter_writer>(open_publisher(), options)};
+  return sender{std::make_shared<letter_writer>(
+      open_publisher(std::make_shared<outlet_tally>()), options)};
 }
 
 errc sender::send(const std::string& key,

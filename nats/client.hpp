@@ -15,6 +15,10 @@
 #include <troupe/runtime/config/result.hpp>
 #include <troupe/runtime/node.hpp>
 
+namespace troupe {
+class outlet_tally;
+}
+
 namespace troupe::nats {
 
 class publisher;
@@ -136,7 +140,8 @@ private:
   feed_source source_of(const region& to, feed_options options) const;
   std::string reader_of(const region& to, const feed_options& options) const;
   failure feed_from_queue(node& by, const region& to, feed_options options);
-  std::shared_ptr<nats::publisher> open_publisher();
+  std::shared_ptr<nats::publisher>
+  open_publisher(std::shared_ptr<outlet_tally> tally);
 
   client_options options_;
   std::shared_ptr<class connection> connection_;

@@ -6,6 +6,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
@@ -63,16 +64,23 @@ void on_acknowledgement(jsCtx*, natsMsg* which, jsPubAck*, jsPubAckErr* why,
   natsMsg_Destroy(which);
 }
 
-std::shared_ptr<publisher> publisher::make(std::shared_ptr<connection> by) {
-  std::shared_ptr<publisher> out{new publisher{std::move(by)}};
+std::shared_ptr<publisher>
+publisher::make(std::shared_ptr<connection> by,
+                std::shared_ptr<outlet_tally> tally) {
+  std::shared_ptr<publisher> out{
+      new publisher{std::move(by), std::move(tally)}};
   auto& known = registry::get();
   std::lock_guard guard{known.mutex};
   known.all[out->number_] = out;
   return out;
 }
 
-publisher::publisher(std::shared_ptr<connection> by)
-    : number_(next_number()), by_(std::move(by)), worker_([this] { look(); }) {
+publisher::publisher(std::shared_ptr<connection> by,
+                     std::shared_ptr<outlet_tally> tally)
+    : number_(next_number()),
+      by_(std::move(by)),
+      tally_(std::move(tally)),
+      worker_([this] { look(); }) {
   worker_.post([] {}); // a lack of threads shows here, not in a sender
 }
 
@@ -87,6 +95,7 @@ bool publisher::take(letter& what) {
   if (open_.size() >= open_max && !what.awaited)
     return false;
   open_.push_back({std::move(what)});
+  ++tally_->waiting;
   if (!std::exchange(sends_, true))
     worker_.post([this] { send_all(); });
   return true;
@@ -137,6 +146,7 @@ void publisher::send_all() {
   if (auto why = open(); !why.empty()) {
     std::lock_guard guard{mutex_};
     complain(trouble_ = why, told_of_delay_);
+    tally_->delayed(boot_now(), why);
     sends_ = false;
     return;
   }
@@ -269,6 +279,7 @@ void publisher::came_back(std::uint64_t number, const std::string& why) {
   auto& one = open_[number - first_];
   one.now = state::waits;
   trouble_ = why;
+  tally_->delayed(boot_now(), why);
   complain("what goes to '" + one.what.subject + "' is not stored yet: " + why,
            told_of_delay_);
 }
@@ -282,7 +293,10 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
     refused_.erase(held);
     again_ = true; // for those behind it
   }
-  if (code != errc::none)
+  --tally_->waiting;
+  if (code == errc::none)
+    ++tally_->stored;
+  else
     lose(one.what.subject, why);
   to.push_back({std::move(one.what.answer), std::move(one.what.awaited),
                 code == errc::none ? caf::error{} : make_error(code, why)});
@@ -297,6 +311,7 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
 
 void publisher::lose(const std::string& subject, const std::string& why) {
   ++lost_;
+  tally_->lose(boot_now(), why);
   complain("a message to '" + for_people(subject, 200) + "' is lost: " + why,
            told_of_loss_);
 }

@@ -17,6 +17,7 @@
 #include <troupe/nats/connection.hpp>
 #include <troupe/nats/message_form.hpp>
 #include <troupe/nats/worker.hpp>
+#include <troupe/runtime/node/outlet_tally.hpp>
 
 namespace troupe::nats {
 
@@ -37,13 +38,14 @@ struct letter {
 /// and the stream drops them.
 ///
 /// In:      letters; acknowledgements, on a thread of the connection.
-/// Errors:  answers to who asked; the log, once a minute.
+/// Errors:  answers to who asked; the tally; the log, once a minute.
 /// Threads: any.
 class publisher {
 public:
   static constexpr std::size_t open_max = 4000;
 
-  static std::shared_ptr<publisher> make(std::shared_ptr<connection> by);
+  static std::shared_ptr<publisher> make(std::shared_ptr<connection> by,
+                                         std::shared_ptr<outlet_tally> tally);
   ~publisher();
   publisher(const publisher&) = delete;
   publisher& operator=(const publisher&) = delete;
@@ -74,7 +76,8 @@ private:
   friend void on_acknowledgement(jsCtx*, natsMsg*, jsPubAck*, jsPubAckErr*,
                                  void*);
 
-  explicit publisher(std::shared_ptr<connection> by);
+  publisher(std::shared_ptr<connection> by,
+            std::shared_ptr<outlet_tally> tally);
 
   void look();
   void send_all();
@@ -92,6 +95,7 @@ private:
 
   const std::uint64_t number_; // for acknowledgements
   std::shared_ptr<connection> by_;
+  std::shared_ptr<outlet_tally> tally_;
   // The worker's.
   jsCtx* streams_ = nullptr;
   // Of earlier connections, too.

@@ -141,6 +141,7 @@ public:
   class impl; // the parts; for `runtime/` alone
 
 private:
+  friend class outlet_tally;
   region host(const std::string& name, region_options options,
               partition_factory make);
 

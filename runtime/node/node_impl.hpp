@@ -25,6 +25,7 @@
 #include <troupe/runtime/node/link_metrics.hpp>
 #include <troupe/runtime/node/live_options.hpp>
 #include <troupe/runtime/node/open_ports.hpp>
+#include <troupe/runtime/node/outlet_tally.hpp>
 #include <troupe/runtime/node/quorum_watch.hpp>
 #include <troupe/runtime/node/room_watch.hpp>
 
@@ -108,6 +109,9 @@ public:
   event_feed events_{metrics_};
   handler_failures failures_{metrics_};
   feed_watch feeds_{metrics_};
+  mutable std::mutex outlets_mutex_;
+  std::map<std::string, std::shared_ptr<outlet_tally>>
+      outlets_; // guarded by it
   metrics::gauge& loading_ = metrics_.level(
       "troupe_standbys_loading",
       "standbys of large durable partitions that are not ready yet");

@@ -35,6 +35,14 @@ failure node::impl::look_at_ports(const node_options& options) {
 // What `troupectl health` says beside what HTTP finds out itself.
 std::vector<http::problem> node::impl::own_problems() const {
   auto out = feeds_.problems();
+  {
+    std::lock_guard guard{outlets_mutex_};
+    for (auto& [subject, tally] : outlets_)
+      std::ranges::move(
+          tally->problems(boot_now(), "the outlet to '" + for_people(subject)
+                                          + "' on " + identity_.name),
+          std::back_inserter(out));
+  }
   if (auto since = disk_hangs_.load(); since != boot_time{0})
     out.push_back({true,
                    "the disk of " + identity_.name

@@ -4,6 +4,8 @@
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/descriptor.pb.h>
 
+#include <test/chaos/harness/http_client.hpp>
+#include <test/chaos/harness/waiting.hpp>
 #include <test/protos/payload.pb.h>
 #include <troupe/actors/error.hpp>
 #include <troupe/nats.hpp>
@@ -186,6 +188,37 @@ TEST_CASE("outlet: what a stream cannot take now holds up its own subject",
   CHECK(stream.next(stored) == "large");
   CHECK(stream.next(stored) == "small");
   CHECK(out->flush(20s) == 0);
+}
+
+TEST_CASE("outlet: health and metrics say what waits, and what is lost",
+          "[actor][nats]") {
+  post_office office;
+  nats::client nats{{.servers = {office.url()}}};
+  node_options options;
+  options.name = "n1";
+  options.http = "127.0.0.1:0";
+  node by{options};
+  auto out = nats.outlet(by, {.subject = "late.{{key}}", .patience = 10min});
+  auto hasty = nats.outlet(by, {.subject = "never.{{key}}", .patience = 1s});
+  REQUIRE_FALSE(by.start());
+  chaos::http_client asked{by.http_address()};
+  auto shows = [&](const std::string& path, const std::string& what,
+                   bool is = true) {
+    return chaos::eventually(30s, [&] {
+      return (asked.get(path).text.find(what) != std::string::npos) == is;
+    });
+  };
+  for (const auto& to : {*out, *out, *hasty})
+    caf::anon_send(to, std::string{"alice"}, std::string{"x"});
+  CHECK(shows("/v1/health",
+              "2 messages wait in the outlet to 'late.{{key}}' on n1"));
+  CHECK(shows("/v1/health", "no stream has such a subject"));
+  CHECK(shows("/v1/health", "'never.{{key}}' on n1 has lost a message"));
+  CHECK(shows("/metrics", R"(outlet_waiting{subject="late.{{key}}"} 2)"));
+  CHECK(shows("/metrics", R"(outlet_lost_total{subject="never.{{key}}"} 1)"));
+  office.add_stream("LATE", "late.*");
+  CHECK(shows("/metrics", R"(outlet_stored_total{subject="late.{{key}}"} 2)"));
+  CHECK(shows("/v1/health", "messages wait", false));
 }
 
 TEST_CASE("outlet: patience ends for what was on its way when the server went",

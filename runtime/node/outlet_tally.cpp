@@ -1,0 +1,69 @@
+#include <troupe/runtime/node/outlet_tally.hpp>
+
+#include <chrono>
+#include <utility>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/node/node_impl.hpp>
+
+namespace troupe {
+
+static constexpr boot_time delay_is_over = std::chrono::seconds{3};
+
+std::shared_ptr<outlet_tally> outlet_tally::of(node& by,
+                                               const std::string& subject) {
+  auto& at = *by.impl_;
+  std::lock_guard guard{at.outlets_mutex_};
+  auto& found = at.outlets_[subject];
+  if (found)
+    return found;
+  found = std::make_shared<outlet_tally>();
+  auto show = [&](const char* name, const char* help,
+                  const std::atomic<std::uint64_t>& value) {
+    found->gauges_.push_back(at.metrics_.computed(
+        name, help, [&value] { return static_cast<double>(value.load()); },
+        {{"subject", subject}}));
+  };
+  show("troupe_outlet_waiting", "messages that no stream has stored yet",
+       found->waiting);
+  show("troupe_outlet_stored_total", "messages that a stream has stored",
+       found->stored);
+  show("troupe_outlet_lost_total", "messages that were refused or given up",
+       found->lost_);
+  return found;
+}
+
+void outlet_tally::delayed(boot_time now, std::string why) {
+  std::lock_guard guard{mutex_};
+  bool goes_on = !delay_.why.empty() && now - delay_.last < delay_is_over;
+  delay_ = {std::move(why), goes_on ? delay_.since : now, now};
+}
+
+void outlet_tally::lose(boot_time now, std::string why) {
+  ++lost_;
+  std::lock_guard guard{mutex_};
+  loss_ = {std::move(why), now, now};
+}
+
+std::vector<http::problem>
+outlet_tally::problems(boot_time now, const std::string& whose) const {
+  std::vector<http::problem> out;
+  std::lock_guard guard{mutex_};
+  if (auto count = waiting.load();
+      count > 0 && now - delay_.last < delay_is_over
+      && delay_.last - delay_.since >= std::chrono::seconds{1})
+    out.push_back({true,
+                   std::to_string(count) + " messages wait in " + whose
+                       + ", for " + seconds_of(now - delay_.since) + ": "
+                       + for_people(delay_.why),
+                   "see whether NATS runs, and has a stream with that subject "
+                   "and with room"});
+  if (!loss_.why.empty() && now - loss_.last < std::chrono::minutes{1})
+    out.push_back({false,
+                   whose + " has lost a message " + seconds_of(now - loss_.last)
+                       + " ago: " + for_people(loss_.why),
+                   "troupe_outlet_lost_total in /metrics says how many"});
+  return out;
+}
+
+} // namespace troupe
