@@ -2,13 +2,12 @@
 node, while clients count and check that no message is lost or doubled."""
 
 import os
-import signal
 import statistics
 import sys
 import tempfile
 import time
 
-from demo_cluster import Cluster, Tool
+from demo_cluster import Cluster, Tool, unwind_at_signals
 from demo_load import CLIENTS, Load
 
 PARTITIONS = 64
@@ -326,8 +325,7 @@ class Show:
 def main():
     build = sys.argv[1]
     tool = Tool(build, unfinished="--unfinished" in sys.argv)
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda got, _: sys.exit(128 + got))
+    unwind_at_signals()
     with tempfile.TemporaryDirectory(prefix="troupe-demo-") as folder:
         show = Show(build, folder, tool)
         try:

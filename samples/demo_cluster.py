@@ -4,12 +4,37 @@ import http.client
 import json
 import os
 import random
+import shutil
+import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
 REGION = "counter"
+
+
+def unwind_at_signals():
+    """So that `finally` ends the nodes, which get no signal of the terminal."""
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda got, _: sys.exit(128 + got))
+
+
+def begin(usage):
+    """A script whose first argument is a build directory; returns that."""
+    if any(word.startswith("-") for word in sys.argv[1:]):
+        print(usage.strip())
+        sys.exit(0 if sys.argv[1] in ("-h", "--help") else 2)
+    unwind_at_signals()
+    tree = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+    return sys.argv[1] if sys.argv[1:] else os.path.join(tree, "build", "release")
+
+
+def nats_server():
+    """Debian's is not on everybody's path. None: there is none."""
+    return shutil.which("nats-server",
+                        path=os.environ.get("PATH", "") + ":/usr/sbin")
 
 
 class Refused(Exception):

@@ -123,9 +123,12 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME chaos_fencing
     COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/chaos/fencing/failures
             ${PROJECT_BINARY_DIR})
+  add_test(NAME bank
+    COMMAND ${launch_nodes} ${PROJECT_SOURCE_DIR}/samples/bank/run ${PROJECT_BINARY_DIR} 5)
   # Skipped where nats-server or libnats-dev is not installed.
   add_test(NAME orders
     COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR})
-  set_tests_properties(readme_commands demo fencing chaos_fencing orders PROPERTIES
+  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders
+    PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
 endif()

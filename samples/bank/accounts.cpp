@@ -4,6 +4,10 @@
 
 #include <troupe/actors/error.hpp>
 
+static accounts::letter_name name_of(const bank::Letter& letter) {
+  return {letter.from(), letter.what().id()};
+}
+
 bool accounts::knows(const std::string& who, const std::string& id) const {
   auto found = all.find(who);
   return found != all.end() && found->second.known.count(id) != 0;
@@ -24,8 +28,13 @@ std::string accounts::save() const {
     row.set_cents(has.cents);
     for (auto& id : has.known)
       row.add_known(id);
+    for (auto& [from, id] : has.received) {
+      auto& letter = *row.add_received();
+      letter.set_from(from);
+      letter.mutable_what()->set_id(id);
+    }
   }
-  for (auto& [id, letter] : letters)
+  for (auto& [name, letter] : letters)
     *out.add_letters() = letter;
   return out.SerializeAsString();
 }
@@ -34,10 +43,15 @@ void accounts::load(std::string_view bytes) {
   bank::State in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     throw std::runtime_error{"the saved state is none of a bank"};
-  for (auto& row : in.accounts())
-    all[row.name()] = {row.cents(), {row.known().begin(), row.known().end()}};
+  for (auto& row : in.accounts()) {
+    auto& has = all[row.name()];
+    has.cents = row.cents();
+    has.known = {row.known().begin(), row.known().end()};
+    for (auto& letter : row.received())
+      has.received.insert(name_of(letter));
+  }
   for (auto& letter : in.letters())
-    letters[letter.what().id()] = letter;
+    letters[name_of(letter)] = letter;
 }
 
 namespace {
@@ -47,29 +61,25 @@ using partition = troupe::stateful_partition<accounts>;
 // To the other account, again and again until it says that it has the money. It
 // leaves once the event that took it from here is kept.
 void deliver(partition* self, const std::shared_ptr<troupe::region>& others,
-             const std::string& id) {
-  auto found = self->state.letters.find(id);
-  if (found == self->state.letters.end())
+             const bank::Letter& letter) {
+  if (!self->state.letters.contains(name_of(letter)))
     return;
-  auto& letter = found->second;
-  bank::Deposit what;
-  what.set_id(id);
-  what.set_cents(letter.what().cents());
+  auto later = [=] {
+    self->delayed_send(self, std::chrono::seconds{1}, letter);
+  };
   self->request(others->router(), std::chrono::seconds{5}, letter.what().to(),
-                what)
+                letter)
       .then(
-          [=, from = letter.from()](const bank::Balance&) {
+          [=](const bank::Balance&) {
             bank::Arrived event;
-            event.set_id(id);
+            event.set_id(letter.what().id());
             try {
-              self->persist(from, event);
+              self->persist(letter.from(), event);
             } catch (const troupe::refusal_thrown&) { // the disk is full
-              self->delayed_send(self, std::chrono::seconds{1}, id);
+              later();
             }
           },
-          [=](const caf::error&) {
-            self->delayed_send(self, std::chrono::seconds{1}, id);
-          });
+          [=](const caf::error&) { later(); });
 }
 
 } // namespace
@@ -86,19 +96,24 @@ caf::behavior account_partition(partition* self,
     auto& from = self->state.all[who];
     from.cents -= event.cents();
     from.known.insert(event.id());
-    auto& letter = self->state.letters[event.id()];
+    auto& letter = self->state.letters[{who, event.id()}];
     letter.set_from(who);
     *letter.mutable_what() = event;
   });
-  self->on_event([=](const std::string&, const bank::Arrived& event) {
-    self->state.letters.erase(event.id());
+  self->on_event([=](const std::string& who, const bank::Letter& letter) {
+    auto& to = self->state.all[who];
+    to.cents += letter.what().cents();
+    to.received.insert(name_of(letter));
+  });
+  self->on_event([=](const std::string& who, const bank::Arrived& event) {
+    self->state.letters.erase({who, event.id()});
   });
   self->on_save([=] { return self->state.save(); });
   self->on_load([=](std::string_view bytes) { self->state.load(bytes); });
 
   self->on_start([=](troupe::epoch) {
-    for (auto& [id, letter] : self->state.letters)
-      self->send(self, id);
+    for (auto& [name, letter] : self->state.letters)
+      self->send(self, letter);
   });
   return {
       [=](const std::string& who, const bank::Deposit& msg) {
@@ -121,12 +136,19 @@ caf::behavior account_partition(partition* self,
         event.set_to(msg.to());
         event.set_cents(msg.cents());
         self->persist(who, event);
-        deliver(self, others, msg.id());
+        deliver(self, others, self->state.letters.at({who, msg.id()}));
+        return self->state.balance(who);
+      },
+      [=](const std::string& who, const bank::Letter& letter) {
+        auto to = self->state.all.find(who);
+        if (to == self->state.all.end()
+            || !to->second.received.contains(name_of(letter)))
+          self->persist(who, letter);
         return self->state.balance(who);
       },
       [=](const std::string& who, const bank::Get&) {
         return self->state.balance(who);
       },
-      [=](const std::string& id) { deliver(self, others, id); },
+      [=](const bank::Letter& letter) { deliver(self, others, letter); },
   };
 }

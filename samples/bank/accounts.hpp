@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <troupe/troupe.hpp>
 
@@ -13,12 +14,15 @@
 /// The accounts of a partition, and the money that has left them and not
 /// arrived yet.
 struct accounts {
+  /// Of a transfer: its sender and its id, which others may use too.
+  using letter_name = std::pair<std::string, std::string>;
   struct account {
     std::int64_t cents = 0;
     std::set<std::string> known; // ids of what took effect
+    std::set<letter_name> received;
   };
   std::map<std::string, account> all;
-  std::map<std::string, bank::Letter> letters; // by id
+  std::map<letter_name, bank::Letter> letters;
 
   bool knows(const std::string& who, const std::string& id) const;
   bank::Balance balance(const std::string& who) const;

@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(HERE))
 
 from bank import BankClient, BankCluster  # noqa: E402
 from demo import Screen  # noqa: E402
-from demo_cluster import Refused  # noqa: E402
+from demo_cluster import Refused, unwind_at_signals  # noqa: E402
 from postgres import Postgres, find_programs  # noqa: E402
 
 NODES = ["n1", "n2", "n3"]
@@ -273,8 +273,7 @@ def main():
                              else f"{build} has no samples/fencing, which "
                                   f"needs libpq-dev"))
         return SKIPPED
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda got, _: sys.exit(128 + got))
+    unwind_at_signals()
     with tempfile.TemporaryDirectory(prefix="troupe-fencing-") as folder:
         os.chmod(folder, 0o711)  # the user of PostgreSQL passes through
         try:

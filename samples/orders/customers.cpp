@@ -1,6 +1,8 @@
 #include "customers.hpp"
 
+#include <iomanip>
 #include <sstream>
+#include <stdexcept>
 
 void customers::apply(const std::string& name, const orders::Placed& order) {
   auto& account = accounts[name];
@@ -13,8 +15,8 @@ void customers::apply(const std::string& name, const orders::Placed& order) {
 std::string customers::save() const {
   std::ostringstream out;
   for (auto& [name, account] : accounts)
-    out << name << ' ' << account.orders() << ' ' << account.cents() << ' '
-        << account.wrong() << '\n';
+    out << std::quoted(name) << ' ' << account.orders() << ' '
+        << account.cents() << ' ' << account.wrong() << '\n';
   return out.str();
 }
 
@@ -22,12 +24,14 @@ void customers::load(std::string_view saved) {
   std::istringstream in{std::string{saved}};
   std::string name;
   for (std::uint64_t count = 0, cents = 0, wrong = 0;
-       in >> name >> count >> cents >> wrong;) {
+       in >> std::quoted(name) >> count >> cents >> wrong;) {
     auto& account = accounts[name];
     account.set_orders(count);
     account.set_cents(cents);
     account.set_wrong(wrong);
   }
+  if (!in.eof()) // going on would replace it by less
+    throw std::runtime_error{"the saved state cannot be read at " + name};
 }
 
 caf::behavior customer_partition(troupe::stateful_partition<customers>* self,
@@ -44,7 +48,9 @@ caf::behavior customer_partition(troupe::stateful_partition<customers>* self,
           self->send(next, name, order);
       },
       [=](const std::string& name, const orders::Get&) {
-        return self->state.accounts[name];
+        auto& all = self->state.accounts;
+        auto found = all.find(name);
+        return found == all.end() ? orders::Account{} : found->second;
       },
   };
 }

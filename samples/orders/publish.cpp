@@ -30,6 +30,8 @@ int publish(const char* server, int count, int customers, int rate) {
     js_AddStream(nullptr, streams, &stream, nullptr, nullptr); // or it is there
   }
   auto next = std::chrono::steady_clock::now();
+  auto run = std::to_string(
+      std::chrono::system_clock::now().time_since_epoch().count());
   for (int i = 0; i < count; ++i) {
     orders::Placed order;
     order.set_count(static_cast<std::uint64_t>(i / customers + 1));
@@ -44,8 +46,9 @@ int publish(const char* server, int count, int customers, int rate) {
         std::this_thread::sleep_for(1ms);
       continue;
     }
-    // Repeated until it is stored; the stream drops what has the same id.
-    auto id = std::to_string(i);
+    // Repeated until it is stored; the stream drops what has the same id, also
+    // of an earlier run.
+    auto id = run + '.' + std::to_string(i);
     jsPubOptions once;
     jsPubOptions_Init(&once);
     once.MsgId = id.c_str();
