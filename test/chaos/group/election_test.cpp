@@ -44,7 +44,7 @@ public:
   void start(int i) {
     auto pipe = file("commands", i);
     ::mkfifo(pipe.c_str(), 0600);
-    std::string command = std::string{"exec "} + ELECTION_PATH + " --id "
+    std::string command = std::string{"exec '" ELECTION_PATH "' --id "}
                           + std::to_string(i) + " --members '" + list_
                           + "' --path " + file("record", i);
     for (auto& one : more_)

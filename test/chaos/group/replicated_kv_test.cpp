@@ -213,7 +213,8 @@ TEST_CASE("group: two of three disks are lost: it begins anew from the third",
   for (int i = 1; i <= 3; ++i)
     if (i != last)
       std::filesystem::remove_all(x.data(i));
-  auto command = std::string{TROUPECTL_PATH} + " raft recover " + x.data(last);
+  auto command =
+      std::string{"'" TROUPECTL_PATH "' raft recover "} + x.data(last);
   REQUIRE(std::system((command + " > " + x.data(0)).c_str()) == 0);
   x.start(last);
   auto one = x.client(last);

@@ -96,8 +96,8 @@ TEST_CASE(
   for (std::size_t i = 0; i < 3; ++i)
     if (i != last)
       fs::remove_all(c[i].data);
-  auto command = std::string{TROUPECTL_PATH} + " raft recover " + c[last].data
-                 + " > " + c.directory() + "/recovered";
+  auto command = std::string{"'" TROUPECTL_PATH "' raft recover "}
+                 + c[last].data + " > " + c.directory() + "/recovered";
   REQUIRE(std::system(command.c_str()) == 0);
   c[last].start();
   REQUIRE(eventually(seconds{20}, [&] { return c[last].ready(); }));

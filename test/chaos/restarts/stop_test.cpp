@@ -26,7 +26,7 @@ TEST_CASE("cluster: a node alone says on standard error that it is up and "
   auto out = scratch.path() + "/out";
   auto err = scratch.path() + "/err";
   process node{{"/bin/sh", "-c",
-                "exec " + counter_program() + " node --http " + own_host()
+                "exec '" + counter_program() + "' node --http " + own_host()
                     + ":0 >" + out + " 2>" + err},
                scratch.path() + "/both"};
   bool up = eventually(seconds{20}, [&] { return says(content(err), "\n"); });

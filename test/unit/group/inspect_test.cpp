@@ -54,7 +54,7 @@ struct ended {
 
 ended inspect(const std::string& arguments) {
   auto line =
-      std::string{TROUPECTL_PATH} + " raft inspect " + arguments + " 2>&1";
+      std::string{"'" TROUPECTL_PATH "' raft inspect "} + arguments + " 2>&1";
   auto* pipe = ::popen(line.c_str(), "r");
   REQUIRE(pipe != nullptr);
   ended out;
