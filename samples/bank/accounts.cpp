@@ -36,7 +36,10 @@ std::string accounts::save() const {
   }
   for (auto& [name, letter] : letters)
     *out.add_letters() = letter;
-  return out.SerializeAsString();
+  std::string bytes;
+  if (!out.SerializeToString(&bytes)) // none would replace all events
+    throw std::length_error{"the accounts take more than 2 GiB"};
+  return bytes;
 }
 
 void accounts::load(std::string_view bytes) {
@@ -57,6 +60,20 @@ void accounts::load(std::string_view bytes) {
 namespace {
 
 using partition = troupe::stateful_partition<accounts>;
+
+caf::error refusal(const char* why) {
+  return troupe::make_error(troupe::errc::handler_failed, why);
+}
+
+// It takes more of the largest amount to overflow than a state has room for
+// ids.
+caf::error flaw_of(const std::string& id, std::int64_t cents) {
+  if (id.empty())
+    return refusal("it has no id");
+  if (cents < 1 || cents > 1'000'000'000)
+    return refusal("an amount is 1 to 1,000,000,000 cents");
+  return {};
+}
 
 // To the other account, again and again until it says that it has the money. It
 // leaves once the event that took it from here is kept.
@@ -116,7 +133,10 @@ caf::behavior account_partition(partition* self,
       self->send(self, letter);
   });
   return {
-      [=](const std::string& who, const bank::Deposit& msg) {
+      [=](const std::string& who,
+          const bank::Deposit& msg) -> caf::result<bank::Balance> {
+        if (auto why = flaw_of(msg.id(), msg.cents()))
+          return why;
         if (!self->state.knows(who, msg.id())) {
           bank::Came event;
           event.set_id(msg.id());
@@ -127,10 +147,14 @@ caf::behavior account_partition(partition* self,
       },
       [=](const std::string& who,
           const bank::Transfer& msg) -> caf::result<bank::Balance> {
+        if (auto why = flaw_of(msg.id(), msg.cents()))
+          return why;
+        if (msg.to().empty())
+          return refusal("it names no account to go to");
         if (self->state.knows(who, msg.id()))
           return self->state.balance(who);
-        if (msg.cents() <= 0 || self->state.balance(who).cents() < msg.cents())
-          return troupe::make_error(troupe::errc::handler_failed, "not enough");
+        if (self->state.balance(who).cents() < msg.cents())
+          return refusal("not enough");
         bank::Left event;
         event.set_id(msg.id());
         event.set_to(msg.to());

@@ -12,7 +12,7 @@
 #include "bank.pb.h"
 
 /// The accounts of a partition, and the money that has left them and not
-/// arrived yet.
+/// arrived yet. Ids are kept for ever: a real bank would let old ones go.
 struct accounts {
   /// Of a transfer: its sender and its id, which others may use too.
   using letter_name = std::pair<std::string, std::string>;

@@ -22,7 +22,10 @@ std::string counter_state::save() const {
     row.set_key(key);
     *row.mutable_total() = total;
   }
-  return out.SerializeAsString();
+  std::string bytes;
+  if (!out.SerializeToString(&bytes)) // none would replace all events
+    throw std::length_error{"the totals take more than 2 GiB"};
+  return bytes;
 }
 
 void counter_state::load(std::string_view bytes) {

@@ -68,6 +68,11 @@ std::int64_t account_partition::balance_of(const std::string& account) const {
 
 void account_partition::deposit(const std::string& account,
                                 const bank::Deposit& msg, promise answer) {
+  if (account.find('\0') != account.npos) { // it would end there: another's
+    answer.deliver(troupe::make_error(troupe::errc::handler_failed,
+                                      "PostgreSQL takes no name with a NUL"));
+    return;
+  }
   auto before = balance_of(account);
   if (msg.amount() <= 0
       || msg.amount() > std::numeric_limits<std::int64_t>::max() - before) {

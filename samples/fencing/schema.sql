@@ -1,6 +1,4 @@
 -- Who may write the accounts of a partition: the owner of this epoch alone.
--- Epochs belong to a cluster. Whoever founds another one over this database
--- empties this table first, or all its owners are refused.
 CREATE TABLE fence (
   partition integer PRIMARY KEY,
   epoch     bigint NOT NULL,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -38,20 +39,24 @@ public:
   }
 
   /// The state came from a snapshot: nobody here saw what led to it.
-  void jump() {
+  void jump(std::uint64_t newest) {
     std::lock_guard guard{mutex_};
-    lost_upto_ = newest_ + 1;
+    newest_ = lost_upto_ = newest;
     changes_.clear();
+    for (auto& [id, wake] : listeners_)
+      wake();
   }
 
   struct page {
     std::vector<change> changes;
-    bool gap = false; // some above `since` are not known here any more
+    bool gap = false;       // some above `since` are not known here any more
+    std::uint64_t upto = 0; // the next `since`
   };
   page after(std::uint64_t since, const std::string& prefix) const {
     std::lock_guard guard{mutex_};
     page out;
     out.gap = since < lost_upto_;
+    out.upto = std::max(since, newest_);
     for (auto& x : changes_)
       if (x.index > since && x.key.compare(0, prefix.size(), prefix) == 0)
         out.changes.push_back(x);

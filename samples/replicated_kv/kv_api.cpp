@@ -5,6 +5,7 @@
 #include <optional>
 
 #include <nlohmann/json.hpp>
+#include <troupe/cluster/text.hpp>
 
 #include "member_list.hpp"
 
@@ -15,6 +16,11 @@ namespace {
 
 std::string text(const json& x) {
   return x.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
+}
+
+// JSON could not give other bytes back.
+bool is_utf8(const std::string& x) {
+  return troupe::for_people(x, x.size() + 3) == x;
 }
 
 response no(int status, const std::string& why) {
@@ -110,6 +116,9 @@ void kv_api::on_key(request in, responder out) {
     return out.whole(no(400, "give if or if_absent, not both"));
   bool conditional = conditions > 0;
   if (in.method == "PUT" || in.method == "POST") {
+    if (!is_utf8(key) || !is_utf8(in.body))
+      return out.whole(
+          no(400, "keys and values are UTF-8: encode other bytes"));
     what.mutable_put()->set_key(key);
     what.mutable_put()->set_value(in.body);
     only_if = conditional ? what.mutable_put()->mutable_only_if() : nullptr;
@@ -154,14 +163,11 @@ void kv_api::on_watch(const request& in, const responder& out) {
   x.more = [=] {
     auto page = feed->after(at->since, prefix);
     std::string lines;
-    if (page.gap) {
+    if (page.gap)
       lines += text({{"gap", true}});
-      at->since = std::max(at->since, feed->newest());
-    }
-    for (auto& one : page.changes) {
+    for (auto& one : page.changes)
       lines += text(to_json(one));
-      at->since = one.index;
-    }
+    at->since = page.upto;
     return lines;
   };
   x.end = [=] { feed->unlisten(at->listener); };

@@ -1,5 +1,7 @@
 #include "kv_machine.hpp"
 
+#include <algorithm>
+
 using namespace troupe::raft;
 
 applied_result<kv::Result> kv_machine::apply(log_index at,
@@ -25,6 +27,7 @@ applied_result<kv::Result> kv_machine::apply(log_index at,
     return out;
   out.set_done(true);
   out.set_index(at.value);
+  newest_ = at.value;
   if (put)
     rows_.assign(key, {what.put().value(), at.value});
   else
@@ -43,7 +46,10 @@ bool kv_machine::frozen::save(byte_sink& to) const {
     line.set_index(x.index);
     ok = ok && write_message(to, line);
   });
-  return ok;
+  kv::Row last;
+  last.set_is_no_key(true);
+  last.set_index(newest);
+  return ok && write_message(to, last);
 }
 
 bool kv_machine::restore(byte_source& from) {
@@ -51,12 +57,14 @@ bool kv_machine::restore(byte_source& from) {
     switch (read_message(from, line)) {
     case read_message_result::end:
       if (feed_)
-        feed_->jump();
+        feed_->jump(newest_);
       return true;
     case read_message_result::damaged:
       return false;
     case read_message_result::message:
-      rows_.assign(line.key(), {line.value(), line.index()});
+      newest_ = std::max(newest_, line.index());
+      if (!line.is_no_key())
+        rows_.assign(line.key(), {line.value(), line.index()});
     }
   }
 }

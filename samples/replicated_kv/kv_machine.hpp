@@ -32,11 +32,13 @@ public:
   struct frozen {
     bool save(troupe::raft::byte_sink& to) const;
     troupe::raft::cow_map<row> rows;
+    std::uint64_t newest = 0;
   };
-  frozen freeze() { return {rows_.freeze()}; }
+  frozen freeze() { return {rows_.freeze(), newest_}; }
   bool restore(troupe::raft::byte_source& from);
 
 private:
   troupe::raft::cow_map<row> rows_;
+  std::uint64_t newest_ = 0; // the index of the last change
   std::shared_ptr<change_feed> feed_;
 };

@@ -9,7 +9,11 @@ cart::State to_message(const cart_state& state, bool with_orders) {
   for (auto& [customer, cart] : state.carts) {
     auto& row = *out.add_carts();
     row.set_customer(customer);
-    row.mutable_items()->insert(cart.items.begin(), cart.items.end());
+    for (auto& [name, count] : cart.items) {
+      auto& item = *row.add_items();
+      item.set_name(name);
+      item.set_count(count);
+    }
     if (with_orders)
       row.mutable_orders()->Add(cart.orders.begin(), cart.orders.end());
   }
@@ -20,7 +24,8 @@ cart_state from_message(const cart::State& message) {
   cart_state out;
   for (auto& row : message.carts()) {
     auto& cart = out.carts[row.customer()];
-    cart.items.insert(row.items().begin(), row.items().end());
+    for (auto& item : row.items())
+      cart.items[item.name()] = item.count();
     cart.orders.insert(row.orders().begin(), row.orders().end());
   }
   return out;

@@ -1,12 +1,30 @@
 #include <string>
 #include <vector>
 
+#include <samples/replicated_kv/change_feed.hpp>
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 #include <test/chaos/harness/http_client.hpp>
 #include <test/chaos/harness/process.hpp>
 
 using namespace troupe::chaos;
+
+TEST_CASE("replicated_kv: who watches from before a snapshot hears of one gap",
+          "[chaos][group]") {
+  change_feed feed;
+  bool woken = false;
+  feed.listen([&] { woken = true; });
+  feed.jump(23);
+  CHECK(woken);
+  auto page = feed.after(5, "");
+  CHECK(page.gap);
+  CHECK_FALSE(feed.after(page.upto, "").gap);
+  CHECK_FALSE(feed.after(feed.newest(), "").gap);
+  feed.add({24, "a", true, "1"});
+  CHECK(feed.after(5, "").gap);
+  CHECK(feed.after(page.upto, "").changes.size() == 1);
+  CHECK(feed.after(page.upto, "b").upto == 24);
+}
 
 TEST_CASE("replicated_kv: what is wrong with the flags is said, with what to "
           "do",
@@ -62,6 +80,7 @@ TEST_CASE(
   says(client.get("/kv/a?read=fresh"), 400,
        "write linearizable, lease or local");
   says(client.get("/watch?since=x"), 400, "the index of a change");
+  says(client.post("/kv/a", "M\xfcller"), 400, "are UTF-8");
   says(client.post("/kv/a?if=1&if_absent", "2"), 400, "not both");
   says(client.post("/kv/a?if=0", "2"), 412, "\"before\":\"1\"");
   says(client.post("/kv/a", std::string(1 << 20, 'x')), 413, "split it");
