@@ -104,6 +104,7 @@ event_log::open(file_system& fs, const std::string& directory,
     return read.error();
   out->batches_ = out->log_.last_index();
   out->see_to_files();
+  out->news_in_ = out->log_.newest().segment;
   if (!out->book_.end_recovery())
     return refusal{errc::corrupt,
                    directory
@@ -126,6 +127,12 @@ result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
 }
 
 result<void> event_log::append(std::string_view rows) {
+  auto written = write(rows);
+  news_in_ = log_.newest().segment;
+  return written;
+}
+
+result<void> event_log::write(std::string_view rows) {
   records_.clear(); // of a try that found no room
   auto* to = records_.add(record_type::rows, rows.size());
   std::copy(rows.begin(), rows.end(), to);
@@ -143,9 +150,19 @@ void event_log::see_to_files() {
     used_.push_back(book_.used()); // nobody else writes
 }
 
+// What is deleted does not come back as the next states do: nothing waits for
+// the log to have the size that it would have had.
+void event_log::forget_use(std::uint64_t bytes) {
+  for (auto& one : used_)
+    one -= std::min(one, bytes);
+  look_at_ = 0;
+}
+
 result<void> event_log::learn(std::string_view rows,
                               const segment_log::location& where) {
+  std::uint64_t deleted = 0;
   auto add = [&](const keep::row& row, std::string_view) {
+    auto before = book_.used();
     auto at = row.body.empty()
                   ? std::size_t{0}
                   : static_cast<std::size_t>(row.body.data() - rows.data());
@@ -153,6 +170,8 @@ result<void> event_log::learn(std::string_view rows,
                     static_cast<std::uint32_t>(where.at + at),
                     static_cast<std::uint32_t>(row.body.size()),
                     crc32c(0, row.body)});
+    if (row.what == keep::row::kind::gone)
+      deleted += before - book_.used();
   };
   auto warm = [&](partition_key key) { book_.warm(key); };
   auto warm_end = [&](partition_key key) { book_.warm_end(key); };
@@ -160,6 +179,8 @@ result<void> event_log::learn(std::string_view rows,
   if (!keep::each_row(rows, add, warm, warm_end))
     return refusal{errc::corrupt, "a row of a partition makes no sense; no "
                                   "version of troupe writes this: report it"};
+  if (deleted > 0)
+    forget_use(deleted);
   return {};
 }
 

@@ -44,9 +44,11 @@ public:
   result<void> append(std::string_view rows);
 
   /// Writes some of what is of use in the oldest file once more, or deletes
-  /// that file. False: there is nothing to do now. `needs_room`: it waits for
-  /// nobody.
-  result<bool> clean(bool needs_room = false);
+  /// that file. False: there is nothing to do now. If it `needs_room`, or the
+  /// disk has fewer bytes `free` than are of use, it waits for nobody, and a
+  /// fifth that is of no use is enough. It begins no copy that would not fit.
+  result<bool> clean(bool needs_room = false,
+                     std::uint64_t free = ~std::uint64_t{0});
 
   /// As in keep::book; for the thread that writes.
   void give_up_state(partition_key key);
@@ -91,7 +93,9 @@ private:
             const segment_log_settings& settings);
 
   static std::uint64_t cost_of(const keep::chain& what);
+  result<void> write(std::string_view rows);
   void see_to_files();
+  void forget_use(std::uint64_t bytes);
   result<void> learn(std::string_view rows, const segment_log::location& where);
   template <class F>
   auto read_whole(partition_key key, F read) const;
@@ -102,6 +106,8 @@ private:
 
   // event_log_cleaning.cpp
   bool is_crowded(std::uint64_t by) const;
+  bool has_room_to_win() const;
+  bool fits(const std::vector<partition_key>& keys, std::uint64_t free) const;
   bool is_worth_it(const std::vector<partition_key>& keys) const;
   bool can_copy(partition_key key) const;
   bool has_old_kept(const keep::chain& what) const;
@@ -123,6 +129,7 @@ private:
   std::optional<gathering> gathered_;           // the next of them
   std::optional<keep::state_in_pieces> copied_; // to the end of the log
   std::deque<std::uint64_t> used_; // bytes of use when each file began
+  std::uint64_t news_in_ = 0;      // the last file that has more than copies
   std::uint64_t written_ = 0;
   std::uint64_t look_at_ = 0; // once so much is written
   mutable std::mutex mutex_;

@@ -11,7 +11,22 @@ static constexpr std::size_t files_min = 4;
 
 // There is more than three times as much as is, or was, of use.
 bool event_log::is_crowded(std::uint64_t by) const {
-  return log_.segments() > files_min && log_.segments() * file_bytes_ > 3 * by;
+  return log_.segments() > files_min && log_.bytes() > 3 * by;
+}
+
+// Files that hold nothing but copies would become the same again.
+bool event_log::has_room_to_win() const {
+  return log_.segments() > files_min && log_.oldest() <= news_in_
+         && log_.bytes() > book_.used() / 4 * 5 + files_min * file_bytes_;
+}
+
+// Half a copy would take the last room, behind all that could be dropped.
+bool event_log::fits(const std::vector<partition_key>& keys,
+                     std::uint64_t free) const {
+  std::uint64_t bytes = 0;
+  for (auto key : keys)
+    bytes += this->bytes(key);
+  return bytes <= file_bytes_ || bytes + file_bytes_ <= free;
 }
 
 // If little is to be written once more, or if nothing else has helped since the
@@ -132,19 +147,23 @@ void event_log::give_up_state(partition_key key) {
   book_.give_up_state(key);
 }
 
-result<bool> event_log::clean(bool needs_room) {
+result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
   if (needs_room)
     log_.give_room();
   if (!copied_ && !gathered_ && to_copy_.empty()) {
     std::unique_lock used{mutex_};
-    if ((written_ < look_at_ && !needs_room) || !is_crowded(book_.used()))
+    // Any copy may have all that is of use.
+    bool urgent =
+        needs_room || free < book_.used() + 2 * files_min * file_bytes_;
+    if ((written_ < look_at_ && !needs_room)
+        || !(is_crowded(book_.used()) || (urgent && has_room_to_win())))
       return false;
     // The rest of them was lost with a session.
     book_.give_up_states(static_cast<std::uint32_t>(
         log_.oldest() + log_.segments() - files_min));
     used.unlock();
     auto keys = in_oldest_file();
-    if (!needs_room && !is_worth_it(keys)) {
+    if (!fits(keys, free) || (!urgent && !is_worth_it(keys))) {
       look_at_ = written_ + file_bytes_ / 4;
       return false;
     }
@@ -165,7 +184,7 @@ result<bool> event_log::clean(bool needs_room) {
     return read.error();
   if (rows.empty())
     return true;
-  auto written = append(rows);
+  auto written = write(rows);
   if (written)
     return true;
   // It begins anew: by then these pieces could end a state that others send.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include <troupe/runtime/log/bytes.hpp>
 
@@ -191,7 +192,8 @@ result<void> segment_log::recover_segment(std::uint64_t seq, bool last,
   at_ = newest_.kept;
   out_seq_ = seq;
   out_bytes_ = bytes->size();
-  segments_.push_back({seq, newest_.index_max});
+  segments_.push_back({seq, newest_.index_max, out_bytes_});
+  bytes_ += out_bytes_;
   ++report_.segments;
   report_.bytes += newest_.kept;
   return {};
@@ -320,6 +322,7 @@ result<void> segment_log::settle(record_buffer& records) {
   out_bytes_ = std::max(out_bytes_, at_);
   if (segments_.empty() || segments_.back().seq != out_seq_)
     segments_.push_back({out_seq_, 0});
+  bytes_ += out_bytes_ - std::exchange(segments_.back().bytes, out_bytes_);
   segments_.back().index_max =
       std::max(segments_.back().index_max, end_.last_index);
   if (mark_)
@@ -423,6 +426,7 @@ result<void> segment_log::drop_oldest() {
   if (mark_)
     mark_->write_durably({segments_[1].seq, end_.next_batch});
   auto oldest = path(segments_.front().seq);
+  bytes_ -= segments_.front().bytes;
   segments_.erase(segments_.begin());
   if (settings_.uses_again)
     return supply_.use_again(oldest);

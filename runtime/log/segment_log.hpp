@@ -95,6 +95,8 @@ public:
 
   /// With something in them.
   std::size_t segments() const { return segments_.size(); }
+  /// Of their files. One batch may be larger than a segment should.
+  std::uint64_t bytes() const { return bytes_; }
   std::uint64_t oldest() const { return segments_.front().seq; }
   /// Where the newest batch's first record of the caller has its payload.
   struct location {
@@ -115,6 +117,7 @@ private:
   struct segment {
     std::uint64_t seq = 0;
     std::uint64_t index_max = 0;
+    std::uint64_t bytes = 0; // of its file
   };
 
   std::string path(std::uint64_t seq) const;
@@ -145,6 +148,7 @@ private:
   std::optional<end_mark> mark_;
 
   std::vector<segment> segments_; // with a header; the last is written to
+  std::uint64_t bytes_ = 0;
   // Before the file, which waits for what it still writes from there.
   std::unique_ptr<char, decltype(&std::free)> sectors_{nullptr, &std::free};
   std::size_t sectors_room_ = 0;

@@ -70,6 +70,7 @@ void row_writer::look_for_room() {
     return;
   look_at_ = now + 100ms;
   auto free = free_bytes(events_->directory());
+  free_ = free.value_or(~std::uint64_t{0});
   bool little = free && *free < room_watch::enough_bytes;
   // A quota shows only by a try, which takes what is left of it for a moment.
   if (!events_->starved()) {
@@ -104,8 +105,12 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
     if (!refused_)
       return written;
     full_ = true;
+    auto cleaned = events_->clean(true, 0); // no other thread could
+    if (!cleaned && !lacks_room(*events_, cleaned.error()))
+      return cleaned.error();
     std::unique_lock guard{mutex_};
-    if (work_.wait_for(guard, 200ms, [this] { return stopping_; }))
+    auto pause = cleaned && *cleaned ? 0ms : 200ms;
+    if (work_.wait_for(guard, pause, [this] { return stopping_; }))
       return written;
   }
 }
@@ -150,7 +155,8 @@ void row_writer::run() {
     if ((gathered = gathers))
       continue; // to write that
     look_for_room();
-    auto cleaned = written ? events_->clean(full_) : disk::result<bool>{false};
+    auto cleaned =
+        written ? events_->clean(full_, free_) : disk::result<bool>{false};
     if (written
         && (refused_ = !cleaned && lacks_room(*events_, cleaned.error()))) {
       full_ = true;

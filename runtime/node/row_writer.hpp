@@ -52,7 +52,8 @@ private:
   std::function<void(boot_time, std::size_t)> written_;
   write_clock writes_;
   std::atomic<bool> full_{false};
-  bool refused_ = false; // the last rows found no room
+  std::uint64_t free_ = ~std::uint64_t{0}; // bytes, at the last look
+  bool refused_ = false;                   // the last rows found no room
   std::chrono::steady_clock::time_point look_at_{};
   std::chrono::steady_clock::time_point try_at_{}; // to make the next file
   boot_time try_pause_{0};

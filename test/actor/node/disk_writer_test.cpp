@@ -143,6 +143,40 @@ TEST_CASE("disk writer: the log waits for a few states at most",
   CHECK(at - l.done.begin() <= 64);
 }
 
+TEST_CASE("row writer: rows that find no room get that of files without use",
+          "[actor][node]") {
+  sim_fs fs{1};
+  REQUIRE(disk::make_directory(fs, "/d"));
+  disk::segment_log_settings settings;
+  settings.segment_bytes = 8192;
+  settings.background = false;
+  auto log = disk::event_log::open(fs, "/d/events", settings);
+  REQUIRE(log);
+  std::uint64_t number = 0;
+  auto state = [&](partition_id p, std::size_t size) {
+    std::string body(size, 's'), out;
+    keep::write({keep::row::kind::state,
+                 {region_id{1}, p},
+                 epoch{1},
+                 ++number,
+                 {},
+                 0,
+                 0,
+                 size,
+                 body},
+                out);
+    return out;
+  };
+  for (partition_id i = 0; i < 40; ++i) // half of it is of use
+    REQUIRE((*log)->append(state(i % 20, 6000)));
+  fs.set_capacity(fs.used());
+  std::promise<void> done;
+  row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  writer.write({state(0, 20'000)}, [&] { done.set_value(); });
+  CHECK(done.get_future().wait_for(std::chrono::seconds{30})
+        == std::future_status::ready);
+}
+
 TEST_CASE("row writer: under a quota it is full before a write is refused, and "
           "until there is room",
           "[actor][node]") {

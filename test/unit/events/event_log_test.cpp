@@ -543,6 +543,97 @@ TEST_CASE("event_log: one long history is cleaned a part at a time",
   CHECK(log.last(quiet).number == number);
 }
 
+namespace {
+
+/// Whole states, in pieces of half a file, on a disk that may have a limit.
+struct states_on_disk {
+  sim_fs fs{1};
+  std::unique_ptr<event_log> log;
+  std::uint64_t capacity = ~std::uint64_t{0};
+  std::uint64_t number = 0;
+  static constexpr std::size_t file = 64u << 10;
+
+  states_on_disk() {
+    auto settings = small_files();
+    settings.segment_bytes = file;
+    REQUIRE(make_directory(fs, "/d"));
+    log = std::move(*event_log::open(fs, "/d/events", settings));
+  }
+  void limit(std::uint64_t bytes) { fs.set_capacity(capacity = bytes); }
+  void save(partition_id p, std::size_t files) {
+    std::string piece(file / 2 - 1024, 's');
+    auto total = 2 * files * piece.size();
+    ++number;
+    for (std::uint64_t at = 0; at < total; at += piece.size())
+      append({keep::row::kind::state,
+              {region_id{1}, p},
+              epoch{1},
+              number,
+              {},
+              0,
+              at,
+              total,
+              piece});
+  }
+  void append(const keep::row& what) {
+    std::string bytes;
+    keep::write(what, bytes);
+    REQUIRE(log->append(bytes));
+  }
+  void clean(bool needs_room = false) {
+    for (int steps = 0; steps < 10'000; ++steps) {
+      auto cleaned = log->clean(needs_room, capacity - fs.used());
+      REQUIRE(cleaned);
+      if (!*cleaned)
+        return;
+    }
+    FAIL("it never ends");
+  }
+};
+
+} // namespace
+
+TEST_CASE("event_log: what is deleted gives its room back at once",
+          "[unit][events]") {
+  states_on_disk x;
+  x.save(0, 1);
+  x.save(1, 60);
+  x.clean();
+  REQUIRE(x.log->files() > 60);
+  x.append({keep::row::kind::gone, {region_id{1}, 1}, epoch{1}});
+  x.clean();
+  CHECK(x.log->files() <= 4);
+  CHECK(x.log->partitions().size() == 1);
+}
+
+TEST_CASE("event_log: a disk of less than three times its use does not fill up",
+          "[unit][events]") {
+  states_on_disk x;
+  x.limit(110 * x.file);
+  x.save(0, 30); // it rests
+  for (int i = 0; i < 300; ++i) {
+    x.save(1 + static_cast<partition_id>(i % 10), 1);
+    x.clean();
+  }
+  CHECK(x.log->bytes({region_id{1}, 0}) > 29 * x.file);
+}
+
+TEST_CASE("event_log: a copy that would not fit is not begun, and cleaning for "
+          "room comes to an end",
+          "[unit][events]") {
+  states_on_disk x;
+  x.save(0, 30);
+  for (int i = 0; i < 100; ++i)
+    x.save(1, 1);
+  auto before = x.fs.used();
+  x.limit(before + 25 * x.file);
+  x.clean(true);
+  CHECK(x.fs.used() == before);
+  x.limit(before + 35 * x.file);
+  x.clean(true);
+  CHECK(x.log->files() < 45);
+}
+
 TEST_CASE("event_log: a state that rests does not grow by being cleaned",
           "[unit][events]") {
   using keep::row;
