@@ -283,9 +283,17 @@ void coordinator::look_at_all(boot_time now, const shard_map& map) {
 void coordinator::look_at_nodes(boot_time now, const shard_map& map) {
   nodes_at_ = map.version();
   next_overdue_ = next_restarts_ = boot_time{0};
-  for (auto& [id, node] : map.nodes()) {
+  for (auto& [id, node] : map.nodes())
     away_.look(now, node);
-    if (node.liveness == liveness::left)
+  std::erase_if(damaged_, [&](auto& copy) { // its id may be given again
+    auto* node = map.node(copy.second);
+    return !node || node->liveness == liveness::joining;
+  });
+  // The entry that let it go may have given its id to a newcomer.
+  for (auto i = leaves_.begin(); i != leaves_.end();) {
+    auto id = i++->first;
+    auto* node = map.node(id);
+    if (!node || !node->is_member() || node->liveness == liveness::joining)
       forget_leave(id);
   }
 }

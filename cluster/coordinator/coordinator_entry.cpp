@@ -28,6 +28,7 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
   if (!leading_)
     return std::nullopt;
   builder b{now, map, members, {}, entry_max_, {}};
+  b.out.entry.set_time_us(time_us);
   add_nodes(b);
   add_leaves(b);
   add_requests(b);
@@ -39,7 +40,6 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
     add_placement(b);
   if (b.out.entry.commands().empty())
     return std::nullopt;
-  b.out.entry.set_time_us(time_us);
   return std::move(b.out);
 }
 
@@ -108,8 +108,17 @@ void coordinator::add_nodes(builder& b) {
     if (auto* node = b.map.node(id); node && node->liveness == liveness::down) {
       bool no_disk = node->lease.count() > 0 && !node->keeps_disk;
       auto limit = no_disk ? longest_cut : boot_time{settings_.forget_after};
-      if (limit.count() == 0 || b.now - since <= limit
-          || awaits_return(b.map, id) || has_events(b.map, id))
+      // Leaders may change more often. Each gives it the time of a cut.
+      auto away = b.now - since;
+      auto time_us = b.out.entry.time_us();
+      bool is_long =
+          away > limit
+          || (away > longest_cut && node->since_us > 0
+              && time_us > node->since_us
+              && time_us - node->since_us
+                     > static_cast<std::uint64_t>(limit.count() / 1000));
+      if (limit.count() == 0 || !is_long || awaits_return(b.map, id)
+          || has_events(b.map, id))
         continue;
       auto& cmd = *b.add().mutable_node_left();
       cmd.set_node(id.value);

@@ -36,8 +36,8 @@ struct cluster_settings {
   /// The same when the whole cluster was stopped: its nodes may come back one
   /// after another.
   std::chrono::milliseconds rest_grace{600000};
-  /// A node that has been down for so long, as one leader counts it, is no
-  /// member any more; started again, it joins as itself. 0: never.
+  /// A node that has been down for so long is no member any more; started
+  /// again, it joins as itself. 0: never.
   std::chrono::milliseconds forget_after{std::chrono::hours{72}};
   /// How long routers wait for the goodbye of a node that left in order.
   std::chrono::milliseconds farewell{2000};

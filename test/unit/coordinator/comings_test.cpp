@@ -186,6 +186,54 @@ TEST_CASE("coordinator: who stays down for long is no member any more",
   CHECK(l.map.node(node_id{4})->liveness == liveness::left);
 }
 
+TEST_CASE("coordinator: the time that a node is down counts on under the next "
+          "leader",
+          "[unit][coordinator]") {
+  lab l{4, 8};
+  l.run();
+  auto at = [](auto time) { return static_cast<std::uint64_t>(time / 1us); };
+  auto gone = down(l, 4);
+  gone.set_time_us(at(1h));
+  l.apply(gone);
+  l.run();
+  l.leader.retire();
+  l.leader.lead(l.now, l.now, l.map);
+  l.pass(9min);
+  all(l);
+  CHECK_FALSE(l.leader.next(l.now, at(80h), l.map, l.members));
+  l.pass(2min);
+  CHECK_FALSE(l.leader.next(l.now, at(72h), l.map, l.members));
+  auto next = l.leader.next(l.now, at(74h), l.map, l.members);
+  REQUIRE(next);
+  CHECK(next->entry.commands(0).node_left().node() == 4);
+}
+
+TEST_CASE("coordinator: a wish to leave is not that of who gets the id next",
+          "[unit][coordinator]") {
+  lab l{4, 8};
+  l.run();
+  ask_to_leave(l, 2);
+  l.run();
+  proto::MapEntry entry;
+  auto& up = *entry.add_commands()->mutable_node_up(); // without a disk
+  up.set_node(2);
+  up.set_incarnation(l.map.node(node_id{2})->incarnation.value);
+  up.set_boot_id(l.map.node(node_id{2})->boot_id);
+  up.set_lease_ms(1000);
+  auto& left = *entry.add_commands()->mutable_node_left();
+  left.set_node(2);
+  left.set_incarnation(up.incarnation());
+  auto& next = *entry.add_commands()->mutable_admit_node();
+  next.set_uuid("another");
+  next.set_name("n5");
+  l.apply(entry);
+  std::erase(l.members.voters, node_id{2});
+  REQUIRE(l.map.node("n5")->id == node_id{2});
+  CHECK(l.leader.leaving().empty());
+  all(l);
+  CHECK(l.map.node("n5")->liveness == liveness::joining);
+}
+
 TEST_CASE("coordinator: nothing waits for a node that is forgotten",
           "[unit][coordinator]") {
   lab l{4, 8};
