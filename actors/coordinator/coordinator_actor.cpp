@@ -357,6 +357,11 @@ void coordinator_actor::let_go() {
 
 void coordinator_actor::on(const nodes_changed&) {
   relink();
+  std::vector<node_id> down;
+  for (auto& [id, node] : core_->map().nodes())
+    if (node.liveness == liveness::down)
+      down.push_back(id);
+  plane_.set_down(down);
   // By now the map knows all that this node kept in an earlier life.
   if (auto* events = plane_.events(); events && core_->joined())
     events->open([&](partition_key key) {

@@ -246,6 +246,8 @@ public:
   /// The lease of the node is over, or it is gone: what it did is unknown, in
   /// starts up to `upto` by assignments up to `at`.
   void owner_lost(node_id node, incarnation upto, log_index at);
+  /// Nodes that the map has as down: little waits for their actors.
+  void set_down(const std::vector<node_id>& nodes);
   void route_changed(partition_key key, const route& to);
   void started(partition_key key, epoch at, caf::strong_actor_ptr actor);
   void close(partition_key key, epoch at);
@@ -276,7 +278,8 @@ public:
   /// Sends an answer to a router on another node.
   void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
                    const caf::type_erased_tuple& content);
-  void send_answer(const remote_sender& to, std::uint64_t request, epoch at,
+  /// False: the link had no room for it.
+  bool send_answer(const remote_sender& to, std::uint64_t request, epoch at,
                    std::string_view payload);
   /// Sends a plain message to an actor there.
   void send_word(const remote_sender& to, epoch at,
@@ -402,6 +405,7 @@ private:
   void note_active(region_plane& region, partition_id p);
   void note_held(region_plane& region, partition_id p, env& e);
   void drop(dead_letter letter);
+  bool may_wait_for(node_id node, std::size_t bytes);
   void drop_word(dead_letter letter);
 
   caf::actor_system& sys_;
@@ -441,6 +445,8 @@ private:
   std::vector<caf::strong_actor_ptr> reports_; // who has something to report
   boot_time reported_at_{0};
   std::atomic<bool> report_due_{false};
+  std::map<node_id, std::uint64_t> down_; // bytes for their actors since
+  std::atomic<bool> any_down_{false};
   // Who sends while there is little room; whether it did since it was told.
   std::map<node_start, bool> crowding_;
   std::map<node_id, std::uint64_t> rooms_; // of each partition at other nodes

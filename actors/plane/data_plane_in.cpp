@@ -186,9 +186,12 @@ void data_plane::on_answer(node_id from, std::string_view frame,
             wire_element::make(sys_, std::nullopt, answer.payload)->content()))
       return tell(waiting.source, waiting.mid, std::move(why));
   // A partition here handed on what another node asked: so goes the answer.
-  if (auto* asker = remote_sender::of(waiting.source); asker && !waiting.stages)
-    return send_answer(*asker, waiting.mid.request_id().integer_value(), {},
-                       answer.payload);
+  if (auto* asker = remote_sender::of(waiting.source);
+      asker && !waiting.stages) {
+    send_answer(*asker, waiting.mid.request_id().integer_value(), {},
+                answer.payload);
+    return;
+  }
   auto element = wire_element::make(sys_, std::nullopt, answer.payload);
   auto& asker = *waiting.source->get();
   if (auto* sink = exactly<ask_sink>(asker))

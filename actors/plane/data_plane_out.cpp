@@ -286,22 +286,48 @@ void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
   send_answer(to, request, at, room.bytes);
 }
 
+void data_plane::set_down(const std::vector<node_id>& nodes) {
+  std::lock_guard guard{mutex_};
+  auto before = std::exchange(down_, {});
+  for (auto id : nodes)
+    down_[id] = before[id];
+  any_down_ = !down_.empty();
+}
+
+// It may come back from a cut; if it has died, this stays until it is
+// forgotten.
+bool data_plane::may_wait_for(node_id node, std::size_t bytes) {
+  constexpr std::uint64_t bytes_max = 4u << 20, head_bytes = 64;
+  if (!any_down_.load(std::memory_order_relaxed))
+    return true;
+  std::lock_guard guard{mutex_};
+  auto found = down_.find(node);
+  return found == down_.end()
+         || (found->second += bytes + head_bytes) <= bytes_max;
+}
+
 // An error in its place would end an actor that has not asked for anything.
 void data_plane::send_word(const remote_sender& to, epoch at,
                            const caf::mailbox_element& what) {
   scratch_bytes<payload_bytes> room;
   auto error = encode_payload(sys_, what.content(), 0, room.bytes);
-  if (!error && room.bytes.size() + headers <= config_.settings.frame_bytes_max)
-    return send_answer(to, 0, at, room.bytes);
+  auto why = error ? why_not(*error) : errc::message_too_large;
+  if (!error
+      && room.bytes.size() + headers <= config_.settings.frame_bytes_max) {
+    if (may_wait_for(to.origin().node, room.bytes.size())
+        && send_answer(to, 0, at, room.bytes))
+      return;
+    why = errc::overloaded;
+  }
   const auto* from = as_partition(what.sender);
   drop_word({from ? from->region() : "",
              from ? from->number() : 0,
              {},
-             error ? why_not(*error) : errc::message_too_large,
+             why,
              type_name_of(sys_, what.content(), 0)});
 }
 
-void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
+bool data_plane::send_answer(const remote_sender& to, std::uint64_t request,
                              epoch at, std::string_view payload) {
   scratch_bytes<head_bytes> head;
   append_answer_head(
@@ -316,16 +342,15 @@ void data_plane::send_answer(const remote_sender& to, std::uint64_t request,
   bool fits = request != 0 && payload.size() <= small;
   auto sent = deliver(
       fits ? link::frame_class::reserved : link::frame_class::answer, payload);
-  if (request == 0)
-    return;
-  if (sent == link::send_result::too_large)
+  if (request != 0 && sent == link::send_result::too_large)
     deliver(link::frame_class::reserved,
             refusal(sys_, errc::outcome_unknown,
                     "the answer is larger than a frame may be"));
-  else if (sent == link::send_result::overloaded)
+  else if (request != 0 && sent == link::send_result::overloaded)
     deliver(link::frame_class::reserved,
             refusal(sys_, errc::outcome_unknown,
                     "the link had no room for the answer"));
+  return sent != link::send_result::overloaded;
 }
 
 } // namespace troupe

@@ -79,7 +79,7 @@ public:
     if (--table_->count > 0)
       return out;
     if (table_->places.size() > kept_max)
-      table_->places = {};
+      std::vector<place>{}.swap(table_->places);
     else
       table_->last |= static_cast<std::uint32_t>(table_->places.size() - 1);
     return out;

@@ -112,6 +112,10 @@ void node::impl::partition_changed(const region_record& region,
 
 void node::impl::nodes_changed(const node_core& core) {
   mirror_.update_nodes(core);
+  std::erase_if(blocked_gauges_, [&](auto& one) {
+    auto* keeper = core.map().node(one.first.first);
+    return !keeper || !keeper->is_member();
+  });
   auto* self = core.map().node(identity_.node);
   bool restart = self && self->intent == intent::restart
                  && self->incarnation == identity_.self
@@ -134,11 +138,11 @@ void node::impl::happened(const proto::Event& event) {
   bool blocked = event.kind() == proto::EVENT_KIND_BLOCKED;
   if (blocked || event.kind() == proto::EVENT_KIND_UNBLOCKED) {
     mirror_.happened(event, boot_now());
-    metrics_
-        .level("troupe_durable_blocked",
-               "1: answers of partitions here wait for that node's disk",
-               {{"region", event.region()}, {"keeper", event.to_name()}})
-        .set(blocked ? 1 : 0);
+    blocked_gauges_[{event.to_name(), event.region()}] = metrics_.computed(
+        "troupe_durable_blocked",
+        "1: answers of partitions here wait for that node's disk",
+        [blocked] { return blocked ? 1.0 : 0.0; },
+        {{"region", event.region()}, {"keeper", event.to_name()}});
   }
   events_.add(event);
 }

@@ -109,6 +109,9 @@ public:
   event_feed events_{metrics_};
   handler_failures failures_{metrics_};
   feed_watch feeds_{metrics_};
+  // By keeper and region; the coordinator's.
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<void>>
+      blocked_gauges_;
   mutable std::mutex outlets_mutex_;
   std::map<std::string, std::shared_ptr<outlet_tally>>
       outlets_; // guarded by it

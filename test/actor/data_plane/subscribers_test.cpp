@@ -77,6 +77,26 @@ TEST_CASE("subscribers: what cannot travel is a dead letter, not their end",
   }
 }
 
+TEST_CASE("subscribers: little waits for one whose node is down",
+          "[actor][routing]") {
+  paper w;
+  w.subscribe();
+  auto publish = [&] {
+    w.in_partition([&](partition* self) {
+      for (int i = 0; i < 6; ++i)
+        self->send(w.senders.at(0), std::string(1'000'000, 'x'));
+    });
+  };
+  w.on(1).plane->set_down({node_id{2}});
+  publish();
+  CHECK(w.answers.size() == 4);
+  REQUIRE(w.on(1).letters.size() == 2);
+  CHECK(w.on(1).letters[0].why == errc::overloaded);
+  w.on(1).plane->set_down({});
+  publish();
+  CHECK(w.answers.size() == 10);
+}
+
 TEST_CASE("subscribers: who asks one hears that no answer will come",
           "[actor][routing]") {
   paper w;
