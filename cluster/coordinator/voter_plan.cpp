@@ -82,22 +82,25 @@ private:
   }
   // As many nodes of the weight 0 as make three with the others, if they do.
   void find_thirds() {
-    std::size_t lacking = 3;
     std::vector<node_id> light;
+    std::size_t others = 0;
+    std::size_t serving = 0; // of them
     for (auto& [id, node] : map_.nodes()) {
       if (!node.is_member() || forgets(id) || !is_host(node))
         continue;
-      if (node.weight == 0)
+      if (node.weight == 0) {
         light.push_back(id);
-      else if (--lacking == 0)
-        return;
+        continue;
+      }
+      ++others;
+      serving += serves(id) && !goes(id) ? 1 : 0;
     }
-    if (light.size() < lacking)
+    if (others >= 3 || others + light.size() < 3)
       return;
     std::ranges::stable_sort(light, {}, [&](node_id id) {
       return std::pair{goes(id) || !serves(id), !contains(members_.voters, id)};
     });
-    light.resize(lacking);
+    light.resize(std::min(light.size(), 3 - serving));
     thirds_.insert(light.begin(), light.end());
   }
   bool is_host(const node_record& x) const {

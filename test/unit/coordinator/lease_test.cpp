@@ -143,6 +143,11 @@ TEST_CASE("voters: a node of the weight 0 votes where it makes three",
   g.settle(1);
   CHECK(g.members.voters.size() == voters);
   CHECK(g.members.voters.back().value == voters);
+  if (nodes == 5 && weighty == 2) {
+    g.kill(2);
+    g.settle(1);
+    CHECK(g.members.voters == std::vector{node_id{1}, node_id{3}, node_id{4}});
+  }
 }
 
 TEST_CASE("voters: [AR-12] as nodes die one after another, those who live take "
