@@ -128,7 +128,8 @@ result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
 
 result<void> event_log::append(std::string_view rows) {
   auto written = write(rows);
-  news_in_ = log_.newest().segment;
+  if (written)
+    news_in_ = log_.newest().segment;
   return written;
 }
 

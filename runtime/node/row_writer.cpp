@@ -94,7 +94,7 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
   }
   if (all.empty())
     return {}; // what came was known, or a question
-  for (;;) {
+  for (boot_time cleans_for = 100ms;;) {
     began_ = boot_now();
     writes_.began(began_);
     auto written = events_->append(all);
@@ -105,12 +105,17 @@ disk::result<void> row_writer::append(const std::vector<std::string>& rows) {
     if (!refused_)
       return written;
     full_ = true;
-    auto cleaned = events_->clean(true, 0); // no other thread could
+    // No other thread could clean. A try may use up what that has freed, so
+    // each comes after more of it.
+    auto until = boot_now() + cleans_for;
+    cleans_for = std::min<boot_time>(2 * cleans_for, 5s);
+    disk::result<bool> cleaned{true};
+    while (cleaned && *cleaned && boot_now() < until)
+      cleaned = events_->clean(true, 0);
     if (!cleaned && !lacks_room(*events_, cleaned.error()))
       return cleaned.error();
     std::unique_lock guard{mutex_};
-    auto pause = cleaned && *cleaned ? 0ms : 200ms;
-    if (work_.wait_for(guard, pause, [this] { return stopping_; }))
+    if (work_.wait_for(guard, 200ms, [this] { return stopping_; }))
       return written;
   }
 }
