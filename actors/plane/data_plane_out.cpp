@@ -302,8 +302,12 @@ bool data_plane::may_wait_for(node_id node, std::size_t bytes) {
     return true;
   std::lock_guard guard{mutex_};
   auto found = down_.find(node);
-  return found == down_.end()
-         || (found->second += bytes + head_bytes) <= bytes_max;
+  if (found == down_.end())
+    return true;
+  if (found->second + bytes + head_bytes > bytes_max)
+    return false;
+  found->second += bytes + head_bytes;
+  return true;
 }
 
 // An error in its place would end an actor that has not asked for anything.

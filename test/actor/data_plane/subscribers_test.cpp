@@ -92,9 +92,12 @@ TEST_CASE("subscribers: little waits for one whose node is down",
   CHECK(w.answers.size() == 4);
   REQUIRE(w.on(1).letters.size() == 2);
   CHECK(w.on(1).letters[0].why == errc::overloaded);
+  w.in_partition([&](partition* self) {
+    self->send(w.senders.at(0), std::string{"small"});
+  });
   w.on(1).plane->set_down({});
   publish();
-  CHECK(w.answers.size() == 10);
+  CHECK(w.answers.size() == 11);
 }
 
 TEST_CASE("subscribers: who asks one hears that no answer will come",
