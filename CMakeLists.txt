@@ -63,6 +63,9 @@ endif()
 if(TROUPE_SANITIZE)
   if(TROUPE_SANITIZE MATCHES thread)
     add_compile_options(-Wno-tsan) # fences in Asio, which g++ 12 warns about
+    # With it protobuf's maps have another layout than in its library. The
+    # standard library is still to know.
+    add_compile_options(-U__SANITIZE_THREAD__ -D_GLIBCXX_TSAN=1)
   endif()
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
   if(TROUPE_FUZZ) # CAF casts the heads of its queues, which clang reports
