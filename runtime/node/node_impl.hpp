@@ -139,7 +139,7 @@ public:
 
   std::string identity_path_; // absolute; empty: the directory is temporary
   std::string data_;          // directory
-  bool temporary_ = false;
+  std::atomic<bool> temporary_{false}; // regions may be spawned meanwhile
   std::unique_ptr<disk::directory_lock> lock_;
   own_identity identity_;
   std::string address_;
