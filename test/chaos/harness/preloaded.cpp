@@ -3,7 +3,9 @@
 #include <sys/stat.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
+#include <iomanip>
 
 namespace troupe::chaos {
 
@@ -33,11 +35,15 @@ preloaded::preloaded(counter_node& of, const std::string& directory, what which)
   set(0);
   bool clock = which == what::wall_shift;
   auto script = directory + '/' + of.name + ".sh";
-  std::ofstream{script} << "#!/bin/sh\nexec env "
-                        << (clock ? "WALL_SHIFT=" : "SLOW_DISK=") << file_
-                        << " LD_PRELOAD="
-                        << (clock ? wall_shift_library : slow_disk_library)
-                        << ' ' << of.program << " \"$@\"\n";
+  // LD_PRELOAD cannot name a path with a space; LD_LIBRARY_PATH can.
+  std::filesystem::path library{clock ? wall_shift_library : slow_disk_library};
+  std::ofstream{script} << "#!/bin/sh\nexport "
+                        << (clock ? "WALL_SHIFT=" : "SLOW_DISK=")
+                        << std::quoted(file_)
+                        << " LD_PRELOAD=" << library.filename()
+                        << " LD_LIBRARY_PATH=" << library.parent_path()
+                        << "${LD_LIBRARY_PATH:+\":$LD_LIBRARY_PATH\"}\nexec "
+                        << std::quoted(of.program) << " \"$@\"\n";
   ::chmod(script.c_str(), 0755);
   of.program = script;
 }
