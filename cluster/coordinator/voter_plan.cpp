@@ -56,10 +56,14 @@ public:
              && node.intent == intent::none;
     });
   }
-  std::size_t fit_nodes() const {
-    auto& all = map_.nodes();
-    return static_cast<std::size_t>(std::count_if(
-        all.begin(), all.end(), [&](auto& x) { return fit(x.first); }));
+  std::size_t voters_wanted() const {
+    auto nodes = std::ranges::count_if(map_.nodes(),
+                                       [&](auto& x) { return fit(x.first); });
+    return nodes >= 5 ? 5 : 3;
+  }
+  std::size_t fit_voters() const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        members_.voters, [&](node_id id) { return fit(id); }));
   }
 
   std::string_view zone(node_id id) const {
@@ -88,12 +92,13 @@ private:
     for (auto& [id, node] : map_.nodes()) {
       if (!node.is_member() || forgets(id) || !is_host(node))
         continue;
-      if (node.weight == 0) {
+      bool stays = serves(id) && !goes(id);
+      if (node.weight > 0) {
+        ++others;
+        serving += stays ? 1 : 0;
+      } else if (stays || contains(members_.voters, id)) {
         light.push_back(id);
-        continue;
       }
-      ++others;
-      serving += serves(id) && !goes(id) ? 1 : 0;
     }
     if (others >= 3 || others + light.size() < 3)
       return;
@@ -129,6 +134,16 @@ bool keeps_vote(const shard_map& map, const raft::configuration& members,
          && !group_view{map, members, leaving, settled}.any_successor();
 }
 
+bool is_one_too_many(const shard_map& map, const raft::configuration& members,
+                     node_id id, const std::set<node_id>& leaving,
+                     bool settled) {
+  if (members.joint() || members.voters.size() % 2 != 0)
+    return false;
+  group_view group{map, members, leaving, settled};
+  return group.serves(id) && !group.goes(id) && !group.fit(id)
+         && group.fit_voters() >= group.voters_wanted();
+}
+
 bool majority_without(const shard_map& map, const raft::configuration& members,
                       node_id id) {
   auto& voters = members.voters;
@@ -153,9 +168,8 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   for (auto id : members.learners)
     if (group.goes(id))
       return member_change{change_op::remove, id};
-  std::size_t target = group.fit_nodes() >= 5 ? 5 : 3;
-  auto good = static_cast<std::size_t>(std::count_if(
-      voters.begin(), voters.end(), [&](node_id id) { return group.fit(id); }));
+  auto target = group.voters_wanted();
+  auto good = group.fit_voters();
   std::optional<node_id> candidate; // from the zone with the fewest voters
   for (auto id : members.learners)
     if (group.fit(id) && caught_up.count(id) != 0
@@ -208,10 +222,12 @@ next_member_change(const shard_map& map, const raft::configuration& members,
       return member_change{change_op::add_voter, *candidate};
     return std::nullopt;
   }
+  if (auto change = demote([&](node_id id) { return !group.serves(id); }))
+    return change;
   if (auto change = demote([&](node_id id) { return !group.fit(id); }))
     return change;
   if (good <= target)
-    return std::nullopt; // the leader is the one too many, until it is up
+    return std::nullopt; // the leader is the one too many
   return demote([](node_id) { return true; });
 }
 

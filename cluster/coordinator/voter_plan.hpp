@@ -33,6 +33,12 @@ next_member_change(const shard_map& map, const raft::configuration& members,
 bool keeps_vote(const shard_map& map, const raft::configuration& members,
                 node_id id, const std::set<node_id>& leaving, bool settled);
 
+/// Whether a voter is up and stays, but should have no vote, and there are
+/// enough others. If it leads, it hands over: no leader takes its own vote.
+bool is_one_too_many(const shard_map& map, const raft::configuration& members,
+                     node_id id, const std::set<node_id>& leaving,
+                     bool settled);
+
 /// Whether the voters that are up can decide without this one.
 bool majority_without(const shard_map& map, const raft::configuration& members,
                       node_id id);

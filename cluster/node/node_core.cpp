@@ -366,11 +366,20 @@ void node_core::change_members(boot_time now) {
   auto change = next_member_change(map_, members(), config_.self, caught_up,
                                    coordinator_.leaving(), silent,
                                    coordinator_.is_settled(now));
-  if (change)
+  if (change) {
     (void)raft_.change({{*change}, raft::transition::automatic});
-  else
-    next_members_ =
-        now + map_.nodes().size() / 64 * std::chrono::milliseconds{1};
+    return;
+  }
+  next_members_ = now + map_.nodes().size() / 64 * std::chrono::milliseconds{1};
+  // Nothing is proposed while it tries: so seldom, and with all in reach.
+  auto in_reach = [&](node_id id) {
+    return id == config_.self || caught_up.contains(id);
+  };
+  if (now >= next_hand_over_ && std::ranges::all_of(members().voters, in_reach)
+      && is_one_too_many(map_, members(), config_.self, coordinator_.leaving(),
+                         coordinator_.is_settled(now))
+      && hand_over())
+    next_hand_over_ = now + 20 * config_.settings.election_max;
 }
 
 bool node_core::joined() const {

@@ -2,6 +2,7 @@
 // lease.
 #include <test/catch.hpp>
 
+#include <deque>
 #include <filesystem>
 
 #include <nlohmann/json.hpp>
@@ -106,4 +107,23 @@ TEST_CASE("node: [AR-11] a region that runs on without a lease is degraded in "
   }));
   CHECK(has_line(a, "troupe_degraded_level{region=\"loose\"} 1"));
   a.stop(node::stop_kind::now);
+}
+
+TEST_CASE("node: a founder that only sends gives up its lead and its vote for "
+          "three hosts",
+          "[actor][node]") {
+  node founder{with_http("founder")};
+  founder.proxy_region("r");
+  REQUIRE_FALSE(founder.start());
+  std::deque<node> hosts;
+  for (const auto* name : {"a", "b", "c"}) {
+    auto options = with_http(name);
+    options.join = {founder.address()};
+    hosts.emplace_back(options).spawn_region("r", twice);
+    REQUIRE_FALSE(hosts.back().start());
+  }
+  CHECK(eventually([&] {
+    auto now = status(founder);
+    return now["voters"].size() == 3 && now["node"]["role"] == "learner";
+  }));
 }

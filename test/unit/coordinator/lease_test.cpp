@@ -83,6 +83,22 @@ struct group {
     entry.mutable_commands(0)->mutable_node_down()->set_incarnation(1);
     map.apply(log_index{++at}, entry);
   }
+  /// These host a region from now on, with the weight.
+  void host(std::uint64_t first, std::uint64_t last, double weight) {
+    proto::MapEntry entry;
+    for (auto id = first; id <= last; ++id) {
+      auto& up = *entry.add_commands()->mutable_node_up();
+      up.set_node(id);
+      up.set_incarnation(1);
+      up.set_weight(weight);
+      auto& host = *entry.add_commands()->mutable_announce_region();
+      host.set_node(id);
+      host.set_incarnation(1);
+      host.mutable_settings()->set_partitions(1);
+      host.set_hosts(true);
+    }
+    map.apply(log_index{++at}, entry);
+  }
   bool has_quorum() const {
     auto up = std::count_if(
         members.voters.begin(), members.voters.end(),
@@ -127,19 +143,8 @@ TEST_CASE("voters: a node of the weight 0 votes where it makes three",
   group g{nodes};
   g.members.voters = {node_id{1}};
   g.members.learners.clear();
-  proto::MapEntry entry;
-  for (std::uint64_t id = 1; id <= nodes; ++id) {
-    auto& up = *entry.add_commands()->mutable_node_up();
-    up.set_node(id);
-    up.set_incarnation(1);
-    up.set_weight(id <= weighty ? 100 : 0);
-    auto& host = *entry.add_commands()->mutable_announce_region();
-    host.set_node(id);
-    host.set_incarnation(1);
-    host.mutable_settings()->set_partitions(1);
-    host.set_hosts(true);
-  }
-  g.map.apply(log_index{++g.at}, entry);
+  g.host(1, weighty, 100);
+  g.host(weighty + 1, nodes, 0);
   g.settle(1);
   CHECK(g.members.voters.size() == voters);
   CHECK(g.members.voters.back().value == voters);
@@ -148,6 +153,46 @@ TEST_CASE("voters: a node of the weight 0 votes where it makes three",
     g.settle(1);
     CHECK(g.members.voters == std::vector{node_id{1}, node_id{3}, node_id{4}});
   }
+}
+
+TEST_CASE("voters: one of the weight 0 that is down does not make three",
+          "[unit][coordinator]") {
+  group g{3};
+  g.members.voters = {node_id{1}};
+  g.members.learners.clear();
+  g.host(1, 1, 100);
+  g.host(2, 3, 0);
+  g.kill(2);
+  g.settle(1);
+  CHECK(g.members.voters == std::vector{node_id{1}});
+}
+
+TEST_CASE("voters: who is down loses its vote before one of the weight 0",
+          "[unit][coordinator]") {
+  group g{4};
+  g.host(1, 2, 100);
+  g.host(3, 3, 0);
+  g.kill(1);
+  g.host(4, 4, 100);
+  g.settle(2);
+  CHECK(g.members.voters == std::vector{node_id{2}, node_id{3}, node_id{4}});
+}
+
+TEST_CASE("voters: a leader that is one too many knows it",
+          "[unit][coordinator]") {
+  group g{4};
+  auto too_many = [&](std::uint64_t id) {
+    return is_one_too_many(g.map, g.members, node_id{id}, g.leaving, true);
+  };
+  g.host(1, 1, 0);
+  g.host(2, 3, 100);
+  CHECK_FALSE(too_many(1));
+  g.host(4, 4, 100);
+  g.settle(1);
+  CHECK(too_many(1));
+  CHECK_FALSE(too_many(2));
+  g.kill(2);
+  CHECK_FALSE(too_many(1));
 }
 
 TEST_CASE("voters: [AR-12] as nodes die one after another, those who live take "
