@@ -200,6 +200,13 @@ bool book::is_in_files_through(partition_key key, std::uint32_t file) const {
              || begins(one->next.state.pieces));
 }
 
+std::uint64_t book::largest() const {
+  std::uint64_t out = 0;
+  for (auto& [key, one] : entries_)
+    out = std::max(out, one.chain.state.bytes + one.chain.rows_bytes);
+  return out;
+}
+
 std::vector<partition_key> book::in_files_through(std::uint32_t file) const {
   std::vector<partition_key> out;
   for (auto& [key, one] : entries_)

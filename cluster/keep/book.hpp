@@ -71,6 +71,8 @@ public:
 
   /// Bytes that are of use, in all files.
   std::uint64_t used() const { return used_; }
+  /// Bytes of the partition that has the most.
+  std::uint64_t largest() const;
   /// Partitions that have something of use in files up to this one.
   std::vector<partition_key> in_files_through(std::uint32_t file) const;
   bool is_in_files_through(partition_key key, std::uint32_t file) const;

@@ -147,8 +147,10 @@ result<void> event_log::write(std::string_view rows) {
 }
 
 void event_log::see_to_files() {
-  while (used_.size() < log_.segments())
-    used_.push_back(book_.used()); // nobody else writes
+  if (used_.size() >= log_.segments())
+    return;
+  used_.resize(log_.segments(), book_.used()); // nobody else writes
+  largest_ = book_.largest();
 }
 
 // What is deleted does not come back as the next states do: nothing waits for

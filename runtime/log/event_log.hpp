@@ -129,6 +129,7 @@ private:
   std::optional<gathering> gathered_;           // the next of them
   std::optional<keep::state_in_pieces> copied_; // to the end of the log
   std::deque<std::uint64_t> used_; // bytes of use when each file began
+  std::uint64_t largest_ = 0;      // of a partition, when the newest began
   std::uint64_t news_in_ = 0;      // the last file that has more than copies
   std::uint64_t written_ = 0;
   std::uint64_t look_at_ = 0; // once so much is written

@@ -152,9 +152,10 @@ result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
     log_.give_room();
   if (!copied_ && !gathered_ && to_copy_.empty()) {
     std::unique_lock used{mutex_};
-    // Any copy may have all that is of use.
+    // Any copy may have all that is of use, and a restart may waste one.
     bool urgent =
-        needs_room || free < book_.used() + 2 * files_min * file_bytes_;
+        needs_room
+        || free < book_.used() + largest_ + 2 * files_min * file_bytes_;
     if ((written_ < look_at_ && !needs_room)
         || !(is_crowded(book_.used()) || (urgent && has_room_to_win())))
       return false;

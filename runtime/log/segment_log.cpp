@@ -306,6 +306,10 @@ result<void> segment_log::write_batch(record_buffer& records) {
           write_fully(*out_, path(out_seq_), parts, batch_.first ? 0 : at_);
       !ok) {
     found_no_room_ = ok.error().code == errc::no_space;
+    // Else the cleaning lacks that room, and the next try may take another
+    // file.
+    if (found_no_room_ && batch_.end > out_bytes_)
+      (void)out_->truncate(out_bytes_);
     return ok;
   }
   if (auto rc = out_->fdatasync(); rc != 0)

@@ -554,10 +554,16 @@ struct states_on_disk {
   static constexpr std::size_t file = 64u << 10;
 
   states_on_disk() {
+    REQUIRE(make_directory(fs, "/d"));
+    open();
+  }
+  void open() {
     auto settings = small_files();
     settings.segment_bytes = file;
-    REQUIRE(make_directory(fs, "/d"));
-    log = std::move(*event_log::open(fs, "/d/events", settings));
+    log.reset();
+    auto opened = event_log::open(fs, "/d/events", settings);
+    REQUIRE(opened);
+    log = std::move(*opened);
   }
   void limit(std::uint64_t bytes) { fs.set_capacity(capacity = bytes); }
   void save(partition_id p, std::size_t files) {
@@ -616,6 +622,52 @@ TEST_CASE("event_log: a disk of less than three times its use does not fill up",
     x.clean();
   }
   CHECK(x.log->bytes({region_id{1}, 0}) > 29 * x.file);
+}
+
+TEST_CASE("event_log: a restart in the middle of a copy leaves room for the "
+          "next one",
+          "[unit][events]") {
+  states_on_disk x;
+  x.limit((250 + 100 + 19) * x.file); // as the manual says
+  x.save(0, 100);                     // it rests
+  bool restarted = false;
+  for (int i = 0; i < 500; ++i) {
+    x.save(1, 1);
+    auto before = x.fs.used();
+    while (!restarted && *x.log->clean(false, x.capacity - x.fs.used()))
+      if (x.fs.used() > before + 80 * x.file) {
+        x.open();
+        restarted = true;
+      }
+    x.clean();
+  }
+  CHECK(restarted);
+  CHECK(x.log->bytes({region_id{1}, 0}) > 95 * x.file);
+}
+
+TEST_CASE("event_log: a batch that finds no room takes none",
+          "[unit][events]") {
+  states_on_disk x;
+  x.save(0, 2);
+  auto before = x.fs.used();
+  x.limit(before + 10 * x.file);
+  std::string state(20 * x.file, 's'), bytes;
+  keep::write({keep::row::kind::state,
+               {region_id{1}, 1},
+               epoch{1},
+               1,
+               {},
+               0,
+               0,
+               state.size(),
+               state},
+              bytes);
+  REQUIRE_FALSE(x.log->append(bytes));
+  CHECK(x.log->found_no_room());
+  CHECK(x.fs.used() <= before + 2 * x.file);
+  x.save(0, 2);
+  x.open();
+  CHECK(x.log->partitions().size() == 1);
 }
 
 TEST_CASE("event_log: a copy that would not fit is not begun, and cleaning for "
