@@ -139,7 +139,8 @@ private:
   boot_time look_at_keys_{0};              // the next time
   boot_time look_at_remnants_{0};
   boot_time offer_spare_copies_{0};
-  boot_time watch_at_{0}; // handlers, the next time
+  bool states_dropped_ = false; // of deleted regions
+  boot_time watch_at_{0};       // handlers, the next time
   struct told_handler {
     long_handler what;
     hanging_handler told; // without a region: of no partition here

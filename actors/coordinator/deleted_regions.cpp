@@ -2,6 +2,7 @@
 #include <troupe/actors/coordinator/coordinator_actor.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe {
 
@@ -19,18 +20,22 @@ void coordinator_actor::region_deleted(region_id id) {
       plane_.region(name, here.settings.partitions);
   ports_.region_deleted(id);
   offer_spare_copies_ = boot_time{0};
+  states_dropped_ = false;
 }
 
 // Not while the map is history: a region may have been made again since, and
-// have saved states. Rows of a former owner may come late, so it is repeated.
+// have saved states. Rows of a former owner may come late, so that is repeated.
+// Not so for states: without a free descriptor the raft log would wait for it.
 void coordinator_actor::drop_deleted() {
   auto& map = core_->map();
   if (!map.has_deleted())
     return;
-  std::vector<std::string> names;
-  for (auto& [id, region] : map.regions())
-    names.push_back(region.settings.name);
-  disk_.drop_states_except(std::move(names));
+  if (!std::exchange(states_dropped_, true)) {
+    std::vector<std::string> names;
+    for (auto& [id, region] : map.regions())
+      names.push_back(region.settings.name);
+    disk_.drop_states_except(std::move(names));
+  }
   auto rows = disk_.rows().partitions();
   std::erase_if(rows,
                 [&](partition_key key) { return !map.is_deleted(key.region); });

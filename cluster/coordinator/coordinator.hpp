@@ -167,6 +167,7 @@ private:
     command_origin from;
     proto::MapCommand command;
     std::optional<boot_time> since = {}; // a move that waits for a copy
+    region_id of = {};                   // as in CommandRequest
   };
   struct builder;
   enum class way_out;

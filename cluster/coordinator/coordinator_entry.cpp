@@ -143,6 +143,7 @@ bool coordinator::is_early(const builder& b, queued& what) {
 // Of two moves of one partition the first holds; a node that is about to leave
 // gets nothing any more.
 void coordinator::add_requests(builder& b) {
+  bool deletes = false; // the entry does, which the map does not show yet
   for (auto& one : std::exchange(queue_, {})) {
     // A quarantined partition may have a state: who has it? It begins without
     // only if somebody says so.
@@ -158,10 +159,17 @@ void coordinator::add_requests(builder& b) {
       lost = row.state_lost();
       return known;
     };
-    if (b.full() || !has_sources(one.command) || is_early(b, one)) {
+    if (b.full() || !has_sources(one.command) || is_early(b, one)
+        || (one.of && deletes)) {
       queue_.push_back(std::move(one));
       continue;
     }
+    if (one.of && b.map.is_deleted(one.of)) {
+      answer(one.from, errc::unknown_region, "the region was deleted",
+             "nothing to do");
+      continue;
+    }
+    deletes = deletes || one.command.has_delete_region();
     if (lost) {
       refuse_without_state(one.from, one.command.assign().rows(0), b.map);
       continue;

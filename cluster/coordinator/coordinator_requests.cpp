@@ -69,7 +69,9 @@ void coordinator::request(boot_time now, command_origin from,
       // The rest is looked at when it is applied.
       auto& said = what.map().announce_region().settings();
       auto* region = map.region(said.name());
-      if (region && region->settings.durable() != from_proto(said).durable())
+      entry.of = region_id{what.of_region()};
+      if (region && !entry.of
+          && region->settings.durable() != from_proto(said).durable())
         refused = settings_refusal(said, map);
     } else if (what.map().has_raise_level()) {
       auto& raise = *entry.command.mutable_raise_level();

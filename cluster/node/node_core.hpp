@@ -361,7 +361,8 @@ private:
     region_settings settings;
     bool hosts = false;
     bool refused = false;
-    region_id stray = {}; // not the program's: that this node does not host it
+    bool stray = false; // not the program's: that this node does not host it
+    region_id of = {};  // unless it hosts it: the region is not made again
   };
   std::map<std::string, announcement> announced_;
   boot_time announce_at_{0};

@@ -270,6 +270,8 @@ void node_core::announce_all(boot_time now) {
                    && std::binary_search(region->hosts.begin(),
                                          region->hosts.end(), config_.self);
       bool same = region && region->agrees(one.settings, map_.level());
+      if (same && !one.hosts)
+        one.of = region->id;
       if ((same && hosts == one.hosts) || one.refused)
         continue;
       needs = std::max(needs, one.settings.level());
@@ -281,6 +283,7 @@ void node_core::announce_all(boot_time now) {
       cmd.set_incarnation(config_.started.value);
       to_proto(one.settings, *cmd.mutable_settings());
       cmd.set_hosts(one.hosts);
+      what.set_of_region(one.of.value);
       say(std::move(what));
     }
     if (map_.level() < needs) {
@@ -295,7 +298,7 @@ void node_core::announce_all(boot_time now) {
 // What was said of a deleted region would make it again.
 void node_core::forget_deleted(boot_time now) {
   auto is_gone = [&](auto& kv) {
-    return kv.second.stray && map_.is_deleted(kv.second.stray);
+    return kv.second.of && map_.is_deleted(kv.second.of);
   };
   if (std::erase_if(announced_, is_gone) > 0)
     std::erase_if(commands_, [](auto& kv) { return kv.second.own; });
@@ -336,7 +339,7 @@ void node_core::actor_unknown(boot_time now, partition_key key, epoch at) {
   host_.failed(key, at, "this node does not host region '" + name + "'", true);
   auto said = announced_.find(name);
   if (region && (said == announced_.end() || said->second.hosts)) {
-    announced_[name] = {region->settings, false, false, key.region};
+    announced_[name] = {region->settings, false, false, true, key.region};
     announce_at_ = boot_time{0};
     announce_all(now);
   }

@@ -7,10 +7,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-errc delete_a(cluster& c, bool force) {
+errc delete_region(cluster& c, bool force, const std::string& name = "a") {
   proto::CommandRequest what;
   auto& cmd = *what.mutable_map()->mutable_delete_region();
-  cmd.set_region("a");
+  cmd.set_region(name);
   cmd.set_force(force);
   std::optional<errc> out;
   c.w.leader()->request(what, [&](const proto::CommandReply& reply) {
@@ -43,15 +43,15 @@ TEST_CASE("deletion: the owner hears of it last, when the region is made again "
   cluster c{options};
   c.send_all(2);
   c.calm();
-  CHECK(delete_a(c, true) == errc::conflict);
+  CHECK(delete_region(c, true) == errc::conflict);
   c.w.isolate(node_id{1});
   c.reach([&] {
     return c.w.leader() != nullptr && c.w.leader()->id() != node_id{1}
            && c.row(5).parked;
   });
   c.w.run_for(1s);
-  CHECK(delete_a(c, false) == errc::conflict);
-  REQUIRE(delete_a(c, true) == errc::none);
+  CHECK(delete_region(c, false) == errc::conflict);
+  REQUIRE(delete_region(c, true) == errc::none);
   c.w.run_for(2s);
   c.w.stop_faults();
   c.calm();
@@ -71,6 +71,34 @@ TEST_CASE("deletion: not while an earlier release may be a member",
   options.level = map_level_deletions - 1;
   options.labelled = 0;
   cluster c{options};
-  CHECK(delete_a(c, true) == errc::conflict);
+  CHECK(delete_region(c, true) == errc::conflict);
   CHECK(c.region().id == region_id{1});
+}
+
+TEST_CASE("deletion: who runs and does not host the region does not make it "
+          "again",
+          "[sim][regions]") {
+  auto options = on_one_node(GENERATE(range(1, 5)));
+  options.labelled = 0;
+  cluster c{options};
+  auto b = options.region;
+  b.name = "b";
+  auto& other = c.node(node_id{c.w.leader()->id().value % 5 + 1});
+  bool sends = GENERATE(true, false); // else its program has lost the region
+  other.core().announce(other.now(), b, !sends);
+  c.w.run_for(1s);
+  REQUIRE(c.map().region("b") != nullptr);
+  if (!sends) // what it says is on its way while the region is deleted
+    other.core().actor_unknown(other.now(), {region_id{2}, 0}, epoch{1});
+  REQUIRE(delete_region(c, !sends, "b") == errc::none);
+  c.w.run_for(2s);
+  CHECK(c.map().region("b") == nullptr);
+
+  b.partitions += 1;
+  c.w.leader()->core().announce(c.w.leader()->now(), b, true);
+  c.w.run_for(2s);
+  c.hold_promises();
+  CHECK(other.alive());
+  REQUIRE(c.map().region("b") != nullptr);
+  CHECK(c.map().region("b")->settings.partitions == b.partitions);
 }
