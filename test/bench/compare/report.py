@@ -34,7 +34,7 @@ REQUIRED = [
 
 LABELS = {"rate": "messages/s", "mb": "MB/s", "cpu_us": "CPU us/message",
           "p50_us": "p50 us", "p99_us": "p99 us", "p999_us": "p99.9 us",
-          "kib": "KiB", "moves": "moves/s"}
+          "kib": "KiB", "moves": "moves/s", "stolen": "stolen %"}
 
 
 def derived(run):

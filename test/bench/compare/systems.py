@@ -19,6 +19,14 @@ from process import Failure, Process, free_ports, say, wait_for  # noqa: E402
 from rows import BASIC, LARGE, NODES, PARTITIONS, ROWS
 
 
+def stolen_seconds():
+    """For how long the host of a virtual machine has run others in place of
+    it, for each of its processors."""
+    with open("/proc/stat") as stat:
+        ticks = int(stat.readline().split()[8])
+    return ticks / os.sysconf("SC_CLK_TCK") / os.cpu_count()
+
+
 class Stage:
     """The processes of one measurement, and what they write."""
 
@@ -62,12 +70,14 @@ class Stage:
     def figures(self, client, during=lambda: None):
         line = client.line(60)
         before = self.cpu()
+        stolen = stolen_seconds()
         if line == "begin":
             during()
             line = client.line(self.seconds + 30)
         if not line.startswith("end "):
             raise Failure(f"{client.command[0]}: said {line}")
         used = self.cpu() - before
+        stolen = stolen_seconds() - stolen
         self.all.remove(client)
         client.end()
         out = json.loads(line[4:])
@@ -75,6 +85,7 @@ class Stage:
             raise Failure(f"{client.command[0]}: nothing arrived")
         if "messages" in out:
             out["cpu"] = used
+            out["stolen"] = 100 * stolen / out["seconds"]
         return out
 
 
