@@ -315,6 +315,8 @@ private:
   region_id next_region_;             // to be looked at first
   boot_time next_overdue_{0};         // look at what is under way
   boot_time next_learners_{0};        // look for too few keepers
+  log_index keepers_fine_in_;         // the map in which it found none
+  boot_time keepers_fine_until_{0};   // that holds, with many partitions
   boot_time next_zones_{0};           // when keepers are spread over them
   by_partition<std::uint8_t> spread_; // so often, since it was cleared
   boot_time spread_cleared_{0};

@@ -124,6 +124,9 @@ void coordinator::add_learners(builder& b) {
     return;
   next_learners_ = b.now + pause;
   heirs_.forget_old(b.now);
+  if (b.map.version() == keepers_fine_in_ && heirs_.empty()
+      && b.now < keepers_fine_until_)
+    return;
   bool looks_at_zones = b.now >= next_zones_;
   if (looks_at_zones)
     next_zones_ = b.now + 10 * pause;
@@ -142,9 +145,11 @@ void coordinator::add_learners(builder& b) {
   std::map<node_id, std::size_t> copies; // counted when somebody needs one
   bool counted = false;
   proto::Keep out;
+  std::size_t seen = 0;
   for (auto& [id, region] : b.map.regions()) {
     if (!region.settings.durable())
       continue;
+    seen += region.partitions.size();
     keeper_places places{b.map.nodes(), region};
     auto least = b.map.keepers_min(region);
     bool spreads = looks_at_zones && places.has_zones();
@@ -224,6 +229,9 @@ void coordinator::add_learners(builder& b) {
       to_proto(next, *row.mutable_keepers());
     }
   }
+  // Without a change of the map, only the passing of time brings more to do.
+  keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
+  keepers_fine_until_ = b.now + 20 * pause_after(seen);
   if (!out.rows().empty())
     *b.add().mutable_keep() = std::move(out);
 }

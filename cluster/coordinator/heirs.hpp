@@ -18,7 +18,7 @@ namespace troupe {
 /// Threads: none of its own.
 class heirs {
 public:
-  /// Moves wait for so long while their node gets no further piece of a state,
+  /// Moves wait for so long while their node gets no further piece of a copy,
   /// becomes a keeper of nothing, and has no further standby ready.
   explicit heirs(boot_time patience) : patience_(patience) {}
 
@@ -64,6 +64,7 @@ public:
   }
   /// One more of its standbys is ready.
   void has_loaded(boot_time now, node_id node) { loaded_[node] = now; }
+  bool empty() const { return all_.empty(); }
   /// Whether any move of the region is about to begin.
   bool any(region_id of) const {
     auto one = all_.lower_bound({of, 0});

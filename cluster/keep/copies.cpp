@@ -123,7 +123,8 @@ void copies::ask(partition_key key, const part& of, copy& whom) {
 
 // What waits until now is not part of it.
 std::uint64_t copies::begin_shipment(stream& to) {
-  std::erase_if(to.waiting, [](auto& one) { return one.rows.empty(); });
+  if (!to.waiting.empty() && to.waiting.back().rows.empty()) // no other can be
+    to.waiting.pop_back();
   to.waiting.emplace_back();
   return to.next + to.waiting.size() - 1;
 }

@@ -64,7 +64,8 @@ struct disk_counts {
 class copies {
 public:
   /// `spared_max`: so many bytes wait for a slow or silent node that no answer
-  /// waits for. Then it gets nothing until it has most of them.
+  /// waits for. Then it gets nothing until it has most of them. Nor are more
+  /// parked for a partition while any such node gets what it lacks.
   explicit copies(std::size_t spared_max = ~std::size_t{0})
       : spared_max_(spared_max) {}
 
@@ -232,6 +233,7 @@ private:
   disk_paces paces_;
   // Those of which there may be something to say. Others cost no time.
   std::vector<partition_key> watched_;
+  boot_time all_watched_at_{0}; // next, while a disk is slow
   std::size_t spared_max_;
   std::vector<std::pair<partition_key, std::uint64_t>> kept_;
 };

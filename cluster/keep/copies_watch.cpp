@@ -80,6 +80,8 @@ void copies::spare(boot_time now, partition_key key, part& of) {
         copy.parked.reset();
       else
         leave(now, copy, copy::stage::behind);
+    } else if (copy.parked && copy.parked->size() > spared_max_) {
+      copy.parked.reset(); // a long copy of a busy partition
     }
   }
 }
@@ -106,9 +108,11 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     return one.now == copy::stage::level ? is_silent(one.node, before)
                                          : one.away < before || gone(one.node);
   };
-  if (paces_.look(now))
+  if (paces_.look(now) && now >= all_watched_at_) {
+    all_watched_at_ = now + again;
     for (auto& [key, part] : parts_)
       watch(key, part);
+  }
   std::vector<finding> out;
   std::map<node_id, std::size_t> parked;
   std::set<node_id> awaited;

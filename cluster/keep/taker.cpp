@@ -140,7 +140,12 @@ taker::take(node_id from, std::string_view rows, std::string& to) {
     auto& part = find(what.key);
     auto next = take_one(from, what, part);
     taken_ += next == verdict::write;
-    lacked_ += next == verdict::write && what.what == row::kind::anew;
+    if (next == verdict::misfit)
+      part.lacks_upto = what.number;
+    lacked_ += next == verdict::write
+               && (what.what == row::kind::anew
+                   || (what.what == row::kind::events
+                       && what.number <= part.lacks_upto));
     if (next == verdict::write)
       to += bytes;
     else if (next != verdict::skip && said.insert(what.key).second)

@@ -61,7 +61,7 @@ public:
                                           std::string& to);
   /// How many those were until now.
   std::size_t taken() const { return taken_; }
-  /// Of them, pieces of states that it lacked.
+  /// Of them, events and pieces of states that it lacked.
   std::size_t lacked() const { return lacked_; }
 
 private:
@@ -73,6 +73,7 @@ private:
     outline has;
     row_name comes; // a state, of which so many bytes have
     std::uint64_t came = 0;
+    std::uint64_t lacks_upto = 0; // the last row that did not fit
   };
 
   struct start {

@@ -553,3 +553,41 @@ TEST_CASE(
     CHECK(all.unkept_bytes() == 0);
   }
 }
+
+TEST_CASE("copies: a learner's long copy does not make its owner crowded",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  constexpr std::size_t spared_max = 1000;
+  node_id learner{2};
+  copies all{spared_max};
+  all.connected(learner);
+  all.assign(0s, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  record(all, 9);
+  all.written(key, {epoch{5}, 9});
+  all.kept(1s, learner, all.take_shipments(1s).at(0).number, {{key, {}}});
+  auto read = all.take_gaps().at(0);
+  for (std::uint64_t number = 10; number <= 1000; ++number) {
+    record(all, number);
+    all.look(1s, 500ms, [](node_id) { return false; });
+    REQUIRE(all.unkept_bytes() <= spared_max);
+  }
+  all.fill(read, std::vector<std::string>{"rows"});
+  std::string question;
+  write({row::kind::ask, key, epoch{5}, 1000}, question);
+  CHECK(all.take_shipments(1s).at(0).rows == "rows" + question);
+}
+
+TEST_CASE("taker: events that it lacked are progress of a copy, new ones not",
+          "[unit][keep]") {
+  taker disk{[](partition_key) { return outline{}; }};
+  auto take = [&](row::kind what, std::uint64_t number) {
+    std::string rows, written;
+    write({what, key, epoch{5}, number, epoch{number > 1 ? 5u : 0u}}, rows);
+    return disk.take(node_id{1}, rows, written)->empty();
+  };
+  CHECK_FALSE(take(row::kind::ask, 3));
+  for (std::uint64_t number = 1; number <= 5; ++number)
+    CHECK(take(row::kind::events, number));
+  CHECK(disk.taken() == 5);
+  CHECK(disk.lacked() == 3);
+}
