@@ -128,8 +128,10 @@ result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
 
 result<void> event_log::append(std::string_view rows) {
   auto written = write(rows);
-  if (written)
+  if (written) {
     news_in_ = log_.newest().segment;
+    news_cost_ = learnt_cost_;
+  }
   return written;
 }
 
@@ -164,7 +166,9 @@ void event_log::forget_use(std::uint64_t bytes) {
 result<void> event_log::learn(std::string_view rows,
                               const segment_log::location& where) {
   std::uint64_t deleted = 0;
+  learnt_cost_ = 0;
   auto add = [&](const keep::row& row, std::string_view) {
+    learnt_cost_ += row.body.size() + near_bytes;
     auto before = book_.used();
     auto at = row.body.empty()
                   ? std::size_t{0}

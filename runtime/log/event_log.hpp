@@ -47,6 +47,8 @@ public:
   /// that file. False: there is nothing to do now. If it `needs_room`, or the
   /// disk has fewer bytes `free` than are of use, it waits for nobody, and a
   /// fifth that is of no use is enough. It begins no copy that would not fit.
+  /// A step is short, unless the cleaning is behind: then it outweighs the last
+  /// `append`.
   result<bool> clean(bool needs_room = false,
                      std::uint64_t free = ~std::uint64_t{0});
 
@@ -114,7 +116,8 @@ private:
   result<void> copy_open_rows(partition_key key, const keep::chain& what,
                               std::string& to) const;
   bool still_holds(const gathering& what) const;
-  result<void> copy_some(std::string& to);
+  std::uint64_t step_cost(bool urgent);
+  result<void> copy_some(std::string& to, std::uint64_t budget);
   result<void> begin_next(std::string& to, std::uint64_t& budget);
   result<void> gather_on(std::uint64_t& budget);
   std::vector<partition_key> in_oldest_file() const;
@@ -132,7 +135,9 @@ private:
   std::uint64_t largest_ = 0;      // of a partition, when the newest began
   std::uint64_t news_in_ = 0;      // the last file that has more than copies
   std::uint64_t written_ = 0;
-  std::uint64_t look_at_ = 0; // once so much is written
+  std::uint64_t learnt_cost_ = 0; // of the last write, as in `cost_of`
+  std::uint64_t news_cost_ = 0;   // of the last append, until a step follows
+  std::uint64_t look_at_ = 0;     // once so much is written
   mutable std::mutex mutex_;
   keep::book book_; // guarded by it
 };

@@ -91,11 +91,19 @@ bool event_log::still_holds(const gathering& what) const {
          && now->names.epoch_of(what.upto) == what.of.names.epoch_of(what.upto);
 }
 
+// New events wait meanwhile. But with less than they bring, the log would grow.
+std::uint64_t event_log::step_cost(bool urgent) {
+  auto news = std::exchange(news_cost_, 0);
+  bool is_behind = urgent || is_crowded(std::ranges::max(used_) / 6 * 7);
+  return std::max<std::uint64_t>(cleaned_at_once, is_behind ? 2 * news : 0);
+}
+
 // A partition's state and kept events become one new state at the end of the
 // log, so that rows stay in order. That needs no actor.
-result<void> event_log::copy_some(std::string& to) {
-  std::uint64_t budget = cleaned_at_once; // new events wait meanwhile
-  while (to.size() < cleaned_at_once) {
+result<void> event_log::copy_some(std::string& to, std::uint64_t budget) {
+  auto most = std::min<std::uint64_t>(
+      budget, std::max<std::uint64_t>(cleaned_at_once, file_bytes_ / 2));
+  while (to.size() < most) {
     if (copied_) {
       keep::write(copied_->take(), to);
       if (copied_->done())
@@ -150,12 +158,11 @@ void event_log::give_up_state(partition_key key) {
 result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
   if (needs_room)
     log_.give_room();
+  // Any copy may have all that is of use, and a restart may waste one.
+  bool urgent = needs_room
+                || free < book_.used() + largest_ + 2 * files_min * file_bytes_;
   if (!copied_ && !gathered_ && to_copy_.empty()) {
     std::unique_lock used{mutex_};
-    // Any copy may have all that is of use, and a restart may waste one.
-    bool urgent =
-        needs_room
-        || free < book_.used() + largest_ + 2 * files_min * file_bytes_;
     if ((written_ < look_at_ && !needs_room)
         || !(is_crowded(book_.used()) || (urgent && has_room_to_win())))
       return false;
@@ -181,7 +188,7 @@ result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
     to_copy_.assign(keys.begin(), keys.end());
   }
   std::string rows;
-  if (auto read = copy_some(rows); !read)
+  if (auto read = copy_some(rows, step_cost(urgent)); !read)
     return read.error();
   if (rows.empty())
     return true;

@@ -612,6 +612,45 @@ TEST_CASE("event_log: what is deleted gives its room back at once",
   CHECK(x.log->partitions().size() == 1);
 }
 
+TEST_CASE("event_log: cleaning keeps up with large batches", "[unit][events]") {
+  using keep::row;
+  constexpr partition_id lasting = 20; // partitions that never save
+  constexpr std::uint64_t each = 50;   // rows in a batch
+  states_on_disk x;
+  std::string large(x.file / 4, 's');
+  std::uint64_t used = 0;
+  for (std::uint64_t batch = 0; batch < 200; ++batch) {
+    std::string rows;
+    for (partition_id p = 0; p < lasting; ++p)
+      for (auto n = batch * each + 1; n <= (batch + 1) * each; ++n)
+        keep::write({row::kind::events,
+                     {region_id{1}, p},
+                     epoch{1},
+                     n,
+                     epoch{n > 1},
+                     n - 1,
+                     0,
+                     0,
+                     "event"},
+                    rows);
+    keep::write({row::kind::state,
+                 {region_id{2}, 0},
+                 epoch{1},
+                 batch + 1,
+                 {},
+                 0,
+                 0,
+                 large.size(),
+                 large},
+                rows);
+    REQUIRE(x.log->append(rows));
+    REQUIRE(x.log->clean()); // the next batch is there at once
+  }
+  for (auto key : x.log->partitions())
+    used += x.log->bytes(key);
+  CHECK(x.log->files() * x.file < 4 * used + 4 * x.file);
+}
+
 TEST_CASE("event_log: a disk of less than three times its use does not fill up",
           "[unit][events]") {
   states_on_disk x;
