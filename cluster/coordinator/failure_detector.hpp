@@ -22,7 +22,8 @@ namespace troupe {
 /// known, with its margin, and the longer one counts.
 ///
 /// However long ago that is, those who live get the time of a few heartbeats to
-/// find the new leader: an election that took long is no reason to move.
+/// find the new leader: an election that took long is no reason to move. Nor is
+/// a leader's own pause.
 ///
 /// A node that said itself that it begins nothing any more needs no waiting.
 /// One whose machine still acknowledges what it is sent has not ended, nor lost
@@ -50,6 +51,13 @@ public:
     heard_.clear();
     slow_.clear();
     released_.clear();
+  }
+
+  /// This node is so late with what was due. If it stood still, others may have
+  /// too, and what they said since is not read yet.
+  void is_late(boot_time now, boot_time by) {
+    if (by > suspicion_)
+      led_since_ = now;
   }
 
   void heard(node_id node, boot_time now) {

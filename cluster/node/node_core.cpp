@@ -60,6 +60,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   set_wall(now, time_ms);
   count_ticks(now);
   counted_ += std::max(boot_time{0}, now - next_tick_);
+  coordinator_.is_late(now, now - next_tick_);
   next_tick_ = now + config_.settings.tick;
   for (auto to : snapshot_sender_.late(now))
     if (auto chunk = snapshot_sender_.chunk(to, leadership_.term, now))
@@ -334,6 +335,7 @@ void node_core::propose(boot_time now) {
   if (proposed_ || leadership_.role != raft::role::leader
       || !leadership_.caught_up)
     return;
+  coordinator_.is_late(now, now - next_tick_); // a frame may come before a tick
   auto next = coordinator_.next(now, wall_us(now), map_, members());
   if (!next)
     return;

@@ -206,6 +206,25 @@ TEST_CASE("a node that stands still for some seconds loses nothing that its "
   CHECK(sleeper.child.output().find("no majority") == std::string::npos);
 }
 
+TEST_CASE("nodes that all stand still at once lose nothing", "[chaos][crash]") {
+  cluster c;
+  c.start();
+  c.wait_balanced();
+  auto* leader = c.leader();
+  REQUIRE(leader);
+  auto before = c[0].partitions();
+  for (auto* one : c.running())
+    one->child.signal(SIGSTOP);
+  std::this_thread::sleep_for(seconds{2}); // longer than a lease
+  leader->child.signal(SIGCONT);
+  std::this_thread::sleep_for(milliseconds{20}); // it is the first to wake
+  for (auto* one : c.running())
+    one->child.signal(SIGCONT);
+  c.wait_settled();
+  CHECK(c[0].partitions() == before);
+  CHECK(leader->child.output().find("is lost") == std::string::npos);
+}
+
 TEST_CASE("a process ends when another has its name: one that was cut off, and "
           "one that is started again",
           "[chaos][crash]") {
