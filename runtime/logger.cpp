@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 
+#include <fcntl.h>
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
@@ -124,6 +125,13 @@ std::uint64_t dropped_lines() {
 void keep_messages_harmless() {
   static std::once_flag once;
   std::call_once(once, [] {
+    // Else the next file that is opened gets the log. Writes fail as before.
+    if (::fcntl(STDERR_FILENO, F_GETFD) < 0)
+      if (int null = ::open("/dev/null", O_RDONLY);
+          null >= 0 && null != STDERR_FILENO) {
+        ::dup2(null, STDERR_FILENO);
+        ::close(null);
+      }
     // Not SIG_IGN, which programs that the process starts would inherit.
     struct sigaction now {};
     if (::sigaction(SIGPIPE, nullptr, &now) == 0 && !(now.sa_flags & SA_SIGINFO)

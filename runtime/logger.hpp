@@ -37,7 +37,8 @@ std::uint64_t dropped_lines();
 /// What else a library or the system would do to a process for the sake of a
 /// message: a write without a reader raises SIGPIPE, which is caught if it
 /// would end the process, and protobuf's messages go into the log. Neither if
-/// the program has seen to it itself.
+/// the program has seen to it itself. No file takes the place of a standard
+/// error that is closed.
 void keep_messages_harmless();
 
 } // namespace troupe

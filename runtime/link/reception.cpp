@@ -57,7 +57,11 @@ std::optional<refusal> reception::open(const std::string& address) {
   if (!e)
     acceptor_.listen(acceptor::max_listen_connections, e);
   if (e) {
-    auto text = e.message() + "; choose another port or stop who holds it";
+    auto text = e.message()
+                + (e == boost::system::errc::address_not_available
+                       ? "; listen on an address that this machine has, or on "
+                         "0.0.0.0 and advertise one"
+                       : "; choose another port or stop who holds it");
     acceptor_.close(e);
     return no(text);
   }

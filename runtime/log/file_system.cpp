@@ -33,9 +33,11 @@ refusal failed_call(std::string_view call, const std::string& path, int error) {
   if (error == -ENOENT)
     return {errc::not_found, what};
   if (error == -EMFILE || error == -ENFILE)
-    return {errc::io, what
-                          + "; raise the limit (ulimit -n) or look for who "
-                            "holds them, then start again"};
+    return {errc::io,
+            what
+                + "; raise the limit (ulimit -n) or look for who "
+                  "holds them, then start again",
+            true};
   return {errc::io, what
                         + "; check the disk and the permissions, then start "
                           "again"};
@@ -139,9 +141,11 @@ result<void> make_directory(file_system& fs, const std::string& path) {
   if (made != 0 && made != -EEXIST)
     return failed_call("mkdir", path, made);
   // An earlier start may have made it and died. Whose parent we may not read,
-  // that was made by an operator.
+  // or which nobody can write to, that was made by an operator.
   auto parent = parent_directory(path);
-  if (auto rc = fs.sync_directory(parent); rc != 0 && rc != -EACCES)
+  auto rc = fs.sync_directory(parent);
+  bool is_fixed = made != 0 && (rc == -EINVAL || rc == -EROFS);
+  if (rc != 0 && rc != -EACCES && !is_fixed)
     return failed_call("sync", parent, rc);
   return {};
 }

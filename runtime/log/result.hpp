@@ -35,6 +35,7 @@ const char* to_string(errc code);
 struct refusal {
   errc code{};
   std::string what;
+  bool for_descriptors = false; // the process had none left: the disk is well
 };
 
 /// How such a sentence ends when files are beyond repair.

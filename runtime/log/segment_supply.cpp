@@ -182,7 +182,7 @@ void segment_supply::fill(std::unique_lock<std::mutex>& lock) {
     (*made)->drop_cache(); // it is to be written past it
   lock.lock();
   starved_ = !made && made.error().code == errc::no_space;
-  if (!made && !starved_)
+  if (!made && !starved_ && !made.error().for_descriptors)
     failure_ = made.error();
   ready_ = made ? std::move(*made) : nullptr;
   ready_seq_ = made ? seq : 0;

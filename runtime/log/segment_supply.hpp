@@ -22,8 +22,9 @@ make_zero_file(file_system& fs, const std::string& path, std::uint64_t bytes);
 /// Makes the log's next segment before it is needed: filling 16 MiB takes far
 /// longer than a commit may.
 ///
-/// Errors:  a segment that found no room is tried once more when it is taken.
-///          Any other error is kept, and answered by each `take`.
+/// Errors:  a segment that found no room, or no descriptor, is tried once more
+///          when it is taken. Any other error is kept, and answered by each
+///          `take`.
 /// Threads: one calls; with `background` a thread of its own fills.
 class segment_supply {
 public:

@@ -160,6 +160,8 @@ sim_fs::~sim_fs() = default;
 // -- calls -------------------------------------------------------------------
 
 open_result sim_fs::open(const std::string& path, open_mode mode) {
+  if (!has_descriptors)
+    return {-EMFILE, nullptr};
   if (dead_)
     return {-EIO, nullptr};
   if (chance(faults.interrupted_per_mille))

@@ -54,6 +54,7 @@ public:
   int sync_directory(const std::string& path) override;
 
   sim_faults faults;
+  bool has_descriptors = true; // else nothing can be opened
 
   /// Calls so far that change something.
   std::uint64_t calls() const { return calls_; }

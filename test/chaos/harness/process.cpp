@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -33,7 +34,15 @@ process::process(const std::vector<std::string>& command, std::string output)
     args.push_back(const_cast<char*>(arg.c_str()));
   args.push_back(nullptr);
   auto parent = ::getpid();
+  // Catch's handlers would take a signal that is meant for the program.
+  sigset_t all, before;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before);
   pid_ = ::fork();
+  if (pid_ == 0)
+    for (int number : {SIGINT, SIGTERM, SIGABRT})
+      std::signal(number, SIG_DFL);
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (pid_ < 0)
     throw std::runtime_error{"cannot fork"};
   if (pid_ > 0)

@@ -3,8 +3,10 @@
 #include <test/chaos/harness/cluster.hpp>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <thread>
 
 #include <test/chaos/cluster/words.hpp>
 
@@ -54,6 +56,38 @@ TEST_CASE("cluster: a node alone says on standard error that it is up and "
   CHECK(content(out).empty());
   auto said = content(err);
   CHECK(std::count(said.begin(), said.end(), '\n') == 2);
+}
+
+TEST_CASE("cluster: a node without standard error logs into none of its files",
+          "[chaos][cluster]") {
+  scratch_directory scratch;
+  auto data = scratch.path() + "/data";
+  process node{
+      {"/bin/sh", "-c",
+       "exec '" + counter_program() + "' node --data '" + data + "' 2>&-"},
+      scratch.path() + "/out"};
+  REQUIRE(eventually(
+      seconds{20}, [&] { return std::filesystem::exists(data + "/events"); }));
+  CHECK(std::filesystem::read_symlink("/proc/" + std::to_string(node.id())
+                                      + "/fd/2")
+        == "/dev/null");
+}
+
+TEST_CASE("cluster: a node ends that is told so at any moment of its start",
+          "[chaos][cluster]") {
+  cluster c;
+  c.start();
+  auto& node = c[2];
+  node.child.kill();
+  for (int ms = 0; ms < 200; ms += 1 + ms / 2) {
+    node.start();
+    std::this_thread::sleep_for(milliseconds{ms});
+    node.child.signal(SIGTERM);
+    INFO(ms << " ms\n" << node.child.output());
+    REQUIRE(node.child.wait(seconds{60}));
+  }
+  node.start();
+  c.wait_settled(seconds{60});
 }
 
 TEST_CASE("cluster: all nodes told to stop at once end soon, without a warning",

@@ -7,6 +7,8 @@
 #include <troupe/runtime/log/crc32c.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 #include <troupe/runtime/log/partition_state_files.hpp>
+#include <troupe/runtime/log/segment.hpp>
+#include <troupe/runtime/log/segment_supply.hpp>
 
 using namespace troupe;
 using namespace troupe::disk;
@@ -122,6 +124,23 @@ TEST_CASE("directory_lock: a parent that is missing is named", "[unit][log]") {
   auto lock = directory_lock::acquire(fs, "/no/data");
   REQUIRE(!lock);
   CHECK(lock.error().what.find("/no/data") != std::string::npos);
+}
+
+TEST_CASE("make_directory: one that is there needs no parent that syncs",
+          "[unit][log]") {
+  CHECK(make_directory(posix_file_system(), "/proc/self"));
+}
+
+TEST_CASE("segment_supply: a want of descriptors that is over does no harm",
+          "[unit][log]") {
+  sim_fs fs{1};
+  REQUIRE(make_directory(fs, "/d"));
+  segment_supply supply{fs, "/d", 8192, false};
+  fs.has_descriptors = false;
+  supply.request(1);
+  CHECK_FALSE(fs.find("/d/" + segment_name(1)));
+  fs.has_descriptors = true;
+  CHECK(supply.take(1));
 }
 
 TEST_CASE("random_uuid: is another one each time", "[unit][log]") {
