@@ -2,40 +2,9 @@
 
 #include <algorithm>
 
-#include <google/protobuf/descriptor.h>
-#include <google/protobuf/message.h>
-#include <google/protobuf/unknown_field_set.h>
+#include <troupe/cluster/map/unknown_field.hpp>
 
 namespace troupe {
-
-namespace {
-
-// Rows of partitions are many, and hold no messages: a look at each is cheap.
-std::string unknown_field(const google::protobuf::Message& x) {
-  auto& type = *x.GetDescriptor();
-  auto& fields = *x.GetReflection();
-  if (!fields.GetUnknownFields(x).empty())
-    return "a field of " + type.full_name();
-  for (int i = 0; i < type.field_count(); ++i) {
-    auto* field = type.field(i);
-    if (field->message_type() == nullptr || field->is_map())
-      continue;
-    if (!field->is_repeated()) {
-      if (fields.HasField(x, field))
-        if (auto found = unknown_field(fields.GetMessage(x, field));
-            !found.empty())
-          return found;
-      continue;
-    }
-    for (int n = 0; n < fields.FieldSize(x, field); ++n)
-      if (auto found = unknown_field(fields.GetRepeatedMessage(x, field, n));
-          !found.empty())
-        return found;
-  }
-  return {};
-}
-
-} // namespace
 
 std::chrono::milliseconds time_of(std::uint64_t ms) {
   constexpr std::uint64_t year = 365ull * 24 * 3600 * 1000;

@@ -141,6 +141,7 @@ private:
   void on(write_log& x);
   void on(send_frame& x);
   void on(apply_commands& x);
+  void apply_one(log_index at, std::string_view command, completion* done);
   void applied(log_index upto);
   void on(take_snapshot& x);
   void on(restore_snapshot&);
@@ -191,6 +192,7 @@ private:
   std::vector<std::weak_ptr<watcher>> watchers_;
   std::vector<member_id> peers_;          // as the links were told
   std::unique_ptr<machine_port> machine_; // on its own thread, if it has one
+  bool too_old_ = false; // for a command, and none counts behind that
   std::unique_ptr<work_queue> machine_thread_;
   bool commit_held_ = false;
   bool at_work_ = false; // from `begin` until `finish`

@@ -58,14 +58,32 @@ void engine::on(apply_commands& x) {
     for (std::size_t i = 0; i < x.items.size(); ++i) {
       auto what = decode_entry(*x.items[i].entry);
       for (std::size_t k = 0; k < what->commands.size(); ++k)
-        machine_->apply(x.items[i].at, what->commands[k],
-                        told[i].empty() ? nullptr : told[i][k].get());
+        apply_one(x.items[i].at, what->commands[k],
+                  told[i].empty() ? nullptr : told[i][k].get());
     }
+    if (too_old_)
+      return;
     if (machine_thread_)
       post([this, upto = x.upto](group_core&, boot_time) { applied(upto); });
     else
       applied(x.upto);
   });
+}
+
+void engine::apply_one(log_index at, std::string_view command,
+                       completion* done) {
+  try {
+    if (!too_old_)
+      return machine_->apply(at, command, done);
+  } catch (const not_understood& why) {
+    too_old_ = true;
+    end_by_itself({group_code::invalid,
+                   "this program does not understand the command at index "
+                       + std::to_string(at.value) + ": " + why.what()
+                       + "; start the member with a later release"});
+  }
+  if (done)
+    done->fail({group_code::outcome_unknown, {}});
 }
 
 void engine::applied(log_index upto) {
@@ -76,6 +94,8 @@ void engine::applied(log_index upto) {
 
 void engine::on(take_snapshot& x) {
   with_machine([this, x = std::move(x)]() mutable {
+    if (too_old_)
+      return;
     auto meta = x.meta;
     writer_->save(std::move(x), machine_->freeze(), options_.snapshots,
                   options_.settings.log_tail, [this, meta](bool ok) {

@@ -30,12 +30,12 @@ using applied_result = std::variant<Result, rejected>;
 /// `command` is a protobuf message. `apply` must depend on nothing but the
 /// state, the command and its index: no clock, no chance, no address. What it
 /// throws counts as `rejected`, alike on all members, so it must throw before
-/// it changes anything; a want of memory ends the process instead. `freeze`
-/// gives a copy that no longer changes, in next to no time (see cow_map); its
-/// `save` runs on another thread, for as long as it takes. If it answers false
-/// or one of them throws, there is no snapshot, and the next one is due by the
-/// policy. `restore` is given what `save` wrote, and makes a new machine the
-/// same.
+/// it changes anything; a want of memory ends the process instead, and
+/// `not_understood` the member. `freeze` gives a copy that no longer changes,
+/// in next to no time (see cow_map); its `save` runs on another thread, for as
+/// long as it takes. If it answers false or one of them throws, there is no
+/// snapshot, and the next one is due by the policy. `restore` is given what
+/// `save` wrote, and makes a new machine the same.
 ///
 /// Threads: all but `save` and `restore` run on the group's thread, one at a
 ///          time, and should take less than a heartbeat: a leader that is in
@@ -129,6 +129,8 @@ private:
       return machine_->apply(at, command_);
     } catch (const std::bad_alloc&) {
       throw; // of this process alone: it must not go on with another state
+    } catch (const not_understood&) {
+      throw;
     } catch (const std::exception& e) {
       return rejected{e.what()};
     } catch (...) {

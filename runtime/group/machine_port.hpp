@@ -1,12 +1,20 @@
 #pragma once
 
 #include <memory>
+#include <stdexcept>
 #include <string_view>
 
 #include <troupe/cluster/group/refusal.hpp>
 #include <troupe/runtime/group/byte_stream.hpp>
 
 namespace troupe::raft {
+
+/// What `apply` throws, before it changes anything, for a command of a later
+/// release of the program. The member ends then: it must not go on with another
+/// state than those that know the command.
+struct not_understood : std::runtime_error {
+  using runtime_error::runtime_error;
+};
 
 /// Who waits for the end of something.
 class completion {

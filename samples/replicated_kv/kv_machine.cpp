@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/map/unknown_field.hpp>
+
 using namespace troupe::raft;
 
 applied_result<kv::Result> kv_machine::apply(log_index at,
                                              const command& what) {
+  if (auto unknown = troupe::unknown_field(what); !unknown.empty())
+    throw not_understood{unknown};
   bool put = what.has_put();
   if (!put && !what.has_remove())
     return rejected{"the command is neither a put nor a delete"};

@@ -593,3 +593,37 @@ TEST_CASE("group: who cannot make a machine for a snapshot ends, and says why",
   CHECK_THAT(why ? why->text() : ended.get_future().get(),
              Catch::Contains("its file is locked"));
 }
+
+TEST_CASE("group: a member ends at a command that it does not understand, and "
+          "goes on from there with a later program",
+          "[actor][group]") {
+  struct earlier : adder {
+    applied_result<result> apply(log_index at, const command& x) {
+      if (x.value() == 100)
+        throw not_understood{"a hundred"};
+      return adder::apply(at, x);
+    }
+  };
+  members x;
+  bool own_thread = GENERATE(false, true);
+  x.change = [&](group_options& o) { o.machine_thread = own_thread; };
+  x.start(1);
+  {
+    std::promise<std::string> ended;
+    auto options = x.options(2);
+    options.join = {x[1].address()};
+    options.join_votes = false;
+    options.on_end = [&](const refusal& why) { ended.set_value(why.text()); };
+    group<earlier> old{options, [] { return std::make_unique<earlier>(); }};
+    REQUIRE_FALSE(old.start());
+    REQUIRE(old.propose(number(1)).get());
+    CHECK_FALSE(old.propose(number(100)).get());
+    CHECK_THAT(ended.get_future().get(), Catch::Contains("a hundred"));
+    REQUIRE(x[1].propose(number(10)).get());
+    CHECK_FALSE(old.read([](const earlier& m) { return m.sum; }).get());
+  }
+  x.start(2, false);
+  auto sum = x[2].read(sum_of).get();
+  REQUIRE(sum);
+  CHECK(*sum == 111);
+}
