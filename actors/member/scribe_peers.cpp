@@ -189,11 +189,16 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
 void scribe::fill(const gap& what) {
   in_.disk.beside([this, what] {
     auto rows = in_.disk.behind(what.key, what.has, what.upto);
+    caf::strong_actor_ptr unread;
     auto guard = turn();
     if (taker_.owner(what.key) != in_.self)
       rows.reset(); // they are another's
+    else if (auto* owner = owners_.find(what.key); !rows && owner && *owner)
+      unread = *owner;
     copies_.fill(what, std::move(rows));
     go_on(std::move(guard));
+    if (unread)
+      static_cast<partition*>(unread->get())->replace_rows();
   });
 }
 

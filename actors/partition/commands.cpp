@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/payload.hpp>
 
 namespace troupe::keep {
@@ -39,7 +40,9 @@ std::optional<caf::message> commands::begin(const caf::mailbox_element& what) {
         return caf::message{};
       auto read = decode_message(sys_, answer);
       if (auto* wrong = std::get_if<payload_error>(&read))
-        throw std::runtime_error{"the answer that was kept cannot be read: "
+        throw refusal_thrown{errc::outcome_unknown,
+                             "it has taken effect, but the answer that was "
+                             "kept cannot be read: "
                                  + wrong->text};
       return std::get<caf::message>(std::move(read));
     }

@@ -13,6 +13,7 @@
 #include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/reply_gate.hpp>
+#include <troupe/cluster/map/unknown_field.hpp>
 #include <troupe/cluster/varint.hpp>
 #include <troupe/proto/keep.pb.h>
 
@@ -349,10 +350,25 @@ void journal::apply_kept(proto::KeptEvents& message) {
     if (!parse_protobuf(event.data(), *to->scratch))
       throw std::runtime_error{"an event of type " + event.type()
                                + " cannot be read"};
+    if (!misread_)
+      look_at_fields(*to->scratch);
     apply_one(*to, event.key(), *to->scratch);
   }
   if (message.has_place())
     owner_.places().done(read(message.place()));
+}
+
+void journal::look_at_fields(const google::protobuf::Message& event) {
+  auto unknown = unknown_field(event);
+  misread_ = !unknown.empty();
+  if (misread_)
+    owner_.tell_failure(
+        "on_event",
+        make_error(errc::handler_failed,
+                   "this program does not know " + unknown
+                       + " in a kept event, which a later state will lack: go "
+                         "on with the program that wrote it, or reserve the "
+                         "number of a field that was removed"));
 }
 
 void journal::load(const partition_state& from,
@@ -436,7 +452,7 @@ void journal::follow(std::string rows) {
     }
     if (row->what != row::kind::events || row->number != number_ + 1
         || row->before != last_ || !parse_protobuf(row->body, message))
-      throw std::runtime_error{"the owner's events do not go on from these"};
+      throw rows_missing{"the owner's events do not go on from these"};
     apply_kept(message);
     number_ = row->number;
     last_ = row->epoch;
@@ -463,14 +479,24 @@ void journal::begins() {
 }
 
 bool journal::wants_state() const {
-  return durable() && rows_bytes_ > rows_worth(state_bytes_)
+  // Until then the program that knows all fields may be back.
+  constexpr std::uint64_t misread_bytes = 1u << 20;
+  auto worth = rows_worth(state_bytes_) + (misread_ ? misread_bytes : 0);
+  return durable() && (rows_bytes_ > worth || owes_state_)
          && free_.load(std::memory_order_relaxed) >= state_at_;
+}
+
+// With a row of its own, since the last state may be what cannot be read.
+void journal::owe_state() {
+  write({});
+  owes_state_ = true;
 }
 
 // It goes there when all in it is kept: what is in a state is never undone.
 void journal::save(const std::function<std::string()>& hook) {
   proto::KeptState all;
   rows_bytes_ = 0; // if it throws, it is asked again after as many
+  owes_state_ = misread_ = false;
   raised meanwhile{saves_};
   all.set_saved(hook());
   all.set_number(number_);

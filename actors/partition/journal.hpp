@@ -43,6 +43,11 @@ struct unknown_event : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+/// A standby gets rows that do not go on from those that it has.
+struct rows_missing : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+
 /// The events that a partition's actor records, and what waits for them.
 ///
 /// Invariants: [INV-KEEP-1] in cluster/README.md.
@@ -107,6 +112,8 @@ public:
   void goes_on() { write({}); }
   /// The events that a new state would replace outweigh it, and no state waits.
   bool wants_state() const;
+  /// It wants one, however few they are.
+  void owe_state();
   /// Replaces the events by what `on_save` returns now.
   void save(const std::function<std::string()>& hook);
   /// The actor is about to stop: what it alone knows is recorded.
@@ -176,6 +183,7 @@ private:
                  const google::protobuf::Message& event);
   void write_first();
   void apply_kept(proto::KeptEvents& message);
+  void look_at_fields(const google::protobuf::Message& event);
   void write(std::string_view events);
   void weigh(std::size_t bytes);
   void release(std::unique_lock<small_mutex> guard,
@@ -196,6 +204,8 @@ private:
   std::uint64_t unkept_ = 0;   // a row that was not, when the last was written
   std::uint64_t weight_ = 0;   // of those behind it
   bool passed_places_ = false; // of messages that recorded nothing
+  bool owes_state_ = false;
+  bool misread_ = false; // an event since the last state, of a later program
   bool ahead_ = false;
   bool loaded_ = false;  // all that is kept is applied, and it is the owner
   bool applies_ = false; // on_event runs

@@ -233,6 +233,8 @@ private:
   void let_out(keep::held_output&& what, caf::execution_unit* ctx);
   void has_begun();
   void finish_soon();
+  /// Its rows cannot be read: a new state is to take their place.
+  void replace_rows();
   void outlet_done() { aside_->events->outlet_done(); }
   /// Of a durable region. It has failed, and nothing more of it will be kept:
   /// who waits for an answer hears that nobody knows.

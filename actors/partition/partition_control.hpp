@@ -27,6 +27,7 @@ struct partition_control {
     follow,      // another node owns the partition: load, or apply its events
     keys,        // there are others
     kept,        // what `when_kept` was given may be called
+    unread,      // its rows on this disk cannot be read
     fence,
     end, // behind everything that was in the mailbox
   };

@@ -29,6 +29,10 @@ void partition::load(std::string_view saved) {
   else if (region_->durable && !saved.empty())
     throw std::runtime_error{
         "no on_load takes the state that this partition has kept"};
+  else if (!saved.empty())
+    tell_failure("on_load", make_error(errc::handler_failed,
+                                       "there is none, so the partition starts "
+                                       "without the state that it had saved"));
 }
 
 void partition::load() {
@@ -40,8 +44,9 @@ void partition::load() {
   if (!aside_->state.present)
     return;
   auto from = take_places(*aside_->state.bytes);
+  bool lost = !from.saved || (!aside_->load && !from.saved->empty());
   for (auto& one : from.places)
-    places().done(one, !from.saved);
+    places().done(one, lost);
   if (from.saved)
     take(*from.saved);
 }
@@ -166,7 +171,10 @@ void partition::on_follow(const std::function<void()>& what) {
   } catch (const keep::unknown_event&) { // the owner has another release
     tell_failure("a standby", error_of(std::current_exception()));
     leave_standby(true, "it lacks an on_event");
-  } catch (...) { // the owner has the same, and is told more of it
+  } catch (const keep::rows_missing&) {
+    leave_standby(true, "it has thrown");
+  } catch (...) {
+    tell_failure("a standby", error_of(std::current_exception()));
     leave_standby(true, "it has thrown");
   }
 }
@@ -244,6 +252,10 @@ void partition::has_begun() {
 
 void partition::finish_soon() {
   enqueue(to_element({partition_control::kind::answered, {}}), nullptr);
+}
+
+void partition::replace_rows() {
+  enqueue(to_element({partition_control::kind::unread, {}}), nullptr);
 }
 
 // Of a partition that was lost meanwhile nobody hears any more.

@@ -28,7 +28,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
                      || what.what == kind::marker || what.what == kind::deadline
                      || what.what == kind::save_again
                      || what.what == kind::go_on || what.what == kind::fence
-                     || what.what == kind::kept || what.what == kind::keys;
+                     || what.what == kind::kept || what.what == kind::keys
+                     || what.what == kind::unread;
   if (needs_lease && !ending()) {
     // What keeps running without a lease still does not begin without one.
     bool may_begin = what.what != kind::begin || lease_holds();
@@ -91,6 +92,13 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   case kind::kept:
     if (!ending())
       on_kept(what.call);
+    break;
+  case kind::unread:
+    if (phase_ == phase::running && aside_->save) {
+      handling_scope scope{this};
+      aside_->events->owe_state();
+      commit();
+    }
     break;
   case kind::keys:
     look_at_keys();

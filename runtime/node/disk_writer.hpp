@@ -51,6 +51,8 @@ public:
     /// Each few seconds: to look how much room is left. True: the log found
     /// none for its next file.
     std::function<void(bool)> look = [](bool) {};
+    /// As often: what `logged_rows::damage` says.
+    std::function<void(std::string)> damage = [](const std::string&) {};
   };
 
   disk_writer(std::unique_ptr<disk::raft_store> store,

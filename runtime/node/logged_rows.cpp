@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <troupe/runtime/logger.hpp>
+
 namespace troupe {
 
 std::vector<partition_key> logged_rows::partitions() const {
@@ -26,7 +28,23 @@ logged_rows::behind(partition_key key, const std::vector<keep::row_name>& has,
   if (!events_)
     return std::vector<std::string>{};
   auto found = events_->rows_behind(key, has, upto);
-  return found ? std::optional{std::move(*found)} : std::nullopt;
+  if (found)
+    return std::move(*found);
+  damaged now{key, names(key).state_number(), found.error().what};
+  std::lock_guard guard{damage_mutex_};
+  if (now.why != damaged_.why)
+    logger().error("a durable partition cannot be copied to another node: {}",
+                   now.why);
+  damaged_ = std::move(now);
+  return std::nullopt;
+}
+
+std::string logged_rows::damage() const {
+  std::lock_guard guard{damage_mutex_};
+  auto has = names(damaged_.key);
+  return has.last().number > 0 && has.state_number() == damaged_.state
+             ? damaged_.why
+             : std::string{};
 }
 
 void logged_rows::give_up_state(partition_key key) {

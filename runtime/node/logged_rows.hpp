@@ -1,6 +1,8 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
+#include <string>
 
 #include <troupe/actors/coordinator/row_port.hpp>
 #include <troupe/runtime/log/event_log.hpp>
@@ -19,12 +21,25 @@ public:
   behind(partition_key key, const std::vector<keep::row_name>& has,
          std::uint64_t upto) const override;
   state_on_disk read(partition_key key) const override;
+  /// Why rows that another node lacks could not be read. Empty: they could, or
+  /// a state has replaced them since.
+  std::string damage() const;
 
 protected:
   explicit logged_rows(std::unique_ptr<disk::event_log> log)
       : events_(std::move(log)) {}
 
   std::unique_ptr<disk::event_log> events_; // null: there is nothing yet
+
+private:
+  struct damaged {
+    partition_key key;
+    std::uint64_t state = 0; // its number then
+    std::string why;
+  };
+
+  mutable std::mutex damage_mutex_;
+  mutable damaged damaged_; // last
 };
 
 } // namespace troupe

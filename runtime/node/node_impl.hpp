@@ -149,6 +149,8 @@ public:
   std::optional<http_keys> http_keys_;
   std::optional<link_metrics> link_metrics_;
   std::optional<cluster_entry> entry_;
+  mutable std::mutex damage_mutex_;
+  std::string damage_; // as the disk writer saw last
   std::unique_ptr<disk_writer> disk_;
   std::optional<room_watch> room_;       // the disk writer's thread
   std::atomic<bool> little_room_{false}; // as it saw last

@@ -49,6 +49,13 @@ std::vector<http::problem> node::impl::own_problems() const {
                        + " has not ended a write for "
                        + seconds_of(boot_now() - since),
                    "see whether it works: " + data_});
+  if (std::lock_guard guard{damage_mutex_}; !damage_.empty())
+    out.push_back(
+        {true,
+         identity_.name
+             + " cannot copy a durable partition to another node: " + damage_,
+         "see whether other nodes keep it before this one is stopped "
+         "or drained: its actor may have the only good state"});
   auto waits = [&](const std::string& region, const std::string& owner,
                    const std::string& keeper) {
     out.push_back({true,

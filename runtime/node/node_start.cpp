@@ -351,6 +351,10 @@ failure node::impl::open_core() {
           [this](bool log_starved) {
             look_at_directory();
             look_for_room(log_starved);
+          },
+          [this](std::string why) {
+            std::lock_guard guard{damage_mutex_};
+            damage_ = std::move(why);
           }});
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);

@@ -1,6 +1,7 @@
 // Events that are recorded elsewhere than in a plain handler.
 #include "accounts.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -561,4 +562,59 @@ TEST_CASE(
   CHECK_NOTHROW(move_on(c, *bank));
   CHECK(open.code() == errc::moved);
   CHECK(ask(*bank, 0, "bob") == 5);
+}
+
+TEST_CASE("hooks: an earlier program names a field that it does not know, and "
+          "keeps its event for a while",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  int newer = 0, saves = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        self->on_event([&](const std::string&, const Add& event) {
+          newer += !Add::GetReflection()->GetUnknownFields(event).empty();
+        });
+        self->on_save([&] { return std::to_string(++saves); });
+        self->on_load([](std::string_view) {});
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+          self->persist(who, what);
+          return total(0);
+        }};
+      },
+      only_one());
+  auto event = add(1);
+  Add::GetReflection()->MutableUnknownFields(&event)->AddVarint(99, 1);
+  bank.ask<Total>(0, "alice", event);
+  crash_owner(c, bank);
+  CHECK(std::ranges::any_of(c.local_events(0), [](auto& one) {
+    return one.cause().find("does not know a field of") != std::string::npos;
+  }));
+  outweigh_a_state(bank);
+  newer = 0;
+  crash_owner(c, bank);
+  CHECK(newer == 1);
+  CHECK(saves == 0);
+  event = add(1);
+  event.set_blob(std::string(1u << 20, 'x'));
+  bank.ask<Total>(0, "alice", event);
+  CHECK(saves == 1);
+}
+
+TEST_CASE("hooks: a state in memory that no on_load takes is named",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  auto bank = c.spawn_region("bank",
+                             [](bank_partition* self) {
+                               auto out = account(self);
+                               self->on_load({});
+                               return out;
+                             },
+                             {.partitions = 1});
+  bank.ask<Total>(0, "alice", add(1));
+  move_on(c, bank);
+  c.run_for(1s);
+  CHECK(std::ranges::any_of(c.local_events(*bank.owner(0)), [](auto& one) {
+    return one.cause().find("without the state") != std::string::npos;
+  }));
 }

@@ -161,6 +161,28 @@ TEST_CASE("standby: one of an earlier release names the event that it lacks",
   CHECK(made == 2); // once on each keeper, after 12.8 s
 }
 
+TEST_CASE("standby: one that throws for an event says why",
+          "[actor][durable][standby]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        auto out = account(self);
+        self->on_event([](const std::string&, const Add&) {
+          throw std::runtime_error{"no such currency"};
+        });
+        self->on_start([=](epoch) { account(self); });
+        return out;
+      },
+      ready);
+  c.settle();
+  c.run_for(1s);
+  REQUIRE(bank.request(0, "alice", add(1)).ok());
+  c.run_for(1s);
+  CHECK_THAT(c.local_events((*bank.owner("alice") + 1) % 3).back().cause(),
+             Catch::Contains("no such currency"));
+}
+
 TEST_CASE("standby: one that has died is made again",
           "[actor][durable][standby]") {
   cluster c{3};

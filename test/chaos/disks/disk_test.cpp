@@ -119,6 +119,46 @@ TEST_CASE("a disk is slow: the others' partitions do not wait for it, until it "
   CHECK(l.problems().empty());
 }
 
+// Changes a byte of the one event that has the key "to-be-damaged".
+static void damage_key(const counter_node& node) {
+  int flipped = 0;
+  for (auto& one : std::filesystem::directory_iterator{node.data + "/events"}) {
+    std::fstream file{one.path(),
+                      std::ios::in | std::ios::out | std::ios::binary};
+    std::string head(1u << 20, '\0');
+    file.read(head.data(), std::ssize(head));
+    if (auto at = head.find("to-be-damaged"); at != head.npos) {
+      file.seekp(static_cast<std::streamoff>(at)).put('T');
+      ++flipped;
+    }
+  }
+  REQUIRE(flipped == 1);
+}
+
+TEST_CASE("an owner that cannot read its only copy says so, and saves anew",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable"}}};
+  c.start();
+  auto send = [&](std::size_t node, const std::string& type) {
+    return c[node]
+        .post("/v1/regions/counter/send?key=to-be-damaged",
+              R"({"type": "counter.)" + type + R"(", "message": {}})")
+        .body()["message"]["applied"];
+  };
+  REQUIRE(send(0, "Add") == "1");
+  damage_key(c[0]);
+  c.add().start();
+  c.add().start();
+  REQUIRE(eventually(seconds{90}, [&] { return c[0].all_have_keepers(3); }));
+  CHECK(eventually(seconds{10}, [&] {
+    return c[0].child.output().find("damaged at byte") != std::string::npos;
+  }));
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].voters() == 3; }));
+  c[0].child.kill();
+  c.wait_settled();
+  CHECK(send(1, "Get") == "1");
+}
+
 TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
           "elsewhere, and then there",
           "[chaos][durable][disk]") {
@@ -139,18 +179,7 @@ TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
         .body()["message"]["applied"];
   };
   REQUIRE(send("Add") == "1");
-  int flipped = 0;
-  for (auto& one : std::filesystem::directory_iterator{heir.data + "/events"}) {
-    std::fstream file{one.path(),
-                      std::ios::in | std::ios::out | std::ios::binary};
-    std::string head(1u << 20, '\0');
-    file.read(head.data(), std::ssize(head));
-    if (auto at = head.find("to-be-damaged"); at != head.npos) {
-      file.seekp(static_cast<std::streamoff>(at)).put('T');
-      ++flipped;
-    }
-  }
-  REQUIRE(flipped == 1);
+  damage_key(heir);
   auto move = [&] {
     REQUIRE(run({TROUPECTL_PATH, "--addr", heir.http, "move", "counter", "0",
                  "--to", heir.name},
