@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <thread>
 #include <utility>
 
 #include <caf/actor_system.hpp>
@@ -11,6 +10,7 @@
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 
 namespace troupe {
@@ -40,9 +40,8 @@ thread_local const job_batch* runs_here = nullptr;
 // other one belongs to whoever sends so much.
 std::size_t job_batch::default_max() {
   constexpr std::size_t few = 64;
-  return std::thread::hardware_concurrency() > 2
-             ? few
-             : std::numeric_limits<std::size_t>::max();
+  return usable_processors() > 2 ? few
+                                 : std::numeric_limits<std::size_t>::max();
 }
 
 job_batch::runner::runner(job_batch& of)

@@ -10,6 +10,7 @@
 #include <caf/scheduler/coordinator.hpp>
 
 #include <troupe/actors/scheduling/actor_timers.hpp>
+#include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 
@@ -137,7 +138,7 @@ actor_timers* actor_timers::of(caf::actor_system& sys) {
 
 void use_run_queue(caf::actor_system_config& config) {
   config.set("scheduler.max-threads",
-             std::max<std::size_t>(2, std::thread::hardware_concurrency()));
+             std::max<std::size_t>(2, usable_processors()));
   config.module_factories.push_back(
       [](caf::actor_system& sys) { return run_queue_coordinator::make(sys); });
 }

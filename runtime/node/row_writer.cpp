@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/node/room_watch.hpp>
@@ -15,9 +16,7 @@ using namespace std::chrono_literals;
 // A batch costs the nodes as much processor time as dozens of rows do. So the
 // more rows a processor has to deal with, the later the next batch begins.
 static boot_time batch_interval(std::size_t rows) {
-  static const auto processors =
-      std::max(1u, std::thread::hardware_concurrency());
-  return std::min<boot_time>(1400us, 12us * rows / processors);
+  return std::min<boot_time>(1400us, 12us * rows / usable_processors());
 }
 
 // Then nothing was written. The log says that of its last append, also when a
