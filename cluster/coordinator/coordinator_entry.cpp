@@ -7,13 +7,6 @@ namespace troupe {
 
 namespace {
 
-// Until so many partitions are looked at again, so that this takes a small part
-// of the leader's time.
-boot_time pause_after(std::size_t partitions) {
-  constexpr std::size_t some = 4096; // take less than a tenth of that
-  return partitions / some * std::chrono::milliseconds{4};
-}
-
 // The intent is `add_down`'s, of the same entry, not somebody's wish.
 bool was_thought_to_restart(const node_record& node) {
   return node.liveness == liveness::down && node.intent == intent::restart

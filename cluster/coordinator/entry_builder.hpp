@@ -4,6 +4,13 @@
 
 namespace troupe {
 
+/// Until so many partitions are looked at again, so that this takes a small
+/// part of the leader's time.
+inline boot_time pause_after(std::size_t partitions) {
+  constexpr std::size_t some = 4096; // take less than a tenth of that
+  return partitions / some * std::chrono::milliseconds{4};
+}
+
 /// The next entry while it is made. Private to coordinator's sources.
 struct coordinator::builder {
   boot_time now;
