@@ -97,15 +97,18 @@ void copies::end_fill(filling& from, part& of, copy& whom) {
   if (from.parts.empty() && (!whom.parked || whom.parked->empty()))
     return ask(what.key, of, whom);
   whom.now = copy::stage::level;
+  // With a number it would count, and be waited for, while it lacks the rest.
+  bool was_spared = !whom.parked && what.upto < of.last.number;
   for (auto i = from.next; i < from.parts.size(); ++i)
-    put(what.node, what.key, i + 1 == from.parts.size() ? what.upto : 0,
+    put(what.node, what.key,
+        i + 1 == from.parts.size() && !was_spared ? what.upto : 0,
         from.parts[i]);
   // Row by row: all of them may be more than a frame takes.
   if (whom.parked)
     each_row(*whom.parked, [&](const row& one, std::string_view bytes) {
       put(what.node, what.key, one.number, bytes);
     });
-  else if (what.upto < of.last.number) // it was spared those
+  else if (was_spared)
     ask(what.key, of, whom);
   whom.parked.reset();
 }

@@ -591,3 +591,26 @@ TEST_CASE("taker: events that it lacked are progress of a copy, new ones not",
   CHECK(disk.taken() == 5);
   CHECK(disk.lacked() == 3);
 }
+
+TEST_CASE("copies: a learner that was spared rows is not waited for",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  node_id learner{2};
+  copies all{1000};
+  all.connected(learner);
+  all.assign(0s, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  record(all, 9);
+  all.written(key, {epoch{5}, 9});
+  all.kept(1s, learner, all.take_shipments(1s).at(0).number, {{key, {}}});
+  auto read = all.take_gaps().at(0);
+  for (std::uint64_t number = 10; number <= 1000; ++number)
+    record(all, number);
+  all.look(1s, 500ms, [](node_id) { return false; });
+  all.fill(read, std::vector{std::string(2u << 20, 'r')});
+  auto sent = all.take_shipments(1s);
+  REQUIRE(sent.size() == 2); // the question for the rest goes by itself
+  all.kept(1s, learner, sent[0].number, {});
+  record(all, 1001);
+  all.written(key, {epoch{5}, 1001});
+  CHECK(all.kept(key) == 1001);
+}
