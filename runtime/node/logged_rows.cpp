@@ -28,10 +28,12 @@ logged_rows::behind(partition_key key, const std::vector<keep::row_name>& has,
   if (!events_)
     return std::vector<std::string>{};
   auto found = events_->rows_behind(key, has, upto);
+  std::lock_guard guard{damage_mutex_};
+  if (found && damaged_.key == key && damaged_.has == has)
+    damaged_ = {}; // it was a passing error
   if (found)
     return std::move(*found);
-  damaged now{key, names(key).state_number(), found.error().what};
-  std::lock_guard guard{damage_mutex_};
+  damaged now{key, has, names(key).state_number(), found.error().what};
   if (now.why != damaged_.why)
     logger().error("a durable partition cannot be copied to another node: {}",
                    now.why);

@@ -34,7 +34,8 @@ protected:
 private:
   struct damaged {
     partition_key key;
-    std::uint64_t state = 0; // its number then
+    std::vector<keep::row_name> has; // that node
+    std::uint64_t state = 0;         // its number then
     std::string why;
   };
 
