@@ -143,6 +143,8 @@ void coordinator_actor::wish_for_keepers() {
            && !keeper_places::goes(core_->map().nodes(), id);
   };
   for (auto& one : found) {
+    if (core_->has_just_woken(now()))
+      one.missed.clear();
     auto* a = core_->map().find(one.key);
     bool starts = a && a->stage == stage::starting;
     if (!a || !a->keepers || a->owner != core_->config().self)

@@ -29,6 +29,15 @@ void coordinator::lead(boot_time now, boot_time base, const shard_map& map) {
   look_at_all(now, map);
 }
 
+void coordinator::stood_still(boot_time now, boot_time span) {
+  detector_.stood_still(now, span);
+  under_way_.stood_still(now, span);
+  nodes_changed_ = std::min(now, nodes_changed_ + span);
+  for (auto* nodes : {&away_.restarting, &away_.joining})
+    for (auto& [id, since] : *nodes)
+      since = std::min(now, since + span);
+}
+
 void coordinator::retire() {
   leading_ = false;
   auto refuse = [&](command_origin to, const char* why) {

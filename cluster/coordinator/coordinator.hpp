@@ -86,8 +86,8 @@ public:
 
   /// This node leads from now on; `base` as in `failure_detector`.
   void lead(boot_time now, boot_time base, const shard_map& map);
-  /// As in `failure_detector`.
-  void is_late(boot_time now, boot_time by) { detector_.is_late(now, by); }
+  /// This node did not run for so long: that is held against nobody.
+  void stood_still(boot_time now, boot_time span);
   /// It leads no more. Requests that wait are answered with not_leader.
   void retire();
 

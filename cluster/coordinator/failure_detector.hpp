@@ -53,17 +53,19 @@ public:
     released_.clear();
   }
 
-  /// This node is so late with what was due. If it stood still, others may have
-  /// too, and what they said since is not read yet.
-  void is_late(boot_time now, boot_time by) {
-    if (by > suspicion_)
-      led_since_ = now;
+  /// This node did not run for so long. Others may not have either, and what
+  /// they said since is not read yet.
+  void stood_still(boot_time now, boot_time span) {
+    woke_at_ = now;
+    led_since_ = std::min(now, led_since_ + span);
+    for (auto& [node, one] : heard_)
+      one.but_for_pauses = std::min(now, one.but_for_pauses + span);
   }
 
   void heard(node_id node, boot_time now) {
-    auto& at = heard_[node];
-    if (at < now)
-      at = now;
+    auto& last = heard_[node];
+    if (last.at < now)
+      last = {now, now};
     released_.erase(node);
   }
 
@@ -80,7 +82,7 @@ public:
   bool has_heard(node_id node) const { return heard_.count(node) != 0; }
   boot_time last_heard(node_id node) const {
     auto i = heard_.find(node);
-    return i == heard_.end() ? base_ : std::max(base_, i->second);
+    return i == heard_.end() ? base_ : std::max(base_, i->second.at);
   }
 
   bool suspected(node_id node, boot_time now,
@@ -92,15 +94,16 @@ public:
   bool expired(node_id node, boot_time now,
                boot_time its_lease = boot_time{0}) const {
     return is_released(node)
-           || (now - last_heard(node)
-                   > std::max(lease_, its_lease) + crash_grace_
-               && now - led_since_ > suspicion(its_lease));
+           || (is_over(last_heard(node), now, its_lease)
+               && now - woke_at_ > suspicion(its_lease));
   }
   /// The same, and it has had the time that it gets if it is only slow.
   bool lost(node_id node, boot_time now, boot_time its_lease) const {
+    auto i = heard_.find(node);
+    auto since = i == heard_.end() ? base_ : i->second.but_for_pauses;
     return expired(node, now, its_lease)
            && (is_released(node) || !only_slow(node, now)
-               || expired(node, now - slow_grace_, its_lease));
+               || is_over(since, now - slow_grace_, its_lease));
   }
 
   /// Who has a long lease has long pauses between its heartbeats too.
@@ -109,13 +112,24 @@ public:
   }
 
 private:
+  struct last_word {
+    boot_time at{0};
+    boot_time but_for_pauses{0}; // later by those of this node since
+  };
+
+  bool is_over(boot_time heard, boot_time now, boot_time its_lease) const {
+    return now - heard > std::max(lease_, its_lease) + crash_grace_
+           && now - led_since_ > suspicion(its_lease);
+  }
+
   boot_time lease_; // with the margin
   boot_time crash_grace_;
   boot_time slow_grace_;
   boot_time suspicion_;
   boot_time base_{0};
   boot_time led_since_{0};
-  std::map<node_id, boot_time> heard_;
+  boot_time woke_at_{0};
+  std::map<node_id, last_word> heard_;
   std::map<node_id, boot_time> slow_; // when they were last seen to be
   std::set<node_id> released_;
 };

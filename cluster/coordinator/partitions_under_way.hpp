@@ -60,6 +60,14 @@ public:
            && a->target == was.owner && close(now, was.from, was.owner);
   }
 
+  /// So much of the time until `now` does not count.
+  void stood_still(boot_time now, boot_time span) {
+    for (auto& [key, one] : moving_)
+      one.since = std::min(now, one.since + span);
+    for (auto& [key, since] : stranded_)
+      since = std::min(now, since + span);
+  }
+
   const std::map<partition_key, step>& moving() const { return moving_; }
   tally count(region_id region) const {
     tally out;

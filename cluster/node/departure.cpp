@@ -247,6 +247,14 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   return std::nullopt;
 }
 
+void departure::stood_still(boot_time now, boot_time span) {
+  woke_at_ = now;
+  busy_at_ = std::min(now, busy_at_ + span);
+  for (auto* limit : {&until_, &stay_until_})
+    if (*limit && **limit < boot_time::max() - span)
+      **limit += span;
+}
+
 void departure::begin(stage next, boot_time now, boot_time limit) {
   stage_ = next;
   until_ = now + limit;
@@ -313,7 +321,7 @@ bool departure::shows_intent(const node_core& core) const {
 
 // For so long that no election explains it.
 bool departure::cut_off(boot_time now, const node_core& core) const {
-  auto heard = std::max(core.lease_end(), core.started_at());
+  auto heard = std::max({core.lease_end(), core.started_at(), woke_at_});
   return now - heard > 2 * core.config().settings.election_max + 1s;
 }
 

@@ -58,6 +58,9 @@ public:
   /// True: the answer is to a command of ours.
   bool answered(const proto::CommandReply& reply);
 
+  /// This node did not run for so long: that uses up none of its patience.
+  void stood_still(boot_time now, boot_time span);
+
   void clients_gone() { clients_gone_ = true; }
 
   /// It has asked to be let go: the map shows it up no more when it may.
@@ -102,6 +105,7 @@ private:
   std::optional<boot_time> until_;      // the stage's end at the latest
   std::optional<boot_time> stay_until_; // the same of `staying`, in all
   boot_time busy_at_{0};                // staying: others had something to give
+  boot_time woke_at_{0};                // from its last pause
   int times_undone_ = 0;                // what was given away came back
   std::uint64_t command_ = 0;           // under way; 0: none
   stage asked_in_{};                    // the stage that it is of

@@ -60,7 +60,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   set_wall(now, time_ms);
   count_ticks(now);
   counted_ += std::max(boot_time{0}, now - next_tick_);
-  coordinator_.is_late(now, now - next_tick_);
+  notice_pause(now);
   next_tick_ = now + config_.settings.tick;
   for (auto to : snapshot_sender_.late(now))
     if (auto chunk = snapshot_sender_.chunk(to, leadership_.term, now))
@@ -110,6 +110,18 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
           && coordinator_.suspected(id, now, map_))
         missed_.push_back(id);
   pump(now);
+}
+
+// A laptop has slept, or the host of all nodes has: those who are waited for
+// may have stood still too.
+void node_core::notice_pause(boot_time now) {
+  auto span = now - std::max(next_tick_, woke_at_.value_or(next_tick_));
+  if (span <= long_pause())
+    return;
+  woke_at_ = now;
+  coordinator_.stood_still(now, span);
+  if (departure_)
+    departure_->stood_still(now, span);
 }
 
 void node_core::look_at_logs(boot_time now) {
@@ -335,7 +347,7 @@ void node_core::propose(boot_time now) {
   if (proposed_ || leadership_.role != raft::role::leader
       || !leadership_.caught_up)
     return;
-  coordinator_.is_late(now, now - next_tick_); // a frame may come before a tick
+  notice_pause(now); // a frame may come before a tick
   auto next = coordinator_.next(now, wall_us(now), map_, members());
   if (!next)
     return;

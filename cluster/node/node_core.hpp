@@ -195,6 +195,10 @@ public:
   const raft::configuration& members() const { return raft_.given().conf; }
   const partition_host& host() const { return host_; }
   boot_time started_at() const { return started_at_; }
+  /// It stood still a moment ago: answers of others may wait to be read.
+  bool has_just_woken(boot_time now) const {
+    return woke_at_ && now - *woke_at_ <= long_pause();
+  }
   boot_time lease_end() const { return lease_.end(); }
   /// States on their way to the disk.
   std::size_t states_open() const { return states_open_; }
@@ -235,6 +239,8 @@ private:
   enum class due { decisions, raft };
   void pump(boot_time now, due what = due::decisions);
   void count_ticks(boot_time now);
+  void notice_pause(boot_time now);
+  boot_time long_pause() const { return 4 * config_.settings.heartbeat; }
   bool is_quiet(boot_time now) const;
   void emit(node_effect effect) { effects_.push_back(std::move(effect)); }
   void send(node_id to, frame_kind kind,
@@ -318,13 +324,14 @@ private:
   };
   std::map<std::pair<region_id, node_id>, blockage> blocked_;
   boot_time started_at_;
-  boot_time counted_;            // raft's ticks, up to here
-  boot_time next_tick_;          // when it is due
-  bool beat_ = false;            // the leader's, since its last tick
-  boot_time keep_again_{0};      // states for which there was no room
-  std::size_t published_ = 0;    // partitions, since `took`
-  std::vector<node_id> missed_;  // by the leader, when it last said
-  std::set<region_id> stranded_; // as was told
+  std::optional<boot_time> woke_at_; // from its last long pause
+  boot_time counted_;                // raft's ticks, up to here
+  boot_time next_tick_;              // when it is due
+  bool beat_ = false;                // the leader's, since its last tick
+  boot_time keep_again_{0};          // states for which there was no room
+  std::size_t published_ = 0;        // partitions, since `took`
+  std::vector<node_id> missed_;      // by the leader, when it last said
+  std::set<region_id> stranded_;     // as was told
   boot_time look_at_stranded_{0};
   std::vector<proto::Remnant> remnants_;
   std::set<region_id> standbys_;

@@ -390,6 +390,15 @@ TEST_CASE("coordinator: partitions wait on the disk of a node that restarts, "
     CHECK(l.row(p).source == node_id{2});
     CHECK(l.row(p).source_epoch == was);
   }
+  SECTION("time in which the leader stood still does not count") {
+    l.now += 1h;
+    l.leader.stood_still(l.now, 1h);
+    l.pass(cluster_settings{}.restart_grace - 1300ms);
+    CHECK(l.idle());
+    l.pass(1500ms);
+    l.step();
+    CHECK(l.row(p).stage == stage::unassigned);
+  }
   SECTION("it is not: they are given away, and their states are lost") {
     l.pass(cluster_settings{}.restart_grace - 1300ms);
     CHECK(l.idle());

@@ -337,3 +337,32 @@ TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {
   for (auto& [zone, n] : voters)
     CHECK(n <= 3);
 }
+
+TEST_CASE(
+    "failure detector: a slow node gets the leader's pauses on top of its "
+    "grace, and no more",
+    "[unit][coordinator]") {
+  cluster_settings times;
+  failure_detector detector{times};
+  node_id slow{2};
+  boot_time now = 100s;
+  detector.lead(0s, 0s);
+  detector.heard(slow, now);
+  auto end =
+      now + times.lease + times.margin + times.crash_grace + times.slow_grace;
+  auto is_lost = [&] {
+    detector.acknowledges(slow, now);
+    return detector.lost(slow, now, 0s);
+  };
+  for (boot_time span : {500ms, 60'000ms, 500ms}) {
+    now += 1500ms + span;
+    end += span;
+    detector.stood_still(now, span);
+    CHECK_FALSE(detector.expired(slow, now));
+  }
+  now = end;
+  CHECK(detector.expired(slow, now));
+  CHECK_FALSE(is_lost());
+  now += 1ms;
+  CHECK(is_lost());
+}

@@ -219,3 +219,22 @@ TEST_CASE("node: one whose restart is taken back says it again before it goes",
     l.pass(10ms);
   CHECK(said_last(l));
 }
+
+TEST_CASE("node: a pause of its own does not end a drain", "[unit][node]") {
+  lab l;
+  l.running();
+  l.core->depart(departure::goal::leave);
+  bool was_heard = GENERATE(false, true);
+  if (was_heard)
+    l.run(intend(proto::INTENT_DRAIN));
+  l.pass(10ms);
+  l.pass(1h);
+  CHECK(l.core->has_just_woken(l.now));
+  for (int i = 0; i < 100; ++i)
+    l.pass(10ms);
+  CHECK_FALSE(l.core->has_just_woken(l.now));
+  CHECK(l.count<departing>() == 0);
+  for (int i = 0; i < 300; ++i) // now nobody answers
+    l.pass(10ms);
+  CHECK(l.count<departing>() == 1);
+}
