@@ -2,19 +2,16 @@
 
 #include <algorithm>
 #include <memory>
+#include <system_error>
 #include <thread>
+#include <utility>
 #include <vector>
+
+#include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
 
 using namespace std::chrono_literals;
-
-connection::~connection() {
-  for (auto& one : all_) {
-    jsCtx_Destroy(one.streams);
-    natsConnection_Destroy(one.connection);
-  }
-}
 
 // What has just gone wrong in this thread, for people.
 static std::string reason(natsStatus what) {
@@ -39,6 +36,11 @@ static std::string list_of(const std::vector<std::string>& servers) {
 }
 
 std::string connection::connect() {
+  try {
+    watcher_.post([] {});
+  } catch (const std::system_error&) {
+    return "no thread for a connection";
+  }
   natsOptions* made = nullptr;
   if (natsOptions_Create(&made) != NATS_OK)
     return "no memory for a connection";
@@ -75,9 +77,9 @@ std::string connection::connect() {
   // Else the server decides.
   if (became == NATS_OK && is_secret(file))
     became = natsOptions_SetSecure(made, true);
-  line next{};
+  natsConnection* next = nullptr;
   if (became == NATS_OK)
-    became = natsConnection_Connect(&next.connection, made);
+    became = natsConnection_Connect(&next, made);
   if (became == NATS_NO_SERVER)
     return "no server answers at " + list_of(options_.servers);
   if (became == NATS_SECURE_CONNECTION_WANTED)
@@ -90,13 +92,34 @@ std::string connection::connect() {
   jsOptions waits;
   jsOptions_Init(&waits);
   waits.Wait = 2000;
-  became = natsConnection_JetStream(&next.streams, next.connection, &waits);
-  all_.push_back(next);
+  jsCtx* streams = nullptr;
+  became = natsConnection_JetStream(&streams, next, &waits);
+  line both{{next, natsConnection_Destroy}, {streams, jsCtx_Destroy}};
   if (became != NATS_OK)
     return "no memory for JetStream";
-  connection_ = next.connection;
-  streams_ = next.streams;
+  if (!keeps_)
+    all_.clear();
+  all_.push_back(std::move(both));
+  connection_ = next;
+  streams_ = streams;
   return {};
+}
+
+// Closing wakes all who wait in the library.
+void connection::watch_clock() {
+  using std::chrono::steady_clock;
+  auto before = steady_clock::now().time_since_epoch();
+  auto wall = wall_().time_since_epoch();
+  auto was =
+      std::exchange(lead_, wall - steady_clock::now().time_since_epoch());
+  if (wall - before + 1s >= was)
+    return;
+  std::lock_guard guard{mutex_};
+  if (!connection_)
+    return;
+  logger().warn("the clock was set back: the connection to {} is made anew",
+                list_of(options_.servers));
+  natsConnection_Close(connection_);
 }
 
 bool connection::is_up() const {

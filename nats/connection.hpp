@@ -2,6 +2,8 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -9,21 +11,28 @@
 #include <nats/nats.h>
 
 #include <troupe/nats/client.hpp>
+#include <troupe/nats/worker.hpp>
 
 namespace troupe::nats {
 
 /// One connection to NATS, made when it is needed first, and mended for ever.
-/// If the library gives it up, another one takes its place.
+/// If the library gives it up, another one takes its place. So it is when the
+/// wall clock is set back: all waits of the library end by that clock.
 ///
 /// Errors:  sentences for people.
 /// Threads: any that may wait.
 class connection {
 public:
+  using wall_clock = std::function<std::chrono::system_clock::time_point()>;
+
   /// `keeps`: the library mends the connection itself, and what is sent
   /// meanwhile may leave ahead of what was lost. Else another one is made.
-  explicit connection(client_options options, bool keeps = true)
-      : options_(std::move(options)), keeps_(keeps) {}
-  ~connection();
+  explicit connection(client_options options, bool keeps = true,
+                      wall_clock wall = std::chrono::system_clock::now)
+      : options_(std::move(options)),
+        keeps_(keeps),
+        wall_(std::move(wall)),
+        watcher_([this] { watch_clock(); }) {}
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
 
@@ -31,24 +40,30 @@ public:
   std::string wait(std::chrono::milliseconds limit);
   bool is_up() const;
 
-  // Once there was a server; good as long as this object.
+  // Once there was a server. Good as long as this object if it `keeps`, else
+  // until the next `wait`.
   natsConnection* get() const { return connection_; }
   jsCtx* streams() const { return streams_; }
 
 private:
   struct line {
-    natsConnection* connection;
-    jsCtx* streams;
+    std::unique_ptr<natsConnection, void (*)(natsConnection*)> connection;
+    std::unique_ptr<jsCtx, void (*)(jsCtx*)> streams;
   };
 
   std::string connect();
+  void watch_clock();
 
   const client_options options_;
   const bool keeps_;
+  const wall_clock wall_;
   mutable std::mutex mutex_;
   std::atomic<natsConnection*> connection_{nullptr};
   std::atomic<jsCtx*> streams_{nullptr};
   std::vector<line> all_; // the last one is in use
+  // The wall clock's lead over the steady one was that at least, last time.
+  std::chrono::nanoseconds lead_ = std::chrono::nanoseconds::min();
+  worker watcher_; // the last member: it ends first
 };
 
 } // namespace troupe::nats

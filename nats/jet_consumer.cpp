@@ -9,6 +9,7 @@
 
 #include <troupe/nats/message_form.hpp>
 #include <troupe/nats/witness.hpp>
+#include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
 
@@ -296,11 +297,24 @@ void jet_consumer::on_status(int status, const std::string& text) {
     to_->spent();
 }
 
+// Partitions tell by these times what they have done. [INV-FEED-6]
+void jet_consumer::look_at_time(const place& at) {
+  constexpr std::int64_t second = 1'000'000'000;
+  auto back = (std::exchange(last_stored_, at.stored) - at.stored) / second;
+  if (back >= 60 && !std::exchange(told_of_time_, true))
+    logger().warn("message {} of the stream '{}' is {} s older than the one "
+                  "before it: the server's clock was set back; if the stream "
+                  "is made anew or put back within that time, new messages "
+                  "are taken for done",
+                  at.number, from_->options.stream, back);
+}
+
 void jet_consumer::add(natsSubscription* by, natsMsg* what, const place& at) {
   if (at.in_order != ++in_order_) {
     flush();
     return broke("messages were lost on the way");
   }
+  look_at_time(at);
   // Else it is another subject's.
   if (auto key = key_of(what, from_->pattern); key && at.stored >= oldest_) {
     feed::item out{at.number, at.stored, 0,

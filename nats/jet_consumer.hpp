@@ -52,6 +52,7 @@ private:
 
   void on_message(natsSubscription* by, natsMsg* what);
   void on_status(int status, const std::string& text);
+  void look_at_time(const place& at);
   void add(natsSubscription* by, natsMsg* what, const place& at);
   void flush();
   std::string subscribe();
@@ -72,6 +73,8 @@ private:
   std::atomic<std::chrono::steady_clock::rep> heard_{0};
   // The subscription's thread.
   std::uint64_t in_order_ = 0;
+  std::int64_t last_stored_ = 0;
+  bool told_of_time_ = false;
   std::vector<feed::item> items_;
   std::uint64_t more_ = 0;
   std::uint64_t passed_ = 0; // the last one that is not for this feed

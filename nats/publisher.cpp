@@ -167,7 +167,7 @@ void publisher::send_all() {
     jsPubOptions_Init(&how);
     how.MsgId = id.c_str();
     how.MaxWait = 2000;
-    auto became = js_PublishMsgAsync(streams_, &what, &how);
+    auto became = js_PublishMsgAsync(streams_.get(), &what, &how);
     if (became == NATS_OK)
       continue;
     natsMsg_Destroy(what);
@@ -206,9 +206,10 @@ std::string publisher::open() {
     how.PublishAsync.MaxPending = 2 * open_max;
     how.PublishAsync.AckHandler = on_acknowledgement;
     how.PublishAsync.AckHandlerClosure = reinterpret_cast<void*>(number_);
-    if (natsConnection_JetStream(&streams_, line_, &how) != NATS_OK)
+    jsCtx* made = nullptr;
+    if (natsConnection_JetStream(&made, line_, &how) != NATS_OK)
       return "no memory for JetStream";
-    all_streams_.emplace_back(streams_, jsCtx_Destroy);
+    streams_.reset(made);
   }
   return {};
 }

@@ -97,10 +97,8 @@ private:
   std::shared_ptr<connection> by_;
   std::shared_ptr<outlet_tally> tally_;
   // The worker's.
-  jsCtx* streams_ = nullptr;
-  // Of earlier connections, too.
-  std::vector<std::unique_ptr<jsCtx, void (*)(jsCtx*)>> all_streams_;
-  natsConnection* line_ = nullptr; // that it is of
+  std::unique_ptr<jsCtx, void (*)(jsCtx*)> streams_{nullptr, jsCtx_Destroy};
+  natsConnection* line_ = nullptr; // that it is of, and keeps in memory
 
   std::mutex mutex_; // guards what follows
   std::condition_variable emptied_;

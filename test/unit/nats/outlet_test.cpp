@@ -1,6 +1,11 @@
 // Outlets and a real server.
 #include <test/catch.hpp>
 
+#include <atomic>
+#include <fstream>
+
+#include <unistd.h>
+
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/descriptor.pb.h>
 
@@ -9,6 +14,7 @@
 #include <test/protos/payload.pb.h>
 #include <troupe/actors/error.hpp>
 #include <troupe/nats.hpp>
+#include <troupe/nats/connection.hpp>
 
 #include "post_office.hpp"
 
@@ -236,4 +242,64 @@ TEST_CASE("outlet: patience ends for what was on its way when the server went",
                 [](const caf::error& why) {
                   CHECK(code_of(why) == errc::outcome_unknown);
                 });
+}
+
+TEST_CASE("outlet: connections that were lost leave no threads behind",
+          "[actor][nats]") {
+  post_office office;
+  nats::client nats{{.servers = {office.url()}}};
+  node by{node_options{}};
+  auto out = nats.outlet(by, {.subject = "mail.{{key}}"});
+  caf::scoped_actor self{by.system()};
+  auto stacks_after = [&](int losses) { // each has a page that guards it
+    for (; losses > 0; --losses) {
+      office.server.kill();
+      office.start();
+      REQUIRE(ask(by, self, *out, "alice", std::string{"x"}) == "stored");
+    }
+    int guards = 0;
+    std::ifstream maps{"/proc/self/maps"};
+    for (std::string line; std::getline(maps, line);) {
+      std::size_t dash = 0;
+      auto from = std::stoull(line, &dash, 16);
+      guards += line.find(" ---p ") != std::string::npos
+                && std::stoull(line.substr(dash + 1), nullptr, 16) - from
+                       == static_cast<std::uint64_t>(::getpagesize());
+    }
+    return guards;
+  };
+  auto before = stacks_after(3);
+  CHECK(stacks_after(12) < before + 8);
+}
+
+TEST_CASE("connection: a clock that is set back wakes who waits, and another "
+          "one is made",
+          "[actor][nats]") {
+  post_office office;
+  std::atomic<int> looks{0};
+  std::atomic<int> hours{0};
+  nats::connection line{{.servers = {office.url()}}, true, [&] {
+                          ++looks;
+                          return std::chrono::system_clock::now()
+                                 + hours.load() * 1h;
+                        }};
+  auto set_to = [&](int lead) {
+    hours = lead;
+    auto seen = looks + 2;
+    REQUIRE(chaos::eventually(30s, [&] { return looks >= seen; }));
+  };
+  REQUIRE(line.wait(10s).empty());
+  auto* first = line.get();
+  set_to(0);
+  set_to(1);
+  CHECK(line.is_up());
+  natsSubscription* nothing = nullptr;
+  REQUIRE(natsConnection_SubscribeSync(&nothing, first, "nothing") == NATS_OK);
+  hours = 0;
+  natsMsg* got = nullptr;
+  CHECK(natsSubscription_NextMsg(&got, nothing, 60'000)
+        == NATS_CONNECTION_CLOSED);
+  natsSubscription_Destroy(nothing);
+  CHECK(line.wait(10s).empty());
+  CHECK(line.get() != first);
 }
