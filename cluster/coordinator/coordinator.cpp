@@ -25,6 +25,7 @@ void coordinator::adjust(const cluster_settings& next) {
 void coordinator::lead(boot_time now, boot_time base, const shard_map& map) {
   leading_ = true;
   named_keys_.clear();
+  led_since_ = now;
   detector_.lead(base, now);
   look_at_all(now, map);
 }

@@ -326,6 +326,7 @@ private:
   std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart
   boot_time next_stand_ins_{0};
+  boot_time led_since_{0};
   boot_time nodes_changed_{0};               // last join or announced leave
   log_index nodes_at_;                       // the map of any change of nodes
   std::map<node_id, command_origin> leaves_; // who waits to be let go

@@ -13,6 +13,22 @@ bool was_thought_to_restart(const node_record& node) {
          && node.intent_time_us == node.since_us;
 }
 
+// The map forgets first who left first, by the times of the entries: with a
+// clock that is behind, that would be who leaves now.
+void keep_leaves_in_order(proto::MapEntry& entry, const shard_map& map) {
+  if (std::ranges::none_of(entry.commands(), &proto::MapCommand::has_node_left))
+    return;
+  std::vector<std::uint64_t> times;
+  for (auto& [id, node] : map.nodes())
+    if (node.liveness == liveness::left)
+      times.push_back(node.since_us);
+  std::ranges::sort(times);
+  // A few may be of a clock that was ahead.
+  if (std::ssize(times) >= shard_map::left_nodes_max / 2
+      && entry.time_us() < times[times.size() / 2])
+    entry.set_time_us(times.back() + 1);
+}
+
 } // namespace
 
 std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
@@ -33,6 +49,7 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
     add_placement(b);
   if (b.out.entry.commands().empty())
     return std::nullopt;
+  keep_leaves_in_order(b.out.entry, map);
   return std::move(b.out);
 }
 
@@ -101,13 +118,15 @@ void coordinator::add_nodes(builder& b) {
     if (auto* node = b.map.node(id); node && node->liveness == liveness::down) {
       bool no_disk = node->lease.count() > 0 && !node->keeps_disk;
       auto limit = no_disk ? longest_cut : boot_time{settings_.forget_after};
-      // Leaders may change more often. Each gives it the time of a cut.
+      // Leaders may change more often. Each gives it the time of a cut. A clock
+      // that showed an earlier year had not been set yet.
+      constexpr std::uint64_t year_2025_us = 1'735'689'600'000'000;
       auto away = b.now - since;
       auto time_us = b.out.entry.time_us();
       bool is_long =
           away > limit
-          || (away > longest_cut && node->since_us > 0
-              && time_us > node->since_us
+          || (away > longest_cut && since <= led_since_
+              && node->since_us > year_2025_us && time_us > node->since_us
               && time_us - node->since_us
                      > static_cast<std::uint64_t>(limit.count() / 1000));
       if (limit.count() == 0 || !is_long || awaits_return(b.map, id)

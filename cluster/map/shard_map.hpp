@@ -52,6 +52,10 @@ struct applied {
 /// Threads:    none of its own; used by one at a time.
 class shard_map {
 public:
+  /// Nodes that left are remembered, so that they can return as themselves; no
+  /// more than so many, or a cluster of ever new names would grow for ever.
+  static constexpr std::ptrdiff_t left_nodes_max = 16;
+
   explicit shard_map(std::size_t event_history = 4096)
       : event_history_(event_history) {}
 

@@ -21,10 +21,6 @@ std::string in_quotes(const std::string& name) {
   return "'" + name + "'";
 }
 
-// Nodes that left are remembered, so that they can return as themselves; no
-// more than so many, or a cluster of ever new names would grow for ever.
-constexpr std::ptrdiff_t left_nodes_max = 16;
-
 } // namespace
 
 void shard_map::set_liveness(apply_context& ctx, node_record& node,

@@ -235,6 +235,12 @@ failure node::impl::begin_as_founder(disk::raft_store& store,
   }
   if (!empty)
     return {};
+  if (founding.first_index == 1 && since_2025_ms() == 1)
+    logger().warn("{}: the clock is not set, so the epochs of this new cluster "
+                  "begin at 1: a store that has seen those of an earlier one "
+                  "refuses them; if you have one, set the clock and found the "
+                  "cluster anew",
+                  identity_.name);
   std::vector<founder> founders;
   snapshot = {raft::log_index{founding.first_index}, raft::term{1}, {}};
   for (auto& m : founding.members) {

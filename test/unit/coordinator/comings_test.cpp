@@ -191,21 +191,53 @@ TEST_CASE("coordinator: the time that a node is down counts on under the next "
           "[unit][coordinator]") {
   lab l{4, 8};
   l.run();
-  auto at = [](auto time) { return static_cast<std::uint64_t>(time / 1us); };
+  auto at = [](auto time) {
+    auto day = std::chrono::sys_days{2026y / 1 / 1}.time_since_epoch();
+    return static_cast<std::uint64_t>((day + time) / 1us);
+  };
+  auto [was_set, next_leads] =
+      GENERATE(table<bool, bool>({{true, true}, {false, true}, {true, false}}));
+  l.pass(1s);
   auto gone = down(l, 4);
-  gone.set_time_us(at(1h));
+  gone.set_time_us(was_set ? at(1h) : 1);
   l.apply(gone);
   l.run();
-  l.leader.retire();
-  l.leader.lead(l.now, l.now, l.map);
+  if (next_leads) {
+    l.leader.retire();
+    l.leader.lead(l.now, l.now, l.map);
+  }
   l.pass(9min);
   all(l);
   CHECK_FALSE(l.leader.next(l.now, at(80h), l.map, l.members));
   l.pass(2min);
   CHECK_FALSE(l.leader.next(l.now, at(72h), l.map, l.members));
   auto next = l.leader.next(l.now, at(74h), l.map, l.members);
-  REQUIRE(next);
-  CHECK(next->entry.commands(0).node_left().node() == 4);
+  REQUIRE(next.has_value() == (was_set && next_leads));
+  if (next)
+    CHECK(next->entry.commands(0).node_left().node() == 4);
+}
+
+TEST_CASE("coordinator: who leaves under a clock that is behind is remembered",
+          "[unit][coordinator]") {
+  lab l{20, 8};
+  l.members.voters.resize(3);
+  l.run();
+  for (std::uint64_t id = 5; id <= 20; ++id) {
+    proto::MapEntry entry;
+    entry.set_time_us(1000 + id);
+    auto& left = *entry.add_commands()->mutable_node_left();
+    left.set_node(id);
+    left.set_incarnation(1);
+    l.apply(entry);
+  }
+  l.apply(down(l, 4));
+  proto::CommandRequest what;
+  what.mutable_forget()->set_node("n4");
+  l.leader.request(l.now, {node_id{1}, 11}, what, l.map);
+  l.run(); // at the time 0
+  REQUIRE(l.map.node(node_id{4}));
+  CHECK(l.map.node(node_id{4})->liveness == liveness::left);
+  CHECK(l.map.node(node_id{5}) == nullptr);
 }
 
 TEST_CASE("coordinator: a wish to leave is not that of who gets the id next",
