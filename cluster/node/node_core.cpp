@@ -399,7 +399,13 @@ void node_core::change_members(boot_time now) {
 bool node_core::joined() const {
   auto* self = map_.node(config_.self);
   return self && self->liveness == liveness::up
-         && self->incarnation == config_.started;
+         && self->incarnation == config_.started && !is_twin(*self);
+}
+
+// An earlier copy of a data directory counts up to a start that has been.
+bool node_core::is_twin(const node_record& self) const {
+  return self.incarnation == config_.started && self.boot_id != 0
+         && self.boot_id != config_.boot_id;
 }
 
 epoch node_core::sought_on_disk(partition_key key) const {

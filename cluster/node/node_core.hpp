@@ -239,6 +239,7 @@ private:
   enum class due { decisions, raft };
   void pump(boot_time now, due what = due::decisions);
   void count_ticks(boot_time now);
+  bool is_twin(const node_record& self) const;
   void notice_pause(boot_time now);
   boot_time long_pause() const { return 4 * config_.settings.heartbeat; }
   bool is_quiet(boot_time now) const;

@@ -109,6 +109,13 @@ void node_core::publish(boot_time now, troupe::applied what) {
                        "another process was started as this node, later",
                        "stop one of the two; a copied data directory must not "
                        "be started"}});
+  else if (self && is_twin(*self))
+    emit(stop_process{
+        {errc::foreign_node,
+         "this data directory is an old copy: the cluster knows a later start "
+         "of its node",
+         "put back the newest copy, or start with an empty directory; if most "
+         "nodes run on backups, go on by troupectl raft recover DIR"}});
 }
 
 // Who went in order still answers fences, and says goodbye: until then nothing

@@ -266,7 +266,7 @@ void add_raft_commands(CLI::App& app) {
   other
       ->add_option("--with", wish->others,
                    "The data directory of another node: its durable partitions "
-                   "go on too")
+                   "go on too. Say --with for each")
       ->type_name("DIR")
       ->allow_extra_args(false);
   other->add_flag("--accept-loss", wish->accept_loss,

@@ -159,6 +159,7 @@ public:
   std::atomic<bool> slow_disk_{false};   // the same
   // When a node of another cluster last dialled this one.
   std::atomic<boot_time> foreign_dialled_{};
+  std::atomic<boot_time> twin_met_{}; // two processes that are one node, last
   std::optional<http_guests> guests_; // of HTTP
   std::vector<open_port> open_ports_; // guarded by mutex_
   std::unique_ptr<http_backend> http_;

@@ -106,6 +106,8 @@ void node::impl::on_refused(const link::refused_link& what) {
   auto code = what.what.code;
   if (code == refusal_code::cluster && !what.dialled)
     foreign_dialled_ = boot_now();
+  if (code == refusal_code::same_incarnation)
+    twin_met_ = boot_now();
   bool serves =
       phase_ == phase::started && boot_now() < mirror_.state().lease_end;
   if (what.by_peer

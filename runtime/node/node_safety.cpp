@@ -81,8 +81,17 @@ std::vector<http::problem> node::impl::own_problems() const {
                      "their logs say why; see whether each reaches the address "
                      "that the other advertises"});
   // Links tell of it once a minute.
-  if (auto last = foreign_dialled_.load();
-      last != boot_time{0} && boot_now() - last < std::chrono::seconds{90})
+  auto is_recent = [](boot_time last) {
+    return last != boot_time{0} && boot_now() - last < std::chrono::seconds{90};
+  };
+  if (is_recent(twin_met_))
+    out.push_back({false,
+                   "two processes have called themselves the same node within "
+                   "the last 90 s: a copy of a data directory was started",
+                   "see in the log of " + identity_.name
+                       + " where, and stop the copy: it takes its node's place "
+                         "as soon as that is away"});
+  if (is_recent(foreign_dialled_))
     out.push_back({false,
                    "a node of another cluster expects a member of its own at "
                    "the address of "

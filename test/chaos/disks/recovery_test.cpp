@@ -250,7 +250,8 @@ TEST_CASE("backups of five nodes, one after the other, are restored",
 TEST_CASE("a copy from before the last start stays out, however often it is "
           "started",
           "[chaos][durable]") {
-  auto starts_since = GENERATE(1, 2);
+  auto [starts_since, others_restart] =
+      GENERATE(table<int, bool>({{1, false}, {2, false}, {1, true}}));
   cluster c{{3, 12, {"--durable"}}};
   c.start();
   auto& node = c[2];
@@ -263,6 +264,12 @@ TEST_CASE("a copy from before the last start stays out, however often it is "
   }
   node.child.kill();
   node.restore_disk();
+  if (others_restart) { // then their maps alone know of that start
+    c[0].child.kill();
+    c[1].child.kill();
+    c[0].start();
+    c[1].start();
+  }
   for (int i = 0; i < 4; ++i) {
     node.start();
     REQUIRE(node.child.wait(seconds{30}) == 1);
@@ -270,6 +277,7 @@ TEST_CASE("a copy from before the last start stays out, however often it is "
   CHECK_THAT(node.child.output(), Contains(node.data + "/refused-as-copy: "));
   c[0].child.kill();
   c[1].child.kill();
-  recover(node.data);
+  // By the entries that it was sent, it knows that it lacks later starts.
+  recover(node.data, {}, others_restart ? "--accept-loss" : "");
   start_recovered(c, node);
 }

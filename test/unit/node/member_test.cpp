@@ -328,6 +328,17 @@ TEST_CASE("node: a process whose node was started anew ends", "[unit][node]") {
   CHECK_FALSE(why.hint.empty());
 }
 
+TEST_CASE("node: a copy that counts up to a start that has been ends",
+          "[unit][node]") {
+  lab l;
+  proto::MapEntry entry;
+  l.up(entry, 1);
+  entry.mutable_commands(0)->mutable_node_up()->set_boot_id(7);
+  l.run(entry);
+  CHECK_FALSE(l.core->joined());
+  CHECK(l.count<stop_process>() == 1);
+}
+
 TEST_CASE("node: a process whose name was given to another ends",
           "[unit][node]") {
   lab l;
