@@ -112,10 +112,13 @@ struct members_changed {};
 /// This member was removed: nobody listens to it any more.
 struct left_group {};
 
+/// The leader lacks entries that this member has applied: it cannot go on.
+struct contradicted {};
+
 using group_effect =
     std::variant<write_log, send_frame, apply_commands, take_snapshot,
                  restore_snapshot, read_chunk, store_chunk, batch_failed,
                  reads_ready, read_failed, wish_ended, leader_changed,
-                 members_changed, left_group>;
+                 members_changed, left_group, contradicted>;
 
 } // namespace troupe::raft

@@ -61,6 +61,8 @@ void group_core::receive(boot_time now, member_id from, group_frame kind,
     ++malformed_;
     return;
   }
+  if (raft_.contradicts(*msg))
+    return emit(contradicted{});
   // The core installs what it is offered: it must be on this disk.
   if (auto* offer = std::get_if<snapshot_offer>(&msg->body))
     if (raft_.installing() || received_ != offer->meta)

@@ -27,17 +27,6 @@ bool tells_any(const proto::Facts& x) {
   return !x.confirmed().empty() || !x.started().empty() || !x.failed().empty();
 }
 
-// Terms grow along a log, and a leader has all that was committed: unless those
-// who elected it have forgotten some.
-bool contradicts(const raft::message& what, const raft::driver& own) {
-  auto* append = std::get_if<raft::append_request>(&what.body);
-  return append && what.term >= own.current().term
-         && std::ranges::any_of(append->entries, [&](auto& one) {
-              return one.index <= own.given().index
-                     && one.term > own.given().term;
-            });
-}
-
 } // namespace
 
 void node_core::send(node_id to, frame_kind kind,
@@ -63,7 +52,7 @@ void node_core::receive(boot_time now, node_id from, frame_kind kind,
       sound = message && message->from == from && message->to == config_.self;
       if (!sound)
         return;
-      if (contradicts(*message, raft_))
+      if (raft_.contradicts(*message))
         return emit(stop_process{
             {errc::data_directory,
              "the leader, " + map_.name_of(from)

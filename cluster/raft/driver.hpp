@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -40,6 +41,19 @@ public:
 
   /// What a snapshot holds that is taken once all this is applied.
   const snapshot_meta& given() const { return given_; }
+  /// Terms grow along a log, and a leader has all that was committed: unless
+  /// those who elected it have forgotten some, as this one's have.
+  bool contradicts(const message& what) const {
+    auto* append = std::get_if<append_request>(&what.body);
+    auto is_other = [&](log_index at, raft::term of) {
+      return at <= given_.index && of > given_.term;
+    };
+    return append && what.term >= current().term
+           && (is_other(append->prev_index, append->prev_term)
+               || std::ranges::any_of(append->entries, [&](auto& one) {
+                    return is_other(one.index, one.term);
+                  }));
+  }
 
 private:
   bool may_release() const;

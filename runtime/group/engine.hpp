@@ -154,6 +154,7 @@ private:
   void on(leader_changed& x);
   void on(members_changed& x);
   void on(left_group& x);
+  void on(contradicted& x);
   void set_peers();
 
   // engine_link.cpp

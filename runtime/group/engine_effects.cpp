@@ -198,6 +198,14 @@ void engine::on(left_group&) {
   end_by_itself({group_code::removed, {}});
 }
 
+void engine::on(contradicted&) {
+  end_by_itself({group_code::disk,
+                 "the leader lacks entries that this member has applied: those "
+                 "who elected it run on earlier copies of their data "
+                 "directories; stop all members, and go on from this one with "
+                 "troupectl raft recover DIR"});
+}
+
 void engine::set_peers() {
   auto& members = core_->members();
   if (members.find(self_) == nullptr) {

@@ -59,7 +59,20 @@ std::optional<link::refusal> engine::on_hello(const link::hello& from) {
 }
 
 void engine::on_refused(const link::refused_link& what) {
-  if (!what.by_peer || what.what.code != link::refusal_code::owner)
+  using link::refusal_code;
+  if (!what.by_peer)
+    return;
+  // While it has a leader, who refuses it has met a copy of it.
+  auto code = what.what.code;
+  if ((code == refusal_code::stale_incarnation
+       || code == refusal_code::same_incarnation)
+      && !view().leader.leader)
+    return end_by_itself(
+        {group_code::disk,
+         what.what.text + "; if " + options_.data
+             + " is a copy, remove the member, and let it join anew with an "
+               "empty directory"});
+  if (code != refusal_code::owner)
     return;
   auto why = static_cast<hello_refusal>(what.what.owner_code);
   if (why == hello_refusal::removed || why == hello_refusal::other_directory)

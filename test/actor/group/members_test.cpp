@@ -627,3 +627,48 @@ TEST_CASE("group: a member ends at a command that it does not understand, and "
   REQUIRE(sum);
   CHECK(*sum == 111);
 }
+
+TEST_CASE(
+    "group: an earlier copy of a member's directory does not go unnoticed",
+    "[actor][group]") {
+  namespace fs = std::filesystem;
+  std::promise<std::string> ended;
+  members x;
+  x.change = [&](group_options& o) {
+    o.on_end = [&](const refusal& why) { ended.set_value(why.text()); };
+  };
+  auto votes = [&] {
+    return std::ranges::count(x[1].members(), true, &member_view::votes) == 3;
+  };
+  for (int i = 1; i <= 3; ++i)
+    x.start(i);
+  REQUIRE(x.until(1, votes));
+  for (int i = 2; i <= 3; ++i) // then it knows that it votes
+    REQUIRE(x[i].propose(number(1)).get());
+  auto data = x.options(2).data;
+  auto copy = x.directory() + "/copy";
+  x.stop(2);
+  fs::copy(data, copy, fs::copy_options::recursive);
+  x.stop(3);
+  x.start(2);
+  for (int i = 0; i < 3; ++i) // each write says what was committed before
+    REQUIRE(x.until(1, [&] { return bool{x[1].propose(number(1)).get()}; }));
+  x.stop(2);
+  fs::remove_all(data);
+  fs::rename(copy, data);
+  auto why = ended.get_future();
+  SECTION("who has seen the later start refuses it") {
+    x.start(2);
+    REQUIRE(why.wait_for(60s) == std::future_status::ready);
+    CHECK_THAT(why.get(), Catch::Contains("is a copy"));
+  }
+  SECTION("who has applied what its leader lacks ends") {
+    x.stop(1);
+    x.start(2);
+    x.start(3);
+    REQUIRE(x.until(2, [&] { return bool{x[2].propose(number(1)).get()}; }));
+    x.start(1);
+    REQUIRE(why.wait_for(60s) == std::future_status::ready);
+    CHECK_THAT(why.get(), Catch::Contains("lacks entries"));
+  }
+}

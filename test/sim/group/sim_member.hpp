@@ -25,6 +25,7 @@ public:
                     raft::group_frame kind, std::string bytes) = 0;
   /// Its disk failed: the process ends.
   virtual void failed(std::size_t place) = 0;
+  virtual void contradicted(std::size_t place) = 0;
   virtual void applied(std::size_t place, raft::log_index at,
                        std::uint64_t digest) = 0;
 };
@@ -106,6 +107,7 @@ private:
   void on(raft::leader_changed&) {}
   void on(raft::members_changed&) {}
   void on(raft::left_group&) { left_ = true; }
+  void on(raft::contradicted&) { listener_.contradicted(place_); }
 
   const std::size_t place_;
   const group_plan& plan_;

@@ -43,6 +43,9 @@ private:
   void sent(raft::member_id from, raft::member_id to, raft::group_frame kind,
             std::string bytes) override;
   void failed(std::size_t place) override;
+  void contradicted(std::size_t place) override {
+    fail("a leader lacks what m" + std::to_string(place + 1) + " has applied");
+  }
   void applied(std::size_t place, raft::log_index at,
                std::uint64_t digest) override;
 
