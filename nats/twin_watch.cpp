@@ -60,6 +60,8 @@ std::string twin_watch::look() {
     return {};
   subscribe();
   auto now = clock::now();
+  if (now - say_at_ > say_each) // it has not listened: the other gets its time
+    heard_at_ = now;
   if (now >= say_at_) {
     say_at_ = now + say_each;
     natsConnection_PublishString(by_->get(), subject_.c_str(), said_.c_str());

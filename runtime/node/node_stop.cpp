@@ -40,8 +40,13 @@ node::end node::impl::wait() {
 
 bool node::impl::wait_for(std::chrono::milliseconds limit,
                           std::function<bool()> check) {
+  // Time in which the process stands still does not count.
+  constexpr std::chrono::milliseconds slice{1000};
   std::unique_lock guard{mutex_};
-  return changed_.wait_for(guard, limit, [&] { return check() || broken_; });
+  for (; limit.count() > 0; limit -= slice)
+    if (changed_.wait_for(guard, slice, [&] { return check() || broken_; }))
+      return true;
+  return false;
 }
 
 void node::impl::goes_on_leaving(const departing& what) {
@@ -84,8 +89,13 @@ bool node::impl::leave(stop_kind how) {
     wait_for(limit, [&] { return is(departing::stage::ended); });
   }
   std::lock_guard guard{mutex_};
-  if (!is(departing::stage::ended))
+  if (!is(departing::stage::ended)) {
+    if (!broken_)
+      logger().error("{}: its stop has not come to an end: it ends as in a "
+                     "crash",
+                     identity_.name);
     return false;
+  }
   auto& end = *departing_;
   if (end.last && (temporary_ || end.kept == 0))
     logger().info("{}: the last node that runs: {}", identity_.name,
