@@ -183,6 +183,8 @@ TEST_CASE("coordinator: who asks for what only the leader says is refused",
   auto p = l.owned_by(1);
   l.fill(*what.mutable_map()->mutable_assign()->add_rows(), p);
   what.mutable_map()->mutable_assign()->mutable_rows(0)->set_node(2);
+  if (GENERATE(false, true))
+    *what.mutable_map() = down(l, 1).commands(0);
   l.leader.request(l.now, {node_id{2}, 5}, what, l.map);
   CHECK(l.answer() == errc::conflict);
   CHECK(l.idle());
