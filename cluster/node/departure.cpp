@@ -272,7 +272,8 @@ departing departure::end(const node_core& core, bool in_order) {
       voters.size() > 1
       && std::binary_search(voters.begin(), voters.end(), core.config().self);
   out.kept = kept_;
-  if (goal_ == goal::leave && !core.map().rests()
+  // Others may have come since it took itself for the last one.
+  if ((goal_ == goal::leave || last_) && !core.map().rests()
       && any_other(core, [](auto& x) { return x.intent == intent::none; }))
     out.last_copies = last_copies(core);
   out.refused = refused_;

@@ -241,7 +241,7 @@ void add_returns(std::vector<problem>& to, const region_view& region,
       ++saved[p.owner];
   std::string then = region.settings.durability == "none"
                          ? "they begin empty"
-                         : "other keepers go on";
+                         : "other keepers go on, if they have any,";
   for (auto& [node, partitions] : saved)
     to.push_back({true,
                   std::to_string(partitions) + " partitions of region "
@@ -277,6 +277,16 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
                       + region.region + " are on fewer than "
                       + std::to_string(least) + " disks: " + idle,
                   "such nodes get no copies: change that, or start another"});
+  auto copied = std::ranges::count_if(region.partitions, [&](auto& p) {
+    return p.stage == partition_stage::running && p.keepers.size() < least
+           && (!p.learner.empty() || idle.empty());
+  });
+  if (copied > 0)
+    to.push_back({false,
+                  std::to_string(copied) + " partitions of region "
+                      + region.region + " are on fewer than "
+                      + std::to_string(least) + " disks",
+                  "wait for the copies, and take no disk away until then"});
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""

@@ -467,7 +467,8 @@ failure node::impl::wait_until_joined() {
     return *broken_;
   if (!mirror_.state().joined)
     return {errc::stopping, "stopped before it had joined its cluster",
-            "start it again when a majority of the voters can run"};
+            "start it again when a majority of the voters can run; if it is "
+            "not to return, and 'troupectl nodes' names it, forget it"};
   entry_->is_up();
   return {};
 }

@@ -209,7 +209,7 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
 TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1"};
-  CHECK(problems_of(x).empty()); // it is about to get learners
+  CHECK(problems_of(x).at(0).step.starts_with("wait for the copies"));
   x.weightless = {1, 2};
   CHECK(problems_of(x).at(0).what
         == "4 partitions of region counter are on fewer than 2 disks: n2 has "
