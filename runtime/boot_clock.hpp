@@ -27,8 +27,7 @@ inline std::uint64_t wall_ms() {
 /// The same since 2025, at least 1: where logs of new clusters begin, so that
 /// their epochs are greater than those of every cluster before.
 inline std::uint64_t since_2025_ms() {
-  constexpr std::uint64_t year_2025 = 1'735'689'600'000;
-  return std::max(wall_ms(), year_2025 + 1) - year_2025;
+  return std::max(wall_ms(), year_2025_ms + 1) - year_2025_ms;
 }
 
 } // namespace troupe

@@ -118,15 +118,14 @@ void coordinator::add_nodes(builder& b) {
     if (auto* node = b.map.node(id); node && node->liveness == liveness::down) {
       bool no_disk = node->lease.count() > 0 && !node->keeps_disk;
       auto limit = no_disk ? longest_cut : boot_time{settings_.forget_after};
-      // Leaders may change more often. Each gives it the time of a cut. A clock
-      // that showed an earlier year had not been set yet.
-      constexpr std::uint64_t year_2025_us = 1'735'689'600'000'000;
+      // Leaders may change more often. Each gives it the time of a cut.
       auto away = b.now - since;
       auto time_us = b.out.entry.time_us();
       bool is_long =
           away > limit
           || (away > longest_cut && since <= led_since_
-              && node->since_us > year_2025_us && time_us > node->since_us
+              && node->since_us > 1000 * year_2025_ms
+              && time_us > node->since_us
               && time_us - node->since_us
                      > static_cast<std::uint64_t>(limit.count() / 1000));
       if (limit.count() == 0 || !is_long || awaits_return(b.map, id)

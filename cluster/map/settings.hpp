@@ -11,6 +11,9 @@ namespace troupe {
 /// is stopped or the machine sleeps. Only `runtime/` reads it.
 using boot_time = std::chrono::nanoseconds;
 
+/// Since 1970. A wall clock that shows an earlier time has not been set.
+inline constexpr std::uint64_t year_2025_ms = 1'735'689'600'000;
+
 /// The times and limits that decisions depend on. Nodes may differ in all of
 /// them: each tells the leader how long its lease is.
 struct cluster_settings {

@@ -267,25 +267,20 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
         needed[name] += node != nullptr && node->state == node_state::drained;
       }
   auto idle = idle_hosts{region, nodes}.text;
-  auto too_few = std::ranges::count_if(region.partitions, [&](auto& p) {
-    return p.stage == partition_stage::running && p.keepers.size() < least
-           && p.learner.empty();
-  });
-  if (too_few > 0 && !idle.empty())
-    to.push_back({false,
-                  std::to_string(too_few) + " partitions of region "
-                      + region.region + " are on fewer than "
-                      + std::to_string(least) + " disks: " + idle,
+  std::size_t stuck = 0;  // on too few disks, and no node gets a copy
+  std::size_t copied = 0; // on too few for now
+  for (auto& p : region.partitions)
+    if (p.stage == partition_stage::running && p.keepers.size() < least)
+      ++(p.learner.empty() && !idle.empty() ? stuck : copied);
+  auto on_too_few = [&](std::size_t partitions) {
+    return std::to_string(partitions) + " partitions of region " + region.region
+           + " are on fewer than " + std::to_string(least) + " disks";
+  };
+  if (stuck > 0)
+    to.push_back({false, on_too_few(stuck) + ": " + idle,
                   "such nodes get no copies: change that, or start another"});
-  auto copied = std::ranges::count_if(region.partitions, [&](auto& p) {
-    return p.stage == partition_stage::running && p.keepers.size() < least
-           && (!p.learner.empty() || idle.empty());
-  });
   if (copied > 0)
-    to.push_back({false,
-                  std::to_string(copied) + " partitions of region "
-                      + region.region + " are on fewer than "
-                      + std::to_string(least) + " disks",
+    to.push_back({false, on_too_few(copied),
                   "wait for the copies, and take no disk away until then"});
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)

@@ -656,15 +656,6 @@ TEST_CASE(
   x.stop(2);
   fs::remove_all(data);
   fs::rename(copy, data);
-  auto term_of = [](members::one& member) {
-    auto first = std::make_shared<std::promise<term>>();
-    auto told = first->get_future();
-    auto watch = member.watch_leader([first](const leader_view& now) mutable {
-      if (first)
-        std::exchange(first, nullptr)->set_value(now.term);
-    });
-    return told.get();
-  };
   auto why = ended.get_future();
   SECTION("who has seen the later start refuses it") {
     x.start(2);
@@ -672,7 +663,7 @@ TEST_CASE(
     CHECK_THAT(why.get(), Catch::Contains("is a copy"));
   }
   SECTION("who has applied what its leader lacks ends") {
-    auto last = term_of(x[1]);
+    auto last = x[1].view().leader.term;
     x.stop(1);
     do { // other entries of the same term cannot be told from its own
       x.stop(3);
@@ -680,7 +671,7 @@ TEST_CASE(
       x.start(2);
       x.start(3);
       REQUIRE(x.until(2, [&] { return bool{x[2].propose(number(1)).get()}; }));
-    } while (term_of(x[2]) <= last);
+    } while (x[2].view().leader.term <= last);
     x.start(1);
     REQUIRE(why.wait_for(60s) == std::future_status::ready);
     CHECK_THAT(why.get(), Catch::Contains("lacks entries"));

@@ -554,18 +554,24 @@ TEST_CASE(
   }
 }
 
+// The learner has said that it lacks all nine rows: these are to be read.
+static gap begin_copy(copies& all, node_id learner) {
+  using namespace std::chrono_literals;
+  all.connected(learner);
+  all.assign(0s, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
+  record(all, 9);
+  all.written(key, {epoch{5}, 9});
+  all.kept(1s, learner, all.take_shipments(1s).at(0).number, {{key, {}}});
+  return all.take_gaps().at(0);
+}
+
 TEST_CASE("copies: a learner's long copy does not make its owner crowded",
           "[unit][keep]") {
   using namespace std::chrono_literals;
   constexpr std::size_t spared_max = 1000;
   node_id learner{2};
   copies all{spared_max};
-  all.connected(learner);
-  all.assign(0s, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
-  record(all, 9);
-  all.written(key, {epoch{5}, 9});
-  all.kept(1s, learner, all.take_shipments(1s).at(0).number, {{key, {}}});
-  auto read = all.take_gaps().at(0);
+  auto read = begin_copy(all, learner);
   for (std::uint64_t number = 10; number <= 1000; ++number) {
     record(all, number);
     all.look(1s, 500ms, [](node_id) { return false; });
@@ -597,12 +603,7 @@ TEST_CASE("copies: a learner that was spared rows is not waited for",
   using namespace std::chrono_literals;
   node_id learner{2};
   copies all{1000};
-  all.connected(learner);
-  all.assign(0s, key, {{node_id{1}}, learner, {}}, node_id{1}, true);
-  record(all, 9);
-  all.written(key, {epoch{5}, 9});
-  all.kept(1s, learner, all.take_shipments(1s).at(0).number, {{key, {}}});
-  auto read = all.take_gaps().at(0);
+  auto read = begin_copy(all, learner);
   for (std::uint64_t number = 10; number <= 1000; ++number)
     record(all, number);
   all.look(1s, 500ms, [](node_id) { return false; });
