@@ -208,8 +208,8 @@ TEST_CASE("routing: a stop does not call refused what was handed on",
   w.on(1).plane->stop();
   w.run();
   REQUIRE(w.answers.size() == 1);
-  CHECK_THAT(w.answers[0],
-             Catch::Contains(is_handed_on ? "outcome_unknown" : "stopping"));
+  CHECK_THAT(w.answers[0], troupe::test::has_text(
+                               is_handed_on ? "outcome_unknown" : "stopping"));
 }
 
 TEST_CASE("routing: nor what a handler hands on behind the stop",

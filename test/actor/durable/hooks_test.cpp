@@ -134,7 +134,7 @@ TEST_CASE("hooks: without on_load nothing is lost in silence",
   loads = false;
   crash_owner(c, bank);
   if (has_state)
-    CHECK_THAT(c.picture(), Catch::Contains("no on_load takes"));
+    CHECK_THAT(c.picture(), troupe::test::has_text("no on_load takes"));
   else
     CHECK(ask(bank, 0, "alice") == 20);
 }
@@ -313,7 +313,7 @@ TEST_CASE("hooks: a request that was recorded and handed on is not called "
       only_one());
   auto handed_on = bank.request(0, "alice", 5);
   CHECK(handed_on.code() == errc::outcome_unknown);
-  CHECK_THAT(handed_on.error(), Catch::Contains("expired"));
+  CHECK_THAT(handed_on.error(), troupe::test::has_text("expired"));
   CHECK(ask(bank, 0, "alice") == 5);
 }
 
@@ -345,7 +345,7 @@ TEST_CASE("hooks: nor is it if a later step, on another node, finds no owner",
       options);
   auto handed_on = bank.request(0, "alice", 5);
   CHECK(handed_on.code() == errc::outcome_unknown);
-  CHECK_THAT(handed_on.error(), Catch::Contains("expired"));
+  CHECK_THAT(handed_on.error(), troupe::test::has_text("expired"));
   CHECK(ask(bank, 0, "alice") == 5);
 }
 
@@ -384,7 +384,7 @@ TEST_CASE("hooks: nor is it if the next partition has no room",
   std::size_t asker = GENERATE(0, 1);
   auto handed_on = bank.request(asker, "alice", 5);
   CHECK(handed_on.code() == errc::outcome_unknown);
-  CHECK_THAT(handed_on.error(), Catch::Contains("no room"));
+  CHECK_THAT(handed_on.error(), troupe::test::has_text("no room"));
   CHECK(next.request(asker, "alice", 5).code() == errc::overloaded);
 }
 

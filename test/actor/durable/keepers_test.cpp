@@ -476,6 +476,7 @@ TEST_CASE(
   c.settle();
   c.run_for(70s);
   for (partition_id p = 0; p < bank.partitions(); ++p)
-    CHECK_THAT(bank.disks(p), Catch::UnorderedEquals(bank.keepers(p)));
+    CHECK_THAT(bank.disks(p),
+               Catch::Matchers::UnorderedEquals(bank.keepers(p)));
   CHECK(all_have(bank, 0, 2));
 }

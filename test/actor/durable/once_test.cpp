@@ -171,7 +171,7 @@ TEST_CASE("once: a command whose events are left to later is named",
       two);
   CHECK(bank.request(0, std::string{"al"}, paid("t", 5)).ok());
   CHECK_THAT(c.local_events(0).back().cause(),
-             Catch::Contains("may take effect twice"));
+             troupe::test::has_text("may take effect twice"));
 }
 
 TEST_CASE("once: an answer that no row could take undoes its command",
@@ -189,7 +189,7 @@ TEST_CASE("once: an answer that no row could take undoes its command",
       },
       two);
   auto refused = bank.request(0, std::string{"al"}, paid("t", 5));
-  CHECK_THAT(refused.error(), Catch::Contains("224 MiB"));
+  CHECK_THAT(refused.error(), troupe::test::has_text("224 MiB"));
   CHECK(ask(bank, 0, "al") == 0);
 }
 

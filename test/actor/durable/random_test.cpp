@@ -426,11 +426,12 @@ private:
     if (!answer.ok()) {
       REQUIRE((!is_there || answer.code() == errc::outcome_unknown));
     } else if (note.empty()) {
-      REQUIRE_THAT(text, Catch::StartsWith(answer.get<Add>().counter()));
+      REQUIRE_THAT(text,
+                   Catch::Matchers::StartsWith(answer.get<Add>().counter()));
     } else { // how long the text was behind the note says where it must be
       auto end = static_cast<std::size_t>(answer.get<Total>().value());
       REQUIRE(end <= text.size());
-      REQUIRE_THAT(text.substr(0, end), Catch::EndsWith(note + ' '));
+      REQUIRE_THAT(text.substr(0, end), Catch::Matchers::EndsWith(note + ' '));
     }
   }
 

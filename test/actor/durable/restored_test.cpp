@@ -151,7 +151,7 @@ TEST_CASE("durable: a node ends, and says why, if the others have forgotten",
   c.run_for(GENERATE(2s, 10s));
   c.start(2);
   c.run_until([&] { return !c.running(2); }, 10s);
-  CHECK_THAT(c.picture(), Catch::Contains("earlier copies"));
+  CHECK_THAT(c.picture(), troupe::test::has_text("earlier copies"));
 }
 
 TEST_CASE("durable: a keeper that has more but cannot start holds up no other",
@@ -193,11 +193,11 @@ TEST_CASE(
   c.settle();
   bank.ask<Total>(0, "alice", add(1));
   c.crash(0);
-  CHECK_THROWS_WITH(c.restore_disk(0), Catch::Contains("no backup"));
+  CHECK_THROWS_WITH(c.restore_disk(0), troupe::test::has_text("no backup"));
   c.copy_disk(0);
   start_all(c);
   bank.ask<Total>(0, "alice", add(1));
-  CHECK_THROWS_WITH(c.restore_disk(0), Catch::Contains("n0 runs"));
+  CHECK_THROWS_WITH(c.restore_disk(0), troupe::test::has_text("n0 runs"));
   c.crash(0);
   c.restore_disk(0);
   start_all(c);

@@ -154,7 +154,7 @@ TEST_CASE("standby: one of an earlier release names the event that it lacks",
   REQUIRE(bank.request(0, "alice", 1).ok());
   c.run_for(1s);
   CHECK_THAT(c.local_events((*bank.owner("alice") + 1) % 3).back().cause(),
-             Catch::Contains("no on_event takes"));
+             troupe::test::has_text("no on_event takes"));
   c.run_for(15s);
   made = 0;
   c.run_for(20s);
@@ -180,7 +180,7 @@ TEST_CASE("standby: one that throws for an event says why",
   REQUIRE(bank.request(0, "alice", add(1)).ok());
   c.run_for(1s);
   CHECK_THAT(c.local_events((*bank.owner("alice") + 1) % 3).back().cause(),
-             Catch::Contains("no such currency"));
+             troupe::test::has_text("no such currency"));
 }
 
 TEST_CASE("standby: one that has died is made again",

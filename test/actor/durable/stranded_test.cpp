@@ -177,7 +177,8 @@ TEST_CASE("stranded: a partition that is only parked does not begin empty",
   c.crash(3);
   c.run_for(10s);
   REQUIRE_FALSE(bank.owner(0));
-  CHECK_THROWS_WITH(bank.start_empty(0, 0), Catch::Contains("without --empty"));
+  CHECK_THROWS_WITH(bank.start_empty(0, 0),
+                    troupe::test::has_text("without --empty"));
   c.start(3);
   CHECK(ask(bank, 0, "alice") == 1);
 }

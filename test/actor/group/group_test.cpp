@@ -351,5 +351,5 @@ TEST_CASE("group: a command that lacks a required field is refused",
   auto got = one.propose({}).get();
   REQUIRE_FALSE(got);
   CHECK(got.error().why == group_code::invalid);
-  CHECK_THAT(got.error().text(), Catch::Contains("name_part"));
+  CHECK_THAT(got.error().text(), troupe::test::has_text("name_part"));
 }

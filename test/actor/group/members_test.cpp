@@ -591,7 +591,7 @@ TEST_CASE("group: who cannot make a machine for a snapshot ends, and says why",
                     }};
   auto why = late.start();
   CHECK_THAT(why ? why->text() : ended.get_future().get(),
-             Catch::Contains("its file is locked"));
+             troupe::test::has_text("its file is locked"));
 }
 
 TEST_CASE("group: a member ends at a command that it does not understand, and "
@@ -618,7 +618,7 @@ TEST_CASE("group: a member ends at a command that it does not understand, and "
     REQUIRE_FALSE(old.start());
     REQUIRE(old.propose(number(1)).get());
     CHECK_FALSE(old.propose(number(100)).get());
-    CHECK_THAT(ended.get_future().get(), Catch::Contains("a hundred"));
+    CHECK_THAT(ended.get_future().get(), troupe::test::has_text("a hundred"));
     REQUIRE(x[1].propose(number(10)).get());
     CHECK_FALSE(old.read([](const earlier& m) { return m.sum; }).get());
   }
@@ -660,7 +660,7 @@ TEST_CASE(
   SECTION("who has seen the later start refuses it") {
     x.start(2);
     REQUIRE(why.wait_for(60s) == std::future_status::ready);
-    CHECK_THAT(why.get(), Catch::Contains("is a copy"));
+    CHECK_THAT(why.get(), troupe::test::has_text("is a copy"));
   }
   SECTION("who has applied what its leader lacks ends") {
     auto last = x[1].view().leader.term;
@@ -674,6 +674,6 @@ TEST_CASE(
     } while (x[2].view().leader.term <= last);
     x.start(1);
     REQUIRE(why.wait_for(60s) == std::future_status::ready);
-    CHECK_THAT(why.get(), Catch::Contains("lacks entries"));
+    CHECK_THAT(why.get(), troupe::test::has_text("lacks entries"));
   }
 }

@@ -133,7 +133,7 @@ TEST_CASE("node: HTTP calls no message refused whose handler has run",
   a.stop(node::stop_kind::restart);
   client.join();
   CHECK(open.status == "504");
-  CHECK_THAT(open.body, Catch::Contains("moved before"));
+  CHECK_THAT(open.body, troupe::test::has_text("moved before"));
 }
 
 TEST_CASE("node: HTTP says what it cannot show of an answer", "[actor][node]") {
@@ -174,12 +174,13 @@ TEST_CASE("node: HTTP says what it cannot show of an answer", "[actor][node]") {
       return out;
     };
     for (auto* key : {"wordless", "error"})
-      CHECK_THAT(ask(key)["detail"].dump(), Catch::Contains("no words"));
+      CHECK_THAT(ask(key)["detail"].dump(), troupe::test::has_text("no words"));
     CHECK(ask("large")["message"]["fileName"] == std::string(1 << 20, 'x'));
     CHECK(ask("two")["detail"] == "the answer has 2 values: this is the first");
     auto unfinished = ask("unfinished");
     CHECK(unfinished["message"].is_null());
-    CHECK_THAT(unfinished["detail"].dump(), Catch::Contains("lacks name_part"));
+    CHECK_THAT(unfinished["detail"].dump(),
+               troupe::test::has_text("lacks name_part"));
   }
 }
 
@@ -202,7 +203,7 @@ TEST_CASE(
   auto reply = post(a, "/v1/regions/r/send?key=k",
                     R"({"type":"google.protobuf.SourceContext",)"
                     R"("message":{},"timeout_ms":20000})");
-  CHECK_THAT(reply["detail"].dump(), Catch::Contains("region 'broken'"));
+  CHECK_THAT(reply["detail"].dump(), troupe::test::has_text("region 'broken'"));
 }
 
 TEST_CASE("node: one that was drained says so, and one that left hosts nothing",

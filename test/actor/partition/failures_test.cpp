@@ -365,7 +365,7 @@ TEST_CASE("partition: who waits for a request that has failed is told",
   w.run();
   CHECK(w.answers == lines{"error handler_failed"});
   REQUIRE(w.on(1).failures.size() == 1);
-  CHECK_THAT(w.on(1).failures[0], Catch::Contains("request_timeout"));
+  CHECK_THAT(w.on(1).failures[0], troupe::test::has_text("request_timeout"));
 }
 
 TEST_CASE("partition: no message begins when what on_start awaited has failed",

@@ -168,12 +168,12 @@ TEST_CASE("testing: options that a node refuses are refused",
   auto spawn = [&](const region_options& options) {
     c.spawn_region("log", logger, options);
   };
-  using Catch::Contains;
-  CHECK_THROWS_WITH(spawn({.partitions = 0}), Contains("it takes 1 to"));
-  CHECK_THROWS_WITH(spawn({.strategy = "ballanced"}), Contains("ballanced"));
+  using troupe::test::has_text;
+  CHECK_THROWS_WITH(spawn({.partitions = 0}), has_text("it takes 1 to"));
+  CHECK_THROWS_WITH(spawn({.strategy = "ballanced"}), has_text("ballanced"));
   CHECK_THROWS_WITH(
       spawn({.keep_running = true, .durability = durability::replicated}),
-      Contains("keep_running"));
+      has_text("keep_running"));
 }
 
 TEST_CASE("testing: a type that is not registered cannot travel",

@@ -158,7 +158,7 @@ TEST_CASE("a region with a feed keeps its number of partitions",
   change.set_partitions(2);
   change.set_force(true);
   CHECK_THROWS_WITH(field<inside>(x.c)->command(what, "fewer partitions"),
-                    Catch::Contains("has a feed"));
+                    troupe::test::has_text("has a feed"));
 }
 
 TEST_CASE("keys: none rests on a node whose program has named none yet",

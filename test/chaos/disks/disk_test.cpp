@@ -232,7 +232,7 @@ TEST_CASE("a log that has lost its end, or all, is named and not served",
   auto status = node.child.wait(seconds{20});
   REQUIRE(status);
   CHECK(*status != 0);
-  CHECK_THAT(node.child.output(), Catch::Contains(named));
+  CHECK_THAT(node.child.output(), troupe::test::has_text(named));
   node.restore_disk();
   node.start();
   c.wait_settled();
@@ -252,6 +252,7 @@ TEST_CASE("a node whose directory is taken away says so, and ends",
     node.child.signal(SIGTERM);
   }
   CHECK(node.child.wait(seconds{30}) == 1);
-  CHECK_THAT(node.child.output(),
-             Catch::Contains(node.data + " was deleted, moved or emptied"));
+  CHECK_THAT(
+      node.child.output(),
+      troupe::test::has_text(node.data + " was deleted, moved or emptied"));
 }

@@ -5,7 +5,7 @@
 #include <csignal>
 
 using namespace troupe::chaos;
-using Catch::Contains;
+using troupe::test::has_text;
 
 namespace {
 
@@ -30,7 +30,7 @@ TEST_CASE("a stop that leaves the last copies behind says so",
   keeper.child.signal(SIGTERM);
   CHECK(keeper.child.wait(seconds{60}) == 1);
   CHECK_THAT(keeper.child.output(),
-             Contains("4 durable partitions are on no disk of a node that goes "
+             has_text("4 durable partitions are on no disk of a node that goes "
                       "on; keep "
                       + keeper.data));
   keeper.start();

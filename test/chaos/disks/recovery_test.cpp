@@ -7,7 +7,7 @@
 #include <filesystem>
 
 using namespace troupe::chaos;
-using Catch::Contains;
+using troupe::test::has_text;
 
 namespace {
 
@@ -163,17 +163,17 @@ TEST_CASE(
   l.stop();
   for (std::size_t i : {1, 3, 4, 0}) // the first one's log is the newest
     c[i].child.kill();
-  CHECK_THAT(recover(c[2].data), Contains("goes on alone"));
-  CHECK_THAT(recover(c[2].data, {c[0].data}), Contains("has a newer log"));
+  CHECK_THAT(recover(c[2].data), has_text("goes on alone"));
+  CHECK_THAT(recover(c[2].data, {c[0].data}), has_text("has a newer log"));
   CHECK_THAT(recover(c[0].data, {}, "--accept-loss"),
-             Contains("goes on alone"));
-  CHECK_THAT(recover(c[0].data), Contains("whole on other disks only: n"));
+             has_text("goes on alone"));
+  CHECK_THAT(recover(c[0].data), has_text("whole on other disks only: n"));
   // One after the other, as they turn up.
   CHECK_THAT(recover(c[0].data, {c[2].data}),
-             Contains("whole on other disks only: n"));
-  CHECK_THAT(recover(c[0].data, {c[1].data}), Contains("goes on alone"));
+             has_text("whole on other disks only: n"));
+  CHECK_THAT(recover(c[0].data, {c[1].data}), has_text("goes on alone"));
   CHECK_THAT(recover(c[0].data, {c[3].data}),
-             Contains("the events of 12.") && !Contains("other disks"));
+             has_text("the events of 12.") && !has_text("other disks"));
   start_recovered(c, c[0]);
   l.verify(c[0].http);
   INFO(l.summary());
@@ -196,17 +196,17 @@ TEST_CASE("a recovered cluster is recovered again, and a disk turns up that "
   c[1].child.kill();
   c[2].child.kill();
   std::filesystem::remove_all(c[1].data);
-  CHECK_THAT(recover(c[0].data), Contains("others ran: n"));
+  CHECK_THAT(recover(c[0].data), has_text("others ran: n"));
   start_recovered(c, c[0]);
   c[1].start();
   c.wait_settled();
   c[1].child.kill();
   c[0].child.kill();
-  CHECK_THAT(recover(c[0].data), Contains("goes on alone"));
+  CHECK_THAT(recover(c[0].data), has_text("goes on alone"));
   CHECK_THAT(recover(c[0].data, {c[1].data}),
-             Contains("goes on alone") && !Contains("keep that directory"));
+             has_text("goes on alone") && !has_text("keep that directory"));
   CHECK_THAT(recover(c[0].data, {c[2].data}),
-             Contains("goes on alone") && Contains("keep that directory"));
+             has_text("goes on alone") && has_text("keep that directory"));
 }
 
 TEST_CASE("backups of five nodes, one after the other, are restored",
@@ -236,11 +236,11 @@ TEST_CASE("backups of five nodes, one after the other, are restored",
   backups.pop_back();
   c[4].restore_disk();
   if (drains) {
-    CHECK_THAT(recover(c[4].data, backups), Contains("was drained"));
+    CHECK_THAT(recover(c[4].data, backups), has_text("was drained"));
     return;
   }
   CHECK_THAT(recover(c[4].data, backups, "--accept-loss"),
-             Contains("goes on alone") && !Contains("other disks"));
+             has_text("goes on alone") && !has_text("other disks"));
   start_recovered(c, c[4]);
   l.verify(c[4].http);
   INFO(l.summary());
@@ -274,7 +274,7 @@ TEST_CASE("a copy from before the last start stays out, however often it is "
     node.start();
     REQUIRE(node.child.wait(seconds{30}) == 1);
   }
-  CHECK_THAT(node.child.output(), Contains(node.data + "/refused-as-copy: "));
+  CHECK_THAT(node.child.output(), has_text(node.data + "/refused-as-copy: "));
   c[0].child.kill();
   c[1].child.kill();
   // By the entries that it was sent, it knows that it lacks later starts.

@@ -87,7 +87,7 @@ TEST_CASE(
   c.node("n3").start();
   c.wait_settled();
   CHECK_THAT(stale.get("/v1/events?follow=0&since=0").text,
-             Catch::Contains("has more events"));
+             troupe::test::has_text("has more events"));
   l.verify(stale.http);
   INFO(l.summary());
   CHECK(l.problems().empty());

@@ -414,7 +414,7 @@ TEST_CASE("event_log: what is missing at either end is named, until the mark "
   }
   auto refused = open();
   REQUIRE(!refused);
-  CHECK_THAT(refused.error().what, Catch::Contains(named));
+  CHECK_THAT(refused.error().what, troupe::test::has_text(named));
   CHECK(!open()); // nothing was changed
   fs.unlink("/d/events.end");
   CHECK(open());

@@ -338,8 +338,8 @@ TEST_CASE("host: what a start that gave way has read is not used again",
   start_from(2, 7);
   a.h.stopped(key, epoch{6}, std::nullopt);
   if (!early) {
-    CHECK_THAT(a.did(), !Catch::Contains("load"));
+    CHECK_THAT(a.did(), !troupe::test::has_text("load"));
     a.h.state_arrived(node_id{2}, key, first, state());
   }
-  CHECK_THAT(a.did(), Catch::Contains("load7"));
+  CHECK_THAT(a.did(), troupe::test::has_text("load7"));
 }
