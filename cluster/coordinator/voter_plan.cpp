@@ -144,6 +144,17 @@ bool is_one_too_many(const shard_map& map, const raft::configuration& members,
          && group.fit_voters() >= group.voters_wanted();
 }
 
+std::vector<node_id> awaited_voters(const shard_map& map,
+                                    const raft::configuration& members) {
+  std::set<node_id> leaving;
+  group_view group{map, members, leaving, true};
+  if (group.fit_voters() >= group.voters_wanted())
+    return {};
+  auto out = members.learners;
+  std::erase_if(out, [&](node_id id) { return !group.fit(id); });
+  return out;
+}
+
 bool majority_without(const shard_map& map, const raft::configuration& members,
                       node_id id) {
   auto& voters = members.voters;

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <set>
+#include <vector>
 
 #include <troupe/cluster/map/shard_map.hpp>
 
@@ -38,6 +39,10 @@ bool keeps_vote(const shard_map& map, const raft::configuration& members,
 bool is_one_too_many(const shard_map& map, const raft::configuration& members,
                      node_id id, const std::set<node_id>& leaving,
                      bool settled);
+
+/// The learners that may vote, if fewer voters may than there should be.
+std::vector<node_id> awaited_voters(const shard_map& map,
+                                    const raft::configuration& members);
 
 /// Whether the voters that are up can decide without this one.
 bool majority_without(const shard_map& map, const raft::configuration& members,

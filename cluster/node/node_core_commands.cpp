@@ -183,6 +183,16 @@ void node_core::announce(boot_time now, region_settings settings, bool hosts) {
   pump(now);
 }
 
+std::string node_core::unannounced() const {
+  for (auto& [name, one] : announced_) {
+    auto* region = map_.region(name);
+    if (one.hosts && !one.refused
+        && !(region && std::ranges::binary_search(region->hosts, config_.self)))
+      return name;
+  }
+  return {};
+}
+
 proto::CommandRequest node_core::node_up() const {
   proto::CommandRequest what;
   what.set_level(map_level_newest);

@@ -245,13 +245,14 @@ void add_forget(CLI::App& app, session& with) {
         with.post_text("/v1/nodes/" + http::percent_encode(*node) + "/forget");
     wait_for_leave(with, *node);
     with.record(text, [](const json& answer) {
-      auto empty = number_of(answer, "begin_empty");
-      return printable(text_of(answer, "node") + " is forgotten"
-                       + (empty == 0 ? ""
-                                     : "; " + std::to_string(empty)
-                                           + " partitions whose state waited "
-                                             "on its disk begin empty"))
-             + '\n';
+      auto out = text_of(answer, "node") + " is forgotten";
+      if (auto empty = number_of(answer, "begin_empty"))
+        out += "; " + std::to_string(empty)
+               + " partitions whose state waited on its disk begin empty";
+      if (auto last = number_of(answer, "last_copies"))
+        out += "; keep its disk, which has the last copies of "
+               + std::to_string(last) + " durable partitions";
+      return printable(out) + '\n';
     });
   });
 }

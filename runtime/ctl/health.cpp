@@ -3,6 +3,8 @@
 #include <troupe/runtime/ctl/failure.hpp>
 #include <troupe/runtime/ctl/table.hpp>
 
+#include <thread>
+
 namespace troupe::ctl {
 
 namespace {
@@ -18,16 +20,39 @@ std::string show_health(const json& x) {
   return out.empty() ? "nothing is wrong\n" : out;
 }
 
+bool is_healthy(session& with, const std::string& answer) {
+  return with.parse(answer).value("healthy", true);
+}
+
+// The first good answer, or the last one. The node may be starting.
+std::string wait_for_health(session& with) {
+  using clock = std::chrono::steady_clock;
+  auto end = clock::now() + with.wait_timeout();
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{250})) {
+    try {
+      auto text = with.get_text("/v1/health");
+      if (is_healthy(with, text) || clock::now() >= end)
+        return text;
+    } catch (const no_answer&) {
+      if (clock::now() >= end)
+        throw;
+    }
+  }
+}
+
 } // namespace
 
 void add_health(CLI::App& app, session& with) {
   auto* x = add_command(app, "health", "What is wrong, and what to do about it",
                         "troupectl health || page-somebody");
-  x->callback([&with] {
-    auto text = with.get_text("/v1/health");
+  auto wait = std::make_shared<bool>(false);
+  x->add_flag("--wait", *wait, "Wait until nothing is wrong");
+  x->callback([&with, wait] {
+    auto text = *wait ? wait_for_health(with) : with.get_text("/v1/health");
     with.record(text, show_health);
-    if (!with.parse(text).value("healthy", true))
-      throw CLI::RuntimeError{static_cast<int>(exit_code::refused)};
+    if (!is_healthy(with, text))
+      throw CLI::RuntimeError{
+          static_cast<int>(*wait ? exit_code::deadline : exit_code::refused)};
   });
 }
 

@@ -102,7 +102,8 @@ struct node_row {
   member_kind member = member_kind::none;
   std::map<std::string, std::uint32_t> partitions; // owned, by region
   std::string version;                             // of troupe
-  bool reserved = false; // for partitions that want one of its labels
+  bool reserved = false;   // for partitions that want one of its labels
+  bool is_to_vote = false; // a learner, and the voters are too few
 };
 
 struct region_settings {
@@ -309,6 +310,7 @@ struct node_command_accepted {
   node_state state = node_state::up;
   std::uint32_t partitions = 0;  // still owned
   std::uint32_t begin_empty = 0; // forget: their state waited on its disk
+  std::uint32_t last_copies = 0; // forget: durable, and on no disk that stays
 };
 
 /// What came of reading a node's options again; options by their names.

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,9 +16,18 @@ namespace troupe::http {
 
 namespace {
 
+constexpr std::size_t copies = troupe::region_settings::copies;
+
 bool runs(node_state x) {
   return x == node_state::up || x == node_state::draining
          || x == node_state::drained;
+}
+
+std::string any_of_names(const std::vector<std::string>& names) {
+  std::string out;
+  for (auto& name : names)
+    out += (out.empty() ? "" : " or ") + name;
+  return out;
 }
 
 void add_quorum(std::vector<problem>& to, const health& now,
@@ -46,13 +56,21 @@ void add_quorum(std::vector<problem>& to, const health& now,
                 now.step.empty() ? quorum_hint(silent) : now.step});
 }
 
-// Voters that may still go, if some have.
+// Voters that may still go, if some have, or have yet to come.
 void add_reserve(std::vector<problem>& to, const std::vector<node_row>& nodes) {
   std::vector<std::string> up;
   std::vector<std::string> gone;
+  std::vector<std::string> awaited;
   for (auto& node : nodes)
     if (node.member == member_kind::voter)
       (runs(node.state) ? up : gone).push_back(node.name);
+    else if (node.is_to_vote)
+      awaited.push_back(node.name);
+  if (!awaited.empty())
+    to.push_back({false,
+                  "the voters are too few until " + any_of_names(awaited)
+                      + " has the map, and a vote",
+                  "wait, and take no node away until then"});
   // Without one more of them half of all, or less, would be left.
   if (!gone.empty() && up.size() <= gone.size() + 2)
     to.push_back({false,
@@ -68,17 +86,14 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
                     "start it again, or, if it is gone for good: troupectl "
                     "forget "
                         + node.name});
+    if (node.state == node_state::joining)
+      to.push_back({false, node.name + " was admitted, and is not up yet",
+                    "wait; if this lasts, see whether the others reach it at "
+                        + for_people(node.address)});
     if (node.state == node_state::suspected)
       to.push_back({false, node.name + " is not heard right now",
                     "see whether its process, machine and network work"});
   }
-}
-
-std::string any_of_names(const std::vector<std::string>& names) {
-  std::string out;
-  for (auto& name : names)
-    out += (out.empty() ? "" : " or ") + name;
-  return out;
 }
 
 const node_row* find(const std::vector<node_row>& nodes,
@@ -110,14 +125,14 @@ struct idle_hosts {
                   : !has_roles(*node, region)   ? " lacks a role"
                                                 : nullptr;
       if (why == nullptr)
-        all = false;
+        others.push_back(name);
       else
         text += (text.empty() ? "" : ", ") + name + why;
     }
   }
 
   std::string text; // who gets neither partitions nor copies, and why
-  bool all = true;
+  std::vector<std::string> others;
 };
 
 void add_partitions(std::vector<problem>& to, const region_view& region,
@@ -135,7 +150,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
       to.push_back(problem_of(region.region, p));
     else if (p.parked && !p.unmet.empty())
       continue; // see add_unmet
-    else if (up > 0 && (idle.all || away.empty()))
+    else if (up > 0 && (idle.others.empty() || away.empty()))
       ++free;
     else if (!away.empty()) // its last owner may be none of them
       waits[any_of_names(away)].push_back(p.partition);
@@ -173,7 +188,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                   "start one that hosts it; or, if all that it has stored may "
                   "go: troupectl delete-region "
                       + region.region});
-  else if (free > 0 && idle.all && !idle.text.empty())
+  else if (free > 0 && idle.others.empty() && !idle.text.empty())
     to.push_back({true,
                   std::to_string(free) + " partitions of region "
                       + region.region + " have no owner: " + idle.text,
@@ -250,6 +265,36 @@ void add_returns(std::vector<problem>& to, const region_view& region,
                       + " after: troupectl forget " + node});
 }
 
+// Those that have the disks that answers need, and are to get more.
+void add_copies(std::vector<problem>& to, const region_view& region,
+                const std::vector<node_row>& nodes, std::size_t least) {
+  auto takers = idle_hosts{region, nodes}.others;
+  std::size_t partitions = 0;
+  std::set<std::string> learners;
+  for (auto& p : region.partitions) {
+    auto lacks_it = [&](auto& x) {
+      return std::ranges::count(p.keepers, x) == 0;
+    };
+    if (p.stage == partition_stage::unassigned || p.keepers.size() < least
+        || p.keepers.size() - p.keepers_left.size() >= copies
+        || std::ranges::none_of(takers, lacks_it))
+      continue;
+    ++partitions;
+    if (!p.learner.empty())
+      learners.insert(p.learner);
+  }
+  if (partitions > 0)
+    to.push_back(
+        {false,
+         std::to_string(partitions) + " partitions of region " + region.region
+             + " wait for another copy"
+             + (learners.empty()
+                    ? ""
+                    : ", on " + list_of({learners.begin(), learners.end()})),
+         "take no disk away until then; if this lasts, a disk is slow or a "
+         "link is missing"});
+}
+
 // So many disks are never given up: answers wait for the one that is away.
 void add_keepers(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes, std::uint32_t level) {
@@ -282,6 +327,7 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   if (copied > 0)
     to.push_back({false, on_too_few(copied),
                   "wait for the copies, and take no disk away until then"});
+  add_copies(to, region, nodes, least);
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""

@@ -246,6 +246,8 @@ json to_json(const node_command_accepted& x) {
            {"partitions", x.partitions}};
   if (x.begin_empty > 0)
     out["begin_empty"] = x.begin_empty;
+  if (x.last_copies > 0)
+    out["last_copies"] = x.last_copies;
   return out;
 }
 

@@ -178,6 +178,7 @@ std::vector<http::node_row> http_backend::nodes() {
     row.partitions = owned[id];
     row.version = node.version;
     row.reserved = node.reserved;
+    row.is_to_vote = among(now.awaited_voters);
     out.push_back(std::move(row));
   }
   return out;
@@ -330,6 +331,11 @@ http::health http_backend::health() {
                              + node_.self.copy().name + ": " + why,
                          "it is tried again each second"});
   }
+  if (out.quorum && !now.unannounced.empty())
+    out.own.push_back({false,
+                       node_.self.copy().name + " is no host of region "
+                           + now.unannounced + " yet",
+                       "wait; if this lasts, its log says why"});
   for (auto& one : node_.map.hanging(boot_now()))
     out.hanging.push_back(
         {one.region, one.partition,

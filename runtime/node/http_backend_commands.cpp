@@ -1,6 +1,7 @@
 // Commands that come over HTTP: they pass through the coordinator.
 #include <troupe/runtime/node/http_backend.hpp>
 
+#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
@@ -214,24 +215,28 @@ void http_backend::forget(const http::caller& by, std::string node,
                           http::callback<http::node_command_accepted> done) {
   proto::CommandRequest what;
   what.mutable_forget()->set_node(node);
-  std::uint32_t waiting = 0;
+  http::node_command_accepted out{node, http::node_state::left};
+  auto nodes = node_.map.nodes();
   if (auto known = node_.map.node(node))
     for (auto& region : node_.map.regions())
-      for (auto& a : region.partitions)
-        waiting += a.awaits_restart() && a.owner == known->id
-                   && !region.settings.durable();
-  command(by, std::move(what),
-          [this, node, waiting, done](const proto::CommandReply& r) {
-            if (r.code() != 0)
-              return done(to_api(r));
-            if (waiting > 0)
-              logger().warn(
-                  "{}: {} is forgotten: {} partitions whose state waited on "
-                  "its disk begin empty",
-                  node_.self.name, for_people(node), waiting);
-            done(http::node_command_accepted{node, http::node_state::left, 0,
-                                             waiting});
-          });
+      for (auto& a : region.partitions) {
+        out.begin_empty += a.awaits_restart() && a.owner == known->id
+                           && !region.settings.durable();
+        out.last_copies += keeper_places::is_last(nodes, known->id, a);
+      }
+  command(by, std::move(what), [this, out, done](const proto::CommandReply& r) {
+    if (r.code() != 0)
+      return done(to_api(r));
+    if (out.begin_empty > 0)
+      logger().warn("{}: {} is forgotten: {} partitions whose state waited on "
+                    "its disk begin empty",
+                    node_.self.name, for_people(out.node), out.begin_empty);
+    if (out.last_copies > 0)
+      logger().warn("{}: {} is forgotten: keep its disk, which has the last "
+                    "copies of {} durable partitions",
+                    node_.self.name, for_people(out.node), out.last_copies);
+    done(out);
+  });
 }
 
 void http_backend::intend(const http::caller& by, std::string name,

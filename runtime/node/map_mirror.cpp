@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
+#include <troupe/cluster/coordinator/voter_plan.hpp>
 #include <troupe/cluster/map/keepers_min.hpp>
 
 namespace troupe {
@@ -22,6 +23,12 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.cluster_id = core.map().cluster_id();
   next.other_keys = core.other_keys();
   next.outages = core.outages();
+  next.unannounced = core.unannounced();
+  // Only this thread writes `state_`.
+  next.awaited_voters =
+      next.version == state_.version && next.members == state_.members
+          ? state_.awaited_voters
+          : awaited_voters(core.map(), next.members);
   // Without a majority nobody says who is down.
   bool alone = !next.leadership.leader && now >= next.lease_end;
   auto self = core.config().self;

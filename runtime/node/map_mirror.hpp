@@ -32,6 +32,8 @@ public:
     bool joined = false;
     std::string cluster_id;
     std::vector<node_id> suspected;
+    std::vector<node_id> awaited_voters;
+    std::string unannounced; // a region of this node
     named_keys::others other_keys;
     outage_set outages;
 

@@ -1,8 +1,9 @@
-// A node is drained, and nobody has taken what it keeps.
+// A disk is to go, and others may lack what it keeps.
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 
 #include <csignal>
+#include <filesystem>
 
 using namespace troupe::chaos;
 using troupe::test::has_text;
@@ -39,4 +40,51 @@ TEST_CASE("a stop that leaves the last copies behind says so",
   REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(2); }));
   keeper.child.signal(SIGTERM);
   CHECK(keeper.child.wait(seconds{60}) == 0);
+}
+
+TEST_CASE(
+    "forget names the last copies, and they count when their disk is back",
+    "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  auto& keeper = start_with_one_keeper(c);
+  const std::string send = "/v1/regions/counter/send?key=alice";
+  const std::string add = R"({"type": "counter.Add", "message": {"by": 3}})";
+  REQUIRE(c[0].post(send, add).good());
+  keeper.child.kill();
+  REQUIRE(eventually(seconds{30}, [&] {
+    return c[0].nodes()[keeper.name]["status"] == "down";
+  }));
+  CHECK(c[0].post("/v1/nodes/" + keeper.name + "/forget").body()["last_copies"]
+        == 4);
+  keeper.start();
+  c.wait_settled();
+  CHECK(c[0].post(send, add).body()["message"]["total"] == "6");
+}
+
+TEST_CASE("all disks are wiped in turn, each as soon as health is good",
+          "[chaos][durable]") {
+  cluster c{{3, 12, {"--durable"}}};
+  c.start();
+  const std::string send = "/v1/regions/counter/send?key=alice";
+  const std::string add = R"({"type": "counter.Add", "message": {"by": 1}})";
+  REQUIRE(c[0].post(send, add).good());
+  for (std::size_t i = 0; i < 4; ++i) {
+    auto& node = c[i % 3];
+    REQUIRE(eventually(seconds{60}, [&] {
+      auto said = node.get("/v1/health");
+      return said.good() && said.body()["healthy"] == true;
+    }));
+    if (i > 0) {
+      CHECK(node.voters() == 3);
+      CHECK(node.all_have_keepers(3));
+    }
+    if (i == 3)
+      break;
+    auto& next = c[(i + 1) % 3];
+    next.child.kill();
+    std::filesystem::remove_all(next.data);
+    next.start();
+  }
+  c.wait_settled();
+  CHECK(c[0].post(send, add).body()["message"]["total"] == "2");
 }

@@ -136,6 +136,19 @@ TEST_CASE("voters: three, or five of five and more", "[unit][coordinator]") {
   CHECK(large.members.voters.size() == 5);
 }
 
+TEST_CASE("voters: those are awaited that the plan would give a vote",
+          "[unit][coordinator]") {
+  group x{4};
+  x.host(1, 3, 1);
+  CHECK(awaited_voters(x.map, x.members).empty());
+  x.kill(3);
+  CHECK(awaited_voters(x.map, x.members).empty()); // n4 only sends
+  x.host(4, 4, 1);
+  CHECK(awaited_voters(x.map, x.members) == std::vector{node_id{4}});
+  x.settle(1);
+  CHECK(awaited_voters(x.map, x.members).empty());
+}
+
 TEST_CASE("voters: a node of the weight 0 votes where it makes three",
           "[unit][coordinator]") {
   auto [nodes, weighty, voters] = GENERATE(table<unsigned, unsigned, unsigned>(

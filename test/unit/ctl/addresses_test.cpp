@@ -93,6 +93,15 @@ TEST_CASE("troupectl: when no address answers, all of them are named",
   CHECK(contains(x.err, other.address + " takes connections, but"));
 }
 
+TEST_CASE("troupectl: health waits for a node that does not answer yet",
+          "[unit][ctl]") {
+  closing_port closing;
+  auto x = ctl::run(
+      {"health", "--wait", "--timeout", "3", "--addr", closing.address});
+  CHECK(x.code == 3);
+  CHECK(closing.requests > 1);
+}
+
 TEST_CASE("troupectl: what may have taken effect is not sent again",
           "[unit][ctl]") {
   ctl_fixture f;

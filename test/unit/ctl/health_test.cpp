@@ -23,6 +23,25 @@ TEST_CASE("troupectl: health lists what is wrong, and its exit code says so",
   CHECK(contains(x.out, "\"healthy\":false"));
 }
 
+TEST_CASE("troupectl: health waits until nothing is wrong", "[unit][ctl]") {
+  ctl_fixture f;
+  f.backend.sound = true;
+  http::health now{true, true, ""};
+  now.own.push_back({false, "a copy is missing", "wait"});
+  f.backend.set_health(now);
+  auto x = f.run({"--timeout", "1", "health", "--wait"});
+  CHECK(x.code == 4);
+  CHECK(x.out == "a copy is missing\n  wait\n");
+  std::atomic<int> asked = 0;
+  f.backend.on_status = [&] {
+    if (++asked == 4)
+      f.backend.set_health({true, true, ""});
+  };
+  x = f.run({"health", "--wait"});
+  CHECK(x.code == 0);
+  CHECK(x.out == "nothing is wrong\n");
+}
+
 TEST_CASE("troupectl: views of a node that hears no majority are marked",
           "[unit][ctl]") {
   ctl_fixture f;

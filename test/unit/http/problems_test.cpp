@@ -15,6 +15,10 @@ struct sick_backend : fake_backend {
       out.at(i).state = state;
     for (auto i : weightless)
       out.at(i).weight = 0;
+    if (third_is_to_vote) {
+      out.at(2).member = member_kind::learner;
+      out.at(2).is_to_vote = true;
+    }
     return out;
   }
   std::vector<region_row> regions() override {
@@ -46,6 +50,8 @@ struct sick_backend : fake_backend {
       out->settings.durability = "replicated";
     for (auto& p : out->partitions) {
       p.keepers = keepers;
+      p.keepers_left = keepers_left;
+      p.learner = learner;
       if (!saved_on.empty()) {
         p.stage = partition_stage::pausing;
         p.owner = p.next = saved_on;
@@ -71,7 +77,10 @@ struct sick_backend : fake_backend {
   std::string state_on;
   bool two_hosts = false;
   bool elsewhere = false; // they run in other processes
+  bool third_is_to_vote = false;
   std::vector<std::string> keepers;
+  std::vector<std::string> keepers_left;
+  std::string learner;
   std::vector<std::string> other_keys;
   std::vector<std::string> roles;
 };
@@ -159,7 +168,7 @@ TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
   CHECK(problems_of(x).size() == before);
   x.two_hosts = false;
   auto all = problems_of(x);
-  REQUIRE(all.size() == before + 1);
+  REQUIRE(all.size() == before + 2); // and n3 is to get a copy
   std::string text;
   for (auto& one : all)
     text += one.what + '\n';
@@ -175,7 +184,7 @@ TEST_CASE("problems: partitions that wait for their owner's return",
   sick_backend x;
   x.durable = GENERATE(false, true);
   if (x.durable)
-    x.keepers = {"n1", "n2"};
+    x.keepers = {"n1", "n2", "n3"};
   x.saved_on = "n2";
   CHECK(problems_of(x).empty());
   x.states[1] = node_state::down;
@@ -190,9 +199,9 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2"};
   x.states[1] = node_state::drained;
-  REQUIRE(problems_of(x).size() == 1);
-  CHECK(!problems_of(x)[0].urgent);
-  CHECK(problems_of(x)[0].what
+  REQUIRE(problems_of(x).size() == 2); // n3 is to get a copy
+  CHECK(!problems_of(x)[1].urgent);
+  CHECK(problems_of(x)[1].what
         == "4 partitions of region counter would record nothing without n2");
   x.ownerless = true;
   x.weightless = {0, 2};
@@ -221,6 +230,33 @@ TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   CHECK(problems_of(x).at(0).step.ends_with(
       "(n3 has the weight 0); or go on with fewer disks: troupectl region "
       "counter --copies-min 1"));
+}
+
+TEST_CASE("problems: a node that replaces another, until it has its vote and "
+          "its copies",
+          "[unit][http]") {
+  sick_backend x;
+  auto only = [&] {
+    auto all = problems_of(x);
+    REQUIRE(all.size() == 1);
+    CHECK_FALSE(all[0].urgent);
+    CHECK_FALSE(all[0].remark);
+    return all[0].what;
+  };
+  x.keepers = {"n1", "n2"};
+  CHECK(only() == "4 partitions of region counter wait for another copy");
+  x.learner = "n3";
+  CHECK(only().ends_with("wait for another copy, on n3"));
+  x.keepers = {"n1", "n2", "n4"};
+  x.keepers_left = {"n4"};
+  CHECK(only().ends_with("wait for another copy, on n3"));
+  x.two_hosts = true;
+  CHECK(problems_of(x).empty());
+  x.third_is_to_vote = true;
+  CHECK(only() == "the voters are too few until n3 has the map, and a vote");
+  x.third_is_to_vote = false;
+  x.states[2] = node_state::joining;
+  CHECK(problems_of(x).at(0).step.ends_with("reach it at 127.0.0.1:7103"));
 }
 
 TEST_CASE("problems: roles that no host has", "[unit][http]") {

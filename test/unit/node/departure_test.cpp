@@ -175,6 +175,56 @@ TEST_CASE("node: the last one saves what it has", "[unit][node]") {
   CHECK(end.down.empty()); // of three voters the others can lead without it
 }
 
+TEST_CASE("node: the last one tells of its copies, if others have come that "
+          "lack them",
+          "[unit][node]") {
+  lab l;
+  l.running();
+  proto::MapEntry entry;
+  entry.add_commands()->mutable_raise_level()->set_level(map_level_newest);
+  auto& region = *entry.add_commands()->mutable_announce_region();
+  region.set_node(3);
+  region.set_incarnation(1);
+  region.set_hosts(true);
+  region.mutable_settings()->set_name("durable");
+  region.mutable_settings()->set_partitions(1);
+  region.mutable_settings()->set_durability(1);
+  auto& start = *entry.add_commands()->mutable_assign()->add_rows();
+  start.set_region(2);
+  start.set_node(3);
+  l.run(entry);
+  start.set_epoch(l.last);
+  proto::MapEntry runs;
+  *runs.add_commands()->mutable_started()->add_rows() = start;
+  l.run(runs);
+  auto& a = *l.core->map().find({region_id{2}, 0});
+  REQUIRE(a.keepers);
+  entry.Clear();
+  auto& kept = *entry.add_commands()->mutable_keep()->add_rows();
+  kept.set_region(2);
+  kept.set_epoch(a.epoch.value);
+  kept.mutable_keepers()->add_nodes(1);
+  kept.mutable_keepers()->set_changed_at(a.keepers->changed_at.value);
+  l.run(entry);
+  l.run(left(2));
+  l.run(left(3));
+  l.core->depart(departure::goal::leave);
+  l.pass(10ms);
+  auto at = stop_for_restart(l);
+  bool another_comes = GENERATE(false, true);
+  if (another_comes) {
+    entry.Clear();
+    l.up(entry, 2);
+    l.run(entry);
+  }
+  l.core->state_kept(l.now, here, at);
+  for (int i = 0; i < 1000 && !ended(l); ++i)
+    l.pass(10ms);
+  auto& end = std::get<departing>(l.effects[l.place<departing>()]);
+  CHECK(end.last);
+  CHECK(end.last_copies == (another_comes ? 1 : 0));
+}
+
 TEST_CASE("node: the last one without room for a state says so, and ends",
           "[unit][node]") {
   lab l;

@@ -532,3 +532,21 @@ TEST_CASE("node: who leads is told with its name and the wall clock's time, "
   l.say(raft::heartbeat{});
   CHECK(told().size() == 1);
 }
+
+TEST_CASE("node: it knows which of its regions the map does not have it for",
+          "[unit][node]") {
+  node_lab l;
+  region_settings region;
+  region.name = "only sent to";
+  l.core->announce(l.now, region, false);
+  CHECK(l.core->unannounced().empty());
+  region.name = "r";
+  l.core->announce(l.now, region, true);
+  proto::MapEntry entry;
+  l.up(entry, 2);
+  l.run(entry);
+  CHECK(l.core->unannounced() == "r");
+  l.up(entry, 1);
+  l.run(entry);
+  CHECK(l.core->unannounced().empty());
+}
