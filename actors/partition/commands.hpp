@@ -52,7 +52,7 @@ public:
   void forget();
 
   void add(boot_time now, proto::KeptCommand what);
-  void save(proto::KeptState& to) const;
+  void save(boot_time now, proto::KeptState& to);
 
 private:
   struct handled {

@@ -120,13 +120,14 @@ void journal::record(const std::string& key,
   if (!to)
     throw std::logic_error{"no on_event takes " + type->full_name()};
   if (!durable())
-    return to->f(key, event);
+    return only_apply(*to, key, event);
   if (applies_ && !loaded_)
     return; // it follows from one that is kept, and is kept behind that
   if (saves_)
     throw std::logic_error{"on_save cannot persist: the event would be in the "
                            "state, and behind it"};
-  append(key, type->full_name(), event);
+  check_room(key, event);
+  append(key, event);
   said_.store(number_ + 1, std::memory_order_release);
   if (!loaded_ || applies_)
     return; // in its turn, as each start will apply it
@@ -135,16 +136,28 @@ void journal::record(const std::string& key,
   each_part(events_, end, [this](auto& more) { apply_kept(more); });
 }
 
+// In the same order as where they are kept.
+void journal::only_apply(const taker& to, const std::string& key,
+                         const google::protobuf::Message& event) {
+  if (applies_)
+    return append(key, event);
+  events_.clear();
+  apply_one(to, key, event);
+  each_part(events_, 0, [this](auto& more) { apply_kept(more); });
+}
+
 void journal::apply_one(const taker& to, const std::string& key,
                         const google::protobuf::Message& event) {
   raised meanwhile{applies_};
+  if (!durable())
+    return to.f(key, event);
   bool before = std::exchange(torn_, true);
-  to.f(key, event);
+  owner_.without_quit("on_event", [&] { to.f(key, event); });
   torn_ = before;
 }
 
-void journal::append(const std::string& key, const std::string& name,
-                     const google::protobuf::Message& event) {
+void journal::check_room(const std::string& key,
+                         const google::protobuf::Message& event) const {
   // A start that fails for it would end in quarantine, and nobody could read. A
   // stop that does could never leave that disk.
   constexpr std::size_t reserved_for_hooks = 4u << 10;
@@ -155,12 +168,22 @@ void journal::append(const std::string& key, const std::string& name,
     throw refusal_thrown{errc::overloaded,
                          "the node of the partition has too little room on "
                          "its disk for new events"};
+}
+
+// All of it or nothing: who catches an exception may go on.
+void journal::append(const std::string& key,
+                     const google::protobuf::Message& event) {
+  auto& type = *event.GetDescriptor();
+  auto& name = type.full_name();
   auto size = event.ByteSizeLong();
-  check_size(events_.size() + key.size() + size);
+  auto before = events_.size();
+  check_size(before + key.size() + size);
+  auto inner =
+      field_bytes(key.size()) + field_bytes(name.size()) + field_bytes(size);
+  if (auto all = before + field_bytes(inner); all > events_.capacity())
+    events_.reserve(std::max(all, 2 * before));
   events_.push_back(1 << 3 | 2);
-  put_varint(field_bytes(key.size()) + field_bytes(name.size())
-                 + field_bytes(size),
-             events_);
+  put_varint(inner, events_);
   put_field(1, key, events_);
   put_field(2, name, events_);
   events_.push_back(3 << 3 | 2);
@@ -169,17 +192,30 @@ void journal::append(const std::string& key, const std::string& name,
   events_.resize(at + size);
   event.SerializeWithCachedSizesToArray(
       reinterpret_cast<std::uint8_t*>(events_.data() + at));
+  if (size >= 2 * protobuf_depth_max
+      && is_too_deep({events_.data() + at, size}, type)) {
+    events_.resize(before);
+    throw refusal_thrown{errc::message_too_large,
+                         "an event may have messages inside of messages "
+                             + std::to_string(protobuf_depth_max)
+                             + " deep at most, or no start could read it"};
+  }
 }
 
 void journal::name_commands(
     const google::protobuf::Descriptor* type,
     std::function<std::optional<std::string>(const caf::type_erased_tuple&)>
         name) {
-  if (!durable())
-    return;
+  if (durable())
+    known_commands().name(type, std::move(name));
+}
+
+// Also where the program names none: it may do so in `on_start`, or in its next
+// release.
+commands& journal::known_commands() {
   if (!commands_)
     commands_ = std::make_unique<commands>(owner_.home_system());
-  commands_->name(type, std::move(name));
+  return *commands_;
 }
 
 std::optional<caf::message>
@@ -338,8 +374,9 @@ void journal::outlet_done() {
 }
 
 void journal::apply_kept(proto::KeptEvents& message) {
-  if (commands_ && message.has_command())
-    commands_->add(owner_.plane().now(), std::move(*message.mutable_command()));
+  if (message.has_command())
+    known_commands().add(owner_.plane().now(),
+                         std::move(*message.mutable_command()));
   for (auto& event : message.events()) {
     auto to = std::find_if(takers_.begin(), takers_.end(), [&](auto& one) {
       return one.type->full_name() == event.type();
@@ -382,8 +419,7 @@ void journal::load(const partition_state& from,
   auto rest = [&](proto::KeptState& part) {
     for (auto& command : *part.mutable_commands()) {
       state_bytes_ += command.ByteSizeLong();
-      if (commands_)
-        commands_->add(owner_.plane().now(), std::move(command));
+      known_commands().add(owner_.plane().now(), std::move(command));
     }
     for (auto& place : part.places())
       owner_.places().done(read(place));
@@ -495,14 +531,16 @@ void journal::owe_state() {
 // It goes there when all in it is kept: what is in a state is never undone.
 void journal::save(const std::function<std::string()>& hook) {
   proto::KeptState all;
-  rows_bytes_ = 0; // if it throws, it is asked again after as many
+  // If it throws, it is asked again after as many as there are by now: each try
+  // may cost as much as the whole state.
+  state_bytes_ += std::exchange(rows_bytes_, 0);
   owes_state_ = misread_ = false;
   raised meanwhile{saves_};
   all.set_saved(hook());
   all.set_number(number_);
   all.set_epoch(last_.value);
   if (commands_)
-    commands_->save(all);
+    commands_->save(owner_.plane().now(), all);
   if (owner_.has_places())
     for (auto& one : owner_.places().all())
       troupe::write(one, *all.add_places());

@@ -177,8 +177,12 @@ private:
   const taker* find(const google::protobuf::Descriptor* type) const;
   void load(const partition_state& from,
             const std::function<void(std::string_view)>& load);
-  void append(const std::string& key, const std::string& name,
-              const google::protobuf::Message& event);
+  commands& known_commands();
+  void check_room(const std::string& key,
+                  const google::protobuf::Message& event) const;
+  void append(const std::string& key, const google::protobuf::Message& event);
+  void only_apply(const taker& to, const std::string& key,
+                  const google::protobuf::Message& event);
   void apply_one(const taker& to, const std::string& key,
                  const google::protobuf::Message& event);
   void write_first();

@@ -70,6 +70,9 @@ public:
   const stream_place* place() const;
 
   // -- hooks ------------------------------------------------------------------
+  //
+  // To `quit` in `on_load`, `on_start`, or a durable one's `on_event` or
+  // `on_save`, counts as a throw too: the next start has the same state.
 
   /// Called before the first message, after `on_load`. No message begins before
   /// the answers that it awaits (`request(...).await`) are there. If it throws,
@@ -201,6 +204,7 @@ private:
 
   friend class coordinator_actor;
   friend class data_plane;
+  friend class direct_answer;
   friend class outlet;
   friend class remote_sender;
   friend class reply_gate;
@@ -376,6 +380,16 @@ private:
   keep::journal& events();
   void load();
   void load(std::string_view saved);
+  std::string state_by_hook();
+  /// A hook that quits has failed, as one that throws: nothing may rest on it.
+  template <class F>
+  void without_quit(const char* hook, F call) {
+    bool had_quit = getf(is_shutting_down_flag);
+    call();
+    if (!had_quit && getf(is_shutting_down_flag))
+      fail_for_quit(hook);
+  }
+  [[noreturn]] void fail_for_quit(const char* hook);
   void commit();
   void on_kept(const std::function<void()>& f);
   /// A handler has thrown behind an event: what the actor has is not what is

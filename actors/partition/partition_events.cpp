@@ -6,6 +6,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
+#include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/message_extra.hpp>
@@ -24,15 +25,43 @@ keep::journal& partition::events() {
 
 // In a durable region the events before a state are gone.
 void partition::load(std::string_view saved) {
-  if (aside_->load)
-    aside_->load(saved);
-  else if (region_->durable && !saved.empty())
+  utf8_watch strings;
+  if (aside_->load) {
+    without_quit("on_load", [&] { aside_->load(saved); });
+    if (!strings.complaint().empty())
+      tell_failure("on_load",
+                   make_error(errc::handler_failed,
+                              "it went on though protobuf could not read all "
+                              "of the state: "
+                                  + strings.complaint()));
+  } else if (region_->durable && !saved.empty())
     throw std::runtime_error{
         "no on_load takes the state that this partition has kept"};
   else if (!saved.empty())
     tell_failure("on_load", make_error(errc::handler_failed,
                                        "there is none, so the partition starts "
                                        "without the state that it had saved"));
+}
+
+// Protobuf writes strings that it will not read again.
+std::string partition::state_by_hook() {
+  utf8_watch strings;
+  std::string out;
+  if (region_->durable)
+    without_quit("on_save", [&] { out = aside_->save(); });
+  else
+    out = aside_->save();
+  if (region_->durable && !aside_->load && !out.empty())
+    throw std::logic_error{"there is no on_load, so the events stay"};
+  if (strings.complaint().empty())
+    return out;
+  std::string what = "protobuf will not read this state again";
+  if (region_->durable)
+    throw std::runtime_error{what
+                             + ", so the events stay: " + strings.complaint()};
+  tell_failure("on_save", make_error(errc::handler_failed,
+                                     what + ": " + strings.complaint()));
+  return out;
 }
 
 void partition::load() {
@@ -198,12 +227,7 @@ void partition::commit() {
   if (!aside_->save || !events.wants_state())
     return;
   try {
-    events.save([this] {
-      auto saved = aside_->save();
-      if (!aside_->load && !saved.empty())
-        throw std::logic_error{"there is no on_load, so the events stay"};
-      return saved;
-    });
+    events.save([this] { return state_by_hook(); });
   } catch (...) {
     tell_failure("on_save", error_of(std::current_exception()));
   }

@@ -2,6 +2,7 @@
 #include <troupe/actors/partition/partition.hpp>
 
 #include <exception>
+#include <stdexcept>
 #include <utility>
 
 #include <caf/actor_system.hpp>
@@ -78,6 +79,12 @@ bool partition::ends_by_policy() const {
          && (!region_->durable
              || code_of(error_of(std::current_exception()))
                     == errc::handler_failed);
+}
+
+void partition::fail_for_quit(const char* hook) {
+  throw std::runtime_error{
+      std::string{hook} + " has called quit"
+      + (fail_state_ ? ": " + words_for(fail_state_) : "")};
 }
 
 // As `answer_thrown`, in a hook.

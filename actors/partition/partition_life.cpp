@@ -124,7 +124,7 @@ void partition::on_begin() {
   else if (!aside_->events->take_over())
     return leave_standby(true);
   if (aside_ && aside_->start)
-    aside_->start(epoch_);
+    without_quit("on_start", [&] { aside_->start(epoch_); });
   commit();
   phase_ = phase::starting;
   begun_if_answered();
@@ -323,12 +323,11 @@ void partition::answer(const ledger::list<ledger::request>& open,
 }
 
 partition_state partition::state_to_hand_over() {
-  auto& save = aside_->save;
-  if (region_->durable || (!save && !has_places()))
+  if (region_->durable || (!aside_->save && !has_places()))
     return {};
   std::optional<std::string> saved;
-  if (save)
-    saved = save();
+  if (aside_->save)
+    saved = state_by_hook();
   if (saved && saved->size() > state_receiver::bytes_max)
     tell_failure("on_save", make_error(errc::message_too_large,
                                        "a state of more than 1 GiB cannot move "

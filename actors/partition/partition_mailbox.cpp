@@ -13,6 +13,7 @@
 #include <caf/system_messages.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/partition/direct_answer.hpp>
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/partition/voucher.hpp>
@@ -234,6 +235,7 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   auto result = invoke_message_result::consumed;
   auto mid = x.mid;
   try {
+    direct_answer::scope stage{*this, x};
     result = super::consume(x);
     commit();
     begun_if_answered();

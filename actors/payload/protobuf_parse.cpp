@@ -3,6 +3,7 @@
 #include <atomic>
 #include <climits>
 #include <string>
+#include <utility>
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
@@ -25,15 +26,19 @@ namespace pb = google::protobuf;
 using wire = pb::internal::WireFormatLite;
 
 std::atomic<pb::LogHandler*> log_to = nullptr; // null: it is silent
+thread_local std::string* utf8_complaint = nullptr;
 
 // Protobuf writes a line for each string that is not UTF-8, where it is sent
 // and where it is read. What strings hold is their user's business; everything
 // else is logged as before.
 void log_the_rest(pb::LogLevel level, const char* file, int line,
                   const std::string& text) {
-  auto* handler = log_to.load();
-  if (handler && text.find("contains invalid UTF-8") == std::string::npos)
-    handler(level, file, line, text);
+  if (text.find("contains invalid UTF-8") == std::string::npos) {
+    if (auto* handler = log_to.load())
+      handler(level, file, line, text);
+  } else if (utf8_complaint && utf8_complaint->empty()) {
+    *utf8_complaint = text;
+  }
 }
 
 [[maybe_unused]] const bool listens = [] {
@@ -102,13 +107,58 @@ bool merge(std::string_view bytes, pb::Message& to, int depth) {
              && rest.ConsumedEntireMessage());
 }
 
+bool is_deeper(std::string_view bytes, const pb::Descriptor& type,
+               std::size_t levels) {
+  if (bytes.size() < 2 * levels) // each takes a tag and a length
+    return false;
+  if (levels == 0)
+    return true;
+  pb::io::CodedInputStream in{
+      reinterpret_cast<const std::uint8_t*>(bytes.data()),
+      static_cast<int>(bytes.size())};
+  for (auto tag = in.ReadTag(); tag != 0; tag = in.ReadTag()) {
+    auto* field = wire::GetTagWireType(tag) == wire::WIRETYPE_LENGTH_DELIMITED
+                      ? type.FindFieldByNumber(wire::GetTagFieldNumber(tag))
+                      : nullptr;
+    if (!field || !field->message_type()) {
+      if (!wire::SkipField(&in, tag))
+        return false;
+      continue;
+    }
+    int size = 0;
+    if (!in.ReadVarintSizeAsInt(&size))
+      return false;
+    auto inner = bytes.substr(static_cast<std::size_t>(in.CurrentPosition()),
+                              static_cast<std::size_t>(size));
+    if (is_deeper(inner, *field->message_type(), levels - 1))
+      return true;
+    if (!in.Skip(size))
+      return false;
+  }
+  return false;
+}
+
 } // namespace
+
+bool is_too_deep(std::string_view bytes, const pb::Descriptor& type) {
+  return is_deeper(bytes, type, protobuf_depth_max);
+}
+
+utf8_watch::utf8_watch() : outer_(std::exchange(utf8_complaint, &first_)) {
+}
+
+utf8_watch::~utf8_watch() {
+  utf8_complaint = outer_;
+}
 
 bool parse_protobuf(std::string_view bytes, pb::Message& to) {
   if (bytes.size() > INT_MAX)
     return false;
+  bool is_first = utf8_complaint && utf8_complaint->empty();
   if (to.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return true;
+  if (is_first) // these strings are read all the same
+    utf8_complaint->clear();
   to.Clear();
   return merge(bytes, to, 1);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include <google/protobuf/message.h>
@@ -15,6 +16,28 @@ constexpr int protobuf_depth_max = 1000;
 /// than 100 deep, up to `protobuf_depth_max`. False: the bytes are no such
 /// message, and `to` is in no particular state.
 bool parse_protobuf(std::string_view bytes, google::protobuf::Message& to);
+
+/// Whether `parse_protobuf` would refuse these bytes of a message for their
+/// depth.
+bool is_too_deep(std::string_view bytes,
+                 const google::protobuf::Descriptor& type);
+
+/// Hears protobuf's lines about strings that are not UTF-8, of this thread and
+/// for as long as it lives. None come if the program has a handler of its own.
+class utf8_watch {
+public:
+  utf8_watch();
+  ~utf8_watch();
+  utf8_watch(const utf8_watch&) = delete;
+  utf8_watch& operator=(const utf8_watch&) = delete;
+
+  /// The first one; empty: none.
+  const std::string& complaint() const { return first_; }
+
+private:
+  std::string first_;
+  std::string* outer_;
+};
 
 /// Gives what protobuf itself logs to `handler`, unless the program has set one
 /// of its own. Lines about strings that are not UTF-8 go nowhere.

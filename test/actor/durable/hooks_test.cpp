@@ -1,5 +1,5 @@
 // Events that are recorded elsewhere than in a plain handler.
-#include "accounts.hpp"
+#include "one_partition.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -9,42 +9,6 @@ using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
 using testing::cluster;
-
-namespace {
-
-using bank_partition = stateful_partition<accounts>;
-
-region_options only_one(bool standby = false) {
-  return {.partitions = 1,
-          .durability = durability::replicated,
-          .standby = standby};
-}
-
-void crash_owner(cluster& c, const testing::region& of) {
-  auto owner = *of.owner(0);
-  c.crash(owner);
-  c.run_for(3s);
-  c.start(owner);
-  c.settle();
-}
-
-// So many events of 1 that a state is due.
-void outweigh_a_state(const testing::region& bank) {
-  auto large = add(1);
-  large.set_blob(std::string(1000, 'x'));
-  for (int i = 0; i < 20; ++i)
-    bank.ask<Total>(0, "alice", large);
-}
-
-void move_on(cluster& c, const testing::region& bank) {
-  auto next = (*bank.owner(0) + 1) % c.size();
-  bank.move(0, next);
-  c.run_until(
-      [&] { return bank.owner(0) == next && bank.stage(0) == stage::running; },
-      1s);
-}
-
-} // namespace
 
 TEST_CASE("hooks: an event that follows from another one counts once",
           "[actor][durable][hooks]") {
@@ -617,4 +581,82 @@ TEST_CASE("hooks: a state in memory that no on_load takes is named",
   CHECK(std::ranges::any_of(c.local_events(*bank.owner(0)), [](auto& one) {
     return one.cause().find("without the state") != std::string::npos;
   }));
+}
+
+TEST_CASE("hooks: an event that follows from another one is applied behind it",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto options = only_one();
+  options.durability = GENERATE(durability::replicated, durability::none);
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_event([=](const std::string& who, const Add& event) {
+          auto digit = event.by_how_much();
+          if (digit > 1)
+            self->persist(who, add(digit - 1));
+          self->state.money[who] = self->state.money[who] * 10 + digit;
+        });
+        return out;
+      },
+      options);
+  CHECK(bank.ask<Total>(0, "alice", add(3)).value() == 321);
+  CHECK(bank.ask<Total>(0, "alice", add(2)).value() == 32121);
+}
+
+TEST_CASE("hooks: the answer to a request that came by no router waits for its "
+          "events too",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  auto next = c.spawn_region("next", account, {.partitions = 1});
+  caf::actor_addr direct;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        self->on_start([&, self](epoch) { direct = self->address(); });
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          self->persist(who, add(cents));
+          return self->delegate(next.router(self->system()), who, add(cents));
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  c.settle();
+  c.run_for(1s);
+  auto owner = *bank.owner(0);
+  if (next.owner(0) == owner)
+    move_on(c, next);
+  c.slow_disk(owner, 200ms);
+  auto heard = std::make_shared<std::optional<errc>>();
+  auto asks = [&](auto what) {
+    c.system(owner).spawn([=, to = caf::actor_cast<caf::actor>(direct)](
+                              caf::event_based_actor* self) {
+      self->request(to, 10s, std::string{"alice"}, what)
+          .then([=](const Total&) { *heard = errc::none; },
+                [=](const caf::error& why) { *heard = code_of(why); });
+    });
+  };
+  auto is_kept = [&] {
+    c.run_for(100ms);
+    CHECK_FALSE(*heard);
+    c.run_for(1s);
+    CHECK(*heard == errc::none);
+    CHECK(ask(bank, 0, "alice") == 5);
+  };
+  SECTION("from its handler") {
+    asks(add(5));
+    is_kept();
+  }
+  SECTION("from another node, to which it was handed on") {
+    asks(5);
+    is_kept();
+  }
+  SECTION("unless they are undone") {
+    asks(add(-1));
+    c.run_for(1s);
+    CHECK(*heard == errc::handler_failed);
+    CHECK(ask(bank, 0, "alice") == 0);
+  }
+  direct = nullptr;
 }

@@ -1,5 +1,5 @@
 // Commands that take effect once, however often they are sent.
-#include "accounts.hpp"
+#include "one_partition.hpp"
 
 using namespace troupe;
 using namespace troupe::test;
@@ -236,4 +236,30 @@ TEST_CASE("once: a command may have more values, and be larger than all that "
   auto id = std::string(GENERATE(1u, 17u << 20), 'x');
   for (int i = 0; i < 2; ++i)
     CHECK(bank.ask<Total>(0, "al", paid(id, 1), 0).value() == 1);
+}
+
+TEST_CASE("once: ids outlast a start that names commands late, or not at all",
+          "[actor][durable][once]") {
+  cluster c{1};
+  bool names = true;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        self->on_start([&, self](epoch) {
+          if (names)
+            self->once([](const Add& what) { return what.counter(); });
+        });
+        return account(self);
+      },
+      only_one());
+  bank.ask<Total>(0, "bob", paid("t1", 5));
+  names = false;
+  crash_owner(c, bank);
+  bool expires = GENERATE(false, true);
+  if (expires)
+    c.run_for(11min);
+  outweigh_a_state(bank);
+  names = true;
+  crash_owner(c, bank);
+  CHECK(bank.ask<Total>(0, "bob", paid("t1", 5)).value() == (expires ? 10 : 5));
 }

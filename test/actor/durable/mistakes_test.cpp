@@ -1,0 +1,234 @@
+// Mistakes of a program that must not cost it what was acknowledged.
+#include "one_partition.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <new>
+#include <utility>
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+bool logs(cluster& c, std::size_t node, const std::string& text) {
+  return std::ranges::any_of(c.local_events(node), [&](auto& one) {
+    return one.cause().find(text) != std::string::npos;
+  });
+}
+
+Tree nested(int levels) {
+  Tree out;
+  auto* last = &out;
+  for (int i = 1; i < levels; ++i)
+    last = last->add_children();
+  return out;
+}
+
+} // namespace
+
+TEST_CASE("mistakes: a start that quits leaves the state to the next one",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  std::string hook = GENERATE("on_load", "on_start");
+  auto options = only_one();
+  options.durability = GENERATE(durability::replicated, durability::none);
+  bool quits = false;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        auto refuse = [self] { self->quit(make_error(errc::handler_failed)); };
+        bool refuses = std::exchange(quits, false);
+        if (refuses && hook == "on_load")
+          self->on_load([=](std::string_view) { refuse(); });
+        self->on_start([=](epoch) {
+          if (refuses) // as for an account that it finds empty
+            self->persist("alice", add(1000));
+          if (refuses && hook == "on_start")
+            refuse();
+        });
+        return out;
+      },
+      options);
+  c.settle();
+  outweigh_a_state(bank);
+  c.run_for(1s);
+  quits = true;
+  bank.move(0, 1 - *bank.owner(0));
+  c.run_for(10s);
+  CHECK_FALSE(quits);
+  CHECK(ask(bank, 0, "alice") == 20);
+}
+
+TEST_CASE("mistakes: nothing is kept of an on_event or an on_save that quits",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  int saves = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        self->on_event([=](const std::string& who, const Add& event) {
+          if (event.by_how_much() < 0)
+            return self->quit();
+          self->state.money[who] += event.by_how_much();
+        });
+        self->on_save([&, self] {
+          if (++saves > 1)
+            throw std::runtime_error{"not now"};
+          self->quit();
+          return std::string{};
+        });
+        return out;
+      },
+      only_one());
+  bank.ask<Total>(0, "bob", add(5));
+  CHECK_FALSE(bank.request(0, "bob", add(-1)).ok());
+  c.run_for(5s);
+  CHECK(ask(bank, 0, "bob") == 5);
+  auto large = add(1);
+  large.set_blob(std::string(20'000, 'x'));
+  bank.request(0, "alice", large).wait();
+  c.run_for(5s);
+  CHECK(saves > 0);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "bob") == 5);
+}
+
+TEST_CASE("mistakes: a state that protobuf would not read replaces no events",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  auto options = only_one();
+  options.durability = GENERATE(durability::replicated, durability::none);
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_save([=] {
+          Tree all;
+          for (auto& [who, has] : self->state.money) {
+            auto& row = *all.add_children();
+            row.set_text(who);
+            row.add_children()->set_text(std::to_string(has));
+          }
+          return all.SerializeAsString();
+        });
+        self->on_load([=](std::string_view saved) {
+          Tree all;
+          if (all.ParseFromString(std::string{saved}))
+            for (auto& row : all.children())
+              self->state.money[row.text()] = std::stoi(row.children(0).text());
+        });
+        return out;
+      },
+      options);
+  c.settle();
+  auto first = *bank.owner(0);
+  bank.ask<Total>(0, "M\xc3", add(1));
+  outweigh_a_state(bank);
+  move_on(c, bank);
+  c.run_for(1s);
+  CHECK(logs(c, first, "will not read this state again"));
+  CHECK(logs(c, first, "troupe.test.Tree.text"));
+  if (options.durability == durability::none)
+    CHECK(logs(c, 1 - first, "could not read all of the state"));
+  else
+    CHECK(ask(bank, 0, "alice") == 20);
+}
+
+TEST_CASE("mistakes: an event that no start could read is refused",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        self->on_event([=](const std::string& who, const Tree&) {
+          ++self->state.money[who];
+        });
+        caf::message_handler on{[=](const std::string& who, int levels) {
+          self->persist(who, nested(levels));
+          return total(0);
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  CHECK(bank.request(0, "alice", 1001).code() == errc::message_too_large);
+  CHECK(bank.request(0, "alice", 1000).ok());
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 1);
+}
+
+TEST_CASE("mistakes: an on_save that throws is asked ever more seldom",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  int saves = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        self->on_save([&]() -> std::string {
+          ++saves;
+          throw std::runtime_error{"not now"};
+        });
+        return out;
+      },
+      only_one());
+  auto large = add(1);
+  large.set_blob(std::string(70'000, 'x'));
+  for (int i = 0; i < 100; ++i)
+    bank.ask<Total>(0, "alice", large);
+  CHECK(saves > 3);
+  CHECK(saves < 10);
+}
+
+#ifndef __SANITIZE_ADDRESS__ // which has its own
+// The next allocation of so many bytes fails; 0: none.
+static thread_local std::size_t no_memory_for = 0;
+
+[[gnu::noinline]] void* operator new(std::size_t size) {
+  bool fails = no_memory_for != 0 && size >= no_memory_for;
+  if (fails)
+    no_memory_for = 0;
+  if (void* out = fails ? nullptr : std::malloc(size))
+    return out;
+  throw std::bad_alloc{};
+}
+[[gnu::noinline]] void* operator new(std::size_t size,
+                                     const std::nothrow_t&) noexcept {
+  return std::malloc(size);
+}
+[[gnu::noinline]] void operator delete(void* x) noexcept {
+  std::free(x);
+}
+[[gnu::noinline]] void operator delete(void* x, std::size_t) noexcept {
+  std::free(x);
+}
+
+TEST_CASE("mistakes: a persist without memory has recorded nothing",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        caf::message_handler on{[=](const std::string& who, int cents) {
+          auto event = add(cents);
+          event.set_blob(std::string(100'000, 'x'));
+          no_memory_for = event.blob().size();
+          try {
+            self->persist(who, event);
+          } catch (const std::bad_alloc&) {
+            self->persist(who, add(1));
+          }
+          return total(self->state.money[who]);
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  CHECK(bank.ask<Total>(0, "alice", 7).value() == 1);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 1);
+}
+#endif
