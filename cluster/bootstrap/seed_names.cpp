@@ -10,6 +10,10 @@ namespace {
 
 constexpr std::string_view prefix = "dns+";
 
+bool is_v6(const address& x) {
+  return x.starts_with('[');
+}
+
 } // namespace
 
 std::optional<address> name_in(std::string_view entry) {
@@ -66,6 +70,8 @@ void seed_names::take(const looked_up& x, time_point now) {
       auto share = std::max<std::size_t>(1, asked_by_name_max / names_.size());
       one.asked = some_of(x.found, share, turn_++);
       one.found = x.found.size();
+      one.found_v6 =
+          static_cast<std::size_t>(std::ranges::count_if(x.found, is_v6));
     }
   auto asked = addresses();
   std::erase_if(said_, [&](auto& row) { return !asked.contains(row.first); });
@@ -101,18 +107,22 @@ seed_names::word seed_names::said_by(const address& at) const {
 progress seed_names::objection(bool alone) const {
   std::vector<std::string> rivals, silent;
   for (auto& one : names_) {
-    // Nodes may have an address of each family, and listen at one.
+    // Nodes may have an address of each family, and listen at one. A family
+    // with fewer addresses is not that of all nodes.
     std::map<bool, std::vector<std::string>> missing;
     for (auto& at : one.asked) {
-      auto& its = missing[at.starts_with('[')];
+      auto& its = missing[is_v6(at)];
       auto said = said_by(at);
       if (said == word::rival)
         rivals.push_back(at);
       else if (said == word::nothing || (said == word::silent && alone))
         its.push_back(at);
     }
-    if (std::all_of(missing.begin(), missing.end(),
-                    [](auto& row) { return !row.second.empty(); }))
+    auto speaks_for_all = [&](auto& row) {
+      auto size = row.first ? one.found_v6 : one.found - one.found_v6;
+      return row.second.empty() && 2 * size >= one.found;
+    };
+    if (std::ranges::none_of(missing, speaks_for_all))
       for (auto& [v6, its] : missing)
         silent.insert(silent.end(), its.begin(), its.end());
   }

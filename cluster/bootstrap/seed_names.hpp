@@ -77,6 +77,7 @@ private:
     bool open = false;
     std::string why; // it has no addresses
     std::size_t found = 0;
+    std::size_t found_v6 = 0;   // of those
     std::vector<address> asked; // of those that were found
   };
 

@@ -162,8 +162,8 @@ public:
   /// This node knows the region, and hosts it or only sends to it. Said to the
   /// leader until the map has it.
   void announce(boot_time now, region_settings settings, bool hosts);
-  /// A region that it is to host, while the map does not say so. Empty: none.
-  std::string unannounced() const;
+  /// Those of its regions that the map lacks, or lacks this host of.
+  std::vector<std::string> unannounced() const;
   /// Asks the leader; the answer is a `command_done` with this id.
   std::uint64_t command(boot_time now, proto::CommandRequest request);
   /// The same, with the next tick.

@@ -183,14 +183,18 @@ void node_core::announce(boot_time now, region_settings settings, bool hosts) {
   pump(now);
 }
 
-std::string node_core::unannounced() const {
+std::vector<std::string> node_core::unannounced() const {
+  std::vector<std::string> out;
   for (auto& [name, one] : announced_) {
     auto* region = map_.region(name);
-    if (one.hosts && !one.refused
-        && !(region && std::ranges::binary_search(region->hosts, config_.self)))
-      return name;
+    bool known =
+        region
+        && (!one.hosts
+            || std::ranges::binary_search(region->hosts, config_.self));
+    if (!known && !one.refused)
+      out.push_back(name);
   }
-  return {};
+  return out;
 }
 
 proto::CommandRequest node_core::node_up() const {

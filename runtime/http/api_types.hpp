@@ -200,6 +200,8 @@ struct health {
   std::vector<hanging_row> hanging = {};
   std::string step = {}; // that would make it ready; empty: none is known
   std::vector<problem> own = {}; // more that is wrong with this node
+  /// Regions of its program that the map does not have for it yet.
+  std::vector<std::string> unannounced = {};
 };
 
 /// Which partition a message is for.

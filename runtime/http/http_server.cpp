@@ -219,11 +219,17 @@ result<std::uint16_t> http_server::start() {
                          + std::to_string(settings_.threads) + " threads",
                      "set at least one"};
   auto x = std::make_unique<running>(settings_, backend_, metrics_);
-  if (auto ec = x->listen())
-    return api_error{api_errc::refused,
-                     "cannot listen for HTTP on " + settings_.host + ':'
-                         + std::to_string(settings_.port) + ": " + ec.message(),
-                     "choose another address, or end what has this one"};
+  if (auto ec = x->listen()) {
+    auto& host = settings_.host;
+    return api_error{
+        api_errc::refused,
+        "cannot listen for HTTP on "
+            + (host.find(':') == std::string::npos ? host : '[' + host + ']')
+            + ':' + std::to_string(settings_.port) + ": " + ec.message(),
+        ec == boost::system::errc::too_many_files_open
+            ? "raise the limit (ulimit -n)"
+            : "choose another address, or end what has this one"};
+  }
   running_ = std::move(x);
   running_->run();
   return port_ = running_->port();

@@ -451,6 +451,11 @@ std::vector<problem> problems_of(api_backend& of) {
                        + " is at work on one message for "
                        + seconds_of(one.lasted) + ": all others to it wait",
                    "look for a call in its handler that blocks"});
+  if (now.quorum && !now.unannounced.empty())
+    out.push_back({false,
+                   "the map does not have these regions of " + status.name
+                       + " yet: " + list_of(now.unannounced),
+                   "wait; if this lasts, its log says why"});
   if (now.little_room)
     out.push_back({true,
                    "little room is left on the disk of " + status.name

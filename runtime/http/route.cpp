@@ -3,6 +3,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 
+#include <algorithm>
 #include <charconv>
 
 namespace troupe::http {
@@ -86,6 +87,13 @@ result<std::chrono::milliseconds> parse_timeout(const api_limits& limits,
 
 result<target> parse_target(const api_call& call, const std::string& region) {
   auto count = call.backend.partition_count(region);
+  if (!count
+      && std::ranges::count(call.backend.health().unannounced, region) > 0)
+    return api_error{api_errc::no_owner,
+                     "region '" + region + "' is not in the map yet",
+                     "try again"};
+  if (!count) // it may have come between the two questions
+    count = call.backend.partition_count(region);
   if (!count)
     return api_error{api_errc::unknown_region,
                      "there is no region '" + region + "'"};

@@ -87,6 +87,8 @@ void dial::start(const std::string& address, std::chrono::milliseconds timeout,
 }
 
 void dial::connect(std::vector<tcp::endpoint> to) {
+  if (found_)
+    std::exchange(found_, nullptr)();
   to_ = std::move(to);
   std::ranges::reverse(to_);
   until_ = steady_clock::now() + timeout_;
@@ -147,17 +149,18 @@ void dial::secure() {
     reached_(socket_);
   handshake_ = std::make_shared<tls_handshake>(in_, std::move(socket_),
                                                address_, host_, found_by_);
-  handshake_->start(in_.handshake_timeout, [self = shared_from_this()](
-                                               tls_handshake::result x) {
-    self->handshake_.reset();
-    if (auto* reached = std::get_if<line>(&x))
-      return self->finish(std::move(*reached));
-    self->finish(std::move(std::get<refusal>(x)));
-  });
+  handshake_->start(in_.handshake_timeout,
+                    [self = shared_from_this()](tls_handshake::result x) {
+                      self->handshake_.reset();
+                      if (auto* reached = std::get_if<line>(&x))
+                        return self->finish(std::move(*reached));
+                      self->finish(std::move(std::get<refusal>(x)));
+                    });
 }
 
 void dial::cancel() {
   done_ = nullptr;
+  found_ = nullptr;
   timer_.cancel();
   if (handshake_)
     handshake_->cancel();

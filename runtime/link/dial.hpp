@@ -32,6 +32,8 @@ public:
   /// The host that has led to the address, where it stands for several nodes:
   /// the other side's certificate may be for that.
   void found_by(std::string host) { found_by_ = std::move(host); }
+  /// `f` is called when the name is found, or within `start` for a number.
+  void when_found(std::function<void()> f) { found_ = std::move(f); }
   /// `f` sees the socket when it is connected, before a TLS handshake.
   void when_reached(std::function<void(tcp_socket&)> f) {
     reached_ = std::move(f);
@@ -60,6 +62,7 @@ private:
   std::vector<tcp::endpoint> to_; // not tried yet, the next one last
   std::uint64_t tries_ = 0;
   callback done_;
+  std::function<void()> found_;
   std::function<void(tcp_socket&)> reached_;
 };
 

@@ -23,14 +23,9 @@ void introduction::start(const std::string& address,
     return;
   address_ = address;
   auto self = shared_from_this();
-  timer_.expires_after(timeout);
-  timer_.async_wait([self, timeout](error_code e) {
-    if (!e)
-      self->finish(refusal{refusal_code::timed_out,
-                           self->address_ + " did not answer within "
-                               + std::to_string(timeout.count()) + " ms"});
-  });
   dial_ = std::make_shared<dial>(in_.net);
+  // With a dead first name server each lookup takes five seconds.
+  dial_->when_found([self, timeout] { self->give_up_after(timeout); });
   dial_->found_by(found_by);
   auto to_connect = std::min(timeout, in_.what.connect_timeout);
   dial_->start(address, to_connect, [self](dial::result x) {
@@ -47,6 +42,16 @@ void introduction::start(const std::string& address,
     append_frame(frames, piece_type::introduce, self->request_);
     self->connection_->send(std::move(frames));
     self->connection_->start();
+  });
+}
+
+void introduction::give_up_after(std::chrono::milliseconds timeout) {
+  timer_.expires_after(timeout);
+  timer_.async_wait([self = shared_from_this(), timeout](error_code e) {
+    if (!e)
+      self->finish(refusal{refusal_code::timed_out,
+                           self->address_ + " did not answer within "
+                               + std::to_string(timeout.count()) + " ms"});
   });
 }
 

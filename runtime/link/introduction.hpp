@@ -21,13 +21,14 @@ public:
   introduction(context& in, std::string request,
                transport::introduction_callback done);
 
-  /// `found_by`: as for a dial.
+  /// `found_by`, and when the time-out begins: as for a dial.
   void start(const std::string& address, const std::string& found_by,
              std::chrono::milliseconds timeout);
   void finish(transport::introduction_result x);
   bool finished() const { return !done_; }
 
 private:
+  void give_up_after(std::chrono::milliseconds timeout);
   void on_piece(connection& from, const piece& x) override;
   void on_failed(connection& from,
                  std::optional<malformed_reason> why) override;

@@ -61,6 +61,8 @@ std::optional<refusal> reception::open(const std::string& address) {
                 + (e == boost::system::errc::address_not_available
                        ? "; listen on an address that this machine has, or on "
                          "0.0.0.0 and advertise one"
+                   : e == boost::system::errc::too_many_files_open
+                       ? "; raise the limit (ulimit -n)"
                        : "; choose another port or stop who holds it");
     acceptor_.close(e);
     return no(text);

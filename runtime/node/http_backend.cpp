@@ -331,11 +331,7 @@ http::health http_backend::health() {
                              + node_.self.copy().name + ": " + why,
                          "it is tried again each second"});
   }
-  if (out.quorum && !now.unannounced.empty())
-    out.own.push_back({false,
-                       node_.self.copy().name + " is no host of region "
-                           + now.unannounced + " yet",
-                       "wait; if this lasts, its log says why"});
+  out.unannounced = now.unannounced;
   for (auto& one : node_.map.hanging(boot_now()))
     out.hanging.push_back(
         {one.region, one.partition,

@@ -33,7 +33,7 @@ public:
     std::string cluster_id;
     std::vector<node_id> suspected;
     std::vector<node_id> awaited_voters;
-    std::string unannounced; // a region of this node
+    std::vector<std::string> unannounced; // regions of this node
     named_keys::others other_keys;
     outage_set outages;
 

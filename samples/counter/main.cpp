@@ -1,6 +1,8 @@
 // counter node: one node of a cluster that counts. See README.md. Ends with 0,
 // 1 if the node could not start or had to stop, 2 for wrong options.
+#include <atomic>
 #include <csignal>
+#include <cstdlib>
 
 #include <CLI/CLI.hpp>
 #include <google/protobuf/stubs/common.h>
@@ -12,9 +14,13 @@
 namespace {
 
 troupe::node* the_node = nullptr;
+std::atomic_flag signalled;
 
 extern "C" void on_signal(int number) {
-  std::signal(number, SIG_DFL); // whoever says it twice does not want to wait
+  // Whoever says it twice does not want to wait. SIG_DFL would not end the
+  // first process of a container.
+  if (signalled.test_and_set())
+    std::_Exit(128 + number);
   if (the_node)
     the_node->request_stop(troupe::node::stop_kind::drain);
 }

@@ -227,6 +227,21 @@ TEST_CASE("names: two that would each found a cluster stop each other",
   CHECK(it.end<founded>("a:1"));
 }
 
+TEST_CASE("names: a family that only some nodes have does not speak for all",
+          "[unit][bootstrap]") {
+  bootstrap it{seeded('a', {"a:1"}, 1), {}};
+  it.start(0ns);
+  auto all = pods("abc");
+  all.insert("[fd00::a]:1");
+  it.on(looked_up{"all:1", all, ""}, 1ms);
+  auto itself = encode_reply(says(seeded('a', {"a:1"}, 1)));
+  for (auto own : {"[fd00::a]:1", "10.0.0.a:1"})
+    CHECK_FALSE(find<persist_founding_set>(it.on(replied{own, itself}, 2ms)));
+  CHECK_FALSE(find<persist_founding_set>(it.on(tick{}, 60s)));
+  CHECK(find<ask_to_join>(
+      it.on(replied{"10.0.0.b:1", encode_reply(member_of(7, 'b'))}, 61s)));
+}
+
 TEST_CASE("names: a node may listen at one of its two addresses",
           "[unit][bootstrap]") {
   table it;

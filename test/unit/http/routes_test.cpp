@@ -200,6 +200,19 @@ TEST_CASE("http: a node reads its options again, without a map too",
   CHECK(f.post("/v1/nodes/n1/drain").status == 503);
 }
 
+TEST_CASE("http: who sends to a region that is on its way into the map may try "
+          "again",
+          "[unit][http]") {
+  server_fixture f;
+  health now{true, true, ""};
+  now.unannounced = {"new"};
+  f.backend.set_health(now);
+  CHECK(f.post("/v1/regions/new/ping?key=a").status == 503);
+  CHECK(f.post("/v1/regions/other/ping?key=a").status == 404);
+  CHECK(f.get("/v1/health").body.find("regions of n1 yet: new")
+        != std::string::npos);
+}
+
 TEST_CASE("http: health and readiness are told apart", "[unit][http]") {
   server_fixture f;
   CHECK(f.get("/healthz").status == 200);

@@ -7,9 +7,11 @@
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 
+#include <test/actor/silent_handler.hpp>
 #include <test/catch.hpp>
 
 #include <troupe/runtime/link/dial.hpp>
+#include <troupe/runtime/link/introduction.hpp>
 
 using namespace troupe::link;
 using namespace troupe::link::test;
@@ -83,6 +85,29 @@ TEST_CASE("dial: the time-out begins when the name is found", "[unit][link]") {
     reached = connected(x.reach("slow:1", timeout));
   }
   CHECK(reached);
+}
+
+TEST_CASE("dial: so does that of an introduction", "[unit][link]") {
+  door mute{8};
+  std::promise<void> found;
+  troupe::test::silent_handler nobody;
+  auto in = std::make_shared<context>(settings{}, nobody);
+  std::destroy_at(&in->net.names);
+  std::construct_at(&in->net.names, in->io, [&](const host_port&) {
+    found.get_future().wait();
+    return answer{{}, {mute.acceptor.local_endpoint()}};
+  });
+  auto work = asio::make_work_guard(in->io);
+  std::optional<transport::introduction_result> out;
+  std::make_shared<introduction>(*in, "", [&](auto x) {
+    out = std::move(x);
+  })->start("slow:1", "", 20ms);
+  in->io.run_for(100ms);
+  CHECK_FALSE(out);
+  found.set_value();
+  while (!out)
+    in->io.run_one();
+  CHECK(std::holds_alternative<refusal>(*out));
 }
 
 TEST_CASE("dial: an address that swallows everything leaves time for the next",

@@ -539,14 +539,14 @@ TEST_CASE("node: it knows which of its regions the map does not have it for",
   region_settings region;
   region.name = "only sent to";
   l.core->announce(l.now, region, false);
-  CHECK(l.core->unannounced().empty());
   region.name = "r";
   l.core->announce(l.now, region, true);
   proto::MapEntry entry;
   l.up(entry, 2);
   l.run(entry);
-  CHECK(l.core->unannounced() == "r");
+  using names = std::vector<std::string>;
+  CHECK(l.core->unannounced() == names{"only sent to", "r"});
   l.up(entry, 1);
   l.run(entry);
-  CHECK(l.core->unannounced().empty());
+  CHECK(l.core->unannounced() == names{"only sent to"});
 }
