@@ -99,16 +99,25 @@ auto journal::find(const google::protobuf::Descriptor* type) const
 }
 
 void journal::take(const google::protobuf::Message& prototype, apply f) {
-  auto* type = prototype.GetDescriptor();
-  if (auto* before = find(type))
-    takers_.erase(takers_.begin() + (before - takers_.data()));
-  takers_.push_back(
-      {type, std::unique_ptr<google::protobuf::Message>{prototype.New()},
+  next_takers_.push_back(
+      {prototype.GetDescriptor(),
+       std::unique_ptr<google::protobuf::Message>{prototype.New()},
        std::move(f)});
+  if (!applies_) // else it would take away the one that runs, and its event
+    change_takers();
+}
+
+void journal::change_takers() {
+  for (auto& next : std::exchange(next_takers_, {})) {
+    if (auto* before = find(next.type))
+      takers_.erase(takers_.begin() + (before - takers_.data()));
+    takers_.push_back(std::move(next));
+  }
 }
 
 void journal::forget_hooks() {
   takers_.clear();
+  next_takers_.clear();
   if (commands_)
     commands_->forget_namers();
 }
@@ -149,11 +158,15 @@ void journal::only_apply(const taker& to, const std::string& key,
 void journal::apply_one(const taker& to, const std::string& key,
                         const google::protobuf::Message& event) {
   raised meanwhile{applies_};
-  if (!durable())
-    return to.f(key, event);
-  bool before = std::exchange(torn_, true);
-  owner_.without_quit("on_event", [&] { to.f(key, event); });
-  torn_ = before;
+  if (durable()) {
+    bool before = std::exchange(torn_, true);
+    owner_.without_quit("on_event", [&] { to.f(key, event); });
+    torn_ = before;
+  } else {
+    to.f(key, event);
+  }
+  if (!next_takers_.empty())
+    change_takers();
 }
 
 void journal::check_room(const std::string& key,
@@ -173,8 +186,7 @@ void journal::check_room(const std::string& key,
 // All of it or nothing: who catches an exception may go on.
 void journal::append(const std::string& key,
                      const google::protobuf::Message& event) {
-  auto& type = *event.GetDescriptor();
-  auto& name = type.full_name();
+  auto& name = event.GetDescriptor()->full_name();
   auto size = event.ByteSizeLong();
   auto before = events_.size();
   check_size(before + key.size() + size);
@@ -192,13 +204,16 @@ void journal::append(const std::string& key,
   events_.resize(at + size);
   event.SerializeWithCachedSizesToArray(
       reinterpret_cast<std::uint8_t*>(events_.data() + at));
-  if (size >= 2 * protobuf_depth_max
-      && is_too_deep({events_.data() + at, size}, type)) {
+  try {
+    if (is_too_deep({events_.data() + at, size}, event))
+      throw refusal_thrown{errc::message_too_large,
+                           "no start could read the event: it may have "
+                           "messages inside of messages "
+                               + std::to_string(protobuf_depth_max)
+                               + " deep, and 100 within a group"};
+  } catch (...) {
     events_.resize(before);
-    throw refusal_thrown{errc::message_too_large,
-                         "an event may have messages inside of messages "
-                             + std::to_string(protobuf_depth_max)
-                             + " deep at most, or no start could read it"};
+    throw;
   }
 }
 

@@ -177,6 +177,7 @@ private:
   const taker* find(const google::protobuf::Descriptor* type) const;
   void load(const partition_state& from,
             const std::function<void(std::string_view)>& load);
+  void change_takers();
   commands& known_commands();
   void check_room(const std::string& key,
                   const google::protobuf::Message& event) const;
@@ -217,6 +218,7 @@ private:
   bool torn_ = false;    // on_event has thrown
   bool undone_ = false;  // the state has events that are not kept
   std::vector<std::string> early_; // rows that came before the state
+  std::vector<taker> next_takers_; // once on_event has returned
 
   std::atomic<std::uint64_t> said_{0}; // row that it waits for, if said now
   std::atomic<std::uint64_t> free_{0}; // what waits for no more may leave

@@ -71,8 +71,9 @@ public:
 
   // -- hooks ------------------------------------------------------------------
   //
-  // To `quit` in `on_load`, `on_start`, or a durable one's `on_event` or
-  // `on_save`, counts as a throw too: the next start has the same state.
+  // To `quit` in `on_load`, in the first `on_start`, or in a durable one's
+  // `on_event` or `on_save`, counts as a throw too: the next start has the same
+  // state.
 
   /// Called before the first message, after `on_load`. No message begins before
   /// the answers that it awaits (`request(...).await`) are there. If it throws,
@@ -204,7 +205,7 @@ private:
 
   friend class coordinator_actor;
   friend class data_plane;
-  friend class direct_answer;
+  friend class direct_request;
   friend class outlet;
   friend class remote_sender;
   friend class reply_gate;
@@ -377,6 +378,7 @@ private:
   caf::invoke_message_result control(const struct partition_control& what);
   caf::invoke_message_result consume_one(caf::mailbox_element& x);
   caf::invoke_message_result consume_routed(caf::mailbox_element& x);
+  caf::invoke_message_result consume_unrouted(caf::mailbox_element& x);
   keep::journal& events();
   void load();
   void load(std::string_view saved);

@@ -9,6 +9,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
+#include <troupe/actors/partition/voucher.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
@@ -58,7 +59,10 @@ void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
   caf::error why = call_handler(exception_handler_, this, thrown);
   tell_failure(words_for(x), why);
   auto* extra = extra_of(x);
-  bool is_second_step = region_->durable && !source && !x.stages.empty();
+  bool is_first_step = x.stages.empty()
+                       || (x.stages.size() == 2 && voucher::in(x)
+                           && voucher::is_direct(x.stages.front()));
+  bool is_second_step = region_->durable && !source && !is_first_step;
   if (((extra && extra->acted) || is_second_step) && retry_after(code_of(why)))
     why = after_acting(why);
   if (mid.is_request()) {
@@ -183,7 +187,7 @@ void partition::start_again() {
   aside_->unstarted = false;
   try {
     if (aside_->start)
-      aside_->start(epoch_);
+      without_quit("on_start", [&] { aside_->start(epoch_); });
     commit();
   } catch (...) {
     if (must_end())

@@ -13,7 +13,7 @@
 #include <caf/system_messages.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/partition/direct_answer.hpp>
+#include <troupe/actors/partition/direct_request.hpp>
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/partition/voucher.hpp>
@@ -232,10 +232,17 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   if (!exits && only_settles() && (aside_->overdue || !x.mid.is_response()))
     return invoke_message_result::skipped;
   handling_scope scope{this};
-  auto result = invoke_message_result::consumed;
+  auto result = consume_unrouted(x);
+  finish_if_idle();
+  return result;
+}
+
+caf::invoke_message_result
+partition::consume_unrouted(caf::mailbox_element& x) {
+  auto result = caf::invoke_message_result::consumed;
   auto mid = x.mid;
+  direct_request meanwhile{*this, x};
   try {
-    direct_answer::scope stage{*this, x};
     result = super::consume(x);
     commit();
     begun_if_answered();
@@ -246,7 +253,6 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
     if (is_in_start())
       start_later();
   }
-  finish_if_idle();
   return result;
 }
 

@@ -1,5 +1,6 @@
 #include <troupe/actors/partition/voucher.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <caf/actor_system.hpp>
@@ -30,7 +31,21 @@ caf::strong_actor_ptr voucher::issue(partition& by) {
   auto out =
       spare ? std::exchange(spare, nullptr) : make_voucher(by.home_system());
   of(out).by_ = by.ctrl();
+  of(out).direct_ = false;
   return out;
+}
+
+caf::strong_actor_ptr voucher::issue_direct(partition& by) {
+  auto out = issue(by);
+  of(out).direct_ = true;
+  return out;
+}
+
+bool voucher::any_in(const caf::mailbox_element& x, const partition& by) {
+  return std::ranges::any_of(x.stages, [&](auto& stage) {
+    auto* one = stage ? exactly<voucher>(*stage->get()) : nullptr;
+    return one && one->by_.get() == by.ctrl();
+  });
 }
 
 // Copies of a promise share it.

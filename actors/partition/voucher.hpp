@@ -24,6 +24,11 @@ public:
 
   /// In memory of an earlier one of this thread's, if there is any.
   static caf::strong_actor_ptr issue(partition& by);
+  /// For a `direct_request`, which is in no ledger: nobody hears of its end.
+  static caf::strong_actor_ptr issue_direct(partition& by);
+  static bool is_direct(const caf::strong_actor_ptr& x) {
+    return of(x).direct_;
+  }
   /// It was used, or never will be. Returns the partition.
   static caf::strong_actor_ptr redeem(caf::strong_actor_ptr stage);
 
@@ -38,6 +43,8 @@ public:
                ? &stages[stages.size() - 2]
                : nullptr;
   }
+  /// Whether the message has one of that partition, also below others.
+  static bool any_in(const caf::mailbox_element& x, const partition& by);
   static const caf::strong_actor_ptr& issuer(const caf::strong_actor_ptr& x) {
     return of(x).by_;
   }
@@ -60,6 +67,7 @@ private:
   caf::message_id mid_;
   std::atomic<bool> open_{false}; // somebody waits for an answer
   bool acted_ = false;
+  bool direct_ = false;
 };
 
 } // namespace troupe

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <climits>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,15 @@ using wire = pb::internal::WireFormatLite;
 std::atomic<pb::LogHandler*> log_to = nullptr; // null: it is silent
 thread_local std::string* utf8_complaint = nullptr;
 
+// "String field 'NAME' contains ...": without NDEBUG it says so of these too,
+// and reads them all the same.
+bool is_of_proto2(const std::string& complaint) {
+  auto begin = complaint.find('\'') + 1;
+  auto* field = pb::DescriptorPool::generated_pool()->FindFieldByName(
+      complaint.substr(begin, complaint.find('\'', begin) - begin));
+  return field && field->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO2;
+}
+
 // Protobuf writes a line for each string that is not UTF-8, where it is sent
 // and where it is read. What strings hold is their user's business; everything
 // else is logged as before.
@@ -36,7 +46,7 @@ void log_the_rest(pb::LogLevel level, const char* file, int line,
   if (text.find("contains invalid UTF-8") == std::string::npos) {
     if (auto* handler = log_to.load())
       handler(level, file, line, text);
-  } else if (utf8_complaint && utf8_complaint->empty()) {
+  } else if (utf8_complaint && utf8_complaint->empty() && !is_of_proto2(text)) {
     *utf8_complaint = text;
   }
 }
@@ -107,9 +117,10 @@ bool merge(std::string_view bytes, pb::Message& to, int depth) {
              && rest.ConsumedEntireMessage());
 }
 
-bool is_deeper(std::string_view bytes, const pb::Descriptor& type,
-               std::size_t levels) {
-  if (bytes.size() < 2 * levels) // each takes a tag and a length
+// It has more levels, or a group or an extension, which may have any number.
+bool may_be_deeper(std::string_view bytes, const pb::Descriptor& type,
+                   std::size_t levels) {
+  if (bytes.size() < 2 * levels) // each takes two bytes
     return false;
   if (levels == 0)
     return true;
@@ -117,31 +128,33 @@ bool is_deeper(std::string_view bytes, const pb::Descriptor& type,
       reinterpret_cast<const std::uint8_t*>(bytes.data()),
       static_cast<int>(bytes.size())};
   for (auto tag = in.ReadTag(); tag != 0; tag = in.ReadTag()) {
-    auto* field = wire::GetTagWireType(tag) == wire::WIRETYPE_LENGTH_DELIMITED
-                      ? type.FindFieldByNumber(wire::GetTagFieldNumber(tag))
-                      : nullptr;
-    if (!field || !field->message_type()) {
+    auto* field = type.FindFieldByNumber(wire::GetTagFieldNumber(tag));
+    if (!field || field->type() == pb::FieldDescriptor::TYPE_GROUP)
+      return true;
+    if (!field->message_type()) {
       if (!wire::SkipField(&in, tag))
-        return false;
+        return true;
       continue;
     }
     int size = 0;
     if (!in.ReadVarintSizeAsInt(&size))
-      return false;
+      return true;
     auto inner = bytes.substr(static_cast<std::size_t>(in.CurrentPosition()),
                               static_cast<std::size_t>(size));
-    if (is_deeper(inner, *field->message_type(), levels - 1))
+    if (may_be_deeper(inner, *field->message_type(), levels - 1)
+        || !in.Skip(size))
       return true;
-    if (!in.Skip(size))
-      return false;
   }
   return false;
 }
 
 } // namespace
 
-bool is_too_deep(std::string_view bytes, const pb::Descriptor& type) {
-  return is_deeper(bytes, type, protobuf_depth_max);
+bool is_too_deep(std::string_view bytes, const pb::Message& of) {
+  constexpr std::size_t always_read = 100; // by protobuf's own parser
+  return bytes.size() >= 2 * always_read
+         && may_be_deeper(bytes, *of.GetDescriptor(), always_read)
+         && !parse_protobuf(bytes, *std::unique_ptr<pb::Message>{of.New()});
 }
 
 utf8_watch::utf8_watch() : outer_(std::exchange(utf8_complaint, &first_)) {

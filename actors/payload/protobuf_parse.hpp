@@ -17,13 +17,13 @@ constexpr int protobuf_depth_max = 1000;
 /// message, and `to` is in no particular state.
 bool parse_protobuf(std::string_view bytes, google::protobuf::Message& to);
 
-/// Whether `parse_protobuf` would refuse these bytes of a message for their
-/// depth.
-bool is_too_deep(std::string_view bytes,
-                 const google::protobuf::Descriptor& type);
+/// Whether `parse_protobuf` would refuse what this message was written as, for
+/// its depth. Costs next to nothing for most.
+bool is_too_deep(std::string_view bytes, const google::protobuf::Message& of);
 
-/// Hears protobuf's lines about strings that are not UTF-8, of this thread and
-/// for as long as it lives. None come if the program has a handler of its own.
+/// Hears protobuf's lines about strings that it does not read, for they are not
+/// UTF-8: of this thread, for as long as it lives. None come if the program has
+/// a handler of its own.
 class utf8_watch {
 public:
   utf8_watch();

@@ -31,6 +31,7 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   if (what->stages.empty())
     return;
   bool acted = voucher::has_acted(what->stages.back());
+  bool direct = voucher::is_direct(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));
   what->stages.pop_back();
   auto* from = static_cast<partition*>(partition_ptr->get());
@@ -45,7 +46,9 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
                                 && answer.match_element<caf::error>(0));
   }
   bool waits = from->holds(); // first: one that is given up holds nothing
-  auto verdict = from->answered(what->sender, what->mid);
+  auto verdict = !direct             ? from->answered(what->sender, what->mid)
+                 : from->may_speak() ? partition::verdict::pass
+                                     : partition::verdict::unknown;
   bool heard =
       !what->stages.empty() || (what->sender && what->mid.is_request());
   if (verdict == partition::verdict::drop || !heard)

@@ -615,10 +615,34 @@ TEST_CASE("hooks: the answer to a request that came by no router waits for its "
       "bank",
       [&](bank_partition* self) {
         self->on_start([&, self](epoch) { direct = self->address(); });
-        caf::message_handler on{[=](const std::string& who, int cents) {
-          self->persist(who, add(cents));
-          return self->delegate(next.router(self->system()), who, add(cents));
-        }};
+        caf::message_handler on{
+            [=](const std::string& who, int cents) {
+              self->persist(who, add(cents));
+              auto key =
+                  cents == 7 ? std::string(100'000, 'x') : who; // too long
+              return self->delegate(next.router(self->system()), key,
+                                    add(cents));
+            },
+            [=](const std::string& who, std::int64_t steps) {
+              if (steps > 0)
+                self->delegate(caf::actor{self}, who, steps - 1);
+              else
+                self->delegate(caf::actor{self}, who, add(5));
+            },
+            [=](const std::string& who, double) {
+              self->persist(who, add(5));
+              return self->delegate(
+                  self->spawn([=, router = next.router(self->system())](
+                                  caf::event_based_actor* child) {
+                    return caf::behavior{[=](int cents) {
+                      return child->delegate(router, who, add(cents));
+                    }};
+                  }),
+                  5);
+            },
+            [=](const std::string& who, const std::string&) -> Total {
+              throw std::runtime_error{who + " has been paid already"};
+            }};
         return caf::behavior{on.or_else(account(self))};
       },
       only_one());
@@ -651,6 +675,51 @@ TEST_CASE("hooks: the answer to a request that came by no router waits for its "
   SECTION("from another node, to which it was handed on") {
     asks(5);
     is_kept();
+  }
+  SECTION("by way of a child") {
+    asks(0.5);
+    c.run_for(50ms);
+    CHECK(ask(next, 0, "alice") == 0);
+    is_kept();
+  }
+  SECTION("after many steps") {
+    asks(std::int64_t{50'000});
+    is_kept();
+  }
+  SECTION("that another partition has handed to it") {
+    auto front =
+        c.spawn_region("front",
+                       [&](partition* self) {
+                         return caf::behavior{[&, self](const std::string& who,
+                                                        const Add& what) {
+                           return self->delegate(
+                               caf::actor_cast<caf::actor>(direct), who, what);
+                         }};
+                       },
+                       {.partitions = 1});
+    c.settle();
+    if (front.owner(0) != owner) {
+      front.move(0, owner);
+      c.run_for(5s);
+    }
+    auto asked = front.request(1 - owner, "alice", add(5));
+    c.run_for(100ms);
+    CHECK_FALSE(asked.ready());
+    CHECK(asked.ok());
+  }
+  SECTION("and so does what it throws") {
+    auto before = bank.request(owner, "alice", add(5));
+    c.run_for(1ms);
+    asks(std::string{"again"});
+    c.run_for(100ms);
+    CHECK_FALSE(*heard);
+    c.run_for(1s);
+    CHECK(*heard == errc::handler_failed);
+  }
+  SECTION("a later refusal does not say that nothing was done") {
+    asks(7);
+    c.run_for(1s);
+    CHECK(*heard == errc::outcome_unknown);
   }
   SECTION("unless they are undone") {
     asks(add(-1));

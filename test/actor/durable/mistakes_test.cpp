@@ -161,6 +161,28 @@ TEST_CASE("mistakes: an event that no start could read is refused",
   CHECK(ask(bank, 0, "alice") == 1);
 }
 
+TEST_CASE("mistakes: an on_event that replaces itself runs to its end",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_event([=](const std::string& who, const Add& first) {
+          self->on_event([=](const std::string& later, const Add& event) {
+            self->state.money[later] += 100 * event.by_how_much();
+          });
+          self->state.money[who] += first.by_how_much();
+        });
+        return out;
+      },
+      only_one());
+  bank.ask<Total>(0, "alice", add(5));
+  CHECK(bank.ask<Total>(0, "alice", add(2)).value() == 205);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 205);
+}
+
 TEST_CASE("mistakes: an on_save that throws is asked ever more seldom",
           "[actor][durable][hooks]") {
   cluster c{1};
