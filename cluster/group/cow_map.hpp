@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -65,16 +66,27 @@ public:
           f(key, value);
   }
 
-  /// Shares everything; for reading only.
-  cow_map freeze() {
-    ++generation_;
-    return *this;
-  }
+  /// As any copy.
+  cow_map freeze() const { return *this; }
 
 private:
+  // A copy begins another one on both sides: no bucket is theirs alone then.
+  class generation {
+  public:
+    generation() = default;
+    generation(const generation& x) noexcept : number_(++x.number_) {}
+    generation& operator=(const generation& x) noexcept {
+      number_ = ++x.number_;
+      return *this;
+    }
+    std::uint64_t now() const { return number_; }
+
+  private:
+    mutable std::atomic<std::uint64_t> number_{0};
+  };
   struct slot {
     std::shared_ptr<bucket> rows;
-    std::uint64_t generation = 0; // in which it was made or copied
+    std::uint64_t since = 0; // the generation in which it was made or copied
   };
 
   std::size_t place(std::string_view key) const {
@@ -90,15 +102,15 @@ private:
     auto& x = buckets_[at];
     if (!x.rows)
       x.rows = std::make_shared<bucket>();
-    else if (x.generation < generation_)
+    else if (x.since < generation_.now())
       x.rows = std::make_shared<bucket>(*x.rows);
-    x.generation = generation_;
+    x.since = generation_.now();
     return *x.rows;
   }
 
   std::vector<slot> buckets_;
   std::size_t size_ = 0;
-  std::uint64_t generation_ = 0;
+  generation generation_;
 };
 
 } // namespace troupe::raft

@@ -108,10 +108,13 @@ std::optional<refusal> election::start() {
   if (auto why = flaw_of(options_))
     return why;
   std::optional<std::string> record;
-  if (auto why = open_record(record))
+  auto why = open_record(record);
+  if (!why && !record && options_.members.empty())
+    why = refusal{group_code::invalid, "the list of members is empty"};
+  if (why) {
+    lock_.reset(); // for the next try
     return why;
-  if (!record && options_.members.empty())
-    return refusal{group_code::invalid, "the list of members is empty"};
+  }
   std::random_device source;
   auto seed = std::uint64_t{source()} << 32 | source();
   core_ = std::make_unique<elector>(options_.settings, options_.self, seed,

@@ -22,7 +22,8 @@ struct election_options {
   member_id self;
   /// Who takes part at the beginning: the same list for all. Who is not in it
   /// waits until the leader adds it. A member that was started before goes by
-  /// its record instead.
+  /// its record instead. So a list that is made longer adds nobody, and may
+  /// lead to two leaders for good: use `add`.
   std::vector<member_id> members;
   election_settings settings;
   /// The file for the record: term, vote and members; beside it, a lock. Empty:

@@ -48,7 +48,8 @@ struct group_view {
   log_index applied{};
 };
 
-/// Ends with its last copy: nothing is told any more.
+/// Ends with its last copy. A call that another thread is about to make still
+/// comes: let the watcher own what it uses.
 using subscription = std::shared_ptr<void>;
 
 /// Runs one member of a group: its thread, its links, its disk. What it does is

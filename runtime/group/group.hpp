@@ -51,8 +51,9 @@ private:
 /// Threads: any, except `start` and `stop`: from one. Callbacks run on the
 ///          group's thread (with `machine_thread`, results and reads on the
 ///          machine's), must neither block nor throw, and may call everything
-///          but `stop` and what returns a future to wait for it. A refusal that
-///          is known at once is told on the caller's thread, before the call
+///          but `stop`, the destructor (none may hold the last pointer to the
+///          group), and what returns a future to wait for it. A refusal that is
+///          known at once is told on the caller's thread, before the call
 ///          returns.
 template <machine M>
 class group {
@@ -95,6 +96,11 @@ public:
     auto text = what.SerializeAsString();
     if (text.empty() && what.ByteSizeLong() > 0) // beyond 2 GiB
       return waits->fail({group_code::too_big, {}});
+    // In the log a later release might read it, and apply what was refused.
+    if (!command{}.ParseFromString(text))
+      return waits->fail({group_code::rejected,
+                          "the command cannot be read: a string is not UTF-8, "
+                          "or it is nested too deeply"});
     engine_.propose(text, std::move(waits));
   }
 

@@ -19,7 +19,9 @@ namespace troupe::raft {
 /// any order, with its own address in it) it is one of the founders; with
 /// neither it founds a group of its own. A directory that has been a member
 /// comes back as the same one, whatever is said here. Others dial the address
-/// that it began with: to move one, remove it, and let a new one join.
+/// that it began with: to move one, remove it, and let a new one join. A group
+/// grows by `join` alone: new directories with a longer list of `members` found
+/// a second one.
 struct group_options {
   std::string data; // directory
   /// host:port; port 0: a free one. From a host that is a number, and not a

@@ -197,11 +197,18 @@ disk::result<roster> restore_machine(disk::snapshot_reader from,
   auto opened = open_snapshot(std::move(from));
   if (!opened)
     return opened.error();
-  if (opened->has_machine && !into.restore(*opened->machine))
-    return disk::refusal{errc::corrupt,
-                         "the state machine cannot read its snapshot at " + at
-                             + "; start a program that can"};
-  return std::move(opened->members);
+  std::string thrown;
+  try {
+    if (!opened->has_machine || into.restore(*opened->machine))
+      return std::move(opened->members);
+  } catch (const std::exception& e) {
+    thrown = std::string{": "} + e.what();
+  } catch (...) {
+    thrown = ": it threw what is no std::exception";
+  }
+  return disk::refusal{errc::corrupt,
+                       "the state machine cannot read its snapshot at " + at
+                           + thrown + "; start a program that can"};
 }
 
 void group_writer::stop() {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <new>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -85,7 +86,11 @@ public:
   }
 
   std::unique_ptr<frozen_machine> freeze() override {
-    using copy = decltype(machine_->freeze());
+    // What is given by reference would change while it is saved.
+    using given = decltype(machine_->freeze());
+    using copy = std::conditional_t<
+        std::is_copy_constructible_v<std::remove_cvref_t<given>>,
+        std::remove_cvref_t<given>, given>;
     struct frozen final : frozen_machine {
       explicit frozen(copy x) : what(std::move(x)) {}
       bool save(byte_sink& to) const override {
@@ -111,13 +116,7 @@ public:
     return std::make_unique<typed_machine>(make_);
   }
 
-  bool restore(byte_source& from) override {
-    try {
-      return machine_->restore(from);
-    } catch (...) {
-      return false;
-    }
-  }
+  bool restore(byte_source& from) override { return machine_->restore(from); }
 
 private:
   applied_result<typename T::result> apply(log_index at,

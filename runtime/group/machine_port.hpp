@@ -45,7 +45,8 @@ public:
 
   /// Another one, as new.
   virtual std::unique_ptr<machine_port> make() const = 0;
-  /// Of a new one: takes the state that a frozen one saved. False: it cannot.
+  /// Of a new one: takes the state that a frozen one saved. False, or an
+  /// exception: it cannot.
   virtual bool restore(byte_source& from) = 0;
 };
 

@@ -11,6 +11,8 @@ namespace troupe::raft {
 namespace {
 
 constexpr std::size_t piece_bytes = 64u << 10;
+constexpr std::size_t zlib_bytes_max = 1u
+                                       << 20; // at once: it counts in 32 bits
 
 // -- writing ------------------------------------------------------------------
 
@@ -40,6 +42,8 @@ public:
   ~zlib_sink() override { deflateEnd(&z_); }
 
   bool write(std::string_view bytes) override {
+    for (; bytes.size() > zlib_bytes_max; bytes.remove_prefix(zlib_bytes_max))
+      feed(bytes.substr(0, zlib_bytes_max), Z_NO_FLUSH);
     return feed(bytes, Z_NO_FLUSH);
   }
   bool finish() { return feed({}, Z_FINISH); }
@@ -70,11 +74,32 @@ private:
 
 // -- reading ------------------------------------------------------------------
 
-class file_source final : public byte_source {
+// Fills what it is given, from pieces.
+class piece_source : public byte_source {
+public:
+  std::ptrdiff_t read(std::span<char> to) final {
+    std::size_t filled = 0;
+    while (filled < to.size()) {
+      auto n = read_some(to.subspan(filled));
+      if (n < 0)
+        return n;
+      if (n == 0)
+        break;
+      filled += static_cast<std::size_t>(n);
+    }
+    return static_cast<std::ptrdiff_t>(filled);
+  }
+
+private:
+  virtual std::ptrdiff_t read_some(std::span<char> to) = 0;
+};
+
+class file_source final : public piece_source {
 public:
   explicit file_source(disk::snapshot_reader from) : from_(std::move(from)) {}
 
-  std::ptrdiff_t read(std::span<char> to) override {
+private:
+  std::ptrdiff_t read_some(std::span<char> to) override {
     if (at_ == buffer_.size()) {
       auto got = from_.read(offset_, piece_bytes);
       if (!got)
@@ -89,14 +114,13 @@ public:
     return static_cast<std::ptrdiff_t>(n);
   }
 
-private:
   disk::snapshot_reader from_;
   std::string buffer_;
   std::size_t at_ = 0;
   std::uint64_t offset_ = 0;
 };
 
-class zlib_source final : public byte_source {
+class zlib_source final : public piece_source {
 public:
   explicit zlib_source(std::unique_ptr<byte_source> from)
       : from_(std::move(from)), buffer_(piece_bytes, '\0') {
@@ -104,9 +128,11 @@ public:
   }
   ~zlib_source() override { inflateEnd(&z_); }
 
-  std::ptrdiff_t read(std::span<char> to) override {
-    if (to.empty() || ended_)
-      return sound_ ? 0 : -1;
+private:
+  std::ptrdiff_t read_some(std::span<char> to) override {
+    if (ended_)
+      return 0;
+    to = to.first(std::min(to.size(), zlib_bytes_max));
     z_.next_out = reinterpret_cast<Bytef*>(to.data());
     z_.avail_out = static_cast<uInt>(to.size());
     while (sound_ && !ended_ && z_.avail_out == to.size()) {
@@ -128,7 +154,6 @@ public:
     return static_cast<std::ptrdiff_t>(to.size() - z_.avail_out);
   }
 
-private:
   std::unique_ptr<byte_source> from_;
   std::string buffer_;
   z_stream z_{};

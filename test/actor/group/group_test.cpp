@@ -353,3 +353,72 @@ TEST_CASE("group: a command that lacks a required field is refused",
   CHECK(got.error().why == group_code::invalid);
   CHECK_THAT(got.error().text(), troupe::test::has_text("name_part"));
 }
+
+TEST_CASE("group: a machine that is frozen by reference is copied",
+          "[actor][group]") {
+  struct lender : adder {
+    const adder& freeze() const { return *this; }
+  };
+  struct : byte_sink {
+    bool write(std::string_view x) override { return bytes += x, true; }
+    std::string bytes;
+  } before, after;
+  typed_machine<lender> x{[] { return std::make_unique<lender>(); }};
+  auto frozen = x.freeze();
+  REQUIRE(frozen->save(before));
+  x.apply(log_index{1}, number(5).SerializeAsString(), nullptr);
+  REQUIRE(frozen->save(after));
+  CHECK(after.bytes == before.bytes);
+}
+
+TEST_CASE("group: a start says what restore has thrown", "[actor][group]") {
+  struct picky : adder {
+    bool restore(byte_source&) { throw std::runtime_error{"form 1 is gone"}; }
+  };
+  scratch files;
+  auto options = options_at(files.path + "/m");
+  options.settings.snapshots = snapshot_policy::every_changes(1);
+  std::optional<refusal> why;
+  while (!why) { // until there is a snapshot
+    group<picky> g{options};
+    why = g.start();
+    for (int i = 0; i < 5 && !why; ++i)
+      REQUIRE(g.propose(number(1)).get());
+  }
+  CHECK(why->detail.find("form 1 is gone") != std::string::npos);
+}
+
+TEST_CASE("group: a command that no member could read stays out of the log",
+          "[actor][group]") {
+  struct writer : adder {
+    using command = google::protobuf::StringValue;
+    applied_result<result> apply(log_index at, const command&) {
+      return number(static_cast<std::int64_t>(at.value));
+    }
+  };
+  scratch files;
+  group<writer> g{options_at(files.path + "/m")};
+  REQUIRE_FALSE(g.start());
+  auto propose = [&](const std::string& text) {
+    writer::command what;
+    what.set_value(text);
+    return g.propose(what).get();
+  };
+  auto first = propose("a");
+  REQUIRE(first);
+  CHECK(propose("M\xfc").error().why == group_code::rejected);
+  CHECK(propose("b")->value() == first->value() + 1);
+}
+
+TEST_CASE("election: a start that failed leaves its file to the next one",
+          "[actor][group]") {
+  scratch files;
+  election_options options;
+  options.self = member_id{1};
+  options.path = files.path + "/e";
+  options.send = [](member_id, std::string_view) {};
+  election first{options};
+  REQUIRE(first.start());
+  options.members = {options.self};
+  CHECK_FALSE(election{options}.start());
+}

@@ -246,6 +246,19 @@ TEST_CASE("cow_map: a frozen copy stays as it was", "[unit][group]") {
   CHECK(rows == 100);
 }
 
+TEST_CASE("cow_map: any copy is a map of its own", "[unit][group]") {
+  cow_map<int> x{1};
+  x.assign("k", 1);
+  auto made = x;
+  x.assign("k", 2);
+  cow_map<int> assigned;
+  assigned = x;
+  assigned.assign("k", 3);
+  CHECK(*made.find("k") == 1);
+  CHECK(*x.find("k") == 2);
+  CHECK(*assigned.find("k") == 3);
+}
+
 TEST_CASE("group: every code has a word and a next step", "[unit][group]") {
   for (int i = 0; i <= static_cast<int>(group_code::network); ++i) {
     auto why = static_cast<group_code>(i);

@@ -26,12 +26,13 @@ struct snapshot_place {
 std::string read_all(byte_source& from, bool& sound) {
   std::string out;
   char piece[777];
-  for (;;) {
+  for (;;) { // only the last piece is shorter
     auto n = from.read(piece);
     sound = n >= 0;
-    if (n <= 0)
+    if (sound)
+      out.append(piece, static_cast<std::size_t>(n));
+    if (n < std::ssize(piece))
       return out;
-    out.append(piece, static_cast<std::size_t>(n));
   }
 }
 
@@ -42,7 +43,7 @@ TEST_CASE("[HR-3] snapshot: the state comes back as it was saved, compressed "
           "[unit][group]") {
   auto how = GENERATE(compression::none, compression::zlib);
   std::string state;
-  for (int i = 0; i < 60'000; ++i)
+  for (int i = 0; i < 400'000; ++i)
     state += "row " + std::to_string(i % 1000) + ";";
   snapshot_place x;
   auto to = x.writer();
