@@ -193,7 +193,7 @@ api_verdict api::handle(api_request request, respond done) {
     if (std::find(to->params.begin(), to->params.end(), name)
         == to->params.end())
       return refuse(unknown_parameter(name, *to), to->pattern);
-  if (needs_map(*to))
+  if (needs_map(*to) && !backend_.has_map())
     if (auto x = backend_.health(); !x.has_map) {
       done(without_map(x));
       return {to->pattern, {}};

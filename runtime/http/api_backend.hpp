@@ -58,6 +58,9 @@ public:
   virtual std::optional<std::uint32_t>
   partition_count(std::string_view region) = 0;
 
+  /// As in `health`. Asked before every message too.
+  virtual bool has_map() { return health().has_map; }
+
   virtual std::vector<setting_row> settings() = 0;
 
   virtual http::health health() = 0;

@@ -53,6 +53,7 @@ public:
   std::optional<http::region_view> region(std::string_view name) override;
   std::optional<std::uint32_t>
   partition_count(std::string_view region) override;
+  bool has_map() override { return node_.map.version() != log_index{}; }
   std::vector<http::setting_row> settings() override;
   http::health health() override;
   std::string metrics_text() override;

@@ -120,6 +120,11 @@ auto map_mirror::state() const -> summary {
   return state_;
 }
 
+log_index map_mirror::version() const {
+  std::lock_guard guard{mutex_};
+  return state_.version;
+}
+
 std::map<node_id, node_record> map_mirror::nodes() const {
   std::lock_guard guard{mutex_};
   return nodes_;

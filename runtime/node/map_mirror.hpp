@@ -65,6 +65,7 @@ public:
   void linked(node_id id, bool is);
 
   summary state() const;
+  log_index version() const;
   std::map<node_id, node_record> nodes() const;
   std::optional<node_record> node(node_id id) const;
   std::optional<node_record> node(std::string_view name) const;
