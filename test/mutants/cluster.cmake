@@ -1194,3 +1194,19 @@ mutant(busy_actor_never_moves actor_durable actors/partition/partition_life.cpp
 mutant(quarantine_is_a_rest actor_durable
   cluster/coordinator/coordinator_leaves.cpp "a && !a->quarantined" "a"
   "*keep the cluster at rest*")
+mutant(direct_answer_does_not_wait actor_durable
+  actors/partition/direct_request.cpp "x.mid.is_request() &&" "false &&"
+  "*came by no router*")
+mutant(on_event_that_quits_is_kept actor_durable actors/partition/journal.cpp
+  "owner_.without_quit(\"on_event\", [&] { to.f(key, event); })"
+  "to.f(key, event)" "*an on_save that quits*")
+mutant(on_start_that_quits_has_started actor_durable
+  actors/partition/partition_life.cpp
+  "without_quit(\"on_start\", [&] { aside_->start(epoch_); })"
+  "aside_->start(epoch_)" "*a start that quits*")
+mutant(state_that_is_not_read_replaces_events actor_durable
+  actors/partition/partition_events.cpp
+  "if (strings.complaint().empty())" "if (true)" "*protobuf would not read*")
+mutant(own_address_speaks_for_all unit_bootstrap
+  cluster/bootstrap/seed_names.cpp "2 * size >= one.found" "size > 0"
+  "*only some nodes have*")
