@@ -126,6 +126,9 @@ void journal::record(const std::string& key,
                      const google::protobuf::Message& event) {
   auto* type = event.GetDescriptor();
   auto* to = find(type);
+  if (auto next = std::ranges::find(next_takers_, type, &taker::type);
+      !to && applies_ && next != next_takers_.end())
+    to = &*next;
   if (!to)
     throw std::logic_error{"no on_event takes " + type->full_name()};
   if (!durable())

@@ -473,7 +473,8 @@ private:
   }
   caf::error for_open(const ledger::request& what, const caf::error& why);
   void answer_thrown(caf::mailbox_element& x, caf::message_id mid,
-                     const caf::actor_control_block* source);
+                     const caf::actor_control_block* source,
+                     bool is_second_step = false);
   bool ends_by_policy() const;
   void hook_has_thrown(const char* hook);
   void answer_broken(const caf::error& why,

@@ -9,7 +9,6 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
-#include <troupe/actors/partition/voucher.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
@@ -54,15 +53,12 @@ caf::result<caf::message> partition::no_handler(caf::scheduled_actor* self,
 // Called where the exception was caught. A promise that it has broken had been
 // made to somebody too, perhaps by an earlier message. [INV-GATE-1]
 void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
-                              const caf::actor_control_block* source) {
+                              const caf::actor_control_block* source,
+                              bool is_second_step) {
   auto thrown = std::current_exception();
   caf::error why = call_handler(exception_handler_, this, thrown);
   tell_failure(words_for(x), why);
   auto* extra = extra_of(x);
-  bool is_first_step = x.stages.empty()
-                       || (x.stages.size() == 2 && voucher::in(x)
-                           && voucher::is_direct(x.stages.front()));
-  bool is_second_step = region_->durable && !source && !is_first_step;
   if (((extra && extra->acted) || is_second_step) && retry_after(code_of(why)))
     why = after_acting(why);
   if (mid.is_request()) {

@@ -241,6 +241,7 @@ caf::invoke_message_result
 partition::consume_unrouted(caf::mailbox_element& x) {
   auto result = caf::invoke_message_result::consumed;
   auto mid = x.mid;
+  bool is_second_step = region_->durable && !x.stages.empty();
   direct_request meanwhile{*this, x};
   try {
     result = super::consume(x);
@@ -249,7 +250,7 @@ partition::consume_unrouted(caf::mailbox_element& x) {
   } catch (...) {
     if (ends_by_policy() || must_end())
       throw;
-    answer_thrown(x, mid, nullptr);
+    answer_thrown(x, mid, nullptr, is_second_step);
     if (is_in_start())
       start_later();
   }

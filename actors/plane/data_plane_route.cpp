@@ -91,17 +91,23 @@ errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
 // the nodes that the message passed; `acted` is as in an envelope.
 std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what,
                                                  bool& acted) {
-  auto* owed = voucher::in(what);
-  if (!owed)
-    return {};
-  acted = voucher::has_acted(*owed);
-  auto& stages = what.stages;
-  stages.pop_back();
-  auto previous = voucher::redeem(std::move(stages.back()));
-  stages.pop_back();
-  auto* by = static_cast<partition*>(previous->get());
-  acted = acted || by->region_->durable;
-  return by->handed_on(what.sender, what.mid);
+  std::vector<std::uint64_t> path;
+  // A direct one may lie on that of the partition that the request was for.
+  for (bool direct = true; direct;) {
+    auto* owed = voucher::in(what);
+    if (!owed)
+      break;
+    direct = voucher::is_direct(*owed);
+    acted = acted || voucher::has_acted(*owed);
+    auto& stages = what.stages;
+    stages.pop_back();
+    auto previous = voucher::redeem(std::move(stages.back()));
+    stages.pop_back();
+    auto* by = static_cast<partition*>(previous->get());
+    acted = acted || by->region_->durable;
+    path = by->handed_on(what.sender, what.mid);
+  }
+  return path;
 }
 
 errc data_plane::accept_at(region_plane& to, partition_id p,

@@ -6,7 +6,6 @@
 #include <memory>
 #include <new>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -33,10 +32,11 @@ using applied_result = std::variant<Result, rejected>;
 /// throws counts as `rejected`, alike on all members, so it must throw before
 /// it changes anything; a want of memory ends the process instead, and
 /// `not_understood` the member. `freeze` gives a copy that no longer changes,
-/// in next to no time (see cow_map); its `save` runs on another thread, for as
-/// long as it takes. If it answers false or one of them throws, there is no
-/// snapshot, and the next one is due by the policy. `restore` is given what
-/// `save` wrote, and makes a new machine the same.
+/// never a reference to what `apply` does change, in next to no time (see
+/// cow_map); its `save` runs on another thread, for as long as it takes. If it
+/// answers false or one of them throws, there is no snapshot, and the next one
+/// is due by the policy. `restore` is given what `save` wrote, and makes a new
+/// machine the same.
 ///
 /// Threads: all but `save` and `restore` run on the group's thread, one at a
 ///          time, and should take less than a heartbeat: a leader that is in
@@ -86,11 +86,7 @@ public:
   }
 
   std::unique_ptr<frozen_machine> freeze() override {
-    // What is given by reference would change while it is saved.
-    using given = decltype(machine_->freeze());
-    using copy = std::conditional_t<
-        std::is_copy_constructible_v<std::remove_cvref_t<given>>,
-        std::remove_cvref_t<given>, given>;
+    using copy = decltype(machine_->freeze());
     struct frozen final : frozen_machine {
       explicit frozen(copy x) : what(std::move(x)) {}
       bool save(byte_sink& to) const override {

@@ -729,3 +729,44 @@ TEST_CASE("hooks: the answer to a request that came by no router waits for its "
   }
   direct = nullptr;
 }
+
+TEST_CASE("hooks: a request that goes round by handles and routers is counted",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  caf::actor_addr direct;
+  std::optional<testing::region> first, last;
+  int rounds = 0;
+  auto hands_to = [](auto next) {
+    return [next](partition* self) {
+      return caf::behavior{[=](const std::string& who, int x) {
+        return self->delegate(next(self), who, x);
+      }};
+    };
+  };
+  auto middle = c.spawn_region(
+      "middle",
+      [&](partition* self) {
+        self->on_start([&, self](epoch) { direct = self->address(); });
+        return hands_to(
+            [&](partition* by) { return last->router(by->system()); })(self);
+      },
+      only_one());
+  first = c.spawn_region("first", hands_to([&](partition*) {
+                           return ++rounds < 20
+                                      ? caf::actor_cast<caf::actor>(direct)
+                                      : caf::actor{};
+                         }),
+                         {.partitions = 1});
+  last = c.spawn_region("last", hands_to([&](partition* by) {
+                          return first->router(by->system());
+                        }),
+                        {.partitions = 1});
+  c.settle();
+  if (first->owner(0) != middle.owner(0))
+    move_on(c, *first);
+  if (last->owner(0) == middle.owner(0))
+    move_on(c, *last);
+  CHECK_THAT(first->request(0, "alice", 1).error(), has_text("hop_limit"));
+  CHECK(rounds < 4);
+  direct = nullptr;
+}

@@ -172,7 +172,10 @@ TEST_CASE("mistakes: an on_event that replaces itself runs to its end",
           self->on_event([=](const std::string& later, const Add& event) {
             self->state.money[later] += 100 * event.by_how_much();
           });
-          self->state.money[who] += first.by_how_much();
+          self->on_event([=](const std::string& later, const Total& event) {
+            self->state.money[later] += event.value();
+          });
+          self->persist(who, total(first.by_how_much()));
         });
         return out;
       },

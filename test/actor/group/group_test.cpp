@@ -354,23 +354,6 @@ TEST_CASE("group: a command that lacks a required field is refused",
   CHECK_THAT(got.error().text(), troupe::test::has_text("name_part"));
 }
 
-TEST_CASE("group: a machine that is frozen by reference is copied",
-          "[actor][group]") {
-  struct lender : adder {
-    const adder& freeze() const { return *this; }
-  };
-  struct : byte_sink {
-    bool write(std::string_view x) override { return bytes += x, true; }
-    std::string bytes;
-  } before, after;
-  typed_machine<lender> x{[] { return std::make_unique<lender>(); }};
-  auto frozen = x.freeze();
-  REQUIRE(frozen->save(before));
-  x.apply(log_index{1}, number(5).SerializeAsString(), nullptr);
-  REQUIRE(frozen->save(after));
-  CHECK(after.bytes == before.bytes);
-}
-
 TEST_CASE("group: a start says what restore has thrown", "[actor][group]") {
   struct picky : adder {
     bool restore(byte_source&) { throw std::runtime_error{"form 1 is gone"}; }
