@@ -108,7 +108,7 @@ TEST_CASE("all of five nodes are killed, and the last owner is back before "
   }));
   std::vector<counter_node*> late;
   for (std::string name : first["keepers"])
-    if (name != first["owner"])
+    if (name != first["owner"].get<std::string>())
       late.push_back(&c.node(name));
   late.back()->copy_disk();
   REQUIRE(l.flows(500));
