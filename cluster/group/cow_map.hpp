@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -11,9 +10,10 @@
 
 namespace troupe::raft {
 
-/// A map whose copies cost next to nothing: what a state machine needs to be
-/// saved while it goes on. The keys are spread over buckets; a copy shares
-/// them, and the owner copies a bucket before it first changes it afterwards.
+/// A map whose frozen copies cost next to nothing: what a state machine needs
+/// to be saved while it goes on. The keys are spread over buckets; a copy
+/// shares them, and the owner copies a bucket before it first changes it
+/// afterwards.
 ///
 /// Threads: a frozen copy may be read by another thread while the map it was
 ///          made of changes.
@@ -23,6 +23,17 @@ class cow_map {
 
 public:
   explicit cow_map(std::size_t buckets = 1024) : buckets_(buckets) {}
+  /// Shares only what has not changed since the last `freeze`, and copies the
+  /// rest.
+  cow_map(const cow_map& x)
+      : buckets_(x.buckets_), size_(x.size_), generation_(x.generation_) {
+    for (auto& one : buckets_)
+      if (one.rows && one.generation == generation_)
+        one.rows = std::make_shared<bucket>(*one.rows);
+  }
+  cow_map(cow_map&&) noexcept = default;
+  cow_map& operator=(const cow_map& x) { return *this = cow_map{x}; }
+  cow_map& operator=(cow_map&&) noexcept = default;
 
   const Value* find(std::string_view key) const {
     auto& x = buckets_[place(key)].rows;
@@ -66,27 +77,16 @@ public:
           f(key, value);
   }
 
-  /// As any copy.
-  cow_map freeze() const { return *this; }
+  /// A copy that shares everything.
+  cow_map freeze() {
+    ++generation_;
+    return *this;
+  }
 
 private:
-  // A copy begins another one on both sides: no bucket is theirs alone then.
-  class generation {
-  public:
-    generation() = default;
-    generation(const generation& x) noexcept : number_(++x.number_) {}
-    generation& operator=(const generation& x) noexcept {
-      number_ = ++x.number_;
-      return *this;
-    }
-    std::uint64_t now() const { return number_; }
-
-  private:
-    mutable std::atomic<std::uint64_t> number_{0};
-  };
   struct slot {
     std::shared_ptr<bucket> rows;
-    std::uint64_t since = 0; // the generation in which it was made or copied
+    std::uint64_t generation = 0; // in which it was made or copied
   };
 
   std::size_t place(std::string_view key) const {
@@ -102,15 +102,15 @@ private:
     auto& x = buckets_[at];
     if (!x.rows)
       x.rows = std::make_shared<bucket>();
-    else if (x.since < generation_.now())
+    else if (x.generation < generation_)
       x.rows = std::make_shared<bucket>(*x.rows);
-    x.since = generation_.now();
+    x.generation = generation_;
     return *x.rows;
   }
 
   std::vector<slot> buckets_;
   std::size_t size_ = 0;
-  generation generation_;
+  std::uint64_t generation_ = 0;
 };
 
 } // namespace troupe::raft
