@@ -126,13 +126,13 @@ void journal::record(const std::string& key,
                      const google::protobuf::Message& event) {
   auto* type = event.GetDescriptor();
   auto* to = find(type);
-  if (auto next = std::ranges::find(next_takers_, type, &taker::type);
-      !to && applies_ && next != next_takers_.end())
-    to = &*next;
-  if (!to)
+  // One that follows from another is applied later, when the next ones count.
+  if (!to
+      && !(applies_
+           && std::ranges::count(next_takers_, type, &taker::type) > 0))
     throw std::logic_error{"no on_event takes " + type->full_name()};
   if (!durable())
-    return only_apply(*to, key, event);
+    return applies_ ? append(key, event) : only_apply(*to, key, event);
   if (applies_ && !loaded_)
     return; // it follows from one that is kept, and is kept behind that
   if (saves_)
@@ -151,8 +151,6 @@ void journal::record(const std::string& key,
 // In the same order as where they are kept.
 void journal::only_apply(const taker& to, const std::string& key,
                          const google::protobuf::Message& event) {
-  if (applies_)
-    return append(key, event);
   events_.clear();
   apply_one(to, key, event);
   each_part(events_, 0, [this](auto& more) { apply_kept(more); });

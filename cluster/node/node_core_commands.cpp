@@ -183,17 +183,20 @@ void node_core::announce(boot_time now, region_settings settings, bool hosts) {
   pump(now);
 }
 
+// Asked with each tick, and the map finds a name by a walk through all regions.
 std::vector<std::string> node_core::unannounced() const {
+  std::vector<const announcement*> known;
+  for (auto& [id, region] : map_.regions())
+    if (auto one = announced_.find(region.settings.name);
+        one != announced_.end()
+        && (!one->second.hosts
+            || std::ranges::binary_search(region.hosts, config_.self)))
+      known.push_back(&one->second);
+  std::ranges::sort(known);
   std::vector<std::string> out;
-  for (auto& [name, one] : announced_) {
-    auto* region = map_.region(name);
-    bool known =
-        region
-        && (!one.hosts
-            || std::ranges::binary_search(region->hosts, config_.self));
-    if (!known && !one.refused)
+  for (auto& [name, one] : announced_)
+    if (!one.refused && !std::ranges::binary_search(known, &one))
       out.push_back(name);
-  }
   return out;
 }
 

@@ -11,8 +11,8 @@ namespace troupe::raft {
 namespace {
 
 constexpr std::size_t piece_bytes = 64u << 10;
-constexpr std::size_t zlib_bytes_max = 1u
-                                       << 20; // at once: it counts in 32 bits
+// At once: it counts in 32 bits.
+constexpr std::size_t zlib_bytes_max = 1u << 20;
 
 // -- writing ------------------------------------------------------------------
 

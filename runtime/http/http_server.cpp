@@ -20,6 +20,12 @@ namespace troupe::http {
 namespace net = boost::asio;
 using net::ip::tcp;
 
+static std::string address_of(std::string host, std::uint16_t port) {
+  if (host.find(':') != host.npos)
+    host = '[' + host + ']';
+  return host + ':' + std::to_string(port);
+}
+
 /// From a start to its stop: the acceptor and the threads.
 class http_server::running {
 public:
@@ -219,17 +225,14 @@ result<std::uint16_t> http_server::start() {
                          + std::to_string(settings_.threads) + " threads",
                      "set at least one"};
   auto x = std::make_unique<running>(settings_, backend_, metrics_);
-  if (auto ec = x->listen()) {
-    auto& host = settings_.host;
-    return api_error{
-        api_errc::refused,
-        "cannot listen for HTTP on "
-            + (host.find(':') == std::string::npos ? host : '[' + host + ']')
-            + ':' + std::to_string(settings_.port) + ": " + ec.message(),
-        ec == boost::system::errc::too_many_files_open
-            ? "raise the limit (ulimit -n)"
-            : "choose another address, or end what has this one"};
-  }
+  if (auto ec = x->listen())
+    return api_error{api_errc::refused,
+                     "cannot listen for HTTP on "
+                         + address_of(settings_.host, settings_.port) + ": "
+                         + ec.message(),
+                     ec == boost::system::errc::too_many_files_open
+                         ? "raise the limit (ulimit -n)"
+                         : "choose another address, or end what has this one"};
   running_ = std::move(x);
   running_->run();
   return port_ = running_->port();
@@ -250,10 +253,7 @@ std::string http_server::url() const {
 }
 
 std::string http_server::address() const {
-  auto host = settings_.host;
-  if (host.find(':') != host.npos)
-    host = '[' + host + ']';
-  return host + ':' + std::to_string(port());
+  return address_of(settings_.host, port());
 }
 
 } // namespace troupe::http

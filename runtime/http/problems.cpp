@@ -267,8 +267,7 @@ void add_returns(std::vector<problem>& to, const region_view& region,
 
 // Those that have the disks that answers need, and are to get more.
 void add_copies(std::vector<problem>& to, const region_view& region,
-                const std::vector<node_row>& nodes, std::size_t least) {
-  auto takers = idle_hosts{region, nodes}.others;
+                const std::vector<std::string>& takers, std::size_t least) {
   std::size_t partitions = 0;
   std::set<std::string> learners;
   for (auto& p : region.partitions) {
@@ -311,7 +310,8 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
         auto* node = find(nodes, name);
         needed[name] += node != nullptr && node->state == node_state::drained;
       }
-  auto idle = idle_hosts{region, nodes}.text;
+  idle_hosts hosts{region, nodes};
+  auto& idle = hosts.text;
   std::size_t stuck = 0;  // on too few disks, and no node gets a copy
   std::size_t copied = 0; // on too few for now
   for (auto& p : region.partitions)
@@ -327,7 +327,7 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   if (copied > 0)
     to.push_back({false, on_too_few(copied),
                   "wait for the copies, and take no disk away until then"});
-  add_copies(to, region, nodes, least);
+  add_copies(to, region, hosts.others, least);
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""

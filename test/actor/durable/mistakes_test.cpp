@@ -1,7 +1,6 @@
 // Mistakes of a program that must not cost it what was acknowledged.
 #include "one_partition.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <new>
 #include <utility>
@@ -12,12 +11,6 @@ using namespace std::chrono_literals;
 using testing::cluster;
 
 namespace {
-
-bool logs(cluster& c, std::size_t node, const std::string& text) {
-  return std::ranges::any_of(c.local_events(node), [&](auto& one) {
-    return one.cause().find(text) != std::string::npos;
-  });
-}
 
 Tree nested(int levels) {
   Tree out;

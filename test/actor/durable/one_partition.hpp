@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -38,6 +39,13 @@ inline void move_on(testing::cluster& c, const testing::region& bank) {
   c.run_until(
       [&] { return bank.owner(0) == next && bank.stage(0) == stage::running; },
       std::chrono::seconds{1});
+}
+
+inline bool logs(testing::cluster& c, std::size_t node,
+                 const std::string& text) {
+  return std::ranges::any_of(c.local_events(node), [&](auto& one) {
+    return one.cause().find(text) != std::string::npos;
+  });
 }
 
 } // namespace troupe::test

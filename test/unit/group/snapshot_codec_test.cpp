@@ -66,6 +66,8 @@ TEST_CASE("[HR-3] snapshot: the state comes back as it was saved, compressed "
   bool sound = false;
   CHECK(read_all(*opened->machine, sound) == state);
   CHECK(sound);
+  char more[1];
+  CHECK(opened->machine->read(more) == 0);
 }
 
 TEST_CASE("snapshot: a state machine that does not save itself is refused",
