@@ -5,6 +5,8 @@
 
 #include <spdlog/common.h>
 
+#include <troupe/runtime/one_line.hpp>
+
 namespace troupe {
 
 /// What is to be logged, without the node's name.
@@ -12,9 +14,5 @@ struct log_line {
   spdlog::level::level_enum level = spdlog::level::info;
   std::string text;
 };
-
-/// Whatever somebody put into it, it is one line, and moves no cursor: control
-/// characters are written as they are in C++.
-std::string one_line(std::string_view text);
 
 } // namespace troupe

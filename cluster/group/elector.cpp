@@ -1,6 +1,7 @@
 #include <troupe/cluster/group/elector.hpp>
 
 #include <algorithm>
+#include <functional>
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/raft/codec.hpp>
@@ -61,6 +62,34 @@ recovered begin(std::vector<member_id> members,
   return out;
 }
 
+template <class Numbers>
+std::vector<member_id> to_ids(const Numbers& xs) {
+  std::vector<member_id> out;
+  for (auto x : xs)
+    out.emplace_back(x);
+  return out;
+}
+
+std::string to_text(const std::vector<member_id>& xs) {
+  std::string out;
+  for (auto x : xs)
+    out += (out.empty() ? "" : ", ") + std::to_string(x.value);
+  return out;
+}
+
+bool is_of_leader(const message* x) {
+  return x != nullptr
+         && (std::holds_alternative<append_request>(x->body)
+             || std::holds_alternative<heartbeat>(x->body)
+             || std::holds_alternative<snapshot_offer>(x->body));
+}
+
+std::string to_bytes(const message& x) {
+  proto::RaftMessage frame;
+  to_proto(x, frame);
+  return frame.SerializeAsString();
+}
+
 } // namespace
 
 std::string find_flaw(const election_settings& x) {
@@ -82,9 +111,17 @@ elector::elector(election_settings cfg, member_id self, std::uint64_t seed,
                  const std::optional<std::string>& stored, boot_time now)
     : cfg_(cfg),
       self_(self),
+      seed_(seed),
       disk_(begin(std::move(members), stored)),
       core_(core_settings(cfg, self, seed), disk_),
       last_tick_(now) {
+  if (is_new()) {
+    founders_ = disk_.snapshot.conf.voters;
+    if (std::ranges::binary_search(founders_, self_))
+      asks_at_ = now;
+  } else if (proto::ElectionRecord from; from.ParseFromString(*stored)) {
+    founders_ = to_ids(from.founders());
+  }
 }
 
 bool elector::is_record(std::string_view bytes) {
@@ -92,19 +129,108 @@ bool elector::is_record(std::string_view bytes) {
 }
 
 void elector::tick(boot_time now) {
-  if (now - last_tick_ < cfg_.tick)
+  if (ended_ || now - last_tick_ < cfg_.tick)
     return;
   last_tick_ = now;
   core_.tick();
+  // Long before it stands for election.
+  if (!asks_at_ || now < *asks_at_ || !is_new())
+    return;
+  asks_at_ = now + cfg_.heartbeat;
+  proto::ElectionOrigin question;
+  question.set_asks(true);
+  for (auto id : founders_)
+    if (id != self_)
+      aside_.send.emplace_back(id, question.SerializeAsString());
 }
 
 void elector::receive(member_id from, std::string_view bytes) {
   proto::RaftMessage frame;
-  if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+  proto::ElectionOrigin said;
+  auto size = static_cast<int>(bytes.size());
+  if (ended_ || !frame.ParseFromArray(bytes.data(), size)
+      || !said.ParseFromArray(bytes.data(), size))
     return;
   auto msg = from_proto(frame);
-  if (msg && msg->from == from && msg->to == self_)
+  if (msg && (msg->from != from || msg->to != self_))
+    return;
+  if (auto own = origin(); said.asks() && !own.empty())
+    aside_.send.emplace_back(from, std::move(own));
+  if (admits(from, to_ids(said.founders()), msg ? &*msg : nullptr) && msg)
     core_.receive(std::move(*msg));
+}
+
+// It has nothing of any leader.
+bool elector::is_new() const {
+  return disk_.snapshot.index == log_index{1} && disk_.log.empty();
+}
+
+// `founders`: as the sender says. Empty: it is new, or does not know them.
+bool elector::admits(member_id from, std::vector<member_id> founders,
+                     const message* msg) {
+  if (founders.empty()) {
+    if (is_new() && is_of_leader(msg)) // nobody can vouch for its list
+      founders_.clear();
+    return true;
+  }
+  if (!founders.front()
+      || std::ranges::adjacent_find(founders, std::greater_equal{})
+             != founders.end())
+    return false;
+  if (is_new()) {
+    asks_at_.reset();
+    if (founders == disk_.snapshot.conf.voters)
+      founders_ = std::move(founders);
+    else if (storing_ == 0)
+      begin_anew(from, std::move(founders));
+    else
+      return false;
+    return true;
+  }
+  if (founders_.empty() || founders == founders_)
+    return true;
+  if (is_of_leader(msg))
+    give_way(*msg, founders);
+  return false;
+}
+
+// As if it had been given that list, and had been restarted.
+void elector::begin_anew(member_id from, std::vector<member_id> founders) {
+  aside_.corrected = "member " + std::to_string(from.value)
+                     + " is part of an election that was founded by "
+                     + to_text(founders) + ", not by "
+                     + to_text(disk_.snapshot.conf.voters)
+                     + ": this member goes by that list, and waits for a "
+                       "leader; a longer list adds nobody, `add` does";
+  disk_.snapshot.conf.voters = founders;
+  founders_ = std::move(founders);
+  core_ = driver{core_settings(cfg_, self_, seed_), disk_};
+  aside_.leaders.push_back(core_.current());
+  members_changed_ = true;
+}
+
+void elector::give_way(const message& to,
+                       const std::vector<member_id>& founders) {
+  // Terms serve as fencing tokens: the other election goes on above ours.
+  term above{core_.current().term.value + 1};
+  aside_.send.emplace_back(to.from,
+                           to_bytes({self_, to.from, above, append_reply{}}));
+  aside_.ended = "member " + std::to_string(to.from.value)
+                 + " leads another election, founded by " + to_text(founders)
+                 + ", and counts this member in; this one's was founded by "
+                 + to_text(founders_)
+                 + ". Stop all members of one of the two, remove their "
+                   "records, and start them with the list of the other";
+  ended_ = true;
+}
+
+// What it says with each message.
+std::string elector::origin() const {
+  proto::ElectionOrigin out;
+  if (!is_new())
+    for (auto id : founders_)
+      out.add_founders(id.value);
+  return out.SerializeAsString();
 }
 
 answer elector::add(member_id who) {
@@ -148,6 +274,8 @@ std::string elector::record() const {
   to_proto(disk_.snapshot, *to.mutable_base());
   for (auto& x : disk_.log)
     to_proto(x, *to.add_log());
+  for (auto id : founders_)
+    to.add_founders(id.value);
   return to.SerializeAsString();
 }
 
@@ -174,18 +302,14 @@ void elector::stored() {
 }
 
 elector::output elector::take() {
-  output out;
+  auto out = std::exchange(aside_, {});
   auto leave = [&](const message& msg) {
-    proto::RaftMessage frame;
-    to_proto(msg, frame);
-    out.send.emplace_back(msg.to, frame.SerializeAsString());
+    out.send.emplace_back(msg.to, to_bytes(msg) + origin());
   };
-  while (storing_ == 0 && core_.ready()) {
+  while (!ended_ && storing_ == 0 && core_.ready()) {
     auto got = core_.take();
     for (auto& x : got.leadership)
       out.leaders.push_back(x);
-    for (auto& msg : got.now)
-      leave(msg);
     if (got.persist) {
       note(*got.persist);
       if (got.persist->must_sync) {
@@ -195,6 +319,8 @@ elector::output elector::take() {
         core_.persisted(got.persist->id);
       }
     }
+    for (auto& msg : got.now) // after `note`: a leader is not new
+      leave(msg);
     for (auto& x : got.snapshots) {
       // The members are all there is to a snapshot.
       if (auto offer = core_.offer_snapshot(x.to, core_.given()))

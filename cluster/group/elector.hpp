@@ -31,6 +31,7 @@ std::string find_flaw(const election_settings& x);
 ///          goes on while the process is stopped.
 /// Out:     `take`, after any number of inputs.
 /// Errors:  what a peer sends is ignored if it makes no sense.
+/// Invariants: [INV-GROUP-7].
 /// Threads: none of its own; one at a time.
 class elector {
 public:
@@ -60,6 +61,10 @@ public:
     std::optional<std::string> store;
     std::vector<raft::leadership> leaders; // each change, in order
     bool members_changed = false;
+    /// Not empty: its list was not that of the founders, and it goes by theirs.
+    std::string corrected;
+    /// Not empty: why it must end. It does nothing any more.
+    std::string ended;
   };
   output take();
 
@@ -68,15 +73,26 @@ public:
   std::vector<member_id> members() const;
 
 private:
+  bool is_new() const;
+  bool admits(member_id from, std::vector<member_id> founders,
+              const message* msg);
+  void begin_anew(member_id from, std::vector<member_id> founders);
+  void give_way(const message& to, const std::vector<member_id>& founders);
+  std::string origin() const;
   void note(const persist_batch& batch);
   std::string record() const;
   void apply(const std::vector<entry>& entries);
 
   election_settings cfg_;
   member_id self_;
-  recovered disk_; // as of the newest record
+  std::uint64_t seed_;
+  recovered disk_;                  // as of the newest record
+  std::vector<member_id> founders_; // sorted; empty: not known
   driver core_;
   boot_time last_tick_;
+  std::optional<boot_time> asks_at_; // for the founders, until one has said
+  output aside_;                     // of what the core has no part in
+  bool ended_ = false;
   std::uint64_t storing_ = 0; // batch; 0: none
   bool members_changed_ = true;
 };

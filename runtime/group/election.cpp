@@ -260,6 +260,13 @@ void election::perform() {
     auto out = core_->take();
     for (auto& [to, bytes] : out.send)
       options_.send(to, bytes);
+    if (!out.ended.empty())
+      return end({group_code::invalid, out.ended});
+    if (!out.corrected.empty()) {
+      part_ = false; // it was not removed: it never was one
+      if (options_.on_warning)
+        options_.on_warning(out.corrected);
+    }
     again = out.store.has_value();
     if (again && !store(*out.store))
       return;

@@ -22,8 +22,8 @@ struct election_options {
   member_id self;
   /// Who takes part at the beginning: the same list for all. Who is not in it
   /// waits until the leader adds it. A member that was started before goes by
-  /// its record instead. So a list that is made longer adds nobody, and may
-  /// lead to two leaders for good: use `add`.
+  /// its record instead, and a new one by the list of those who have had a
+  /// leader. So a list that is made longer adds nobody: use `add`.
   std::vector<member_id> members;
   election_settings settings;
   /// The file for the record: term, vote and members; beside it, a lock. Empty:
@@ -35,8 +35,12 @@ struct election_options {
   /// there.
   std::function<void(member_id to, std::string_view bytes)> send;
   /// Told once, on the election's thread, when the member has come to an end by
-  /// itself: removed, or its record cannot be written. Empty: nobody is told.
+  /// itself: removed, its record cannot be written, or the leader of another
+  /// election counts it in. Empty: nobody is told.
   std::function<void(const refusal&)> on_end;
+  /// Told, on the election's thread, that `members` is not the list with which
+  /// the election began. Empty: nobody is told.
+  std::function<void(const std::string&)> on_warning;
 };
 
 /// One member of a group that elects a leader and shares nothing else.
@@ -47,10 +51,10 @@ struct election_options {
 ///
 /// Errors:  a record that cannot be read or written ends it, being removed too;
 ///          see `failure`. Who has ended, or was stopped, knows no leader.
-/// Threads: any; `start` and `stop` from one. Subscribers, `send` and `on_end`
-///          are called on the election's thread and must neither block nor
-///          throw; nor may they call `add`,
-///          `remove`, `transfer` or `stop`.
+/// Threads: any; `start` and `stop` from one. Subscribers and the functions of
+///          the options are called on the election's thread and must neither
+///          block nor throw; nor may they call `add`, `remove`, `transfer` or
+///          `stop`.
 class election {
 public:
   explicit election(election_options options);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/one_line.hpp>
 
 // The group's thread and what feeds it.
 namespace troupe::raft {
@@ -259,6 +260,11 @@ void engine::end_by_itself(refusal why) {
   links_->post([this] { finish(); });
   if (options_.on_end)
     options_.on_end(why);
+}
+
+void engine::warn(const std::string& what) {
+  if (options_.on_warning && warned_.add({}, what))
+    options_.on_warning(one_line(what));
 }
 
 void engine::finish() {

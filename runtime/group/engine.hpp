@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <troupe/cluster/group/group_core.hpp>
+#include <troupe/runtime/complaints.hpp>
 #include <troupe/runtime/file_watch.hpp>
 #include <troupe/runtime/group/group_options.hpp>
 #include <troupe/runtime/group/group_writer.hpp>
@@ -114,6 +115,7 @@ private:
   // engine_start.cpp
   std::optional<refusal> open_directory();
   std::optional<refusal> open_core();
+  std::optional<refusal> ask_founders();
   std::optional<refusal> join();
   std::optional<refusal> ask_to_join(const std::string& at);
   static std::string to_bytes(const disk::uuid& x);
@@ -134,6 +136,7 @@ private:
   void show(const group_view& next);
   void end_all(const refusal& why);
   void end_by_itself(refusal why);
+  void warn(const std::string& what);
 
   // engine_effects.cpp
   void perform(boot_time now);
@@ -196,6 +199,7 @@ private:
   std::unique_ptr<machine_port> machine_; // on its own thread, if it has one
   bool too_old_ = false; // for a command, and none counts behind that
   std::unique_ptr<work_queue> machine_thread_;
+  complaints warned_;
   bool commit_held_ = false;
   bool at_work_ = false; // from `begin` until `finish`
 

@@ -96,16 +96,17 @@ void engine::on(take_snapshot& x) {
   with_machine([this, x = std::move(x)]() mutable {
     if (too_old_)
       return;
-    auto meta = x.meta;
+    auto saved = [this, meta = x.meta](bool ok, const std::string& trouble) {
+      post([=, this](group_core& core, boot_time now) {
+        if (ok)
+          return core.snapshot_saved(now, meta);
+        core.snapshot_failed(now);
+        if (!trouble.empty())
+          warn("no snapshot, so the log grows: " + trouble);
+      });
+    };
     writer_->save(std::move(x), machine_->freeze(), options_.snapshots,
-                  options_.settings.log_tail, [this, meta](bool ok) {
-                    post([=](group_core& core, boot_time now) {
-                      if (ok)
-                        core.snapshot_saved(now, meta);
-                      else
-                        core.snapshot_failed(now);
-                    });
-                  });
+                  options_.settings.log_tail, saved);
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include <troupe/proto/group.pb.h>
 #include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/link/context.hpp>
 
 // What comes from the network.
 namespace troupe::raft {
@@ -60,10 +61,20 @@ std::optional<link::refusal> engine::on_hello(const link::hello& from) {
 
 void engine::on_refused(const link::refused_link& what) {
   using link::refusal_code;
+  auto code = what.what.code;
+  if (code == refusal_code::cluster)
+    warn(what.dialled
+             ? what.address
+                   + " belongs to another group: founders need the same list "
+                     "of members, and a group grows by joining alone"
+             : "refused a link from another group: " + what.what.text);
+  else if (code != refusal_code::unreachable && code != refusal_code::timed_out
+           && !link::is_passing(code))
+    warn((what.dialled ? "no link to " + what.address : "refused a link") + ": "
+         + what.what.text);
   if (!what.by_peer)
     return;
   // While it has a leader, who refuses it has met a copy of it.
-  auto code = what.what.code;
   if ((code == refusal_code::stale_incarnation
        || code == refusal_code::same_incarnation)
       && !view().leader.leader)
@@ -89,8 +100,13 @@ void engine::on_introduction(std::string request, std::string,
   };
   proto::GroupJoined out;
   proto::GroupJoin in;
-  if (!in.ParseFromString(request) || !flaw_of_address(in.address()).empty()
-      || in.uuid().empty()) {
+  bool read = in.ParseFromString(request);
+  if (read && in.asks()) {
+    if (at_work_ && core_->leadership().term > term{1})
+      out.set_group(group_bytes());
+    return answer(out);
+  }
+  if (!read || !flaw_of_address(in.address()).empty() || in.uuid().empty()) {
     out.set_error("this is no request to join a group");
     return answer(out);
   }

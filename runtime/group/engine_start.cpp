@@ -106,8 +106,44 @@ std::optional<refusal> engine::open_directory() {
   auto founders = options_.members;
   if (founders.empty())
     founders.push_back({address_, true});
+  else if (auto why = ask_founders())
+    return why;
   if (auto ok = directory_->found(founders, address_); !ok)
     return from_disk(ok.error());
+  return std::nullopt;
+}
+
+// Who is silent may not have started yet.
+std::optional<refusal> engine::ask_founders() {
+  using result = link::transport::introduction_result;
+  constexpr std::chrono::seconds patience{2};
+  auto until = std::chrono::steady_clock::now() + patience;
+  proto::GroupJoin question;
+  question.set_asks(true);
+  std::vector<std::pair<std::string, std::future<result>>> asked;
+  for (auto& x : options_.members) {
+    if (x.address == address_)
+      continue;
+    auto answer = std::make_shared<std::promise<result>>();
+    asked.emplace_back(x.address, answer->get_future());
+    links_->introduce(x.address, question.SerializeAsString(), patience,
+                      [answer](result y) { answer->set_value(std::move(y)); });
+  }
+  auto ours = to_bytes(member_directory::group_of(options_.members));
+  for (auto& [at, answer] : asked) {
+    if (answer.wait_until(until) != std::future_status::ready)
+      continue;
+    auto got = answer.get();
+    auto* bytes = std::get_if<std::string>(&got);
+    proto::GroupJoined said;
+    if (bytes && said.ParseFromString(*bytes)
+        && said.group().size() == ours.size() && said.group() != ours)
+      return refusal{group_code::invalid,
+                     at
+                         + " belongs to a group that began with other members, "
+                           "and this list would found a second one: to enter "
+                           "that group, join it; otherwise correct the list"};
+  }
   return std::nullopt;
 }
 

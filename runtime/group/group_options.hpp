@@ -20,8 +20,8 @@ namespace troupe::raft {
 /// neither it founds a group of its own. A directory that has been a member
 /// comes back as the same one, whatever is said here. Others dial the address
 /// that it began with: to move one, remove it, and let a new one join. A group
-/// grows by `join` alone: new directories with a longer list of `members` found
-/// a second one.
+/// grows by `join` alone: a new directory is refused if one of its `members`
+/// answers that it belongs to a group with other founders.
 struct group_options {
   std::string data; // directory
   /// host:port; port 0: a free one. From a host that is a number, and not a
@@ -50,6 +50,10 @@ struct group_options {
   /// Told once, on a thread of the group's, when the member has come to an end
   /// by itself: removed, or its disk failed. Empty: nobody is told.
   std::function<void(const refusal&)> on_end;
+  /// Told, on the group's thread, what somebody has to mend while the member
+  /// goes on: a link is refused, a snapshot fails. One line, the same at most
+  /// once a minute. Must not block or throw. Empty: nobody is told.
+  std::function<void(const std::string&)> on_warning;
 };
 
 } // namespace troupe::raft

@@ -138,7 +138,7 @@ void group_writer::read(read_chunk what, std::size_t bytes, read_done done) {
 void group_writer::save(take_snapshot what,
                         std::unique_ptr<frozen_machine> machine,
                         compression how, std::uint64_t keep_tail,
-                        std::function<void(bool)> done) {
+                        save_done done) {
   // std::function wants to be copied.
   std::shared_ptr<frozen_machine> frozen = std::move(machine);
   give(task{[=, this](group_store& to) -> disk::result<void> {
@@ -146,7 +146,8 @@ void group_writer::save(take_snapshot what,
     if (!begun && begun.error().code == errc::io)
       return begun.error();
     if (!begun) {
-      done(false);
+      done(false,
+           begun.error().code == errc::invalid ? "" : begun.error().what);
       return {};
     }
     auto writer = std::make_shared<disk::snapshot_writer>(std::move(*begun));
@@ -159,12 +160,12 @@ void group_writer::save(take_snapshot what,
       if (!file && file.error().code == errc::io)
         return fail(file.error());
       if (!file)
-        return done(false);
+        return done(false, file.error().what);
       give(task{[=, file = *file](group_store& to) -> disk::result<void> {
         auto recorded = to.record_snapshot(file, keep_tail);
         if (!recorded && recorded.error().code != errc::invalid)
           return recorded;
-        done(bool(recorded));
+        done(bool(recorded), {});
         return {};
       }});
     });

@@ -49,10 +49,10 @@ public:
   using read_done = std::function<void(group_store::piece)>;
   void read(read_chunk what, std::size_t bytes, read_done done);
 
-  /// `done(false)`: there is no room or no use for it.
+  /// `trouble`: why it is not saved; empty if there is just no use for it.
+  using save_done = std::function<void(bool saved, const std::string& trouble)>;
   void save(take_snapshot what, std::unique_ptr<frozen_machine> machine,
-            compression how, std::uint64_t keep_tail,
-            std::function<void(bool)> done);
+            compression how, std::uint64_t keep_tail, save_done done);
 
   /// Restores `into` from the newest snapshot.
   void restore(std::unique_ptr<machine_port> into,

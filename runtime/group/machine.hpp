@@ -34,9 +34,9 @@ using applied_result = std::variant<Result, rejected>;
 /// `not_understood` the member. `freeze` gives a copy that no longer changes,
 /// never a reference to what `apply` does change, in next to no time (see
 /// cow_map); its `save` runs on another thread, for as long as it takes. If it
-/// answers false or one of them throws, there is no snapshot, and the next one
-/// is due by the policy. `restore` is given what `save` wrote, and makes a new
-/// machine the same.
+/// answers false or one of them throws, there is no snapshot, `on_warning` is
+/// told, and the next one is due by the policy. `restore` is given what `save`
+/// wrote, and makes a new machine the same.
 ///
 /// Threads: all but `save` and `restore` run on the group's thread, one at a
 ///          time, and should take less than a heartbeat: a leader that is in

@@ -54,6 +54,10 @@ disk::result<member_directory> member_directory::open(disk::file_system& fs,
   return out;
 }
 
+disk::uuid member_directory::group_of(const std::vector<founder>& founders) {
+  return boot::digest(to_text(roster::found(founders)));
+}
+
 disk::result<void> member_directory::found(const std::vector<founder>& founders,
                                            const std::string& address) {
   auto members = roster::found(founders);
@@ -64,7 +68,7 @@ disk::result<void> member_directory::found(const std::vector<founder>& founders,
                              + address
                              + " and one that votes; correct it, or join"};
   who_.founding = to_text(members);
-  who_.cluster = boot::digest(who_.founding);
+  who_.cluster = group_of(founders);
   who_.node = self->id;
   who_.name = address;
   return disk::identity_file{lock_}.store(who_);

@@ -23,6 +23,9 @@ public:
   bool is_member() const { return who_.node != node_id{}; }
   const disk::identity& who() const { return who_; }
 
+  /// The id of the group that they found.
+  static disk::uuid group_of(const std::vector<founder>& founders);
+
   /// Becomes a founder. `address` must be among the founders.
   disk::result<void> found(const std::vector<founder>& founders,
                            const std::string& address);

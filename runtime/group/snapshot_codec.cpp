@@ -184,8 +184,8 @@ disk::result<void> write_snapshot(disk::snapshot_writer& to,
     return *file.why;
   if (!done)
     return disk::refusal{disk::errc::invalid,
-                         "the state machine did not save itself; look at its "
-                         "own messages"};
+                         "the state machine's `save` answered false, or it or "
+                         "`freeze` threw"};
   return {};
 }
 

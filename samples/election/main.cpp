@@ -9,7 +9,9 @@
 //
 // The list of members is the same for all. An address with ",later" behind it
 // is of one that may be added.
+#include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -104,9 +106,12 @@ int demo() {
 // -- over UDP -----------------------------------------------------------------
 
 std::counting_semaphore<> the_end{0};
+std::atomic_flag signalled;
 
 extern "C" void on_signal(int number) {
-  std::signal(number, SIG_DFL);
+  // SIG_DFL would not end the first process of a container.
+  if (signalled.test_and_set())
+    std::_Exit(128 + number);
   the_end.release();
 }
 
@@ -186,6 +191,9 @@ int over_udp(const flags& x) {
     network.send(to, bytes);
   };
   options.on_end = [](const refusal&) { the_end.release(); };
+  options.on_warning = [](const std::string& what) {
+    troupe::logger().warn("{}", what);
+  };
   auto member = std::make_shared<election>(std::move(options));
   if (auto why = member->start())
     throw std::runtime_error(why->text());

@@ -8,6 +8,7 @@
 // an address with ",nonVoting" behind it does not vote.
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <semaphore>
 #include <stdexcept>
@@ -22,9 +23,12 @@ using namespace troupe::raft;
 namespace {
 
 std::counting_semaphore<> the_end{0};
+std::atomic_flag signalled;
 
 extern "C" void on_signal(int number) {
-  std::signal(number, SIG_DFL);
+  // SIG_DFL would not end the first process of a container.
+  if (signalled.test_and_set())
+    std::_Exit(128 + number);
   the_end.release();
 }
 
@@ -116,6 +120,9 @@ int run(const flags& x, group_options options) {
     std::cerr << "replicated_kv: " << why.text() << std::endl;
     failed = true;
     the_end.release();
+  };
+  options.on_warning = [](const std::string& what) {
+    std::cerr << "replicated_kv: " + what + "\n";
   };
   std::signal(SIGTERM, on_signal);
   std::signal(SIGINT, on_signal);

@@ -1,6 +1,8 @@
 #include <array>
 #include <atomic>
+#include <future>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include <caf/actor_system.hpp>
@@ -119,6 +121,8 @@ TEST_CASE("group: a read that throws is an error, and a freeze that does is no "
   scratch files;
   auto options = options_at(files.path + "/m");
   options.settings.snapshots = snapshot_policy::every_changes(2);
+  std::promise<std::string> warned; // once a minute
+  options.on_warning = [&](const std::string& x) { warned.set_value(x); };
   group<thawed> g{options};
   REQUIRE_FALSE(g.start());
   auto got =
@@ -128,6 +132,53 @@ TEST_CASE("group: a read that throws is an error, and a freeze that does is no "
   CHECK(got.error().detail == "no key");
   for (int i = 1; i <= 5; ++i)
     CHECK(g.propose(number(1)).get()->value() == i);
+  auto what = warned.get_future();
+  REQUIRE(what.wait_for(std::chrono::seconds{30}) == std::future_status::ready);
+  CHECK_THAT(what.get(), troupe::test::has_text("`freeze` threw"));
+}
+
+TEST_CASE("group: a longer list of founders is refused by who answers, and "
+          "told of by who did not",
+          "[actor][group]") {
+  scratch files;
+  auto first = options_at(files.path + "/1");
+  auto second = options_at(files.path + "/2");
+  std::promise<std::string> warned[2];
+  std::once_flag once[2];
+  for (int i : {0, 1})
+    (i == 0 ? first : second).on_warning = [&, i](const std::string& x) {
+      std::call_once(once[i], [&] { warned[i].set_value(x); });
+    };
+  auto one = std::make_unique<group<adder>>(first);
+  REQUIRE_FALSE(one->start());
+  REQUIRE(one->propose(number(7)).get());
+  first.listen = one->address();
+  second.address = "second.invalid:7000"; // nobody dials it
+  second.members = {{first.listen, true}, {second.address, true}};
+  SECTION("it answers") {
+    auto why = group<adder>{second}.start();
+    REQUIRE(why);
+    CHECK_THAT(why->text(), troupe::test::has_text("would found a second one"));
+    second.members.clear();
+    second.address.clear();
+    second.join = {first.listen};
+    group<adder> two{second};
+    REQUIRE_FALSE(two.start());
+    CHECK(two.propose(number(1)).get()->value() == 8);
+  }
+  SECTION("it is down") {
+    one.reset();
+    group<adder> two{second};
+    REQUIRE_FALSE(two.start());
+    group<adder> again{first};
+    REQUIRE_FALSE(again.start());
+    for (auto& x : warned) {
+      auto what = x.get_future();
+      REQUIRE(what.wait_for(std::chrono::seconds{30})
+              == std::future_status::ready);
+      CHECK_THAT(what.get(), troupe::test::has_text("another group"));
+    }
+  }
 }
 
 TEST_CASE("group: what was refused stays so under other limits",

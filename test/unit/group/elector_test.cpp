@@ -8,6 +8,7 @@
 
 #include <troupe/cluster/group/elector.hpp>
 #include <troupe/cluster/raft/random.hpp>
+#include <troupe/proto/group.pb.h>
 
 using namespace troupe;
 using namespace troupe::raft;
@@ -45,6 +46,12 @@ public:
       auto out = members_.at(id)->take();
       for (auto& [to, bytes] : out.send)
         frames_.push_back({id, to, bytes});
+      if (!out.ended.empty()) {
+        ended[id] = out.ended;
+        return stop(id);
+      }
+      if (!out.corrected.empty())
+        corrected[id] = out.corrected;
       for (auto& x : out.leaders) {
         told_[id] = x;
         if (x.role != role::leader)
@@ -116,6 +123,29 @@ public:
   bool two_leaders() const { return two_leaders_; }
   std::size_t terms_led() const { return leaders_.size(); }
   random_engine& luck() { return luck_; }
+
+  // The list gets longer, and the new ones start with it.
+  void lengthen(std::uint64_t to) {
+    auto before = all_.size();
+    while (all_.size() < to)
+      all_.emplace_back(all_.size() + 1);
+    for (auto i = before; i < to; ++i)
+      start(all_[i]);
+  }
+
+  // As a release stored them that knew nothing of founders.
+  void drop_founders() {
+    for (auto& [id, bytes] : records_) {
+      proto::ElectionRecord record;
+      REQUIRE(record.ParseFromString(bytes));
+      record.clear_founders();
+      bytes = record.SerializeAsString();
+      start(id);
+    }
+  }
+
+  std::map<member_id, std::string> ended;
+  std::map<member_id, std::string> corrected;
 
 private:
   struct frame {
@@ -279,6 +309,82 @@ TEST_CASE("election: never two leaders in a term, whoever dies when",
     CHECK(x.leader());
   }
   CHECK(led > 400);
+}
+
+TEST_CASE("election: a longer list elects no second leader", "[unit][group]") {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    std::uint64_t before = seed % 2 == 0 ? 1 : 3;
+    electorate x{seed, before};
+    x.run(120);
+    auto leader = x.leader();
+    REQUIRE(leader);
+    auto led = x.terms_led();
+    x.lengthen(2 * before + 1);
+    x.run(200, 10);
+    CHECK(x.ended.empty());
+    CHECK(x.corrected.size() == before + 1);
+    for (auto id : x.all()) {
+      CHECK(x[id].members().size() == before);
+      if (id.value > before)
+        CHECK_FALSE(x[id].leadership().leader);
+    }
+    if (before == 1)
+      CHECK(x.terms_led() == led);
+    x.run(120);
+    // One at a time, and each sees the members that the others see.
+    for (auto id = before + 1; id <= 2 * before + 1; ++id) {
+      REQUIRE(x[member_id{1}].add(member_id{id}));
+      x.run(40);
+      CHECK(x[member_id{id}].members().size() == id);
+    }
+    CHECK(x.leader());
+    CHECK_FALSE(x.two_leaders());
+  }
+}
+
+TEST_CASE("election: who is counted in by a second one ends, and the terms go "
+          "on above its own",
+          "[unit][group]") {
+  const member_id first{1};
+  electorate x{7, 1};
+  for (int i = 0; i < 5; ++i) { // a term for each start
+    x.run(60);
+    x.start(first);
+  }
+  x.run(60);
+  auto last = x[first].leadership().term;
+  x.cut(first);
+  x.lengthen(3);
+  x.run(120);
+  REQUIRE(x[member_id{2}].leadership().leader);
+  REQUIRE(x[member_id{2}].leadership().term < last);
+  x.heal();
+  x.run(120);
+  REQUIRE(x.ended.size() == 1);
+  CHECK_THAT(x.ended[first], troupe::test::has_text("founded by 1, 2, 3,"));
+  REQUIRE(x.leader());
+  CHECK(x[x.leader()].leadership().term > last);
+}
+
+TEST_CASE("election: records without founders go on, and take in members with "
+          "any list",
+          "[unit][group]") {
+  electorate x{9, 3};
+  x.run(120);
+  x.drop_founders();
+  x.run(120);
+  for (std::uint64_t id = 4; id <= 5; ++id) {
+    x.lengthen(id);
+    REQUIRE(x[member_id{1}].add(member_id{id}));
+    x.run(40);
+  }
+  for (std::uint64_t id = 4; id <= 5; ++id) {
+    REQUIRE(x.leader());
+    REQUIRE(x[x.leader()].transfer(member_id{id}));
+    x.run(40);
+    CHECK(x.leader() == member_id{id});
+  }
+  CHECK(x.ended.empty());
 }
 
 TEST_CASE("election: what is no record is not taken for one", "[unit][group]") {

@@ -1,8 +1,13 @@
-#include <troupe/runtime/log_line.hpp>
+#pragma once
+
+#include <string>
+#include <string_view>
 
 namespace troupe {
 
-std::string one_line(std::string_view text) {
+/// Whatever somebody put into it, it is one line, and moves no cursor: control
+/// characters are written as they are in C++.
+inline std::string one_line(std::string_view text) {
   constexpr auto digits = "0123456789abcdef";
   std::string out;
   out.reserve(text.size());
