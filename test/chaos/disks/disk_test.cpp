@@ -92,7 +92,10 @@ TEST_CASE("a disk is slow: the others' partitions do not wait for it, until it "
   if (!preloaded::possible())
     return;
   cluster c{{3, 12, {"--durable"}}};
-  preloaded disk{c[2], c.directory(), preloaded::what::slow_disk};
+  // On one disk that others keep busy, none would be ten times slower.
+  preloaded first{c[0], c.directory(), preloaded::what::own_disk};
+  preloaded second{c[1], c.directory(), preloaded::what::own_disk};
+  preloaded disk{c[2], c.directory(), preloaded::what::own_disk};
   c.start();
   load l{c.fronts()};
   REQUIRE(l.flows(500));

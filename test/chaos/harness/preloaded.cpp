@@ -38,6 +38,8 @@ preloaded::preloaded(counter_node& of, const std::string& directory, what which)
   // LD_PRELOAD cannot name a path with a space; LD_LIBRARY_PATH can.
   std::filesystem::path library{clock ? wall_shift_library : slow_disk_library};
   std::ofstream{script} << "#!/bin/sh\nexport "
+                        << (which == what::own_disk ? "SLOW_DISK_MADE_UP=1 "
+                                                    : "")
                         << (clock ? "WALL_SHIFT=" : "SLOW_DISK=")
                         << std::quoted(file_)
                         << " LD_PRELOAD=" << library.filename()

@@ -13,6 +13,7 @@ public:
   enum class what {
     wall_shift, // of its wall clock, in milliseconds
     slow_disk,  // so many milliseconds more for each sync
+    own_disk,   // so many for each sync, however busy the machine's disk is
   };
 
   /// False, as it prints: nothing can be preloaded under sanitizers.

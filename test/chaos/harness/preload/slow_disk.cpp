@@ -2,6 +2,7 @@
 // milliseconds as the file named by SLOW_DISK holds. It may change while a sync
 // waits. With SLOW_DISK_OF only files with that in their path are slow. Files
 // are not written past the page cache: such a write would be its own sync.
+// With SLOW_DISK_MADE_UP a sync takes that time alone, and syncs nothing.
 #include <dlfcn.h>
 #include <time.h>
 
@@ -46,18 +47,23 @@ void hold_up(int file) {
     ::nanosleep(&some, nullptr);
 }
 
+bool is_made_up() {
+  static const bool out = std::getenv("SLOW_DISK_MADE_UP") != nullptr;
+  return out;
+}
+
 } // namespace
 
 extern "C" int fdatasync(int file) {
   static auto next = real<int (*)(int)>("fdatasync");
   hold_up(file);
-  return next(file);
+  return is_made_up() ? 0 : next(file);
 }
 
 extern "C" int fsync(int file) {
   static auto next = real<int (*)(int)>("fsync");
   hold_up(file);
-  return next(file);
+  return is_made_up() ? 0 : next(file);
 }
 
 extern "C" int open(const char* path, int flags, ...) {
