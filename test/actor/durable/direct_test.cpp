@@ -45,6 +45,18 @@ TEST_CASE(
                   }),
                   5);
             },
+            [=](const std::string& who, bool comes_back) {
+              self->persist(who, add(5));
+              auto to =
+                  comes_back ? caf::actor{self} : next.router(self->system());
+              return self->delegate(
+                  self->spawn([=](caf::event_based_actor* child) {
+                    return caf::behavior{[=](int) {
+                      return child->delegate(to, who, 1.F); // nobody takes it
+                    }};
+                  }),
+                  5);
+            },
             [=](const std::string& who, const std::string&) -> Total {
               throw std::runtime_error{who + " has been paid already"};
             }};
@@ -125,6 +137,16 @@ TEST_CASE(
     asks(7);
     c.run_for(1s);
     CHECK(*heard == errc::outcome_unknown);
+  }
+  SECTION("nor does one that a child has caused") {
+    bool comes_back = GENERATE(true, false);
+    CAPTURE(comes_back);
+    asks(comes_back);
+    c.run_for(100ms);
+    CHECK_FALSE(*heard);
+    c.run_for(1s);
+    CHECK(*heard == errc::handler_failed);
+    CHECK(ask(bank, 0, "alice") == 5);
   }
   SECTION("unless they are undone") {
     asks(add(-1));

@@ -2,6 +2,7 @@
 #include "one_partition.hpp"
 
 #include <cstdlib>
+#include <memory>
 #include <new>
 #include <utility>
 
@@ -54,6 +55,42 @@ TEST_CASE("mistakes: a start that quits leaves the state to the next one",
   c.run_for(10s);
   CHECK_FALSE(quits);
   CHECK(ask(bank, 0, "alice") == 20);
+}
+
+TEST_CASE("mistakes: an on_start that quits when a move is rolled back has "
+          "recorded nothing",
+          "[actor][durable][hooks]") {
+  cluster c{2};
+  bool stuck = false;
+  int quits = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        self->before_stop([&] {
+          if (stuck)
+            throw std::runtime_error{"not now"};
+        });
+        self->on_start([&, self, starts = std::make_shared<int>(0)](epoch) {
+          if (++*starts == 1)
+            return;
+          stuck = false;
+          ++quits;
+          self->persist("alice", add(1000));
+          self->quit();
+        });
+        return out;
+      },
+      only_one());
+  c.settle();
+  bank.ask<Total>(0, "alice", add(5));
+  stuck = true;
+  bank.move(0, 1 - *bank.owner(0));
+  c.run_until([&] { return quits > 0; }, 10min);
+  c.run_for(10s);
+  CHECK(ask(bank, 0, "alice") == 5);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 5);
 }
 
 TEST_CASE("mistakes: nothing is kept of an on_event or an on_save that quits",
