@@ -347,6 +347,7 @@ private:
     std::atomic<std::size_t> backlog{0};
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
     std::uint8_t turns = 0;      // that others have had since it is to stop
+    std::uint8_t last_turns = 0; // and since it begins nothing of routers
     bool gives_turn = false;     // the last of them is not over
     bool traps_exits = false;    // the program has a handler for them
     bool start_awaits = false;   // `start` has left requests that it awaits
@@ -354,7 +355,8 @@ private:
     bool stops = false;          // `stop` runs
     bool stopped = false;        // `stop` has been called
     bool unstarted = false;      // `start` has failed, and comes again
-    bool overdue = false;        // to stop, and waits for its events alone
+    bool overdue = false;        // to stop: it waits for no answer any more
+    bool drops = false;          // what came by no router, and has said so
   };
   struct collector;
   enum class phase : std::uint8_t {
@@ -430,6 +432,7 @@ private:
     return last_ms_.load(std::memory_order_relaxed) != 0
            && time_left() <= boot_time{0};
   }
+  bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();
   void on_marker(int turns);

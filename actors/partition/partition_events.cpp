@@ -134,7 +134,7 @@ bool partition::was_done(caf::mailbox_element& x, const message_extra& extra) {
     answer.deliver(make_error(errc::overloaded, name + " is not answered yet"));
   else if (found == verdict::early)
     answer.deliver(make_error(errc::overloaded, name + " came too early"));
-  else
+  else // readers know it by its words
     answer.deliver(make_error(errc::conflict,
                               name + " is of before its numbers began anew"));
   return true;

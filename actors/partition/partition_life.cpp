@@ -79,6 +79,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     break;
   case kind::turn_over:
     aside_->gives_turn = false;
+    if (aside_->last_turns > 0 && !awaited_responses_.empty()
+        && has_leftovers())
+      --aside_->last_turns; // they have not had it
     [[fallthrough]];
   case kind::answered:
     finish_if_idle();
@@ -169,6 +172,11 @@ void partition::begin_no_more_after(boot_time span) {
 boot_time partition::time_left() const {
   return std::chrono::milliseconds{static_cast<std::int32_t>(
       last_ms_.load(std::memory_order_relaxed) - in_ms(plane().now()))};
+}
+
+bool partition::has_no_time_for_turns() const {
+  return phase_ == phase::closing && !unsaved_ && begins_no_more()
+         && time_left() + plane().cfg().settings.move_step / 2 <= boot_time{0};
 }
 
 static bool is_fence(const caf::mailbox_element& x) {
@@ -275,7 +283,7 @@ bool partition::only_settles() const {
 void partition::finish_if_idle() {
   if (phase_ != phase::closing || getf(is_shutting_down_flag))
     return; // of one that has quit nothing is saved
-  bool is_late = region_->durable && aside_->overdue;
+  bool is_late = aside_ && aside_->overdue;
   if ((!is_late && (owed_.open() > 0 || awaits_answer())) || unsaved_
       || !is_kept())
     return;
@@ -286,16 +294,21 @@ void partition::finish_if_idle() {
 }
 
 // To what was skipped, or has come, while it waited for answers: a state in
-// memory would lack it.
+// memory would lack it. What routers have brought can go on to the next owner,
+// so the last turns are for the rest.
 bool partition::gives_turn() {
-  if (region_->durable || begins_no_more())
+  if (region_->durable || (aside_ && aside_->overdue))
     return false;
   if (aside_ && aside_->gives_turn)
     return true;
-  if ((mailbox().empty() && !has_leftovers())
-      || aside_.own().turns >= turns_max)
+  if ((mailbox().empty() && !has_leftovers()) || has_no_time_for_turns())
     return false;
-  ++aside_->turns;
+  if (aside_.own().turns >= turns_max && !begins_no_more())
+    begin_no_more_after(boot_time{0});
+  auto& turns = begins_no_more() ? aside_->last_turns : aside_->turns;
+  if (turns >= turns_max)
+    return false;
+  ++turns;
   enqueue(to_element({partition_control::kind::turn_over, {}}), nullptr);
   return aside_->gives_turn = true;
 }
@@ -304,8 +317,7 @@ void partition::on_deadline() {
   if (phase_ != phase::closing)
     return;
   answer(owed_.take_open(), moved_first());
-  if (region_->durable)
-    aside_->overdue = true;
+  aside_.own().overdue = true;
   if (!unsaved_ && is_kept())
     finish();
 }

@@ -231,6 +231,14 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
   // Each might record more, and the partition would never move.
   if (!exits && only_settles() && (aside_->overdue || !x.mid.is_response()))
     return invoke_message_result::skipped;
+  if (!exits && !region_->durable && has_no_time_for_turns()
+      && !x.mid.is_response()) {
+    if (!std::exchange(aside_.own().drops, true))
+      tell_failure("its stop",
+                   make_error(errc::moved, "no time is left for what was sent "
+                                           "to the actor itself"));
+    return invoke_message_result::skipped;
+  }
   handling_scope scope{this};
   auto result = consume_unrouted(x);
   finish_if_idle();
@@ -248,7 +256,8 @@ partition::consume_unrouted(caf::mailbox_element& x) {
     commit();
     begun_if_answered();
   } catch (...) {
-    if (ends_by_policy() || must_end())
+    // The state that it starts from is here alone.
+    if (must_end() || (ends_by_policy() && !is_in_start()))
       throw;
     answer_thrown(x, mid, nullptr, is_second_step);
     if (is_in_start())

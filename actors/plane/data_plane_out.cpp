@@ -152,8 +152,14 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
   auto key = here.key();
   scratch_bytes<head_bytes> head;
   append_message_head(head.bytes, key, e, msg, config_.now);
-  auto sent = send(owner, frame_kind::message, link::frame_class::data,
-                   order_of(key), head.bytes, *payload);
+  auto send_as = [&](link::frame_class how) {
+    return send(owner, frame_kind::message, how, order_of(key), head.bytes,
+                *payload);
+  };
+  auto sent = send_as(link::frame_class::data);
+  // What has waited for a move comes all at once, and nobody sends it again.
+  if (sent == link::send_result::overloaded && msg.deadline != boot_time{0})
+    sent = send_as(link::frame_class::reserved);
   if (sent == link::send_result::accepted) {
     counters_.sent.add(1);
     msg.bytes = element_bytes + payload->size();

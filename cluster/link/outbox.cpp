@@ -34,7 +34,7 @@ outbox::totals outbox::close() {
   // Not recycled: a batch may still be writing them.
   data_.clear();
   large_.clear();
-  data_bytes_ = 0;
+  data_bytes_ = reserved_bytes_ = 0;
   cursor_run_ = cursor_offset_ = 0;
   last_ = acknowledged_ = written_ = written_ever_ = 0;
   frames_accepted_ = 0;
@@ -86,7 +86,9 @@ send_result outbox::judge(frame_class how, std::size_t size) const {
                ? send_result::overloaded
                : send_result::accepted;
   }
-  return data_bytes_ + wire_size(size)
+  // The states and messages of a move do not take the room of answers.
+  auto used = data_bytes_ - (how == frame_class::answer ? reserved_bytes_ : 0);
+  return used + wire_size(size)
                  > room_for(how, settings_->unacknowledged_bytes_max)
              ? send_result::overloaded
              : send_result::accepted;
@@ -110,6 +112,8 @@ send_result outbox::append(const outgoing_frame& x, chunk_ptr laid_out) {
   else if (!large_.add_behind(x))
     append_to(data_, x);
   data_bytes_ += wire_size(x.size);
+  if (x.how == frame_class::reserved)
+    reserved_bytes_ += wire_size(x.size);
   ++frames_accepted_;
   ++counters_.data_frames;
   counters_.data_bytes += x.size;
@@ -251,6 +255,7 @@ bool outbox::acknowledge(std::uint64_t number) {
   acknowledged_ = std::max(acknowledged_, number);
   while (!data_.empty() && data_.front().last <= number) {
     data_bytes_ -= data_.front().size();
+    reserved_bytes_ -= std::min(reserved_bytes_, data_.front().size());
     recycle(std::move(data_.front().in));
     data_.pop_front();
     if (cursor_run_ > 0)

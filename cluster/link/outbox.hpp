@@ -128,7 +128,8 @@ private:
   run_queue control_;  // not yet written
   large_frames large_; // not yet numbered
 
-  std::size_t data_bytes_ = 0; // not acknowledged, with headers
+  std::size_t data_bytes_ = 0;     // not acknowledged, with headers
+  std::size_t reserved_bytes_ = 0; // of them, at least
   std::size_t control_bytes_ = 0;
 
   std::size_t cursor_run_ = 0; // where the next data batch begins

@@ -30,7 +30,8 @@ enum class frame_order : std::uint64_t {};
 
 /// What a sender asks for. `answer` and `reserved` are `data` that find room
 /// when the link is full: answers as much again, and all that is reserved,
-/// which others limit: fences, their answers, returns, states, small answers.
+/// which others limit: fences, their answers, returns, states, small answers,
+/// and messages that a router has held.
 enum class frame_class : std::uint8_t { control, data, answer, reserved };
 
 /// What a sender hands to a link: one frame, in parts.

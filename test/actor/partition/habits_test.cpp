@@ -31,7 +31,7 @@ TEST_CASE("habits: what came while it awaited an answer is handled before it "
   REQUIRE(w.on(1).reports == lines{"started 5", "stopped 5"});
   CHECK(w.on(1).saved == std::to_string(steps));
   CHECK(steps >= 1);
-  CHECK(steps <= 16);
+  CHECK(steps <= 32);
 }
 
 TEST_CASE("habits: handlers of its own outlive an exception of theirs",

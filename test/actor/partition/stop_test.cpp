@@ -271,7 +271,7 @@ TEST_CASE("partition: what its handlers send to itself is handled before it "
   w.tell(1, std::string{"a"}, wanted);
   w.pause(1, epoch{5});
   w.run();
-  CHECK(w.on(1).saved == std::to_string(std::min(wanted, 16)));
+  CHECK(w.on(1).saved == std::to_string(std::min(wanted, 32)));
 }
 
 TEST_CASE("partition: what has not begun is its own again if it has to stay",

@@ -110,6 +110,23 @@ TEST_CASE("outbox: answers have as much room again [R-22]", "[unit][link]") {
   CHECK(put(box, frame_class::reserved, frame) == send_result::accepted);
 }
 
+TEST_CASE("outbox: what is reserved leaves answers their room",
+          "[unit][link]") {
+  auto what = small();
+  outbox box{what};
+  box.open(1);
+  std::string frame(10000, 'x');
+  while (box.unacknowledged_bytes() < 3 * what.unacknowledged_bytes_max)
+    REQUIRE(put(box, frame_class::reserved, frame) == send_result::accepted);
+  auto before = box.unacknowledged_bytes();
+  std::size_t answers = 0;
+  while (put(box, frame_class::answer, frame) == send_result::accepted)
+    ++answers;
+  CHECK(answers > 0);
+  CHECK(box.unacknowledged_bytes() - before
+        <= 2 * what.unacknowledged_bytes_max);
+}
+
 TEST_CASE("outbox: what goes back may be as large as what came",
           "[unit][link]") {
   auto what = small();
