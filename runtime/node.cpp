@@ -157,12 +157,18 @@ region node::impl::host(const std::string& name, region_options options,
   auto flaw = read_region(name, options, std::move(make), region);
   auto partitions = std::clamp(options.partitions, 1u, partitions_max);
   std::unique_lock guard{regions_mutex_};
-  if (auto known = regions_.find(name);
-      !region.hosts && known != regions_.end() && known->second.hosts)
+  auto known = regions_.find(name);
+  bool was_hosted = known != regions_.end() && known->second.hosts;
+  if (!region.hosts && was_hosted)
     return {name, member_->plane().region(name, partitions).router};
   bool is_late = phase_ != phase::made; // else `start` checks it
   if (is_late && !flaw && region.hosts)
     flaw = check_region(region);
+  // The map would refuse it too, but only when the first one is replaced.
+  if (auto there = mirror_.find(name);
+      !flaw && was_hosted && there
+      && !there->agrees(region.settings, mirror_.state().level))
+    flaw = other_settings(region.settings, there->settings);
   if (is_late && flaw) {
     guard.unlock();
     refuse_region(name, flaw);

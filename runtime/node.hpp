@@ -40,7 +40,9 @@ public:
   // -- regions ----------------------------------------------------------------
 
   /// Hosts a region: `f` is `caf::behavior f(troupe::partition*)`, or takes a
-  /// `troupe::stateful_partition<State>*`. Before or after `start`.
+  /// `troupe::stateful_partition<State>*`. Before or after `start`. A second
+  /// call with the name takes the place of the first for actors that start from
+  /// then on, unless it is refused.
   template <detail::partition_function F>
   region spawn_region(const std::string& name, F f,
                       region_options options = {}) {
@@ -56,8 +58,8 @@ public:
                 detail::make_partition_class_factory<Actor>(std::move(xs)...));
   }
 
-  /// This program has called `spawn_region` with that name, and was not
-  /// refused.
+  /// This program has called `spawn_region` with that name, and this node has
+  /// not refused it. The cluster may yet: an event says so.
   bool hosts(const std::string& region) const;
 
   /// Sends to a region that other nodes host, with the same options. Of one

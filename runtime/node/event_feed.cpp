@@ -53,6 +53,11 @@ std::vector<log_line> event_feed::take_lines(boot_time now) {
   return log_.take(now);
 }
 
+std::vector<log_line> event_feed::take_last_lines(boot_time now) {
+  std::lock_guard guard{mutex_};
+  return log_.take(now, true);
+}
+
 void event_feed::subscribe(caf::actor_system& sys, const caf::actor& who) {
   auto teller = make_plain_actor<event_subscriber>(sys, who);
   std::lock_guard guard{mutex_};

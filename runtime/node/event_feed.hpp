@@ -27,6 +27,8 @@ public:
   bool begin();
   /// For the log.
   std::vector<log_line> take_lines(boot_time now);
+  /// Also those that would wait for more of their kind.
+  std::vector<log_line> take_last_lines(boot_time now);
 
   http::event_ring& ring(http::event_sequence which) {
     return which == http::event_sequence::local ? local_ : cluster_;

@@ -208,7 +208,7 @@ void event_log::add_to(const proto::Event& event, boot_time now) {
     some.last = event.cause();
 }
 
-std::vector<log_line> event_log::take(boot_time now) {
+std::vector<log_line> event_log::take(boot_time now, bool all) {
   for (auto i = many_.begin(); i != many_.end();) {
     auto& [subject, some] = *i;
     auto& [kind, region, cause] = subject;
@@ -219,7 +219,7 @@ std::vector<log_line> event_log::take(boot_time now) {
       continue;
     }
     ++i;
-    if (!quiet || some.count == 0 || now - some.since < together)
+    if (some.count == 0 || (!all && (!quiet || now - some.since < together)))
       continue;
     if (auto line = line_of(kind, region, cause, some.count, some.last)) {
       if (auto waited = now - some.since; waited > 2 * together)

@@ -23,7 +23,7 @@ namespace troupe {
 class event_log {
 public:
   void add(const proto::Event& event, boot_time now);
-  std::vector<log_line> take(boot_time now);
+  std::vector<log_line> take(boot_time now, bool all = false);
 
 private:
   // Of one kind, region and cause.

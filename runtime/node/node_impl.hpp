@@ -189,6 +189,7 @@ private:
   void look_at_directory();
   void look_for_room(bool log_starved);
   bool wait_for(std::chrono::milliseconds limit, std::function<bool()> check);
+  void work_up_if_alone();
   bool leave(stop_kind how);
 
   enum class phase { made, starting, started, stopping, stopped };

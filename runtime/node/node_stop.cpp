@@ -1,6 +1,7 @@
 // From a member of a cluster to nothing.
 #include <algorithm>
 #include <filesystem>
+#include <thread>
 
 #include <caf/scoped_actor.hpp>
 
@@ -60,9 +61,34 @@ void node::impl::goes_on_leaving(const departing& what) {
   changed_.notify_all();
 }
 
+// Alone, it has nobody to take what waits for a partition, or what handlers
+// send to those that stop with them. So that is done first, while it gets less.
+void node::impl::work_up_if_alone() {
+  using namespace std::chrono_literals;
+  for (auto& [id, one] : mirror_.nodes())
+    if (id != identity_.node && one.liveness == liveness::up)
+      return;
+  auto& count = member_->plane().counters();
+  auto until = boot_now() + live_.now().settings.stop_deadline;
+  auto least = INT64_MAX;
+  for (auto fell = boot_now(); boot_now() < std::min(until, fell + 1s);) {
+    // Before `accepted`: a handler sends before it is done.
+    auto ended = count.settled() + count.unknown;
+    auto under_way = static_cast<std::int64_t>(count.accepted - ended);
+    if (under_way <= 0)
+      return;
+    if (under_way < least) {
+      least = under_way;
+      fell = boot_now();
+    }
+    std::this_thread::sleep_for(2ms);
+  }
+}
+
 // Gives everything away, or saves it for the return. True: nobody waits for
 // anything that is left here.
 bool node::impl::leave(stop_kind how) {
+  work_up_if_alone();
   member_->post([how](coordinator_actor& c) {
     c.core().depart(how == stop_kind::drain ? departure::goal::leave
                                             : departure::goal::restart);
@@ -173,6 +199,9 @@ void node::impl::stop(stop_kind how) {
     links_->abandon();
   stop_core();
   member_->plane().end();
+  // What the log had put off, such as the last dead letters.
+  for (auto& [level, text] : events_.take_last_lines(boot_now()))
+    logger().log(level, "{}: {}", identity_.name, text);
   if (disk_)
     disk_->stop();
   disk_.reset();

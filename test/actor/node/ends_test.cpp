@@ -1,6 +1,8 @@
 // Actors of the program, and when they and the node end.
 #include <test/catch.hpp>
 
+#include <atomic>
+
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/wrappers.pb.h>
 
@@ -84,4 +86,52 @@ TEST_CASE("ends: a subscriber that has ended is let go", "[actor][node]") {
   auto address = std::exchange(who, nullptr).address();
   CHECK(eventually(
       [&] { return !caf::actor_cast<caf::strong_actor_ptr>(address); }));
+}
+
+TEST_CASE("ends: a node that is alone does what it has taken, and calls hooks",
+          "[actor][node]") {
+  std::atomic<int> booked{0};
+  std::atomic<int> stopped{0};
+  node n;
+  auto ledger =
+      n.spawn_region("ledger",
+                     [&](partition* self) -> caf::behavior {
+                       self->before_stop([&] { ++stopped; });
+                       return {[&](const std::string&, int) { ++booked; }};
+                     },
+                     {.partitions = 4});
+  auto orders =
+      n.spawn_region("order",
+                     [&](partition* self) -> caf::behavior {
+                       return {[&, self](const std::string& key, int x) {
+                         self->send(ledger.router(), key, x);
+                       }};
+                     },
+                     {.partitions = 4});
+  REQUIRE_FALSE(n.start());
+  for (int i = 0; i < 500; ++i)
+    REQUIRE(orders.send(std::to_string(i), i) == errc::none);
+  n.stop();
+  CHECK(booked == 500);
+  CHECK(stopped == 4);
+}
+
+TEST_CASE("ends: a second spawn that is refused leaves the first one",
+          "[actor][node]") {
+  std::atomic<int> first{0};
+  node n;
+  auto r = n.spawn_region("r",
+                          [&](partition* self) -> caf::behavior {
+                            ++first;
+                            return {[self](const std::string&, int x) {
+                              self->quit();
+                              return x;
+                            }};
+                          },
+                          {.partitions = 1});
+  REQUIRE_FALSE(n.start());
+  REQUIRE(eventually([&] { return first == 1; }));
+  n.spawn_region("r", mirror, {.partitions = 4});
+  answers(n, r);
+  CHECK(eventually([&] { return first == 2; }));
 }
