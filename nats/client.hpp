@@ -67,7 +67,8 @@ struct outlet_options {
   bool json = false; // instead of protobuf's own form
   /// So long a message is sent again until a stream has it. Then it is given
   /// up, which only requests hear of. Of a durable region that handles a feed's
-  /// message none is: the partition waits.
+  /// message none is: the partition waits. What a stream refuses for good is
+  /// given up at once, whoever sends it.
   std::chrono::milliseconds patience = std::chrono::seconds{30};
   /// Of the region that reads it: `{{partition}}` in the subject becomes the
   /// number of the key's partition, for processes that run one each.

@@ -1,12 +1,14 @@
 #include <troupe/nats/connection.hpp>
 
 #include <algorithm>
+#include <cstring>
 #include <memory>
 #include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
@@ -33,6 +35,24 @@ static std::string list_of(const std::vector<std::string>& servers) {
   for (auto& one : servers) // without what may be a password
     out += (out.empty() ? "" : ", ") + one.substr(one.find('@') + 1);
   return out;
+}
+
+// The server says nothing else of a subject that is not allowed: what is sent
+// there is dropped, and a subscription stays silent.
+static void on_complaint(natsConnection* of, natsSubscription*, natsStatus what,
+                         void*) {
+  using std::chrono::steady_clock;
+  static std::atomic<steady_clock::time_point> next{};
+  if (steady_clock::now() < next.load())
+    return;
+  next = steady_clock::now() + 10s;
+  if (what != NATS_NOT_PERMITTED)
+    return logger().warn("NATS: {}", natsStatus_GetText(what));
+  const char* text = nullptr;
+  natsConnection_GetLastError(of, &text);
+  // Another thread may write to it meanwhile, within its 256 bytes.
+  std::string said{text ? text : "", text ? ::strnlen(text, 255) : 0};
+  logger().warn("NATS refuses this program's user: {}", for_people(said));
 }
 
 std::string connection::connect() {
@@ -66,6 +86,8 @@ std::string connection::connect() {
     became = natsOptions_SetPingInterval(made, 2000);
   if (became == NATS_OK)
     became = natsOptions_SetAllowReconnect(made, keeps_);
+  if (became == NATS_OK)
+    became = natsOptions_SetErrorHandler(made, on_complaint, nullptr);
   if (became == NATS_OK && !file.credentials.empty())
     became = natsOptions_SetUserCredentialsFromFiles(
         made, file.credentials.c_str(), nullptr);

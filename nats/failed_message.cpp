@@ -4,6 +4,7 @@
 #include <memory>
 
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
 
@@ -19,7 +20,12 @@ bool is_for_server(const std::string& header) {
 void copy_headers(natsMsg* from, natsMsg* to) {
   const char** names = nullptr;
   int count = 0;
-  if (natsMsgHeader_Keys(from, &names, &count) != NATS_OK)
+  // The first look ends at a header that the library cannot read, such as an
+  // empty one; the second has those before it.
+  auto became = natsMsgHeader_Keys(from, &names, &count);
+  if (became == NATS_PROTOCOL_ERROR)
+    became = natsMsgHeader_Keys(from, &names, &count);
+  if (became != NATS_OK)
     return;
   for (int i = 0; i < count; ++i) {
     const char** values = nullptr;
@@ -44,8 +50,12 @@ std::string copy_failed(const feed_source& from, std::uint64_t number,
   jsErrCode code{};
   auto became =
       js_GetMsg(&found, streams, stream.c_str(), number, nullptr, &code);
-  if (became == NATS_NOT_FOUND || code == JSNoMessageFoundErr)
+  if (became == NATS_NOT_FOUND || code == JSNoMessageFoundErr) {
+    logger().warn("stream '{}' for region '{}' has lost its message {} before "
+                  "it was set aside",
+                  stream, from.region, number);
     return {};
+  }
   if (became != NATS_OK)
     return natsStatus_GetText(became);
   message failed{found, natsMsg_Destroy};

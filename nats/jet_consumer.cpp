@@ -110,6 +110,7 @@ void jet_consumer::look(std::uint64_t witness) {
                          queue_,
                          from_->was_missing->load(),
                          filters_ || config.MaxMsgsPerSubject > 0};
+  out.last_stored = state.LastTime;
   jsStreamInfo_Destroy(found);
   if (retention == js_InterestPolicy)
     return broke("its retention is 'interest', so it drops what comes while "

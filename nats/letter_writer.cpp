@@ -58,7 +58,8 @@ failure letter_writer::address(const std::string& key, const std::string& cause,
     to.key = key;
   }
   to.id = as_token(cause.empty() ? own_ + std::to_string(++sent_) : cause);
-  to.until = std::chrono::steady_clock::now() + options_.patience;
+  to.until = std::chrono::steady_clock::now()
+             + std::min(options_.patience, publisher::for_ever);
   return {};
 }
 

@@ -94,7 +94,7 @@ bool publisher::take(letter& what) {
   std::lock_guard guard{mutex_};
   if (open_.size() >= open_max && !what.awaited)
     return false;
-  open_.push_back({std::move(what)});
+  open_.emplace_hint(open_.end(), taken_++, open_letter{std::move(what)});
   ++tally_->waiting;
   if (!std::exchange(sends_, true))
     worker_.post([this] { send_all(); });
@@ -103,7 +103,8 @@ bool publisher::take(letter& what) {
 
 std::size_t publisher::flush(std::chrono::milliseconds limit) {
   std::unique_lock guard{mutex_};
-  emptied_.wait_for(guard, limit, [&] { return open_.empty(); });
+  emptied_.wait_for(guard, std::min(limit, for_ever),
+                    [&] { return open_.empty(); });
   return open_.size();
 }
 
@@ -126,12 +127,10 @@ void publisher::look() {
   {
     std::lock_guard guard{mutex_};
     auto now = steady_clock::now();
-    for (auto i = first_, last = first_ + open_.size(); i < last; ++i) {
-      if (i < first_)
-        continue; // it was dropped with those in front
-      auto& one = open_[i - first_];
-      if (one.now == state::waits && one.what.until <= now)
-        end(i, one.left ? errc::outcome_unknown : errc::expired,
+    for (auto i = open_.begin(); i != open_.end();) {
+      auto& [number, one] = *i++;
+      if (one.waits && one.what.until <= now)
+        end(number, one.left ? errc::outcome_unknown : errc::expired,
             "no stream has taken it: " + trouble_, late);
     }
     if (open_.empty() || sends_)
@@ -218,21 +217,21 @@ bool publisher::may_send() {
   if (again_ && !on_their_way_.empty())
     return false;
   if (std::exchange(again_, false))
-    next_ = first_;
+    next_ = 0;
   return true;
 }
 
 natsMsg* publisher::next_message(std::string& id) {
-  auto may_leave = [this](const open_letter& one) {
-    auto ahead = refused_.find(one.what.subject);
-    return one.now == state::waits
-           && (ahead == refused_.end() || next_ <= ahead->second);
+  auto may_leave = [this](const auto& one) {
+    auto ahead = refused_.find(one.second.what.subject);
+    return one.second.waits
+           && (ahead == refused_.end() || one.first <= ahead->second);
   };
-  while (next_ < first_ + open_.size() && !may_leave(open_[next_ - first_]))
-    ++next_;
-  if (next_ == first_ + open_.size())
+  auto found = std::find_if(open_.lower_bound(next_), open_.end(), may_leave);
+  next_ = found == open_.end() ? taken_ : found->first;
+  if (found == open_.end())
     return nullptr;
-  auto& one = open_[next_ - first_];
+  auto& one = found->second;
   auto& what = one.what;
   auto* out = make_message(what.subject, what.content);
   if (!out)
@@ -240,7 +239,7 @@ natsMsg* publisher::next_message(std::string& id) {
   if (!what.key.empty())
     natsMsgHeader_Set(out, "troupe-key", what.key.c_str());
   id = what.id;
-  one.now = state::on_its_way;
+  one.waits = false;
   one.left = true;
   on_their_way_[out] = next_++;
   return out;
@@ -255,9 +254,10 @@ void publisher::acknowledged(const natsMsg* which, const jsPubAckErr* why) {
     auto found = on_their_way_.extract(which);
     if (!found)
       return;
-    if (why && why->ErrCode != 0 && passes(why->ErrCode)) {
+    if (why && passes(why->ErrCode)
+        && (why->ErrCode != 0 || why->Err == NATS_NO_RESPONDERS)) {
       auto number = found.mapped();
-      auto& subject = open_[number - first_].what.subject;
+      auto& subject = open_.at(number).what.subject;
       auto& first = refused_.try_emplace(subject, number).first->second;
       first = std::min(first, number);
     }
@@ -277,8 +277,8 @@ void publisher::acknowledged(const natsMsg* which, const jsPubAckErr* why) {
 
 void publisher::came_back(std::uint64_t number, const std::string& why) {
   again_ = true;
-  auto& one = open_[number - first_];
-  one.now = state::waits;
+  auto& one = open_.at(number);
+  one.waits = true;
   trouble_ = why;
   tally_->delayed(boot_now(), why);
   complain("what goes to '" + one.what.subject + "' is not stored yet: " + why,
@@ -287,8 +287,8 @@ void publisher::came_back(std::uint64_t number, const std::string& why) {
 
 void publisher::end(std::uint64_t number, errc code, const std::string& why,
                     verdicts& to) {
-  auto& one = open_[number - first_];
-  one.now = state::over;
+  auto over = open_.extract(number);
+  auto& one = over.mapped();
   if (auto held = refused_.find(one.what.subject);
       held != refused_.end() && held->second == number) {
     refused_.erase(held);
@@ -301,11 +301,6 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
     lose(one.what.subject, why);
   to.push_back({std::move(one.what.answer), std::move(one.what.awaited),
                 code == errc::none ? caf::error{} : make_error(code, why)});
-  while (!open_.empty() && open_.front().now == state::over) {
-    open_.pop_front();
-    ++first_;
-  }
-  next_ = std::max(next_, first_);
   if (open_.empty())
     emptied_.notify_all();
 }

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -43,6 +43,8 @@ struct letter {
 class publisher {
 public:
   static constexpr std::size_t open_max = 4000;
+  /// What may be added to the clock.
+  static constexpr std::chrono::milliseconds for_ever = std::chrono::years{100};
 
   static std::shared_ptr<publisher> make(std::shared_ptr<connection> by,
                                          std::shared_ptr<outlet_tally> tally);
@@ -61,10 +63,9 @@ public:
   void refused(const std::string& subject, const std::string& why);
 
 private:
-  enum class state : std::uint8_t { waits, on_its_way, over };
   struct open_letter {
     letter what;
-    state now = state::waits;
+    bool waits = true; // else it is on its way
     bool left = false; // once, at least
   };
   struct verdict {
@@ -102,12 +103,12 @@ private:
 
   std::mutex mutex_; // guards what follows
   std::condition_variable emptied_;
-  std::deque<open_letter> open_;
-  std::uint64_t first_ = 0; // the number of the front
-  std::uint64_t next_ = 0;  // to leave
+  std::map<std::uint64_t, open_letter> open_; // by number
+  std::uint64_t taken_ = 0;
+  std::uint64_t next_ = 0; // none before it is to leave
   std::unordered_map<const natsMsg*, std::uint64_t> on_their_way_;
-  // By subject, the first that a stream had no room for: later ones wait, or a
-  // smaller one would overtake it.
+  // By subject, the first that there was no stream or no room for: later ones
+  // wait, or they would overtake it when there is.
   std::unordered_map<std::string, std::uint64_t> refused_;
   bool sends_ = false;   // the worker is about to look for more
   bool again_ = false;   // from the first that is not stored

@@ -43,6 +43,8 @@ void write(const feed::record& from, proto::FeedRecord& to) {
     late.set_from(one.from);
     late.set_stored(one.stored);
   }
+  to.set_partitions(from.partitions);
+  to.mutable_skipped()->Add(from.skipped.begin(), from.skipped.end());
 }
 
 feed::record read_record(const proto::FeedRecord& from) {
@@ -55,6 +57,8 @@ feed::record read_record(const proto::FeedRecord& from) {
                    {}};
   for (auto& one : from.behind())
     out.behind.push_back({one.partition(), one.from(), one.stored()});
+  out.partitions = from.partitions();
+  out.skipped.assign(from.skipped().begin(), from.skipped().end());
   return out;
 }
 
@@ -67,7 +71,10 @@ bool is_failure(const caf::error& x) {
   case errc::unknown_type:
   case errc::key_too_long:
   case errc::message_too_large:
+  case errc::invalid_setting:
     return true;
+  case errc::conflict: // but for the one that partitions say to an old reader
+    return !text_of(x).ends_with("is of before its numbers began anew");
   default:
     return false;
   }
@@ -229,6 +236,10 @@ caf::behavior feed_reader::make_behavior() {
       [this](caf::atom_value what, std::uint32_t beginning) {
         if (what != tick || beginning != beginnings_)
           return;
+        if (to_->partitions != setup_.settings.partitions) {
+          core_->stop();
+          return begin();
+        }
         delayed_send(this, tick_each, tick, beginning);
         core_->send_at_once(at_once());
         core_->tick(plane_.now());
@@ -263,6 +274,7 @@ void feed_reader::begin() {
                              + setup_.region + "' that the feed is for"};
   setup_.settings.partitions = to_->partitions;
   setup_.settings.sets_aside = static_cast<bool>(setup_.from.set_aside);
+  setup_.settings.replays = setup_.replays;
   if (core_)
     recorded_ = core_->now_at();
   core_.emplace(setup_.settings, recorded_,
@@ -274,7 +286,8 @@ void feed_reader::begin() {
       sys.next_actor_id(), sys.node(), &sys, cfg, inbox_, ++beginnings_);
   core_->start(plane_.now());
   if (setup_.replays)
-    actors_.assign(to_->partitions, {});
+    actors_.assign(setup_.settings.partitions, {});
+  next_looked_at_ = 0;
   delayed_send(this, tick_each, tick, beginnings_);
 }
 

@@ -27,6 +27,7 @@ reader_core::reader_core(reader_settings settings, record from,
     : settings_(settings),
       out_(out),
       queues_(settings.partitions),
+      skipped_(from.skipped.begin(), from.skipped.end()),
       created_(from.created),
       series_(from.series),
       witness_(from.witness),
@@ -35,12 +36,17 @@ reader_core::reader_core(reader_settings settings, record from,
   at(lane::main).read = from.position;
   for (auto& one : queues_)
     one.begins = from.created == 0;
-  for (auto& one : from.behind)
-    if (one.partition < queues_.size() && !queues_[one.partition].behind) {
-      queues_[one.partition].behind = missing{one.from, one.stored};
-      ++behind_;
-      left_out_[one.partition] = one;
-    }
+  // With a multiple of the partitions, the keys of each are in several.
+  bool split =
+      from.partitions > 0 && settings.partitions % from.partitions == 0;
+  auto step = split ? from.partitions : settings.partitions;
+  for (auto one : from.behind)
+    for (; one.partition < queues_.size(); one.partition += step)
+      if (auto& to = queues_[one.partition]; !to.behind) {
+        to.behind = missing{one.from, one.stored};
+        ++behind_;
+        left_out_[one.partition] = one;
+      }
 }
 
 void reader_core::start(boot_time now) {
@@ -114,8 +120,10 @@ void reader_core::read_main(const found_stream& what) {
   auto& w = at(lane::main);
   if (created_ == 0) {
     series_ = static_cast<std::uint64_t>(std::max<stamp>(1, what.created));
-    bool skips = settings_.only_new && !what.fresh;
+    bool skips = settings_.only_new && !what.fresh && !what.queue;
     w.read = skips ? what.last : what.first - 1;
+    if (skips && what.last > 0 && what.last_stored > 0)
+      open_since_ = what.last_stored + 1; // should its numbers be doubted
     out_.read(lane::main, {w.read + 1, 0});
   } else if (!is_known(what)) {
     begin_anew(what);
@@ -172,6 +180,8 @@ void reader_core::begin_anew(const found_stream& what) {
   close(lane::late);
   again_.clear();
   left_out_.clear();
+  skipped_.clear();
+  failed_.clear();
   for (auto& one : queues_) {
     auto attempt = one.attempt + 1;
     auto since = what.queue || one.begins ? 0 : open_since(one);
@@ -240,7 +250,7 @@ void reader_core::came(lane by, std::vector<item>& items, boot_time now) {
       witness_stored_ = one.stored;
     }
     auto& to = queues_[one.partition];
-    if (!takes(to, one, by)) {
+    if (!takes(to, one, by) || skipped_.contains(one.number)) {
       if (queues_up_ && has_done(to, one.number))
         out_.done(one.number); // the word did not get there
       continue;
@@ -341,6 +351,9 @@ void reader_core::pop(partition_id p, std::size_t count, boot_time now) {
   for (; count > 0; --count) {
     auto done = q.waiting.pop_front();
     drop(done);
+    if (auto before = failed_.find(p);
+        before != failed_.end() && before->second.number == done.what.number)
+      failed_.erase(before);
     if (queues_up_)
       out_.done(done.what.number);
   }
@@ -375,6 +388,8 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
     q.begins = q.begins && aside;
     if (aside)
       leave_out(p);
+    if (aside && q.trouble->set_aside == attempt)
+      return go_on_without_first(p, now);
     return pop(p, static_cast<std::size_t>(it - all) + 1, now);
   }
   if (it != all) { // it was not begun, as one before it is open
@@ -387,11 +402,12 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
   if (t.again != boot_time{0})
     return;
   bool failed = what == outcome::failed;
-  t.tries += failed;
+  if (failed)
+    count_failure(p, t);
   if (failed && settings_.sets_aside && t.tries >= settings_.tries) {
     t.why = std::move(why);
     q.sent = now;
-    all->attempt = ++q.attempt;
+    t.set_aside = all->attempt = ++q.attempt;
     return out_.set_aside(all->what, all->attempt, t.tries, t.why);
   }
   // Else it could not be set aside.
@@ -488,7 +504,7 @@ bool reader_core::skip(partition_id p, std::uint64_t number, boot_time now) {
       || queues_[p].waiting.front().what.number != number)
     return false;
   leave_out(p);
-  pop(p, 1, now);
+  go_on_without_first(p, now);
   return true;
 }
 
@@ -496,6 +512,8 @@ record reader_core::now_at() {
   record out{created_,        series_, at(lane::main).read, 0, witness_,
              witness_stored_, {}};
   out.open_since = open_since_;
+  out.partitions = settings_.partitions;
+  out.skipped.assign(skipped_.lower_bound(first_), skipped_.end());
   for (partition_id p = 0; p < queues_.size(); ++p) {
     auto& q = queues_[p];
     auto* first = q.waiting.empty() ? nullptr : &q.waiting.front().what;

@@ -57,6 +57,7 @@ struct reader_settings {
   bool sets_aside = false;      // the message is
   std::size_t messages = 16384; // in memory; half of it more for `lane::late`
   std::size_t bytes = 64u << 20;
+  bool replays = false; // partitions may say that they forgot
 };
 
 /// What a partition says to a message.
@@ -165,6 +166,12 @@ private:
     boot_time pause{0};
     boot_time again{0}; // 0: it is on its way
     std::string why;
+    std::uint32_t set_aside = 0; // the attempt that does so; 0: none
+  };
+  struct failed_before { // its partition has forgotten all since
+    std::uint64_t number;
+    std::uint32_t tries;
+    boot_time pause;
   };
   struct missing {
     std::uint64_t from = 0; // the first that was left out
@@ -204,6 +211,8 @@ private:
   void look_at_all(boot_time now);
   void pop(partition_id p, std::size_t count, boot_time now);
   void leave_out(partition_id p);
+  void go_on_without_first(partition_id p, boot_time now);
+  void count_failure(partition_id p, trouble_of& t);
   void forget_trouble(partition_id p, queue& of);
   static bool is_unanswered(queue& x, boot_time now);
   void fall_behind(queue& who);
@@ -225,6 +234,8 @@ private:
   std::set<std::pair<boot_time, partition_id>> again_; // who pauses
   // Where partitions go on that would not say "done" to what lies before.
   std::map<partition_id, record::late> left_out_;
+  std::set<std::uint64_t> skipped_; // as in the record
+  std::map<partition_id, failed_before> failed_;
   std::size_t behind_ = 0;
   std::uint32_t at_once_ = 1;
   std::uint64_t first_ = 1; // that the stream has

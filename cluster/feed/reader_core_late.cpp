@@ -24,6 +24,9 @@ void reader_core::fall_behind(queue& who) {
 // message.
 void reader_core::replay(partition_id p) {
   auto& q = queues_[p];
+  if (q.trouble && q.trouble->tries > 0)
+    failed_[p] = {q.waiting.front().what.number, q.trouble->tries,
+                  q.trouble->pause};
   forget_trouble(p, q);
   left_out_.erase(p);
   while (!q.waiting.empty())
@@ -35,6 +38,30 @@ void reader_core::replay(partition_id p) {
   q.done_before = 0;
   q.since = {};
   q.under_way = 0;
+}
+
+// A message may end its actor each time, and come again with all the others.
+void reader_core::count_failure(partition_id p, trouble_of& t) {
+  if (auto before = failed_.find(p);
+      before != failed_.end()
+      && before->second.number == queues_[p].waiting.front().what.number) {
+    t.tries = before->second.tries;
+    t.pause = before->second.pause;
+    failed_.erase(before);
+  }
+  ++t.tries;
+}
+
+void reader_core::go_on_without_first(partition_id p, boot_time now) {
+  constexpr std::size_t most = 1024; // each record has them all
+  auto number = queues_[p].waiting.front().what.number;
+  pop(p, 1, now);
+  if (!settings_.replays || queues_up_ || number == 0)
+    return;
+  skipped_.insert(number);
+  if (skipped_.size() > most)
+    skipped_.erase(skipped_.begin());
+  began(p, now); // the message may have ended its actor
 }
 
 void reader_core::recorded(std::uint64_t losses) {

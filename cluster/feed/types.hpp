@@ -51,6 +51,7 @@ struct found_stream {
   /// Without `witness`: when the last one before it was stored; 0: there is
   /// none.
   stamp before_witness = 0;
+  stamp last_stored = 0; // when the newest one was; 0: unknown
 };
 
 /// Where reading begins: with this number, or with the first message that was
@@ -78,6 +79,8 @@ struct record {
     friend bool operator==(const late&, const late&) = default;
   };
   std::vector<late> behind;
+  std::uint32_t partitions = 0; // of the region, for `behind`; 0: as it has now
+  std::vector<std::uint64_t> skipped = {}; // which no replay brings
 
   friend bool operator==(const record&, const record&) = default;
 };

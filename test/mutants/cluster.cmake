@@ -1210,3 +1210,14 @@ mutant(state_that_is_not_read_replaces_events actor_durable
 mutant(own_address_speaks_for_all unit_bootstrap
   cluster/bootstrap/seed_names.cpp "2 * size >= one.found" "size > 0"
   "*only some nodes have*")
+mutant(second_steps_have_no_last_turns actor_testing
+  actors/partition/partition_life.cpp
+  "  if (turns >= turns_max)" "  if (begins_no_more())" "*second steps*")
+mutant(what_has_waited_finds_the_link_full actor_testing
+  actors/plane/data_plane_out.cpp
+  "sent = send_as(link::frame_class::reserved);" ";" "*more than a link*")
+mutant(replay_brings_what_was_skipped unit_feed cluster/feed/reader_core.cpp
+  " || skipped_.contains(one.number)" "" "*in replays too*")
+mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
+  "split ? from.partitions :" "split && false ? from.partitions :"
+  "*split into*")

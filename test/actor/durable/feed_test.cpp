@@ -79,6 +79,27 @@ TEST_CASE("feed: a message that fails holds up its partition alone",
   CHECK(ask(bank, 0, "alice") == 3);
 }
 
+TEST_CASE("feed: a handler's conflict is a failure of its message",
+          "[actor][durable][feed]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](partition*) -> caf::behavior {
+        return {[](const std::string&, const Add&) -> caf::result<Total> {
+          return make_error(errc::conflict, "the account is closed");
+        }};
+      },
+      {.partitions = 1});
+  testing::stream paid{c, "paid", bank};
+  paid.publish("alice", add(1));
+  c.settle();
+  c.run_for(3s);
+  auto now =
+      paid.reader().ask<proto::FeedStatus>(0, std::string{}, proto::GetFeed{});
+  REQUIRE(now.failing_size() == 1);
+  CHECK(now.failing(0).held());
+}
+
 TEST_CASE("feed: it goes on by itself when a full disk has room again",
           "[actor][durable][feed]") {
   cluster c{1};

@@ -58,7 +58,8 @@ struct feed_world final : reader_ports {
   int early = 0; // came before the one in front of them was done
   std::deque<sent> aside;
   bool replays = false;
-  record kept; // by a reader that is killed
+  std::uint64_t deadly = 0; // the message that ends its actor
+  record kept;              // by a reader that is killed
   void forget(partition_id p) {
     did[p].clear();
     last[p] = {};
@@ -139,6 +140,7 @@ struct feed_world final : reader_ports {
           created,         stream.empty() ? next_number : stream.front().number,
           next_number - 1, {},
           queue,           fresh};
+      what.last_stored = stream.empty() ? 0 : stream.back().at;
       auto witness = reader->now_at().witness;
       for (auto& one : stream)
         if (one.number == witness)
@@ -191,6 +193,10 @@ struct feed_world final : reader_ports {
       return answer(outcome::unreachable, "open");
     if (auto i = fail.find(p); i != fail.end() && i->second-- > 0)
       return answer(outcome::failed, "no");
+    if (deadly > 0 && one.what.number == deadly) {
+      answer(outcome::failed, "dies");
+      return forget(p);
+    }
     if (slow[p])
       open.emplace(p, one);
     else
@@ -597,6 +603,79 @@ TEST_CASE("feed: the first reader may begin with what is new", "[unit][feed]") {
   w.publish(0);
   w.run(2);
   CHECK(w.did[0] == std::vector<int>{3});
+}
+
+TEST_CASE("feed: what was old for the first reader stays so", "[unit][feed]") {
+  feed_world w{1};
+  w.settings.only_new = true;
+  w.publish(0);
+  w.publish(0);
+  w.restart({});
+  w.run(2);
+  ++w.created; // as a server says after an edit and a restart
+  w.restart(w.reader->now_at());
+  w.publish(0);
+  w.run(5);
+  CHECK(w.did[0] == std::vector<int>{3});
+}
+
+TEST_CASE("feed: a work queue has nothing old", "[unit][feed]") {
+  feed_world w{1};
+  w.settings.only_new = w.queue = true;
+  w.publish(0);
+  w.restart({});
+  w.run(2);
+  w.publish(0);
+  w.run(2);
+  CHECK(w.did[0] == std::vector<int>{1, 2});
+}
+
+TEST_CASE("feed: what a partition has missed comes to those that it is split "
+          "into",
+          "[unit][feed]") {
+  feed_world w{4, 16};
+  w.settings.partitions = 2;
+  w.restart({});
+  w.stuck[0] = true;
+  for (partition_id i = 0; i < 200; ++i)
+    w.publish(i % 2);
+  w.run(400);
+  REQUIRE(w.reader->behind() == 1);
+  for (auto& one : w.stream)
+    if (one.to == 0 && one.number % 4 == 1)
+      one.to = 2;
+  w.stuck[0] = false;
+  w.settings.partitions = 4;
+  w.restart(w.reader->now_at());
+  w.run(400);
+  CHECK(bool(w.did == w.due()));
+}
+
+TEST_CASE("feed: a message that ends its actor is got past in replays too",
+          "[unit][feed]") {
+  feed_world w{1};
+  w.replays = w.settings.replays = true;
+  w.settings.sets_aside = GENERATE(true, false);
+  w.restart({});
+  w.deadly = 3;
+  auto due = GENERATE(std::vector{1, 2}, std::vector{1, 2, 4});
+  for (std::size_t i = 0; i <= due.size(); ++i)
+    w.publish(0);
+  for (int i = 0; i < 400 && w.log.empty(); ++i)
+    w.step();
+  if (w.settings.sets_aside) {
+    REQUIRE(w.log == std::vector<std::string>{"3 set aside: dies"});
+    w.reader->answered(0, w.aside.back().attempt, outcome::done, {}, w.now);
+  } else {
+    REQUIRE(w.log == std::vector<std::string>{"3 failed 5 times: dies"});
+    REQUIRE(w.reader->skip(0, 3, w.now));
+  }
+  w.run(20);
+  CHECK(w.did[0] == due);
+  w.restart(w.reader->now_at());
+  w.forget(0);
+  w.run(20);
+  CHECK(w.did[0] == due);
 }
 
 TEST_CASE("feed: whatever goes wrong, each message counts once and in order",

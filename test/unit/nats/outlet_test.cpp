@@ -1,6 +1,7 @@
 // Outlets and a real server.
 #include <test/catch.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <fstream>
 
@@ -8,6 +9,7 @@
 
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/descriptor.pb.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
 
 #include <test/chaos/harness/http_client.hpp>
 #include <test/chaos/harness/waiting.hpp>
@@ -15,6 +17,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/nats.hpp>
 #include <troupe/nats/connection.hpp>
+#include <troupe/runtime/logger.hpp>
 
 #include "post_office.hpp"
 
@@ -124,6 +127,48 @@ TEST_CASE("outlet: a sender hears how many messages no stream has taken",
     CHECK(out->send(key, std::string{"hello"}) == errc::none);
   CHECK(out->flush(10s) == 3);
   CHECK(out->flush(10s) == 0);
+}
+
+TEST_CASE("outlet: a message that no stream takes uses up one place, however "
+          "long it may wait",
+          "[actor][nats]") {
+  post_office office;
+  office.add_stream("SOME", "some.*");
+  nats::client nats{{.servers = {office.url()}}};
+  node by{node_options{}};
+  auto out = nats.outlet(by, {.subject = "some.{{key}}",
+                              .patience = std::chrono::milliseconds::max()});
+  caf::scoped_actor self{by.system()};
+  auto asked = self->request(*out, caf::infinite, std::string{"a@example.org"},
+                             std::string{"two tokens"});
+  for (int round = 0; round < 5; ++round) {
+    for (int i = 0; i < 1000; ++i)
+      self->send(*out, std::string{"bob"}, std::string{"x"});
+    REQUIRE(ask(by, self, *out, "bob", std::string{"x"}) == "stored");
+  }
+  office.add_stream("MORE", "some.*.*");
+  asked.receive([] {}, [](const caf::error& why) { FAIL(text_of(why)); });
+}
+
+TEST_CASE("outlet: the log names a subject that is not allowed",
+          "[actor][nats]") {
+  post_office office{R"(
+    authorization { users = [{user: all, password: x},
+      {user: some, password: x, permissions: {publish: {deny: ["mail.>"]}}}] }
+    no_auth_user: all
+  )"};
+  auto lines = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(100);
+  logger().sinks().push_back(lines); // and stays: the library's threads do
+  auto url = office.url().insert(std::size("nats://") - 1, "some:x@");
+  nats::client nats{{.servers = {url}}};
+  auto out = nats.publisher({.subject = "mail.{{key}}", .patience = 300ms});
+  CHECK(chaos::eventually(chaos::seconds{30}, [&] {
+    CHECK(out->send("alice", std::string{"hello"}) == errc::none);
+    out->flush(10s);
+    return std::ranges::any_of(lines->last_formatted(), [](auto& line) {
+      return line.find("Violation for Publish to \"mail.alice\"") != line.npos;
+    });
+  }));
 }
 
 TEST_CASE("outlet: while the server is away messages wait, in order",
