@@ -165,10 +165,10 @@ region node::impl::host(const std::string& name, region_options options,
   if (is_late && !flaw && region.hosts)
     flaw = check_region(region);
   // The map would refuse it too, but only when the first one is replaced.
-  if (auto there = mirror_.find(name);
-      !flaw && was_hosted && there
-      && !there->agrees(region.settings, mirror_.state().level))
-    flaw = other_settings(region.settings, there->settings);
+  if (!flaw && was_hosted)
+    if (auto there = mirror_.find(name);
+        there && !there->agrees(region.settings, mirror_.state().level))
+      flaw = other_settings(region.settings, there->settings);
   if (is_late && flaw) {
     guard.unlock();
     refuse_region(name, flaw);

@@ -73,8 +73,8 @@ bool is_failure(const caf::error& x) {
   case errc::message_too_large:
   case errc::invalid_setting:
     return true;
-  case errc::conflict: // but for the one that partitions say to an old reader
-    return !text_of(x).ends_with("is of before its numbers began anew");
+  case errc::conflict:
+    return !text_of(x).ends_with(of_an_old_series);
   default:
     return false;
   }

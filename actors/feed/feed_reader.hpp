@@ -18,7 +18,7 @@ namespace troupe {
 struct feed_setup {
   std::string region; // that the messages are for
   stream_source from;
-  feed::reader_settings settings{}; // but for the number of partitions
+  feed::reader_settings settings{}; // the reader fills in what it knows
   /// A partition that starts without its state gets all that the stream has.
   bool replays = false;
   std::function<void(const std::string&)> tell{}; // for people

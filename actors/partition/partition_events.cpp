@@ -134,9 +134,8 @@ bool partition::was_done(caf::mailbox_element& x, const message_extra& extra) {
     answer.deliver(make_error(errc::overloaded, name + " is not answered yet"));
   else if (found == verdict::early)
     answer.deliver(make_error(errc::overloaded, name + " came too early"));
-  else // readers know it by its words
-    answer.deliver(make_error(errc::conflict,
-                              name + " is of before its numbers began anew"));
+  else
+    answer.deliver(make_error(errc::conflict, name.append(of_an_old_series)));
   return true;
 }
 

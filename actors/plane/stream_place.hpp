@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace troupe {
 
@@ -22,5 +23,10 @@ struct stream_place {
 
   friend bool operator==(const stream_place&, const stream_place&) = default;
 };
+
+/// How the `conflict` ends that a partition says to a reader that is out of
+/// date. Readers of all releases tell it from a handler's by these words.
+constexpr std::string_view of_an_old_series =
+    " is of before its numbers began anew";
 
 } // namespace troupe

@@ -351,9 +351,7 @@ void reader_core::pop(partition_id p, std::size_t count, boot_time now) {
   for (; count > 0; --count) {
     auto done = q.waiting.pop_front();
     drop(done);
-    if (auto before = failed_.find(p);
-        before != failed_.end() && before->second.number == done.what.number)
-      failed_.erase(before);
+    take_failures(p, done.what.number);
     if (queues_up_)
       out_.done(done.what.number);
   }
@@ -386,10 +384,10 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
     bool aside = settings_.sets_aside && q.trouble
                  && q.trouble->tries >= settings_.tries;
     q.begins = q.begins && aside;
-    if (aside)
-      leave_out(p);
     if (aside && q.trouble->set_aside == attempt)
       return go_on_without_first(p, now);
+    if (aside)
+      leave_out(p);
     return pop(p, static_cast<std::size_t>(it - all) + 1, now);
   }
   if (it != all) { // it was not begun, as one before it is open
@@ -503,7 +501,6 @@ bool reader_core::skip(partition_id p, std::uint64_t number, boot_time now) {
       || (!queues_[p].trouble && !is_unanswered(queues_[p], now))
       || queues_[p].waiting.front().what.number != number)
     return false;
-  leave_out(p);
   go_on_without_first(p, now);
   return true;
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -212,6 +213,8 @@ private:
   void pop(partition_id p, std::size_t count, boot_time now);
   void leave_out(partition_id p);
   void go_on_without_first(partition_id p, boot_time now);
+  std::optional<failed_before> take_failures(partition_id p,
+                                             std::uint64_t number);
   void count_failure(partition_id p, trouble_of& t);
   void forget_trouble(partition_id p, queue& of);
   static bool is_unanswered(queue& x, boot_time now);

@@ -40,14 +40,20 @@ void reader_core::replay(partition_id p) {
   q.under_way = 0;
 }
 
+// Those of this message before its partition began to replay.
+auto reader_core::take_failures(partition_id p, std::uint64_t number)
+    -> std::optional<failed_before> {
+  auto found = failed_.find(p);
+  if (found == failed_.end() || found->second.number != number)
+    return std::nullopt;
+  return failed_.extract(found).mapped();
+}
+
 // A message may end its actor each time, and come again with all the others.
 void reader_core::count_failure(partition_id p, trouble_of& t) {
-  if (auto before = failed_.find(p);
-      before != failed_.end()
-      && before->second.number == queues_[p].waiting.front().what.number) {
-    t.tries = before->second.tries;
-    t.pause = before->second.pause;
-    failed_.erase(before);
+  if (auto before = take_failures(p, queues_[p].waiting.front().what.number)) {
+    t.tries = before->tries;
+    t.pause = before->pause;
   }
   ++t.tries;
 }
@@ -55,6 +61,7 @@ void reader_core::count_failure(partition_id p, trouble_of& t) {
 void reader_core::go_on_without_first(partition_id p, boot_time now) {
   constexpr std::size_t most = 1024; // each record has them all
   auto number = queues_[p].waiting.front().what.number;
+  leave_out(p);
   pop(p, 1, now);
   if (!settings_.replays || queues_up_ || number == 0)
     return;

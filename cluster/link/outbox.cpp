@@ -9,9 +9,10 @@
 
 namespace troupe::link {
 
-std::size_t room_for(frame_class how, std::size_t messages_bytes_max) {
+std::size_t room_for(frame_class how, std::size_t messages_bytes_max,
+                     std::size_t reserved_bytes) {
   return how == frame_class::reserved ? std::numeric_limits<std::size_t>::max()
-         : how == frame_class::answer ? 2 * messages_bytes_max
+         : how == frame_class::answer ? 2 * messages_bytes_max + reserved_bytes
                                       : messages_bytes_max;
 }
 
@@ -86,10 +87,8 @@ send_result outbox::judge(frame_class how, std::size_t size) const {
                ? send_result::overloaded
                : send_result::accepted;
   }
-  // The states and messages of a move do not take the room of answers.
-  auto used = data_bytes_ - (how == frame_class::answer ? reserved_bytes_ : 0);
-  return used + wire_size(size)
-                 > room_for(how, settings_->unacknowledged_bytes_max)
+  return data_bytes_ + wire_size(size) > room_for(
+             how, settings_->unacknowledged_bytes_max, reserved_bytes_)
              ? send_result::overloaded
              : send_result::accepted;
 }

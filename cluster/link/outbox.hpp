@@ -29,7 +29,9 @@ struct batch {
 
 /// How much may wait for its peer in a link behind a frame of the data lane: so
 /// much of messages, in bytes, as much again of answers, all that is reserved.
-std::size_t room_for(frame_class how, std::size_t messages_bytes_max);
+/// What waits of that, such as the states of a move, takes no room of answers.
+std::size_t room_for(frame_class how, std::size_t messages_bytes_max,
+                     std::size_t reserved_bytes = 0);
 
 /// The sending half of a session: frames that wait to be written, and those of
 /// the data lane until the peer has acknowledged them.

@@ -289,9 +289,7 @@ departing departure::end(const node_core& core, bool in_order) {
 // Nobody is there to take anything: it is saved here, as for a restart. Without
 // a disk that only calls the hooks, so nobody else may be told to wait for it.
 bool departure::save_as_last(boot_time now, const node_core& core) {
-  auto is_member = [](auto& x) {
-    return x.liveness != liveness::left && x.liveness != liveness::removed;
-  };
+  auto is_member = [](auto& x) { return x.is_member(); };
   if ((!core.config().keeps_disk && any_beside(core, is_member))
       || core.host().alive() == 0 || goal_ == goal::restart)
     return false;

@@ -48,14 +48,9 @@ bool event_feed::begin() {
   return !std::exchange(begun_, true);
 }
 
-std::vector<log_line> event_feed::take_lines(boot_time now) {
+std::vector<log_line> event_feed::take_lines(boot_time now, bool all) {
   std::lock_guard guard{mutex_};
-  return log_.take(now);
-}
-
-std::vector<log_line> event_feed::take_last_lines(boot_time now) {
-  std::lock_guard guard{mutex_};
-  return log_.take(now, true);
+  return log_.take(now, all);
 }
 
 void event_feed::subscribe(caf::actor_system& sys, const caf::actor& who) {

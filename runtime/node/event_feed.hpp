@@ -25,10 +25,8 @@ public:
   /// The node has joined: what was added before is history, which is neither
   /// logged nor counted. False: it had joined already.
   bool begin();
-  /// For the log.
-  std::vector<log_line> take_lines(boot_time now);
-  /// Also those that would wait for more of their kind.
-  std::vector<log_line> take_last_lines(boot_time now);
+  /// For the log. `all`: also those that would wait for more of their kind.
+  std::vector<log_line> take_lines(boot_time now, bool all = false);
 
   http::event_ring& ring(http::event_sequence which) {
     return which == http::event_sequence::local ? local_ : cluster_;

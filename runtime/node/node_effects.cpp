@@ -79,6 +79,10 @@ void node::impl::tell_of(const node_core& core, boot_time now) {
   slow_disk_ = member_->has_slow_disk();
   if (auto line = tell_of_drain(core))
     lines.push_back(std::move(*line));
+  log_all(lines);
+}
+
+void node::impl::log_all(const std::vector<log_line>& lines) const {
   for (auto& [level, text] : lines)
     logger().log(level, "{}: {}", identity_.name, text);
 }

@@ -184,6 +184,7 @@ private:
   void tell_of_waiting(boot_time so_far);
   void stop_core();
   void tell_of(const node_core& core, boot_time now);
+  void log_all(const std::vector<log_line>& lines) const;
   std::optional<log_line> tell_of_drain(const node_core& core);
   void tell_of_keys(const std::optional<link::link_keys::news>& x) const;
   void look_at_directory();

@@ -199,9 +199,7 @@ void node::impl::stop(stop_kind how) {
     links_->abandon();
   stop_core();
   member_->plane().end();
-  // What the log had put off, such as the last dead letters.
-  for (auto& [level, text] : events_.take_last_lines(boot_now()))
-    logger().log(level, "{}: {}", identity_.name, text);
+  log_all(events_.take_lines(boot_now(), true)); // such as last dead letters
   if (disk_)
     disk_->stop();
   disk_.reset();

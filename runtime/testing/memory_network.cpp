@@ -202,6 +202,7 @@ void memory_network::move(memory_link& from, node_id to) {
     for (; count > 0 && with && !with->frames.empty(); --count, with = find()) {
       auto one = from.take_one(*with);
       with->bytes -= one.bytes.size();
+      with->reserved_bytes -= one.reserved_bytes;
       ++with->taken;
       ++peer->sessions_[from.self_.node].received;
       arrived(from.self_.node, to, one.kind, one.bytes);
@@ -304,12 +305,14 @@ link::send_result memory_link::send(node_id to, const link::outgoing_frame& x) {
     net_.carry(*this, to, x.kind, x.bytes());
     return send_result::accepted;
   }
-  if (with.bytes + x.size
-      > link::room_for(x.how, net_.what_.unacknowledged_bytes_max))
+  if (with.bytes + x.size > link::room_for(
+          x.how, net_.what_.unacknowledged_bytes_max, with.reserved_bytes))
     return send_result::overloaded;
+  auto reserved = x.how == link::frame_class::reserved ? x.size : 0;
   with.bytes += x.size;
+  with.reserved_bytes += reserved;
   ++with.accepted;
-  with.frames.push_back({x.order, x.kind, x.bytes()});
+  with.frames.push_back({x.order, x.kind, x.bytes(), reserved});
   net_.move(*this, to);
   return send_result::accepted;
 }

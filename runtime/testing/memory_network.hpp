@@ -107,6 +107,7 @@ private:
     link::frame_order order;
     std::uint8_t kind;
     std::string bytes;
+    std::size_t reserved_bytes; // all of them, or none
   };
   struct session {
     std::uint64_t life = 0; // of the peer's process; 0: never met
@@ -116,6 +117,7 @@ private:
     bool moving = false;
     std::deque<frame> frames;
     std::size_t bytes = 0;
+    std::size_t reserved_bytes = 0; // of them
     std::uint64_t accepted = 0;
     std::uint64_t taken = 0;
     std::uint64_t received = 0;
