@@ -320,6 +320,7 @@ bool journal::undo(const caf::actor_control_block* source,
       if (!opens(bytes->to, bytes->asked))
         reply_gate::send(owner_, *bytes, false);
     } else if (auto* next = std::get_if<held_message>(&one)) {
+      owner_.plane().counters().taken_up.add(1);
       if (next->acted && next->what->mid.is_request()) // it was handed on
         owner_.owed_.begin(next->what->sender, next->what->mid);
     }

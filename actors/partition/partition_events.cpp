@@ -300,6 +300,7 @@ void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
       plane().accept(std::move(message));
     else
       plane().refuse(std::move(message));
+    plane().counters().taken_up.add(1);
   }
 }
 

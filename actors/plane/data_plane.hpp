@@ -110,6 +110,10 @@ struct plane_counters {
   std::atomic<std::uint64_t> held{0};                           // now
   std::atomic<std::uint64_t> held_bytes{0};
   sharded_counter mailbox_payload; // bytes in mailboxes here, as far as counted
+  // Messages of durable partitions that began to wait for their disks, and that
+  // have ceased to. They are accepted afterwards.
+  sharded_counter put_off;
+  sharded_counter taken_up;
 
   void drop(errc why) {
     dropped[static_cast<std::size_t>(why)].fetch_add(1,

@@ -129,6 +129,7 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
   if (waits) {
     bool acted = false;
     auto path = take_over(*what, acted);
+    by->plane().counters_.put_off.add(1);
     const_cast<partition*>(by)->say(
         keep::held_message{&to, p, acted, std::move(what), std::move(path)});
     return errc::none;

@@ -71,16 +71,22 @@ void node::impl::work_up_if_alone() {
   auto& count = member_->plane().counters();
   auto until = boot_now() + live_.now().settings.stop_deadline;
   auto least = INT64_MAX;
+  int syncs = 16;            // so many are waited for, however slow the disk is
+  std::uint64_t awaited = 0; // messages that were put off before the last one
   for (auto fell = boot_now(); boot_now() < std::min(until, fell + 1s);) {
-    // Before `accepted`: a handler sends before it is done.
+    // Before what has begun: a handler sends before it is done.
     auto ended = count.settled() + count.unknown;
-    auto under_way = static_cast<std::int64_t>(count.accepted - ended);
+    std::uint64_t taken_up = count.taken_up;
+    auto for_disk = static_cast<std::int64_t>(count.put_off - taken_up);
+    auto under_way =
+        static_cast<std::int64_t>(count.accepted - ended) + for_disk;
     if (under_way <= 0)
       return;
-    if (under_way < least) {
-      least = under_way;
+    if (for_disk > 0 && taken_up >= awaited && syncs-- > 0)
+      awaited = count.put_off;
+    if (under_way < least || taken_up < awaited)
       fell = boot_now();
-    }
+    least = std::min(least, under_way);
     std::this_thread::sleep_for(2ms);
   }
 }

@@ -6,6 +6,7 @@
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/wrappers.pb.h>
 
+#include "directory.hpp"
 #include "http_client.hpp"
 
 using namespace troupe;
@@ -114,6 +115,39 @@ TEST_CASE("ends: a node that is alone does what it has taken, and calls hooks",
   n.stop();
   CHECK(booked == 500);
   CHECK(stopped == 4);
+}
+
+TEST_CASE("ends: a node that is alone waits for what waits for its disk",
+          "[actor][node]") {
+  using google::protobuf::Int64Value;
+  constexpr int steps = 10; // between two of them nothing is in a mailbox
+  std::atomic<int> done{0};
+  directory data;
+  node_options options;
+  options.data = data.path;
+  node n{options};
+  caf::actor next;
+  auto chain = n.spawn_region(
+      "chain",
+      [&](partition* self) -> caf::behavior {
+        self->on_event([](const std::string&, const Int64Value&) {});
+        return {[&, self](const std::string& key, int step) {
+          self->persist(key, Int64Value{});
+          ++done;
+          if (step < steps)
+            self->send(next, std::to_string(step), step + 1);
+        }};
+      },
+      {.partitions = 4, .durability = durability::replicated});
+  next = chain.router();
+  REQUIRE_FALSE(n.start());
+  for (int i = 0; i < steps; ++i) // their partitions run
+    REQUIRE(chain.send(std::to_string(i), steps) == errc::none);
+  REQUIRE(eventually([&] { return done == steps; }));
+  done = 0;
+  REQUIRE(chain.send("0", 1) == errc::none);
+  n.stop();
+  CHECK(done == steps);
 }
 
 TEST_CASE("ends: a second spawn that is refused leaves the first one",
