@@ -110,6 +110,8 @@ failure client::feed_from_queue(node& by, const region& to,
                                 feed_options options) {
   auto name = reader_of(to, options);
   auto from = source_of(to, std::move(options));
+  // Its own: the library remembers only the last refusal of a connection.
+  from.by = std::make_shared<connection>(options_);
   auto all = std::make_shared<queue_reader::lines>(std::move(from));
   by.spawn_region<queue_reader>(name, {.partitions = 4}, std::move(all),
                                 to.router());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 #include <memory>
 #include <system_error>
 #include <thread>
@@ -14,6 +15,8 @@
 namespace troupe::nats {
 
 using namespace std::chrono_literals;
+using std::chrono::steady_clock;
+using time_point = steady_clock::time_point;
 
 // What has just gone wrong in this thread, for people.
 static std::string reason(natsStatus what) {
@@ -37,21 +40,49 @@ static std::string list_of(const std::vector<std::string>& servers) {
   return out;
 }
 
+namespace {
+
+/// What servers have refused lately, and when last. A complaint may come when
+/// its connection is no more. Never destroyed: threads of NATS may outlive
+/// `main`.
+struct refusals {
+  std::mutex mutex;
+  std::map<std::pair<const natsConnection*, std::string>, time_point> all;
+
+  static refusals& get() {
+    static auto& one = *new refusals;
+    return one;
+  }
+};
+
+} // namespace
+
+static std::string note_refusal(natsConnection* of) {
+  const char* text = nullptr;
+  natsConnection_GetLastError(of, &text);
+  // Another thread may write to it meanwhile, within its 256 bytes.
+  std::string said{text ? text : "", text ? ::strnlen(text, 255) : 0};
+  if (said.find("for Subscription") == said.npos)
+    return said;
+  auto now = steady_clock::now();
+  auto& known = refusals::get();
+  std::lock_guard guard{known.mutex};
+  std::erase_if(known.all, [&](auto& one) { return now - one.second > 1min; });
+  known.all[{of, said}] = now;
+  return said;
+}
+
 // The server says nothing else of a subject that is not allowed: what is sent
 // there is dropped, and a subscription stays silent.
 static void on_complaint(natsConnection* of, natsSubscription*, natsStatus what,
                          void*) {
-  using std::chrono::steady_clock;
-  static std::atomic<steady_clock::time_point> next{};
+  static std::atomic<time_point> next{};
+  auto said = what == NATS_NOT_PERMITTED ? note_refusal(of) : std::string{};
   if (steady_clock::now() < next.load())
     return;
   next = steady_clock::now() + 10s;
   if (what != NATS_NOT_PERMITTED)
     return logger().warn("NATS: {}", natsStatus_GetText(what));
-  const char* text = nullptr;
-  natsConnection_GetLastError(of, &text);
-  // Another thread may write to it meanwhile, within its 256 bytes.
-  std::string said{text ? text : "", text ? ::strnlen(text, 255) : 0};
   logger().warn("NATS refuses this program's user: {}", for_people(said));
 }
 
@@ -129,7 +160,6 @@ std::string connection::connect() {
 
 // Closing wakes all who wait in the library.
 void connection::watch_clock() {
-  using std::chrono::steady_clock;
   auto before = steady_clock::now().time_since_epoch();
   auto wall = wall_().time_since_epoch();
   auto was =
@@ -148,6 +178,18 @@ bool connection::is_up() const {
   std::lock_guard guard{mutex_};
   return connection_
          && natsConnection_Status(connection_) == NATS_CONN_STATUS_CONNECTED;
+}
+
+bool connection::has_denied(const std::string& subject,
+                            time_point since) const {
+  constexpr std::size_t most = 150; // the library cuts what the server says
+  auto named = ('"' + subject + '"').substr(0, most);
+  auto& known = refusals::get();
+  std::lock_guard guard{known.mutex};
+  return std::any_of(known.all.begin(), known.all.end(), [&](auto& one) {
+    return one.first.first == get() && one.second >= since
+           && one.first.second.find(named) != named.npos;
+  });
 }
 
 std::string connection::wait(std::chrono::milliseconds limit) {

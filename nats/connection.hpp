@@ -39,6 +39,11 @@ public:
   /// Waits a moment for a server. Empty: one is there.
   std::string wait(std::chrono::milliseconds limit);
   bool is_up() const;
+  /// The server has said since then that this user may not subscribe to it,
+  /// which may be forgotten after a minute. Such a subscription stays silent
+  /// for ever.
+  bool has_denied(const std::string& subject,
+                  std::chrono::steady_clock::time_point since) const;
 
   // Once there was a server. Good as long as this object if it `keeps`, else
   // until the next `wait`.

@@ -14,11 +14,21 @@ namespace troupe::nats {
 
 using message_ptr = std::unique_ptr<natsMsg, void (*)(natsMsg*)>;
 
+// So often what is not allowed is tried again: the server logs each try.
+static constexpr std::chrono::seconds denied_each{3};
+
 void queue_line::look() {
   if (!what_->by->wait(std::chrono::milliseconds{0}).empty())
     return;
-  if (subscription_ && line_ == what_->by->get())
-    return; // the library subscribes again by itself
+  auto now = std::chrono::steady_clock::now();
+  if (subscription_ && line_ == what_->by->get()) {
+    bool denied = what_->by->has_denied(what_->pattern.filter(), subscribed_);
+    bool is_due = now - subscribed_ >= denied_each;
+    denied_ = denied || (denied_ && !is_due);
+    if (!denied || !is_due)
+      return; // the library subscribes again by itself
+  }
+  subscribed_ = now;
   natsSubscription_Destroy(std::exchange(subscription_, nullptr));
   line_ = what_->by->get();
   // A callback may still run when the subscription is destroyed.

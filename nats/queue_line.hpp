@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -34,6 +35,8 @@ public:
 
   /// Subscribes, if there is a server and it has not yet.
   void look();
+  /// The server does not allow that, as far as `look` knows.
+  bool is_denied() const { return denied_; }
   /// Hears nothing until the next `look`.
   void pause();
   void end();
@@ -51,7 +54,9 @@ private:
   caf::weak_actor_ptr to_;
   natsSubscription* subscription_ = nullptr; // the worker's
   natsConnection* line_ = nullptr;           // that it is of
-  std::mutex mutex_;                         // guards what follows
+  std::chrono::steady_clock::time_point subscribed_;
+  bool denied_ = false;
+  std::mutex mutex_; // guards what follows
   std::condition_variable taken_;
   std::vector<heard_message> heard_;
   bool silent_ = false;

@@ -1,5 +1,6 @@
 #include <troupe/nats/queue_reader.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <troupe/actors/plain_actor.hpp>
@@ -25,6 +26,9 @@ void queue_reader::lines::watch() {
   // The library subscribes again by itself when it is connected.
   auto twin = why.empty() ? twins_.look() : std::string{};
   why += twin;
+  if (why.empty() && std::ranges::any_of(all_, &queue_line::is_denied))
+    why = "NATS does not allow this program's user to subscribe to '"
+          + what_->pattern.filter() + "'";
   std::unique_lock guard{mutex_};
   bool news = std::exchange(trouble_, why) != why;
   guard.unlock();

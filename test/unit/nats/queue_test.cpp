@@ -1,6 +1,10 @@
 // Messages of core NATS that regions get.
 #include <test/catch.hpp>
 
+#include <csignal>
+#include <fstream>
+
+#include <test/chaos/harness/http_client.hpp>
 #include <test/protos/payload.pb.h>
 #include <troupe/nats.hpp>
 
@@ -160,4 +164,39 @@ TEST_CASE(
   CHECK(answer("troupe-type: \r\n" + key) == "alice.");
   CHECK(answer("troupe-key: \r\n" + type) == "+");
   CHECK(answer(key, "much") == "troupe-error: message_too_large");
+}
+
+TEST_CASE("queue: health names a subject that is not allowed, until it is",
+          "[actor][nats]") {
+  auto config = [](const std::string& denied) {
+    return "authorization { users = [{user: all, password: x}, {user: some, "
+           "password: x, permissions: {subscribe: {deny: [\""
+           + denied + "\"]}}}] }\nno_auth_user: all\n";
+  };
+  test::post_office office{config("sum.>")};
+  auto allow_all_but = [&](const std::string& denied) {
+    std::ofstream{office.data.path() + "/config"} << "max_connections: 1000\n"
+                                                  << config(denied);
+    office.server.signal(SIGHUP);
+  };
+  auto url = office.url().insert(std::size("nats://") - 1, "some:x@");
+  nats::client nats{{.servers = {url}}};
+  node_options options;
+  options.http = "127.0.0.1:0";
+  node by{options};
+  auto sums = by.spawn_region("sum", adder, {.partitions = 8});
+  REQUIRE_FALSE(nats.feed(by, sums, {.subject = "sum.{{key}}.add"}));
+  REQUIRE_FALSE(by.start());
+  chaos::http_client asked{by.http_address()};
+  auto is_named = [&] {
+    return asked.get("/v1/health").text.find("to subscribe to 'sum.*.add'")
+           != std::string::npos;
+  };
+  CHECK(chaos::eventually(30s, is_named));
+  allow_all_but("other");
+  CHECK(chaos::eventually(
+      30s, [&] { return ask(office, "sum.a.add", "", "hi") == "  hi"; }));
+  CHECK(chaos::eventually(30s, [&] { return !is_named(); }));
+  allow_all_but("sum.>"); // while it runs
+  CHECK(chaos::eventually(30s, is_named));
 }
