@@ -25,6 +25,8 @@ void jet_outlet::leave(parcel what) {
   if (what.awaited)
     one.until = std::chrono::steady_clock::time_point::max();
   one.awaited = std::move(what.awaited);
+  one.brake = std::move(what.brake);
+  one.paced = !what.cause.empty();
   one.answer = std::move(what.answer);
   if (!writer_.by().take(one))
     refuse(std::move(one.answer),

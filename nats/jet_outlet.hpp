@@ -14,6 +14,7 @@ public:
 
 private:
   void leave(parcel what) override;
+  bool is_crowded() override { return writer_.by().is_crowded(); }
   void refuse(asker who, const failure& why) override;
   failure write(const parcel& what, letter& to);
 

@@ -92,13 +92,25 @@ publisher::~publisher() {
 
 bool publisher::take(letter& what) {
   std::lock_guard guard{mutex_};
-  if (open_.size() >= open_max && !what.awaited)
+  auto brake = std::move(what.brake);
+  if (!what.paced && unpaced_ >= open_max) {
+    if (brake.use_count() == 1) // else it is kept already
+      brakes_.emplace(open_.rbegin()->first, std::move(brake));
     return false;
+  }
+  unpaced_ += !what.paced;
+  if (brake && open_.size() >= crowd)
+    brakes_.emplace_hint(brakes_.end(), taken_, std::move(brake));
   open_.emplace_hint(open_.end(), taken_++, open_letter{std::move(what)});
   ++tally_->waiting;
   if (!std::exchange(sends_, true))
     worker_.post([this] { send_all(); });
   return true;
+}
+
+bool publisher::is_crowded() {
+  std::lock_guard guard{mutex_};
+  return open_.size() >= crowd;
 }
 
 std::size_t publisher::flush(std::chrono::milliseconds limit) {
@@ -124,6 +136,7 @@ void publisher::refused(const std::string& subject, const std::string& why) {
 // again.
 void publisher::look() {
   verdicts late;
+  bool sends = false;
   {
     std::lock_guard guard{mutex_};
     auto now = steady_clock::now();
@@ -133,12 +146,11 @@ void publisher::look() {
         end(number, one.left ? errc::outcome_unknown : errc::expired,
             "no stream has taken it: " + trouble_, late);
     }
-    if (open_.empty() || sends_)
-      return tell(std::move(late));
-    sends_ = true;
+    sends = !open_.empty() && !std::exchange(sends_, true);
   }
   tell(std::move(late));
-  send_all();
+  if (sends)
+    send_all();
 }
 
 void publisher::send_all() {
@@ -294,6 +306,10 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
     refused_.erase(held);
     again_ = true; // for those behind it
   }
+  unpaced_ -= !one.what.paced;
+  brakes_.erase(number);
+  brakes_.erase(brakes_.begin(),
+                brakes_.lower_bound(taken_ - open_.size() + crowd));
   --tally_->waiting;
   if (code == errc::none)
     ++tally_->stored;

@@ -30,6 +30,8 @@ struct letter {
   std::chrono::steady_clock::time_point until{};
   asker answer{};
   std::shared_ptr<void> awaited{}; // somebody waits for the end of it
+  std::shared_ptr<void> brake{};   // kept while too many are ahead of it
+  bool paced = false; // few more follow before one of these two is let go
 };
 
 /// Has a stream store messages in the order in which they were taken. If one
@@ -42,7 +44,8 @@ struct letter {
 /// Threads: any.
 class publisher {
 public:
-  static constexpr std::size_t open_max = 4000;
+  static constexpr std::size_t open_max = 4000; // beside those that are paced
+  static constexpr std::size_t crowd = open_max / 2;
   /// What may be added to the clock.
   static constexpr std::chrono::milliseconds for_ever = std::chrono::years{100};
 
@@ -52,9 +55,10 @@ public:
   publisher(const publisher&) = delete;
   publisher& operator=(const publisher&) = delete;
 
-  /// True: it is empty now. False: too many are not stored yet, and nobody
-  /// awaits it.
+  /// True: it is empty now. False: too many are not stored yet, and it is
+  /// not paced.
   bool take(letter& what);
+  bool is_crowded();
   /// Waits for all that was taken. Returns how many are not stored.
   std::size_t flush(std::chrono::milliseconds limit);
   /// Messages that were given up since the last call.
@@ -104,6 +108,9 @@ private:
   std::mutex mutex_; // guards what follows
   std::condition_variable emptied_;
   std::map<std::uint64_t, open_letter> open_; // by number
+  std::size_t unpaced_ = 0;                   // of them
+  // By a letter: until that has ended, or is in the front of the crowd.
+  std::multimap<std::uint64_t, std::shared_ptr<void>> brakes_;
   std::uint64_t taken_ = 0;
   std::uint64_t next_ = 0; // none before it is to leave
   std::unordered_map<const natsMsg*, std::uint64_t> on_their_way_;

@@ -132,6 +132,9 @@ bool partition::was_done(caf::mailbox_element& x, const message_extra& extra) {
                    "what was done of stream '" + at.stream + "' is lost"));
   else if (found == verdict::open)
     answer.deliver(make_error(errc::overloaded, name + " is not answered yet"));
+  else if (found == verdict::braked)
+    answer.deliver(make_error(
+        errc::overloaded, "an outlet has too much of what was sent before"));
   else if (found == verdict::early)
     answer.deliver(make_error(errc::overloaded, name + " came too early"));
   else

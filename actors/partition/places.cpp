@@ -68,6 +68,8 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
   bool came_back = at.done.stored != 0 && what.stored > at.done.stored;
   if (what.number == at.begun && !came_back && !same && open)
     return verdict::open;
+  if (!brake_.expired() && !(same && at.begun != 0))
+    return verdict::braked;
   at.done.series = std::max(at.done.series, what.series);
   at.done.number = std::min(at.done.number, what.number - 1);
   at.done.stored = latest(at.done, what);
@@ -102,6 +104,14 @@ stream_place places::done(const stream_place& upto, bool lost) {
     at.done.stored = latest(at.done, upto);
   }
   return at.done;
+}
+
+std::shared_ptr<void> places::brake() {
+  std::lock_guard guard{mutex_};
+  auto out = brake_.lock();
+  if (!out)
+    brake_ = out = std::make_shared<char>();
+  return out;
 }
 
 bool places::is_open(const caf::actor_control_block* by,

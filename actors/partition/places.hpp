@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -24,7 +25,7 @@ class StreamPlace;
 ///
 /// In:         messages of a stream, one at a time and in order, some of them
 ///             repeated; what they are answered.
-/// Invariants: [INV-FEED-2..3] in cluster/README.md.
+/// Invariants: [INV-FEED-2..3], [INV-FEED-11] in cluster/README.md.
 /// Threads:    messages begin in the partition's own; answers come from any.
 class places {
 public:
@@ -34,6 +35,7 @@ public:
     open,   // it has begun, and is not answered
     early,  // the one before it is not done
     forgot, // the state that it had with the places is lost
+    braked, // an outlet is crowded with what earlier ones have caused
     stale,  // the stream's numbers have begun anew since
   };
   /// A message comes, by this request.
@@ -45,6 +47,9 @@ public:
   /// All up to there is done, whatever it is answered. `lost`: the state that
   /// came of it is not there any more. Returns what is to be kept.
   stream_place done(const stream_place& upto, bool lost = false);
+
+  /// No message begins as long as somebody has this.
+  std::shared_ptr<void> brake();
 
   /// The request has brought a message, and is not answered.
   bool is_open(const caf::actor_control_block* by, caf::message_id mid) const;
@@ -64,6 +69,7 @@ private:
 
   mutable std::mutex mutex_;
   std::vector<stream> all_; // few: each has a reader of its own
+  std::weak_ptr<void> brake_;
 };
 
 void write(const stream_place& from, proto::StreamPlace& to);

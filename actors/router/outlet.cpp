@@ -61,6 +61,8 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
     return leave(std::move(held->what));
   // What is awaited would be the same from the next owner.
   auto send = [self = caf::strong_actor_ptr{ctrl()}, this, by, held] {
+    if (!held->what.awaited && by->has_places() && is_crowded())
+      held->what.brake = by->places().brake();
     if (held->what.awaited || by->may_speak())
       return leave(std::move(held->what));
     refuse(std::move(held->what.answer),

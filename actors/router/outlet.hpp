@@ -29,6 +29,9 @@ public:
     /// then, and what it changed is kept.
     std::shared_ptr<void> awaited;
     asker answer;
+    /// While a crowded outlet keeps this, the sender begins no message of a
+    /// stream. Null: it gets none, or has `awaited`. [INV-FEED-11]
+    std::shared_ptr<void> brake{};
 
     const std::string& key() const { return what.get_as<std::string>(0); }
   };
@@ -41,6 +44,8 @@ public:
 
 protected:
   virtual void leave(parcel what) = 0;
+  /// So much waits that feeds should.
+  virtual bool is_crowded() { return false; }
   /// A message does not leave. Of a plain one nobody hears that by itself.
   virtual void refuse(asker who, const failure& why);
 };

@@ -1221,3 +1221,5 @@ mutant(replay_brings_what_was_skipped unit_feed cluster/feed/reader_core.cpp
 mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
   "split ? from.partitions :" "split && false ? from.partitions :"
   "*split into*")
+mutant(crowded_outlet_slows_nothing actor_durable actors/partition/places.cpp
+  "!brake_.expired() &&" "false &&" "*slows a feed*")

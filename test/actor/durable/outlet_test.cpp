@@ -23,6 +23,7 @@ struct post {
   std::set<std::string> stored;
   std::size_t copies = 0;
   std::size_t unsent = 0;
+  bool crowded = false;
   bool refuses = false; // who sends to it does, afterwards
 
   void arrive() {
@@ -42,6 +43,7 @@ private:
   void leave(parcel what) override {
     to_->on_their_way.push_back(std::move(what));
   }
+  bool is_crowded() override { return to_->crowded; }
   void refuse(asker, const failure&) override { ++to_->unsent; }
   std::shared_ptr<post> to_;
 };
@@ -275,4 +277,54 @@ TEST_CASE("outlet: what rests on events that are never kept does not leave",
   x.all.settle();
   CHECK(ask(x.bank, 1, "alice") == 0);
   CHECK(x.mail->on_their_way.empty());
+}
+
+TEST_CASE("outlet: a crowded one slows a feed, but no request and no move",
+          "[actor][places][feed]") {
+  auto mail = std::make_shared<post>();
+  auto by_timer = GENERATE(false, true);
+  cluster all{3};
+  auto relay = all.spawn_region(
+      "relay",
+      [=](partition* self) {
+        auto out = caf::actor_cast<caf::actor>(
+            make_plain_actor<way_out>(self->system(), mail));
+        return caf::behavior{
+            [=](const std::string& who, const Add& what) {
+              if (by_timer)
+                self->delayed_send(out, 1ms, who, what);
+              else
+                self->send(out, who, what);
+            },
+            [](const std::string&, const Total&) { return total(7); }};
+      },
+      {.partitions = 1});
+  testing::stream paid{all, "paid", relay};
+  all.settle();
+  mail->crowded = true;
+  for (int i = 1; i <= 4; ++i) {
+    paid.publish("alice", add(i));
+    all.run_for(1s);
+  }
+  REQUIRE(mail->on_their_way.size() == 1);
+  CHECK(ask(relay, 0, "alice") == 7);
+  auto sent = [&] {
+    std::vector<std::int64_t> out;
+    for (auto& one : mail->on_their_way)
+      out.push_back(one.what.get_as<Add>(1).by_how_much());
+    return out;
+  };
+  mail->crowded = false;
+  SECTION("it lets go") {
+    mail->on_their_way[0].brake = nullptr;
+  }
+  SECTION("the partition goes elsewhere") {
+    auto owner = *relay.owner(0);
+    all.stop(owner);
+    CHECK(relay.owner(0) != owner);
+  }
+  paid.finish();
+  all.run_for(1s);
+  CHECK(sent() == std::vector<std::int64_t>{1, 2, 3, 4});
+  mail->arrive();
 }
