@@ -24,6 +24,7 @@ core::impl::impl(settings cfg, recovered disk)
   members_.switch_to(std::move(disk.snapshot.conf), log_.last());
   told_hard_ = hard();
   told_hard_.promise_us = found_promise_us_;
+  synced_commit_ = told_hard_.commit;
   told_.term = term_;
   become_follower(term_, member_id{});
   hurries_ = is_unopposed(disk.snapshot);
@@ -86,6 +87,7 @@ const configuration& core::impl::apply_change(const entry& what) {
                 what.index);
   if (what.index > changed_at_) {
     changed_at_ = what.index;
+    commit_due_ |= !cfg_.as_etcd && what.index > synced_commit_;
     if (auto next = changed(members_.conf(), *change)) {
       // Who is removed and added again starts anew, maybe with another disk.
       for (auto& one : change->changes)
@@ -153,7 +155,7 @@ void core::impl::send(member_id to, raft::term term, message_body body) {
 bool core::impl::ready() const {
   return !out_.empty() || log_.has_unwritten() || hard() != told_hard_
          || (own_vote_waits_ && own_vote_batch_ == 0) || appends_due_
-         || applies_.has_work(applicable())
+         || commit_due_ || applies_.has_work(applicable())
          || (reads_.has_waiting()
              && (role_ != role::leader || commit_in_term()));
 }
@@ -164,15 +166,18 @@ output core::impl::take() {
   begin_reads();
   auto out = std::exchange(out_, {});
   bool own_vote = own_vote_waits_ && own_vote_batch_ == 0;
-  if (log_.has_unwritten() || hard() != told_hard_ || own_vote) {
+  bool commit = std::exchange(commit_due_, false); // [INV-RAFT-16]
+  if (log_.has_unwritten() || hard() != told_hard_ || own_vote || commit) {
     auto now = hard();
     auto batch = log_.issue();
-    if (now != told_hard_ || own_vote)
+    if (now != told_hard_ || own_vote || commit)
       batch.hard = now;
     batch.must_sync = !batch.append.empty() || batch.install
                       || batch.truncate_from || now.term != told_hard_.term
                       || now.vote != told_hard_.vote
-                      || now.promise_us != told_hard_.promise_us;
+                      || now.promise_us != told_hard_.promise_us || commit;
+    if (batch.must_sync)
+      synced_commit_ = now.commit;
     if (now.promise_us != told_hard_.promise_us)
       promise_batch_ = batch.id;
     told_hard_ = now;

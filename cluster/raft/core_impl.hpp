@@ -191,7 +191,9 @@ struct core::impl {
   pending_table<std::vector<read_rounds::read>> remote_reads_;
   pending_table<std::uint64_t> forwards_;
 
-  hard_state told_hard_; // in the newest batch
+  hard_state told_hard_;      // in the newest batch
+  log_index synced_commit_{}; // in the newest that must be synced
+  bool commit_due_ = false;   // a change behind that has taken effect
   output out_;
   std::uint64_t ignored_ = 0;
 };

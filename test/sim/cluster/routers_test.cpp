@@ -85,7 +85,12 @@ TEST_CASE("[R-7] a router that is sent on to a start of a node that it has not "
   to.crash();
   c.reach([&] { return c.runs_without(to.id()); }, 4s);
   to.start();
-  c.reach([&] { return to.core().joined(); }, 2s);
+  c.reach(
+      [&] { // else the move is refused
+        auto& it = *c.map().node(to.id());
+        return it.available() && shard_map::can_host(c.region(), it);
+      },
+      2s);
   c.w.move("a", p, to.name());
   c.reach([&] { return c.runs(p, to.id()); }, 2s);
   REQUIRE(late.core().map().find(c.key(p))->owner == from.id());

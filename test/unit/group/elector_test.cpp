@@ -258,6 +258,22 @@ TEST_CASE("[ER-4] election: members come and go through the leader",
   }
 }
 
+TEST_CASE("election: who is left alone leads after a restart",
+          "[unit][group]") {
+  electorate x{3, 2};
+  x.run(120);
+  auto leader = x.leader();
+  REQUIRE(leader);
+  member_id other{3 - leader.value};
+  CHECK(x[leader].remove(other));
+  x.run(20);
+  x.stop(other);
+  x.start(leader);
+  x.run(120);
+  CHECK(x[leader].members() == std::vector{leader});
+  CHECK(x.leader() == leader);
+}
+
 TEST_CASE("election: no change is made after which nobody could go on",
           "[unit][group]") {
   electorate x{3, 3, at_least(3)};

@@ -84,6 +84,8 @@ void lab::work(std::uint64_t id) {
     if (batch.install)
       x.app = offered = x.offered[batch.install->index];
     x.disk.write(batch, offered);
+    if (batch.must_sync)
+      synced[id] = x.disk.hard.commit;
   }
   put(waiting, out.after_persist);
   if (out.persist)

@@ -54,6 +54,7 @@ public:
   std::map<std::uint64_t, std::vector<read_answer>> reads;
   std::map<std::uint64_t, std::vector<proposal_answer>> proposals;
   std::map<std::uint64_t, std::vector<std::uint64_t>> rounds;
+  std::map<std::uint64_t, log_index> synced; // the commit index
   std::map<std::uint64_t, std::vector<std::string>> commands; // applied
   std::map<std::uint64_t, std::vector<snapshot_wanted>> wanted;
 

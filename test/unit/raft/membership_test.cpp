@@ -372,3 +372,17 @@ TEST_CASE(
   x.settle();
   CHECK(x.see(1).last == x.see(2).last);
 }
+
+TEST_CASE("raft: the commit of a change is synced, unlike that of a command",
+          "[unit][raft]") {
+  lab x{3};
+  x.elect(1);
+  auto change = x[1].change(remove(3));
+  x.settle();
+  for (std::uint64_t id : {1, 2})
+    CHECK(x.synced[id] == change.index);
+  CHECK(x[1].propose({bytes("a")}));
+  x.settle();
+  for (std::uint64_t id : {1, 2})
+    CHECK(x.synced[id] == change.index);
+}
