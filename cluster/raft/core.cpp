@@ -302,8 +302,10 @@ std::uint32_t core::next_due_tick() const {
   auto& x = *impl_;
   if (x.role_ != role::leader)
     return left(x.timeout_, x.election_elapsed_);
-  return std::min(left(x.cfg_.heartbeat_ticks, x.heartbeat_elapsed_),
-                  left(x.cfg_.election_ticks, x.election_elapsed_));
+  return std::min(
+      {left(x.cfg_.heartbeat_ticks, x.heartbeat_elapsed_),
+       left(x.cfg_.election_ticks, x.election_elapsed_),
+       left(x.cfg_.election_ticks, x.transferee_ ? x.transfer_elapsed_ : 0)});
 }
 
 void core::receive(message msg) {

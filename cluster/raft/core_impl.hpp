@@ -175,6 +175,7 @@ struct core::impl {
   log_index term_start_{};     // the entry that began the term
   log_index pending_change_{}; // no change may be placed before it is applied
   member_id transferee_{};
+  std::uint32_t transfer_elapsed_ = 0;
   bool appends_due_ = false;
   bool transfer_sent_ = false;        // timeout_now left in this term
   std::size_t uncommitted_bytes_ = 0; // of own entries above the commit index

@@ -14,16 +14,19 @@ void core::impl::tick_leader() {
     return;
   }
   ++heartbeat_elapsed_;
-  if (++election_elapsed_ >= cfg_.election_ticks) {
+  bool checks = ++election_elapsed_ >= cfg_.election_ticks;
+  if (checks) {
     election_elapsed_ = 0;
     if (cfg_.check_quorum && !members_.take_quorum_active(cfg_.self)) {
       become_follower(term_, member_id{});
       return;
     }
-    transferee_ = member_id{};
-    if (!cfg_.as_etcd)
-      leave_joint(); // a transfer may have kept it from doing so
   }
+  bool gives_up = transferee_ && ++transfer_elapsed_ >= cfg_.election_ticks;
+  if (gives_up)
+    transferee_ = member_id{};
+  if ((checks || gives_up) && !cfg_.as_etcd)
+    leave_joint(); // a transfer may have kept it from doing so
   if (heartbeat_elapsed_ >= cfg_.heartbeat_ticks) {
     heartbeat_elapsed_ = 0;
     start_round(audience::all);

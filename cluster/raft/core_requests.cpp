@@ -114,8 +114,10 @@ answer core::impl::transfer(member_id to) {
   transferee_ = member_id{};
   if (to == cfg_.self)
     return {};
-  // It has one election timeout.
-  election_elapsed_ = 0;
+  // It has one election timeout, for which the quorum's check does not wait.
+  transfer_elapsed_ = 0;
+  if (cfg_.as_etcd)
+    election_elapsed_ = 0;
   transferee_ = to;
   if (member->match() == log_.last()) {
     transfer_sent_ = true;

@@ -45,8 +45,8 @@ struct election_options {
 
 /// One member of a group that elects a leader and shares nothing else.
 ///
-/// A term has at most one leader. One that is cut off knows that only after an
-/// election timeout, so two may lead at a time, in different terms: what must
+/// A term has at most one leader. One that is cut off knows that within two
+/// election timeouts, so two may lead at a time, in different terms: what must
 /// not be done twice goes with the term, which only grows, as a fencing token.
 ///
 /// Errors:  a record that cannot be read or written ends it, being removed too;

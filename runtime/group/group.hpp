@@ -216,7 +216,8 @@ public:
   /// `told` takes a leader_view: the present one at once, or at the start, then
   /// every change.
   /// Without a leader: none is known; one that hears no majority of the voters
-  /// for an election timeout says so too. Ends with the subscription.
+  /// for an election timeout says so too, within the next. Ends with the
+  /// subscription.
   subscription watch_leader(std::function<void(const leader_view&)> told) {
     return engine_.watch(std::move(told));
   }

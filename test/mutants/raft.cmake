@@ -200,3 +200,11 @@ mutant(round_not_begun_is_believed unit_raft cluster/raft/core_leader.cpp
   "if (x.round > round_) {" "if (false) {" ${named})
 mutant(entries_with_gaps_are_believed unit_raft cluster/raft/core_receive.cpp
   "e.index.value != at.index.value + 1 || " "" ${named})
+
+# -- what outlasts a restart or a transfer ------------------------------------
+
+mutant(commit_of_a_change_is_not_synced unit_raft cluster/raft/core.cpp
+  "!cfg_.as_etcd && what.index > synced_commit_" "false" ${named})
+mutant(transfers_put_off_the_quorum_check unit_raft
+  cluster/raft/core_requests.cpp "  if (cfg_.as_etcd)\n    election_elapsed_"
+  "  if (true)\n    election_elapsed_" ${named})

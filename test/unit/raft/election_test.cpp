@@ -376,6 +376,20 @@ TEST_CASE("raft: a transfer that fails is given up", "[unit][raft]") {
   CHECK(x[1].propose({sim::bytes("a")}));
 }
 
+TEST_CASE("raft: transfers keep no leader in office that hears nobody",
+          "[unit][raft]") {
+  settings cfg;
+  lab x{3, cfg};
+  x.elect(1);
+  x.cut(1);
+  for (std::uint32_t i = 0; i < 2 * cfg.election_ticks; ++i) {
+    (void)x[1].transfer(member_id{2 + i % 2});
+    x.tick(1);
+    x.settle();
+  }
+  CHECK(x.see(1).role != role::leader);
+}
+
 TEST_CASE("raft: only answers to the request at hand elect", "[unit][raft]") {
   lab x{3, plain()};
   (void)x[1].campaign();
