@@ -119,9 +119,13 @@ std::optional<refusal> election::start() {
   auto seed = std::uint64_t{source()} << 32 | source();
   core_ = std::make_unique<elector>(options_.settings, options_.self, seed,
                                     options_.members, record, boot_now());
+  part_ = is_in(core_->members(), options_.self);
+  leaves_at_.reset();
+  std::lock_guard guard{mutex_};
   leader_ = core_->leadership();
   members_ = core_->members();
-  part_ = is_in(members_, options_.self);
+  failure_.reset();
+  frames_.clear();
   running_ = true;
   over_ = false;
   thread_ = std::thread{[this] { run(); }};
@@ -303,6 +307,13 @@ void election::note_members() {
   else if (here)
     leaves_at_.reset();
   part_ = here;
+  if (auto min = options_.settings.members_min; here && now.size() < min
+                                                && members().size() >= min
+                                                && options_.on_warning)
+    options_.on_warning(
+        "fewer than " + std::to_string(min)
+        + " members are left: add one now, for nobody is elected after this "
+          "leader unless members_min is made less");
   std::lock_guard guard{mutex_};
   members_ = std::move(now);
 }

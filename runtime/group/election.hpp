@@ -39,7 +39,7 @@ struct election_options {
   /// election counts it in. Empty: nobody is told.
   std::function<void(const refusal&)> on_end;
   /// Told, on the election's thread, that `members` is not the list with which
-  /// the election began. Empty: nobody is told.
+  /// the election began, or that too few are left. Empty: nobody is told.
   std::function<void(const std::string&)> on_warning;
 };
 
@@ -82,7 +82,8 @@ public:
 
   using watcher = std::function<void(const leadership&)>;
   /// Told at once who leads, and then of every change, in order; losing the
-  /// leader is one. Ends with its last copy.
+  /// leader is one. Ends with its last copy, but for a call that has begun:
+  /// what `told` uses has to live until `stop`, or to be owned by it.
   std::shared_ptr<void> watch(watcher told);
 
 private:

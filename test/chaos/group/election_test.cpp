@@ -310,3 +310,12 @@ TEST_CASE("election: what is wrong with the flags is said, with what to do",
   says({"--id", "1", "--members", list, "--path", record},
        "is damaged, or not of member 1", 1);
 }
+
+TEST_CASE("election: members are warned when too few are left",
+          "[chaos][group]") {
+  electorate x{3, {"--min", "3"}};
+  auto leader = x.agree({1, 2, 3}).leader;
+  CHECK_FALSE(x.says(leader, "add one now"));
+  x.tell(leader, "remove " + std::to_string(without(leader)[0]));
+  CHECK(eventually(seconds{20}, [&] { return x.says(leader, "add one now"); }));
+}
