@@ -28,8 +28,9 @@ th, .dim { color: var(--dim); font-weight: normal; }
 .map .unassigned { background: none !important; color: inherit;
                    outline: 1px solid #d33; }
 .map .unmet { outline: 2px dotted #a60; }
-#trouble { background: #d33; color: #fff; border-radius: 3px; }
-#trouble div { padding: .3em .6em; }
+#silence, #trouble { background: #d33; color: #fff; border-radius: 3px; }
+#silence, #trouble div { padding: .3em .6em; }
+.stale > :is(#trouble, table, #regions, #events) { opacity: .4; }
 #trouble .remark { background: #a60; }
 #events { font: 12px/1.5 ui-monospace, monospace; height: 18em; overflow: auto;
           border: 1px solid var(--line); padding: .4em; white-space: pre; }
@@ -41,6 +42,7 @@ code { font-size: 12px; }
 <div id="ask" hidden><label>Your token: <input id="token" type="password"
 autocomplete="off" spellcheck="false"></label> <button id="use">Use</button>
 <span class="dim">It stays in this tab, until you close it.</span></div>
+<div id="silence" hidden></div>
 <div id="trouble"></div>
 <h2>Nodes</h2>
 <table><thead><tr><th>id<th>name<th>status<th>member<th>address<th>roles
@@ -59,17 +61,18 @@ const make = (tag, text, cls) => {
 };
 // In this tab alone, and not sent by itself: no other page can use it.
 const tokens = sessionStorage;
-const ask = async path => {
+const ask = async (path, signal) => {
   const token = tokens.getItem('token');
   const r = await fetch(path,
-    token ? {headers: {Authorization: 'Bearer ' + token}} : {});
+    {signal, headers: token ? {Authorization: 'Bearer ' + token} : {}});
   if (r.ok) return r;
   const e = await r.json();
   const kept_out = ['unauthenticated', 'forbidden'].includes(e.error);
   if (kept_out) $('ask').hidden = false;
   throw new Error(e.detail + (kept_out ? '' : '; ' + e.hint));
 };
-const get = async path => (await ask(path)).json();
+const get = async (path, seconds) =>
+  (await ask(path, AbortSignal.timeout(1000 * seconds))).json();
 const hue = name => {
   let h = 0;
   for (const c of name) h = (h * 31 + c.codePointAt(0)) % 360;
@@ -80,29 +83,50 @@ function disks(partitions, nodes) {
   if (!partitions.some(p => p.keepers)) return [];
   const table = make('table'), row = (tag, cells) =>
     table.insertRow().append(...cells.map(t => make(tag, t)));
-  const is_alone = p => p.keepers.length - (p.keepers_left?.length ?? 0) === 1;
+  const is_alone = (p, n) => p.keepers.length -
+    (n.status === 'left' ? 0 : p.keepers_left?.length ?? 0) === 1;
   row('th', ['disk of', 'status', 'keeps', 'the only copy of', 'lags in']);
   for (const n of nodes) {
-    const kept = partitions.filter(p => p.keepers?.includes(n.name));
-    const lags = partitions.filter(p => p.learner === n.name).length;
+    // A name may have been taken again.
+    const left = n.status === 'left';
+    const kept = partitions.filter(p => p.keepers?.includes(n.name) &&
+      left === !!p.keepers_left?.includes(n.name));
+    const lags = partitions.filter(p => !left && p.learner === n.name).length;
     if (kept.length || lags)
       row('td', [n.name, n.status, kept.length,
-                 kept.filter(is_alone).length, lags]);
+                 kept.filter(p => is_alone(p, n)).length, lags]);
   }
   return [table];
 }
+let seen, drawn_at, events = new AbortController();
+function tell_silence(e) {
+  if (!$('ask').hidden) $('status').textContent = e.message;
+  $('silence').hidden = !$('ask').hidden && !drawn_at;
+  $('silence').textContent = (['TimeoutError', 'AbortError', 'TypeError']
+    .includes(e.name) ? 'This node does not answer' : e.message) +
+    (drawn_at ? '. What follows is of ' + drawn_at.toLocaleString() : '');
+  document.body.className = 'stale';
+  events.abort(); // a machine that is gone does not end them
+}
 async function draw() {
-  const [status, nodes, regions, health] = await Promise.all(
-    ['status', 'nodes', 'regions', 'health'].map(x => get('/v1/' + x)));
-  $('ask').hidden = true;
+  const [status, {nodes}, {regions}, health] = await Promise.all(
+    ['status', 'nodes?all=1', 'regions', 'health']
+      .map(x => get('/v1/' + x, 5)));
+  if (seen && seen.cluster !== status.cluster_id) return location.reload();
+  seen = {cluster: status.cluster_id, nodes, regions};
+  drawn_at = new Date();
+  document.body.className = '';
+  $('ask').hidden = $('silence').hidden = true;
   $('trouble').replaceChildren(...health.problems.map(
-    p => make('div', p.what + '. ' + p.step, p.remark ? 'remark' : '')));
+    p => make('div', (p.urgent ? 'urgent: ' : '') + p.what + '. ' + p.step,
+              p.remark ? 'remark' : '')));
   $('cluster').textContent = status.cluster_id;
   $('status').textContent = 'seen by ' + status.node.name + ' (' +
     status.node.role + '), leader ' + (status.leader || 'unknown') +
     ', term ' + status.term + ', map ' + status.map_version +
     ', as of ' + (status.age_ms / 1000).toFixed(1) + ' s ago';
-  $('nodes').replaceChildren(...nodes.nodes.map(n => {
+  const members = nodes.filter(n => n.status !== 'left');
+  $('nodes').replaceChildren(...members.map(n => {
     const tr = make('tr');
     const owned = Object.entries(n.partitions)
       .map(([r, c]) => r + ' ' + c).join(', ');
@@ -113,30 +137,53 @@ async function draw() {
     tr.children[1].style.color = '#000';
     return tr;
   }));
-  const views = await Promise.all(regions.regions.map(
-    r => get('/v1/regions/' + encodeURIComponent(r.region))));
+  redraw_regions();
+}
+async function draw_regions() {
+  const views = []; // one after the other: a browser has few connections
+  for (const r of seen.regions)
+    views.push(await get('/v1/regions/' + encodeURIComponent(r.region), 60));
   $('regions').replaceChildren(...views.flatMap(v => {
     const map = make('div', undefined, 'map');
     for (const p of v.partitions) {
       const x = make('span', p.partition, p.stage + (p.unmet ? ' unmet' : ''));
       x.style.background = hue(p.owner || '');
-      x.title = p.stage + ', owner ' + (p.owner || 'none') + ', epoch ' +
+      x.title = (p.quarantined ? 'quarantined' : p.stage) +
+        ', owner ' + (p.owner || 'none') + ', epoch ' +
         (p.epoch || 'none') + (p.next ? ', moves to ' + p.next : '') +
         (p.keepers ? ', kept by ' + p.keepers.join(' ') : '') +
         (p.keepers_left ? ', left: ' + p.keepers_left.join(' ') : '') +
         (p.learner ? ', soon by ' + p.learner : '') +
         (p.wants ? ', wants ' + p.wants : '') +
-        (p.unmet ? (p.parked ? ', parked: ' : ': ') + p.unmet : '');
+        (p.unmet ? (p.parked ? ', parked: ' : ': ') + p.unmet : '') +
+        (p.failure ? ', failed: ' + p.failure : '');
       map.append(x);
     }
     return [make('h2', v.region + ' (' + v.partitions.length +
                  ' partitions, ' + v.settings.strategy + ')'),
             make('div', Object.entries(v.settings.wants).map(
               ([which, label]) => which + ' want ' + label).join(', '), 'dim'),
-            map, ...disks(v.partitions, nodes.nodes)];
+            map, ...disks(v.partitions, seen.nodes)];
   }));
 }
-let pending = false, retry = () => {};
+// Calls `f` soon, never twice at once, and not while nobody looks.
+function one_by_one(f, failed) {
+  let runs = false, wanted = false;
+  return async () => {
+    wanted = true;
+    if (runs) return;
+    for (runs = true; wanted && !document.hidden;) {
+      await new Promise(r => setTimeout(r, 150));
+      wanted = false;
+      await f().catch(failed);
+    }
+    runs = false;
+  };
+}
+const redraw = one_by_one(draw, tell_silence);
+const redraw_regions = one_by_one(draw_regions,
+  e => $('regions').replaceChildren(make('p', 'no regions: ' + e.message)));
+let since = 0, retry = () => {};
 function use() {
   const token = $('token').value.trim();
   $('token').value = '';
@@ -150,49 +197,58 @@ function use() {
 }
 $('use').onclick = use;
 $('token').onkeydown = e => { if (e.key === 'Enter') use(); };
-function redraw() {
-  if (pending) return;
-  pending = true;
-  setTimeout(() => {
-    pending = false;
-    draw().catch(e => { $('status').textContent = e.message; });
-  }, 150);
-}
 function show(line) {
-  const e = JSON.parse(line), box = $('events');
-  const end = box.scrollTop + box.clientHeight >= box.scrollHeight - 20;
+  const e = JSON.parse(line);
   const rest = Object.entries(e)
     .filter(([k]) => !['seq', 'event', 'time_ms'].includes(k))
     .map(([k, v]) => k + '=' + v).join(' ');
   const when = e.time_ms ? new Date(e.time_ms).toISOString().slice(11, 23) : '';
-  box.append(make('div', [e.seq, when, e.event, rest].join('  ')));
-  while (box.children.length > 1000) box.firstChild.remove();
-  if (end) box.scrollTop = box.scrollHeight;
-  return e.seq;
+  $('events').append(make('div', [e.seq, when, e.event, rest].join('  ')));
+  since = e.seq;
 }
-async function follow(since) {
+// Each look at the box's height lays out the whole page.
+function show_all(lines) {
+  const box = $('events');
+  const end = box.scrollTop + box.clientHeight >= box.scrollHeight - 20;
+  lines.filter(x => x).slice(-1000).forEach(show);
+  for (let n = box.children.length; n > 1000; --n) box.firstChild.remove();
+  if (end) box.scrollTop = box.scrollHeight;
+}
+async function read_events() {
+  events = new AbortController();
+  const r = await ask('/v1/events?since=' + since, events.signal);
+  const from = r.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let text = '';;) {
+    redraw();
+    const {value, done} = await from.read();
+    if (done) return;
+    const lines = (text + value).split('\n');
+    text = lines.pop();
+    show_all(lines);
+  }
+}
+async function follow() {
   for (;;) {
-    try {
-      const r = await ask('/v1/events?since=' + since);
-      const from = r.body.pipeThrough(new TextDecoderStream()).getReader();
-      redraw();
-      for (let text = '';;) {
-        const {value, done} = await from.read();
-        if (done) break;
-        const lines = (text + value).split('\n');
-        text = lines.pop();
-        for (const line of lines) if (line) since = show(line);
-        redraw();
-      }
-    } catch (e) { $('status').textContent = 'no events: ' + e.message; }
+    if (!document.hidden)
+      await read_events().catch(e => {
+        if (e.name === 'AbortError') return;
+        if (e.name === 'TypeError') redraw(); // which says why
+        else $('status').textContent = 'no events: ' + e.message;
+      });
     await new Promise(r => {
       retry = r;
       setTimeout(r, $('ask').hidden ? 1000 : 15000);
     });
   }
 }
+// Six tabs would use up the connections that a browser makes to one host.
+document.onvisibilitychange = () => {
+  if (document.hidden) return events.abort();
+  redraw();
+  retry();
+};
 redraw();
-follow(0);
+follow();
 setInterval(redraw, 5000);
 </script>
 <h2>Routes</h2>
