@@ -342,7 +342,7 @@ coordinator::add_assignments(builder& b, const region_record& region,
     }
     b.given[to] += a.weight;
     if (std::exchange(owners[p], to) != to)
-      work.unbalanced = true;
+      work.unbalanced = run.diverted = true;
     auto suits = [&] { return fit_of(region, p, b.map.node(to)) == fit::good; };
     auto* cause = a.parked   ? (suits() ? "wish" : "spill")
                   : !a.epoch ? "first"
@@ -434,6 +434,7 @@ coordinator::add_moves(builder& b, const region_record& region,
     b.given[to] += a->weight;
     b.given[source] -= a->weight; // the sum is what counts
     run.owners[p] = to;
+    run.diverted = run.diverted || to != planned;
     return false;
   };
   for (bool some = true; some;) {
@@ -479,6 +480,7 @@ bool coordinator::add_region(builder& b, const region_record& region) {
   if (under_way == 0 && begun) {
     if (balance)
       work.is_balanced();
+    work.unbalanced = work.unbalanced || run->diverted;
     work.plan.reset();
   } else if (!work.is_open()) {
     work.plan.reset(); // nobody would look at it before it is out of date

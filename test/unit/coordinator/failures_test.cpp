@@ -300,3 +300,15 @@ TEST_CASE("coordinator: [R-17] a strategy that throws is skipped with an "
   CHECK(lab::count(l.step(), command::kPlanMade) == 1);
   CHECK(l.idle());
 }
+
+TEST_CASE("coordinator: what has gone elsewhere after a failure is balanced",
+          "[unit][coordinator]") {
+  lab l{3};
+  l.run();
+  auto p = l.owned_by(3);
+  l.say_failed(p, "no");
+  l.run_for(50ms);
+  for (int i = 0; i < 100; ++i)
+    l.run_for(1s);
+  CHECK(std::ranges::count(l.rows(), node_id{3}, &assignment::owner) == 2);
+}
