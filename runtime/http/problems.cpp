@@ -315,7 +315,8 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   std::size_t stuck = 0;  // on too few disks, and no node gets a copy
   std::size_t copied = 0; // on too few for now
   for (auto& p : region.partitions)
-    if (p.stage == partition_stage::running && p.keepers.size() < least)
+    if (p.stage != partition_stage::unassigned && !p.keepers.empty()
+        && p.keepers.size() < least)
       ++(p.learner.empty() && !idle.empty() ? stuck : copied);
   auto on_too_few = [&](std::size_t partitions) {
     return std::to_string(partitions) + " partitions of region " + region.region

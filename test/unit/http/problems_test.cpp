@@ -218,6 +218,7 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
 TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1"};
+  x.starting = GENERATE(false, true);
   CHECK(problems_of(x).at(0).step.starts_with("wait for the copies"));
   x.weightless = {1, 2};
   CHECK(problems_of(x).at(0).what
