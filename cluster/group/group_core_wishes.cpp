@@ -201,7 +201,9 @@ bool group_core::in_force(const pending_wish& x) const {
   case proto::GroupMemberCommand::kDemote:
     return contains(conf.learners, x.member);
   case proto::GroupMemberCommand::kRemove:
-    return !is_member(conf, x.member);
+    // With `gone`, a majority has stored that the change is committed.
+    return !is_member(conf, x.member)
+           && (row == nullptr || x.member == config_.self);
   default:
     return true;
   }

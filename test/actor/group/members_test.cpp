@@ -226,6 +226,9 @@ TEST_CASE("[HR-1] group: three voters and two that do not vote join a running "
     INFO((got ? "" : got.error().text()));
     REQUIRE(got);
     CHECK(*got == id);
+    // By an entry behind the change: a majority's disks know that it holds.
+    CHECK(std::ranges::none_of(x[by].members(),
+                               [&](auto& one) { return one.id == id; }));
     x.stop(who);
   };
   auto follower = x.leader() == 2 ? 3 : 2;
