@@ -438,10 +438,14 @@ TEST_CASE("group: a command that no member could read stays out of the log",
     what.set_value(text);
     return g.propose(what).get();
   };
-  auto first = propose("a");
-  REQUIRE(first);
-  CHECK(propose("M\xfc").error().why == group_code::rejected);
-  CHECK(propose("b")->value() == first->value() + 1);
+  auto least = INT64_MAX; // an entry of the group's own may come between
+  for (int i = 0; i < 3; ++i) {
+    auto first = propose("a");
+    REQUIRE(first);
+    CHECK(propose("M\xfc").error().why == group_code::rejected);
+    least = std::min(least, propose("b")->value() - first->value());
+  }
+  CHECK(least == 1);
 }
 
 TEST_CASE("election: a start that failed leaves its file to the next one",

@@ -125,7 +125,9 @@ TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
   REQUIRE(original.child.running());
   CHECK(original.status()["node"]["incarnation"] == 1);
   CHECK(c[0].partitions() == before);
-  CHECK(says(c[0].get("/v1/health").text, "a copy of a data directory"));
+  // Of whichever node has refused it first.
+  CHECK(says(c[0].get("/v1/health").text + c[1].get("/v1/health").text,
+             "a copy of a data directory"));
   // Its own next start is none.
   original.child.kill();
   original.start();
