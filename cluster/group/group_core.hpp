@@ -154,6 +154,7 @@ private:
   // group_core_wishes.cpp: of users, and the leader's own.
   std::uint64_t add_batch(boot_time now, payload entry);
   std::uint64_t propose_own(boot_time now, proto::GroupMemberCommand what);
+  bool reaches_leader() const;
   void propose_held();
   void end_batches();
   void ask_reads(boot_time now);
@@ -193,7 +194,7 @@ private:
   std::uint64_t next_transfer_ = std::uint64_t{1} << 63; // apart from batches
 
   std::map<member_id, std::string> met_;
-  std::map<member_id, boot_time> heard_at_;
+  std::map<member_id, boot_time> heard_at_; // since its link was last down
   std::uint64_t managing_ = 0; // own batch about members, under way
   snapshot_stream stream_;
   bool saving_ = false;

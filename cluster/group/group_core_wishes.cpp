@@ -52,8 +52,16 @@ std::uint64_t group_core::propose_own(boot_time now,
       now, std::make_shared<const std::string>(encode_entry(from, what)));
 }
 
+// What is sent to a leader that has died is lost, and nobody knows that it is.
+bool group_core::reaches_leader() const {
+  auto leader = raft_.current().leader;
+  return leader == config_.self || heard_at_.contains(leader);
+}
+
 void group_core::propose_held() {
   constexpr std::size_t window = 4u << 20; // a link drops what it cannot hold
+  if (!reaches_leader())
+    return;
   while (auto number = batches_.first_held()) {
     if (leadership_.role != role::leader && batches_.bytes_sent() >= window)
       return;
@@ -61,7 +69,7 @@ void group_core::propose_held() {
     if (got && got.index)
       batches_.placed(number, got.term, got.index);
     else if (got)
-      batches_.sent(number, leadership_.term);
+      batches_.sent(number, raft_.current().term);
     else if (got.why == code::not_leader || got.why == code::transferring
              || got.why == code::not_voter)
       return; // when there is another leader
@@ -118,6 +126,8 @@ std::uint64_t group_core::read(boot_time now, read_mode how) {
 }
 
 void group_core::ask_reads(boot_time now) {
+  if (!reaches_leader())
+    return;
   for (auto i = reads_.rbegin(); i != reads_.rend(); ++i) {
     auto& [number, x] = *i;
     if (x.asked)

@@ -104,8 +104,10 @@ void world::sent(member_id from, member_id to, group_frame kind,
   if (faulty_ && luck_.one_in(200))
     delay = luck_.between(1ms, 300ms);
   time_.after(delay, [=, this, bytes = std::move(bytes)] {
-    if (reachable(sender->place(), receiver->place()))
+    if (reachable(sender->place(), receiver->place()) && receiver->running())
       receiver->receive(from, kind, bytes);
+    else if (sender->running() && luck_.one_in(4)) // its link has noticed
+      sender->core().unreachable(to);
   });
 }
 
