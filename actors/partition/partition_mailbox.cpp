@@ -353,13 +353,15 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
   return result;
 }
 
-// A command that has taken effect gets the answer that it got.
+// A command that has taken effect gets the answer that it got. To a stream it
+// is done: after an error that one would bring it again, for ever.
 bool partition::answer_again(caf::mailbox_element& x) {
   if (!region_->durable)
     return false;
   auto known = aside_->events->known_answer(x);
   if (known)
-    make_response_promise().deliver(std::move(*known));
+    make_response_promise().deliver(place() ? caf::message{}
+                                            : std::move(*known));
   return bool{known};
 }
 

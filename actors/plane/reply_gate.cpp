@@ -56,7 +56,7 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   bool passes = verdict == partition::verdict::pass;
   if (passes && waits)
     return from->say(keep::held_answer{std::move(what)});
-  if (passes && from->region_->durable) // events may follow it
+  if (from->region_->durable) // events may follow it
     from->aside_->events->heard(*what);
   send(partition_ptr, std::move(what), passes, ctx);
 }
@@ -91,7 +91,10 @@ bool reply_gate::pass(partition& by, caf::mailbox_element& asked,
     by.plane().counters().answered.add(1);
     afar->answer(mid, by.epoch(), result);
   } else {
-    send(by.ctrl(), as_element(), passes, by.context());
+    auto answer = as_element();
+    if (!passes && by.holds()) // who asks again may get it
+      by.events().heard(*answer);
+    send(by.ctrl(), std::move(answer), passes, by.context());
   }
   return true;
 }

@@ -1,4 +1,6 @@
 // Commands that take effect once, however often they are sent.
+#include <troupe/actors/plane/data_plane.hpp>
+
 #include "one_partition.hpp"
 
 using namespace troupe;
@@ -262,4 +264,61 @@ TEST_CASE("once: ids outlast a start that names commands late, or not at all",
   names = true;
   crash_owner(c, bank);
   CHECK(bank.ask<Total>(0, "bob", paid("t1", 5)).value() == (expires ? 10 : 5));
+}
+
+TEST_CASE("once: a stream's copy of a command that ended in an error is done",
+          "[actor][durable][once]") {
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        caf::message_handler declines{
+            [=](const std::string& who, const Add& what) -> caf::result<Total> {
+              self->persist(who, what);
+              return make_error(errc::handler_failed, "it costs a fee");
+            }};
+        return caf::behavior{declines.or_else(account_with_ids(self))};
+      },
+      only_one());
+  testing::stream fees{c, "fees", bank};
+  for (auto* id : {"t1", "t1", "t2"})
+    fees.publish("al", paid(id, 1));
+  fees.finish();
+  CHECK(ask(bank, 0, "al") == 2);
+}
+
+TEST_CASE("once: a lease that ends within the handler is not its mistake",
+          "[actor][durable][once]") {
+  class slow final : public bank_partition {
+  public:
+    slow(caf::actor_config& cfg, const partition_context& context, bool early)
+        : bank_partition(cfg, context),
+          plane_(context.region->plane),
+          early_(early) {}
+
+    caf::behavior make_behavior() override {
+      caf::message_handler pays{[this](const std::string& who,
+                                       const Add& what) -> caf::result<Total> {
+        persist(who, what);
+        plane_->lease_extended({});
+        if (!early_)
+          return total(state.money[who]);
+        auto promise = make_response_promise<Total>();
+        promise.deliver(total(state.money[who]));
+        return promise;
+      }};
+      return pays.or_else(account_with_ids(this));
+    }
+
+  private:
+    data_plane* plane_;
+    bool early_;
+  };
+  cluster c{1};
+  auto bank = c.spawn_region<slow>("bank", only_one(), GENERATE(false, true));
+  c.settle();
+  CHECK_FALSE(bank.request(0, std::string{"al"}, paid("t", 5)).ok());
+  c.run_for(3s);
+  CHECK(ask(bank, 0, "al") == 5);
+  CHECK(bank.ask<Total>(0, "al", paid("t", 5)).value() == 5);
 }
