@@ -13,6 +13,12 @@ bool accounts::knows(const std::string& who, const std::string& id) const {
   return found != all.end() && found->second.known.count(id) != 0;
 }
 
+bool accounts::has_declined(const std::string& who,
+                            const std::string& id) const {
+  auto found = all.find(who);
+  return found != all.end() && found->second.declined.count(id) != 0;
+}
+
 bank::Balance accounts::balance(const std::string& who) const {
   bank::Balance out;
   if (auto found = all.find(who); found != all.end())
@@ -28,6 +34,8 @@ std::string accounts::save() const {
     row.set_cents(has.cents);
     for (auto& id : has.known)
       row.add_known(id);
+    for (auto& id : has.declined)
+      row.add_declined(id);
     for (auto& [from, id] : has.received) {
       auto& letter = *row.add_received();
       letter.set_from(from);
@@ -50,6 +58,7 @@ void accounts::load(std::string_view bytes) {
     auto& has = all[row.name()];
     has.cents = row.cents();
     has.known = {row.known().begin(), row.known().end()};
+    has.declined = {row.declined().begin(), row.declined().end()};
     for (auto& letter : row.received())
       has.received.insert(name_of(letter));
   }
@@ -73,6 +82,29 @@ caf::error flaw_of(const std::string& id, std::int64_t cents) {
   if (cents < 1 || cents > 1'000'000'000)
     return refusal("an amount is 1 to 1,000,000,000 cents");
   return {};
+}
+
+// A letter is sent until it is taken. So all that could stop it for good is
+// refused before the money leaves. If the receiver could say no, that answer
+// would need an event that brings the money back.
+caf::error flaw_of(const bank::Transfer& what) {
+  constexpr std::size_t name_max = 1024;
+  if (what.to().empty())
+    return refusal("it names no account to go to");
+  if (what.to().size() > name_max || what.id().size() > name_max)
+    return refusal("its id and the account to go to have 1,024 bytes at most");
+  return flaw_of(what.id(), what.cents());
+}
+
+// Also a copy that was held up on its way, and comes when there is enough.
+caf::error decline(partition* self, const std::string& who,
+                   const std::string& id) {
+  if (!self->state.has_declined(who, id)) {
+    bank::Declined event;
+    event.set_id(id);
+    self->persist(who, event);
+  }
+  return refusal("not enough");
 }
 
 // To the other account, again and again until it says that it has the money. It
@@ -122,6 +154,9 @@ caf::behavior account_partition(partition* self,
     to.cents += letter.what().cents();
     to.received.insert(name_of(letter));
   });
+  self->on_event([=](const std::string& who, const bank::Declined& event) {
+    self->state.all[who].declined.insert(event.id());
+  });
   self->on_event([=](const std::string& who, const bank::Arrived& event) {
     self->state.letters.erase({who, event.id()});
   });
@@ -147,14 +182,13 @@ caf::behavior account_partition(partition* self,
       },
       [=](const std::string& who,
           const bank::Transfer& msg) -> caf::result<bank::Balance> {
-        if (auto why = flaw_of(msg.id(), msg.cents()))
+        if (auto why = flaw_of(msg))
           return why;
-        if (msg.to().empty())
-          return refusal("it names no account to go to");
         if (self->state.knows(who, msg.id()))
           return self->state.balance(who);
-        if (self->state.balance(who).cents() < msg.cents())
-          return refusal("not enough");
+        if (self->state.has_declined(who, msg.id())
+            || self->state.balance(who).cents() < msg.cents())
+          return decline(self, who, msg.id());
         bank::Left event;
         event.set_id(msg.id());
         event.set_to(msg.to());
@@ -163,7 +197,10 @@ caf::behavior account_partition(partition* self,
         deliver(self, others, self->state.letters.at({who, msg.id()}));
         return self->state.balance(who);
       },
-      [=](const std::string& who, const bank::Letter& letter) {
+      [=](const std::string& who,
+          const bank::Letter& letter) -> caf::result<bank::Balance> {
+        if (auto why = flaw_of(letter.what().id(), letter.what().cents()))
+          return why;
         auto to = self->state.all.find(who);
         if (to == self->state.all.end()
             || !to->second.received.contains(name_of(letter)))

@@ -19,12 +19,14 @@ struct accounts {
   struct account {
     std::int64_t cents = 0;
     std::set<std::string> known; // ids of what took effect
+    std::set<std::string> declined;
     std::set<letter_name> received;
   };
   std::map<std::string, account> all;
   std::map<letter_name, bank::Letter> letters;
 
   bool knows(const std::string& who, const std::string& id) const;
+  bool has_declined(const std::string& who, const std::string& id) const;
   bank::Balance balance(const std::string& who) const;
 
   std::string save() const;
