@@ -94,23 +94,20 @@ bool publisher::take(letter& what) {
   std::lock_guard guard{mutex_};
   auto brake = std::move(what.brake);
   if (!what.paced && unpaced_ >= open_max) {
-    if (brake.use_count() == 1) // else it is kept already
+    // A partition has one brake: kept twice, each refusal would take memory.
+    if (brake.use_count() == 1)
       brakes_.emplace(open_.rbegin()->first, std::move(brake));
     return false;
   }
   unpaced_ += !what.paced;
-  if (brake && open_.size() >= crowd)
+  if (brake)
     brakes_.emplace_hint(brakes_.end(), taken_, std::move(brake));
   open_.emplace_hint(open_.end(), taken_++, open_letter{std::move(what)});
+  crowded_.store(open_.size() >= crowd, std::memory_order_relaxed);
   ++tally_->waiting;
   if (!std::exchange(sends_, true))
     worker_.post([this] { send_all(); });
   return true;
-}
-
-bool publisher::is_crowded() {
-  std::lock_guard guard{mutex_};
-  return open_.size() >= crowd;
 }
 
 std::size_t publisher::flush(std::chrono::milliseconds limit) {
@@ -310,6 +307,7 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
   brakes_.erase(number);
   brakes_.erase(brakes_.begin(),
                 brakes_.lower_bound(taken_ - open_.size() + crowd));
+  crowded_.store(open_.size() >= crowd, std::memory_order_relaxed);
   --tally_->waiting;
   if (code == errc::none)
     ++tally_->stored;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -58,7 +59,7 @@ public:
   /// True: it is empty now. False: too many are not stored yet, and it is
   /// not paced.
   bool take(letter& what);
-  bool is_crowded();
+  bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
   /// Waits for all that was taken. Returns how many are not stored.
   std::size_t flush(std::chrono::milliseconds limit);
   /// Messages that were given up since the last call.
@@ -104,6 +105,8 @@ private:
   // The worker's.
   std::unique_ptr<jsCtx, void (*)(jsCtx*)> streams_{nullptr, jsCtx_Destroy};
   natsConnection* line_ = nullptr; // that it is of, and keeps in memory
+
+  std::atomic<bool> crowded_{false};
 
   std::mutex mutex_; // guards what follows
   std::condition_variable emptied_;

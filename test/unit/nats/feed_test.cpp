@@ -57,6 +57,43 @@ std::uint64_t messages_in(const test::post_office& of, const char* stream) {
   return out;
 }
 
+/// A node, not started yet, that sends `each` messages to `out.KEY` for one of
+/// `in.KEY`.
+struct copier {
+  copier(const region_options& options, int each, bool by_timer = false) {
+    office.add_stream("IN", "in.>");
+    auto copy = [this, each, by_timer](partition* self) -> caf::behavior {
+      return {[=, this](const std::string& key, const std::string& text) {
+        for (int i = 0; i < each; ++i)
+          if (by_timer)
+            self->delayed_send(out, 1ms, key, text);
+          else
+            self->send(out, key, text);
+        ++handled;
+      }};
+    };
+    REQUIRE_FALSE(nats.feed(by, by.spawn_region("copy", copy, options),
+                            {.stream = "IN", .subject = "in.{{key}}"}));
+  }
+
+  void publish(const std::string& key) const {
+    REQUIRE(js_Publish(nullptr, office.streams, ("in." + key).c_str(), "x", 1,
+                       nullptr, nullptr)
+            == NATS_OK);
+  }
+
+  test::post_office office;
+  std::atomic<int> handled{0};
+  nats::client nats{{.servers = {office.url()}}};
+  node by{[this] {
+    node_options options;
+    options.data = office.data.path() + "/node";
+    return options;
+  }()};
+  caf::actor out =
+      *nats.outlet(by, {.subject = "out.{{key}}", .patience = 10min});
+};
+
 } // namespace
 
 TEST_CASE("feed: a work queue is empty once all is done, each once and in "
@@ -138,8 +175,6 @@ TEST_CASE("feed: a work queue is empty once all is done, each once and in "
 
 TEST_CASE("feed: a backlog waits for an outlet, which loses none of its output",
           "[actor][nats]") {
-  test::post_office office;
-  office.add_stream("IN", "in.>");
   constexpr int messages = 300;
   constexpr int each = 40;
   auto [partitions, kept] =
@@ -147,94 +182,49 @@ TEST_CASE("feed: a backlog waits for an outlet, which loses none of its output",
                std::pair{256u, durability::none}, // one each is too much
                std::pair{256u, durability::replicated});
   CAPTURE(partitions);
+  copier x{{.partitions = partitions, .durability = kept}, each};
   for (int i = 0; i < messages; ++i)
-    REQUIRE(js_Publish(nullptr, office.streams,
-                       ("in." + std::to_string(i)).c_str(), "x", 1, nullptr,
-                       nullptr)
-            == NATS_OK);
-  std::atomic<int> handled{0};
-  nats::client nats{{.servers = {office.url()}}};
-  node_options options;
-  options.data = office.data.path() + "/node";
-  node by{options};
-  auto out = nats.outlet(by, {.subject = "out.{{key}}", .patience = 10min});
-  auto copies = by.spawn_region(
-      "copy",
-      [&](partition* self) -> caf::behavior {
-        return {[&, self](const std::string& key, const std::string& text) {
-          for (int i = 0; i < each; ++i)
-            self->send(*out, key, text);
-          ++handled;
-        }};
-      },
-      {.partitions = partitions, .durability = kept});
-  REQUIRE_FALSE(
-      nats.feed(by, copies, {.stream = "IN", .subject = "in.{{key}}"}));
-  REQUIRE_FALSE(by.start());
+    x.publish(std::to_string(i));
+  REQUIRE_FALSE(x.by.start());
   auto enough = partitions == 2 ? 2000 : 6000; // wait in the outlet
-  REQUIRE(chaos::eventually(60s, [&] { return handled * each > enough; }));
-  caf::anon_send(*out, std::string{"other"}, std::string{"has room too"});
+  REQUIRE(chaos::eventually(60s, [&] { return x.handled * each > enough; }));
+  caf::anon_send(x.out, std::string{"other"}, std::string{"has room too"});
   if (kept == durability::none)
-    CHECK(handled <= 2000 / each + static_cast<int>(partitions));
-  office.add_stream("OUT", "out.>");
-  CHECK(chaos::eventually(
-      60s, [&] { return messages_in(office, "OUT") == messages * each + 1; }));
-  CHECK(handled == messages);
-  by.stop();
+    CHECK(x.handled <= 2000 / each + static_cast<int>(partitions));
+  x.office.add_stream("OUT", "out.>");
+  CHECK(chaos::eventually(60s, [&] {
+    return messages_in(x.office, "OUT") == messages * each + 1;
+  }));
+  CHECK(x.handled == messages);
+  x.by.stop();
 }
 
 TEST_CASE(
     "feed: an outlet that is crowded with what no stream takes slows only "
     "those who add to that",
     "[actor][nats]") {
-  test::post_office office;
-  office.add_stream("IN", "in.>");
-  office.add_stream("OUT", "out.good");
   auto by_timer = GENERATE(false, true);
-  std::atomic<int> handled{0};
-  nats::client nats{{.servers = {office.url()}}};
-  node_options options;
-  options.data = office.data.path() + "/node";
-  node by{options};
-  auto out = nats.outlet(by, {.subject = "out.{{key}}", .patience = 10min});
-  auto copies = by.spawn_region(
-      "copy",
-      [&](partition* self) -> caf::behavior {
-        return {[&, self](const std::string& key, const std::string& text) {
-          if (by_timer)
-            self->delayed_send(*out, 1ms, key, text);
-          else
-            self->send(*out, key, text);
-          ++handled;
-        }};
-      },
-      {.partitions = 1});
-  REQUIRE_FALSE(
-      nats.feed(by, copies, {.stream = "IN", .subject = "in.{{key}}"}));
-  REQUIRE_FALSE(by.start());
+  copier x{{.partitions = 1}, 1, by_timer};
+  x.office.add_stream("OUT", "out.good");
+  REQUIRE_FALSE(x.by.start());
   for (int i = 0; i < 4000; ++i)
-    caf::anon_send(*out, std::string{"bad"}, std::string{"x"});
-  auto publish = [&] {
-    REQUIRE(
-        js_Publish(nullptr, office.streams, "in.good", "x", 1, nullptr, nullptr)
-        == NATS_OK);
-  };
-  publish();
+    caf::anon_send(x.out, std::string{"bad"}, std::string{"x"});
+  x.publish("good");
   int published = 1;
-  REQUIRE(chaos::eventually(60s, [&] { return handled == 1; }));
+  REQUIRE(chaos::eventually(60s, [&] { return x.handled == 1; }));
   if (by_timer) { // what it sends finds no room: it ceases to take messages
     CHECK(chaos::eventually(60s, [&] {
-      publish();
+      x.publish("good");
       ++published;
-      return !chaos::eventually(1s, [&] { return handled == published; });
+      return !chaos::eventually(1s, [&] { return x.handled == published; });
     }));
   } else {
     for (; published < 5; ++published)
-      publish();
+      x.publish("good");
     CHECK(chaos::eventually(60s,
-                            [&] { return messages_in(office, "OUT") == 5; }));
+                            [&] { return messages_in(x.office, "OUT") == 5; }));
   }
-  office.add_stream("BAD", "out.bad");
-  CHECK(chaos::eventually(60s, [&] { return handled == published; }));
-  by.stop();
+  x.office.add_stream("BAD", "out.bad");
+  CHECK(chaos::eventually(60s, [&] { return x.handled == published; }));
+  x.by.stop();
 }
