@@ -7,6 +7,7 @@
 #include <troupe/runtime/node/quorum_hint.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -302,14 +303,21 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   std::map<std::string, std::size_t> needed; // though it is drained
   auto least =
       keepers_min(region.settings.copies_min, region.hosts.size(), level);
-  for (auto& p : region.partitions)
-    if (!awaits_restart(p) && p.stage != partition_stage::unassigned
-        && p.keepers.size() <= least)
-      for (auto& name : p.keepers) {
-        waits[name] += !serves(name);
-        auto* node = find(nodes, name);
-        needed[name] += node != nullptr && node->state == node_state::drained;
-      }
+  auto is_drained = [&](const std::string& name) {
+    auto* node = find(nodes, name);
+    return node != nullptr && node->state == node_state::drained;
+  };
+  for (auto& p : region.partitions) {
+    if (awaits_restart(p) || p.stage == partition_stage::unassigned)
+      continue;
+    auto spare = std::ssize(p.keepers) - static_cast<std::ptrdiff_t>(least);
+    auto away = std::ranges::count_if(p.keepers, std::not_fn(serves));
+    auto drained = std::ranges::count_if(p.keepers, is_drained);
+    for (auto& name : p.keepers) {
+      waits[name] += away > spare && !serves(name);
+      needed[name] += away + drained > spare && is_drained(name);
+    }
+  }
   idle_hosts hosts{region, nodes};
   auto& idle = hosts.text;
   std::size_t stuck = 0;  // on too few disks, and no node gets a copy

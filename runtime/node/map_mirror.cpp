@@ -1,6 +1,7 @@
 #include <troupe/runtime/node/map_mirror.hpp>
 
 #include <algorithm>
+#include <utility>
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/voter_plan.hpp>
@@ -233,9 +234,13 @@ map_mirror::region_that_needs(node_id id, std::uint32_t level) const {
   auto nodes = this->nodes();
   for (auto& one : regions()) {
     auto least = keepers_min(one, nodes, level);
+    auto stays = [&](node_id x) {
+      return x != id && !keeper_places::goes(nodes, x);
+    };
     if (std::any_of(one.partitions.begin(), one.partitions.end(), [&](auto& a) {
           return a.keepers && a.keepers->has(id)
-                 && a.keepers->nodes.size() <= least;
+                 && std::cmp_less(
+                     std::ranges::count_if(a.keepers->nodes, stays), least);
         }))
       return one.settings.name;
   }

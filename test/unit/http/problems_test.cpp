@@ -215,6 +215,22 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
   CHECK(problems_of(x).at(0).step.starts_with("start n1 or n2; only if"));
 }
 
+TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1", "n2", "n3"};
+  auto says = [&](const std::string& text) {
+    return std::ranges::any_of(problems_of(x), [&](auto& one) {
+      return one.what.find(text) != std::string::npos;
+    });
+  };
+  x.states[2] = node_state::left;
+  CHECK_FALSE(says("record nothing"));
+  x.states[1] = node_state::drained;
+  CHECK(says("would record nothing without n2"));
+  x.states[1] = node_state::left;
+  CHECK(says("record nothing until n2 is back"));
+}
+
 TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1"};
