@@ -61,6 +61,36 @@ TEST_CASE(
   CHECK(c[0].post(send, add).body()["message"]["total"] == "6");
 }
 
+TEST_CASE("a start with an empty directory does not replace the last keeper",
+          "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  auto& keeper = start_with_one_keeper(c);
+  const std::string send = "/v1/regions/counter/send?key=alice";
+  const std::string add = R"({"type": "counter.Add", "message": {"by": 3}})";
+  REQUIRE(c[0].post(send, add).good());
+  keeper.child.kill();
+  std::filesystem::rename(keeper.data, keeper.data + ".volume");
+  keeper.start();
+  REQUIRE(eventually(seconds{60}, [&] {
+    return keeper.child.output().find("had another data directory, with 4")
+           != std::string::npos;
+  }));
+  SECTION("its volume is mounted") {
+    keeper.child.kill();
+    std::filesystem::remove_all(keeper.data);
+    std::filesystem::rename(keeper.data + ".volume", keeper.data);
+    keeper.start();
+    c.wait_settled();
+    CHECK(c[0].post(send, add).body()["message"]["total"] == "6");
+  }
+  SECTION("until it is forgotten") {
+    REQUIRE(c[0].post("/v1/nodes/" + keeper.name + "/forget").good());
+    CHECK(eventually(seconds{60}, [&] {
+      return c[0].nodes()[keeper.name]["status"] == "up";
+    }));
+  }
+}
+
 TEST_CASE("all disks are wiped in turn, each as soon as health is good",
           "[chaos][durable]") {
   cluster c{{3, 12, {"--durable"}}};

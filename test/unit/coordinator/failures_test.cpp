@@ -301,14 +301,23 @@ TEST_CASE("coordinator: [R-17] a strategy that throws is skipped with an "
   CHECK(l.idle());
 }
 
-TEST_CASE("coordinator: what has gone elsewhere after a failure is balanced",
+TEST_CASE("coordinator: a name is not given anew while its node has copies "
+          "that are waited for",
           "[unit][coordinator]") {
-  lab l{3};
-  l.run();
-  auto p = l.owned_by(3);
-  l.say_failed(p, "no");
-  l.run_for(50ms);
-  for (int i = 0; i < 100; ++i)
-    l.run_for(1s);
-  CHECK(std::ranges::count(l.rows(), node_id{3}, &assignment::owner) == 2);
+  lab l{3, 3, {}, {}, "balanced", {}, durability::replicated};
+  l.run(); // each is kept by its owner alone
+  proto::CommandRequest what;
+  what.mutable_map()->mutable_admit_node()->set_name("n3");
+  what.mutable_map()->mutable_admit_node()->set_uuid("empty");
+  if (GENERATE(false, true)) { // it is asked for just as that node is lost
+    l.now += 1min;
+    l.hear(node_id{1});
+    l.hear(node_id{2});
+  } else {
+    l.apply(down(l, 3));
+  }
+  l.leader.request(l.now, {node_id{1}, 77}, what, l.map);
+  all(l);
+  CHECK(l.map.node(node_id{3})->liveness == liveness::down);
+  CHECK(l.answer() == errc::no_owner);
 }
