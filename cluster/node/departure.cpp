@@ -1,6 +1,7 @@
 #include <troupe/cluster/node/departure.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
@@ -289,8 +290,8 @@ departing departure::end(const node_core& core, bool in_order) {
 // Nobody is there to take anything: it is saved here, as for a restart. Without
 // a disk that only calls the hooks, so nobody else may be told to wait for it.
 bool departure::save_as_last(boot_time now, const node_core& core) {
-  auto is_member = [](auto& x) { return x.is_member(); };
-  if ((!core.config().keeps_disk && any_beside(core, is_member))
+  if ((!core.config().keeps_disk
+       && any_beside(core, std::mem_fn(&node_record::is_member)))
       || core.host().alive() == 0 || goal_ == goal::restart)
     return false;
   goal_ = goal::restart;

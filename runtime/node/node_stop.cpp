@@ -160,13 +160,14 @@ failure node::impl::left_behind() const {
     return *broken_;
   if (!departing_ || departing_->last_copies == 0)
     return {};
-  return {errc::data_directory,
-          std::to_string(departing_->last_copies)
-              + " durable partitions are on no disk of a node that goes on",
-          "keep " + data_
-              + "; to do without it, start the node again, and stop it once "
-                "this has succeeded: troupectl drain "
-              + identity_.name};
+  return {
+      errc::data_directory,
+      std::to_string(departing_->last_copies)
+          + " durable partitions are on no disk of a node that goes on",
+      "keep " + data_
+          + "; to do without it, start the node again beside another host of "
+            "its regions, and stop it once this has succeeded: troupectl drain "
+          + identity_.name};
 }
 
 void node::impl::stop_core() {
