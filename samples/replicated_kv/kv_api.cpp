@@ -109,6 +109,11 @@ void kv_api::on_key(request in, responder out) {
                                 {"index", (*x)->index}})});
         });
   }
+  for (auto& [name, value] : in.query) // it may be a condition, mistyped
+    if (name != "if" && name != "if_absent")
+      return out.whole(no(400, "a change takes if or if_absent, not " + name));
+  if (!is_utf8(key) || !is_utf8(in.body))
+    return out.whole(no(400, "keys and values are UTF-8: encode other bytes"));
   kv::Command what;
   kv::Condition* only_if = nullptr;
   auto conditions = in.query.count("if") + in.query.count("if_absent");
@@ -116,9 +121,6 @@ void kv_api::on_key(request in, responder out) {
     return out.whole(no(400, "give if or if_absent, not both"));
   bool conditional = conditions > 0;
   if (in.method == "PUT" || in.method == "POST") {
-    if (!is_utf8(key) || !is_utf8(in.body))
-      return out.whole(
-          no(400, "keys and values are UTF-8: encode other bytes"));
     what.mutable_put()->set_key(key);
     what.mutable_put()->set_value(in.body);
     only_if = conditional ? what.mutable_put()->mutable_only_if() : nullptr;
@@ -145,15 +147,17 @@ void kv_api::on_key(request in, responder out) {
 }
 
 void kv_api::on_watch(const request& in, const responder& out) {
-  struct place {
-    std::uint64_t since = 0;
+  struct watcher {
+    change_feed::place place;
     std::uint64_t listener = 0;
   };
-  auto at = std::make_shared<place>();
-  auto since = parse_number(in.get("since", std::to_string(feed_->newest())));
-  if (!since)
-    return out.whole(no(400, "since takes the index of a change"));
-  at->since = *since;
+  auto at = std::make_shared<watcher>(watcher{feed_->end()});
+  if (in.query.count("since") > 0) {
+    auto since = parse_number(in.get("since"));
+    if (!since)
+      return out.whole(no(400, "since takes the index of a change"));
+    at->place = {.since = *since};
+  }
   auto feed = feed_;
   auto prefix = in.get("prefix");
   stream x;
@@ -161,13 +165,12 @@ void kv_api::on_watch(const request& in, const responder& out) {
     at->listener = feed->listen(std::move(wake));
   };
   x.more = [=] {
-    auto page = feed->after(at->since, prefix);
+    auto page = feed->take(at->place, prefix);
     std::string lines;
     if (page.gap)
       lines += text({{"gap", true}});
     for (auto& one : page.changes)
       lines += text(to_json(one));
-    at->since = page.upto;
     return lines;
   };
   x.end = [=] { feed->unlisten(at->listener); };

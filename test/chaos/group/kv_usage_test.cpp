@@ -16,14 +16,36 @@ TEST_CASE("replicated_kv: who watches from before a snapshot hears of one gap",
   feed.listen([&] { woken = true; });
   feed.jump(23);
   CHECK(woken);
-  auto page = feed.after(5, "");
-  CHECK(page.gap);
-  CHECK_FALSE(feed.after(page.upto, "").gap);
-  CHECK_FALSE(feed.after(feed.newest(), "").gap);
+  change_feed::place early{.since = 5};
+  CHECK(feed.take(early, "").gap);
+  CHECK_FALSE(feed.take(early, "").gap);
+  for (auto level : {feed.end(), change_feed::place{.since = 23}})
+    CHECK_FALSE(feed.take(level, "").gap);
   feed.add({24, "a", true, "1"});
-  CHECK(feed.after(5, "").gap);
-  CHECK(feed.after(page.upto, "").changes.size() == 1);
-  CHECK(feed.after(page.upto, "b").upto == 24);
+  auto other = early;
+  CHECK(feed.take(early, "").changes.size() == 1);
+  CHECK(feed.take(other, "b").changes.empty());
+  feed.jump(24); // it has seen all of that
+  CHECK_FALSE(feed.take(early, "").gap);
+  feed.jump(30);
+  CHECK(feed.take(early, "").gap);
+}
+
+TEST_CASE("replicated_kv: who watches gets each change of a batch, in pages",
+          "[chaos][group]") {
+  change_feed feed;
+  auto at = feed.end();
+  auto late = at;
+  const std::string large(change_feed::page_bytes, 'x');
+  for (auto bytes = change_feed::bytes_max; bytes > 0; bytes -= large.size()) {
+    feed.add({7, "a", true, large});
+    auto page = feed.take(at, "");
+    REQUIRE(page.changes.size() == 1);
+    REQUIRE_FALSE(page.gap);
+  }
+  auto page = feed.take(late, "");
+  CHECK(page.gap);
+  CHECK(page.changes.size() == 1);
 }
 
 TEST_CASE("replicated_kv: what is wrong with the flags is said, with what to "
@@ -82,6 +104,7 @@ TEST_CASE(
   says(client.get("/watch?since=x"), 400, "the index of a change");
   says(client.post("/kv/a", "M\xfcller"), 400, "are UTF-8");
   says(client.post("/kv/a?if=1&if_absent", "2"), 400, "not both");
+  says(client.post("/kv/a?If=0", "2"), 400, "not If");
   says(client.post("/kv/a?if=0", "2"), 412, "\"before\":\"1\"");
   says(client.post("/kv/a", std::string(1 << 20, 'x')), 413, "split it");
   says(client.post("/members?address=nowhere"), 400, "write HOST:PORT");
