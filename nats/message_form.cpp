@@ -112,7 +112,7 @@ void append_payload(natsMsg* what, std::string_view type, std::string& to) {
     return;
   }
   out.write_byte(static_cast<std::uint8_t>(element_kind::protobuf));
-  if (json) {
+  if (json && !data.empty()) {
     auto read = message_from_json(type, data);
     if (auto* message = std::get_if<0>(&read)) {
       (void)out.write(**message);
@@ -122,6 +122,7 @@ void append_payload(natsMsg* what, std::string_view type, std::string& to) {
       logger().warn("a message of '{}' is no {}: {}",
                     for_people(natsMsg_GetSubject(what), 200),
                     for_people(type, 200), for_people(why));
+    data = "\xff"; // of no type; much text could be read as some message
   }
   out.write_text(type);
   out.write_text(data);

@@ -163,7 +163,15 @@ TEST_CASE(
   CHECK(answer(key + empty + type) == "alice+");
   CHECK(answer("troupe-type: \r\n" + key) == "alice.");
   CHECK(answer("troupe-key: \r\n" + type) == "+");
-  CHECK(answer(key, "much") == "troupe-error: message_too_large");
+  auto json = key + type + "content-type: application/json\r\n";
+  CHECK(answer(json, R"({"by_how_much": 1})") == "alice+");
+  CHECK(answer(json) == "alice+");
+  SECTION("text that is no JSON of it, but would be a field of protobuf") {
+    CHECK(answer(json, "123456789") == "troupe-error: malformed_message");
+  }
+  SECTION("a large answer") {
+    CHECK(answer(key, "much") == "troupe-error: message_too_large");
+  }
 }
 
 TEST_CASE("queue: health names a subject that is not allowed, until it is",
