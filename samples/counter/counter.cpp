@@ -1,6 +1,9 @@
 #include "counter.hpp"
 
+#include <cstdint>
 #include <stdexcept>
+
+#include <troupe/actors/error.hpp>
 
 counter::Total counter_state::add(const std::string& key,
                                   const counter::Add& what) {
@@ -44,7 +47,12 @@ counter_partition(troupe::stateful_partition<counter_state>* self) {
   self->on_save([=] { return self->state.save(); });
   self->on_load([=](std::string_view bytes) { self->state.load(bytes); });
   return {
-      [=](const std::string& key, const counter::Add& what) {
+      [=](const std::string& key,
+          const counter::Add& what) -> caf::result<counter::Total> {
+        if (std::int64_t sum = 0; __builtin_add_overflow(
+                self->state.get(key).total(), what.by(), &sum))
+          return troupe::make_error(troupe::errc::handler_failed,
+                                    "the total would not fit 64 bits");
         self->persist(key, what);
         return self->state.get(key);
       },

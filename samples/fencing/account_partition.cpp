@@ -6,7 +6,7 @@
 
 namespace {
 
-// The store's own limits come first.
+// The store's own limits come first, unless others wait there too.
 constexpr std::chrono::seconds store_timeout{20};
 
 bank::Balance to_message(std::int64_t balance) {
@@ -90,9 +90,15 @@ void account_partition::deposit(const std::string& account,
             answer.deliver(to_message(after));
           },
           [=, this](const caf::error& why) mutable {
-            answer.deliver(why);
+            // After a timeout the write still waits at the store.
+            auto code = troupe::code_of(why);
+            answer.deliver(
+                code != troupe::errc::none
+                    ? why
+                    : troupe::make_error(troupe::errc::outcome_unknown,
+                                         "the store gave no answer"));
             // The database refused: it is as it was. Else nobody knows.
-            if (troupe::code_of(why) != troupe::errc::handler_failed)
+            if (code != troupe::errc::handler_failed)
               quit(why);
           });
 }

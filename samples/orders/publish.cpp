@@ -20,8 +20,9 @@ int publish(const char* server, int count, int customers, int rate) {
   if (natsConnection_Connect(&connection, options) != NATS_OK
       || natsConnection_JetStream(&streams, connection, nullptr) != NATS_OK)
     return 1;
+  // Not `*`: a customer's name may have dots.
   for (auto [name, subject] :
-       {std::pair{"ORDERS", "orders.*"}, std::pair{"RECEIPTS", "receipts.*"}}) {
+       {std::pair{"ORDERS", "orders.>"}, std::pair{"RECEIPTS", "receipts.>"}}) {
     jsStreamConfig stream;
     jsStreamConfig_Init(&stream);
     stream.Name = name;
