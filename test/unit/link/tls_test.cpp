@@ -1,6 +1,7 @@
 #include <test/unit/link/transport_fixture.hpp>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <future>
 
@@ -18,6 +19,9 @@ namespace {
 struct tls_speaker {
   tls_speaker(const identity& x, protection how) : node{x} {
     node.transport.protect(std::move(how));
+    auto in_force = std::make_shared<std::promise<void>>();
+    node.transport.post([in_force] { in_force->set_value(); });
+    in_force->get_future().wait();
   }
   test_node node;
 };
@@ -245,17 +249,20 @@ TEST_CASE("tls: who is not believed gets an alert and nothing else",
   auto at = *parse_address(a.node.address);
   // Of another CA, as a client of openssl's would.
   for (bool shows : {true, false}) {
-    tcp_socket socket{io.get_executor()};
-    socket.connect({asio::ip::make_address(at.host), at.port});
     tls::context_ptr context{SSL_CTX_new(TLS_client_method())};
     auto own = tls::make_certificate(other_ca(), order());
     if (shows)
       SSL_CTX_use_cert_and_key(context.get(), own.cert.get(), own.key.get(),
                                nullptr, 1);
     tls::session_ptr ssl{SSL_new(context.get())};
+    tcp_socket socket{io.get_executor()}; // late: a handshake has a limit
+    socket.connect({asio::ip::make_address(at.host), at.port});
     SSL_set_fd(ssl.get(), socket.native_handle());
     auto before = std::signal(SIGPIPE, SIG_IGN); // it writes by write(2)
-    REQUIRE(SSL_connect(ssl.get()) == 1);
+    auto became = SSL_connect(ssl.get());
+    auto cause = errno;
+    CAPTURE(shows, cause, ERR_peek_last_error());
+    REQUIRE(became == 1);
     char said[100];
     CHECK(SSL_read(ssl.get(), said, sizeof said) <= 0);
     CHECK(SSL_get_error(ssl.get(), -1) == SSL_ERROR_SSL);
