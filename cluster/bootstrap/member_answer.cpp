@@ -23,11 +23,11 @@ std::optional<refusal> find_refusal(const introduction& who,
     return flaw;
   if (std::find(view.removed.begin(), view.removed.end(), who.uuid)
       != view.removed.end())
-    return refusal{refusal_code::removed_member,
-                   "node " + who.name + " was removed from cluster "
-                       + to_hex(view.cluster)
-                       + ": clear its data directory to let it join as a new "
-                         "node"};
+    return refusal{
+        refusal_code::removed_member,
+        "node " + who.name + " was removed from cluster " + to_hex(view.cluster)
+            + ": clear its data directory to let it join as a new "
+              "node, but keep a copy until troupectl health is good"};
   if (who.uuid == view.own.uuid && who.address != view.own.address)
     return copied_directory(who.address, view.own.address);
   return std::nullopt;

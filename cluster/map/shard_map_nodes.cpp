@@ -79,7 +79,8 @@ command_result shard_map::on(apply_context& ctx, const proto::AdmitNode& cmd) {
         return refuse(errc::foreign_node,
                       "this data directory belonged to a node that was "
                       "replaced",
-                      "start with an empty data directory");
+                      "start with an empty data directory, and keep this one "
+                      "until troupectl health is good");
       return {{}, id, incarnation{node.incarnation.value + 1}};
     }
   // Who left without a disk never comes back as itself.
@@ -130,7 +131,8 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
     return refuse(errc::unknown_node,
                   "node " + std::to_string(cmd.node())
                       + " is not a member of this cluster",
-                  "start with an empty data directory to join as a new node");
+                  "start with an empty data directory to join as a new node, "
+                  "and keep this one until troupectl health is good");
   auto& node = i->second;
   auto started = incarnation{cmd.incarnation()};
   if (started < node.incarnation

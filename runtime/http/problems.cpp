@@ -140,6 +140,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                     const std::vector<node_row>& nodes) {
   idle_hosts idle{region, nodes};
   std::uint32_t free = 0;
+  std::string or_empty;              // if a keeper that runs does not start one
   std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
   for (auto& p : region.partitions) {
@@ -147,6 +148,11 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
       continue;
     auto away = p.keepers;
     auto up = std::erase_if(away, [&](auto& x) { return runs(nodes, x); });
+    if (up > 0 && away.empty() && !p.quarantined && or_empty.empty())
+      or_empty = "; if its keepers have lost their events, restore those, or "
+                 "let each begin anew: troupectl move "
+                 + region.region + " " + std::to_string(p.partition)
+                 + " --to NODE --empty";
     if (p.quarantined)
       to.push_back(problem_of(region.region, p));
     else if (p.parked && !p.unmet.empty())
@@ -195,10 +201,11 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                       + region.region + " have no owner: " + idle.text,
                   "start or undrain a node that may take them"});
   else if (free > 0)
-    to.push_back({true,
-                  std::to_string(free) + " partitions of region "
-                      + region.region + " have no owner",
-                  "see why: troupectl events --region " + region.region});
+    to.push_back(
+        {true,
+         std::to_string(free) + " partitions of region " + region.region
+             + " have no owner",
+         "see why: troupectl events --region " + region.region + or_empty});
 }
 
 // Those that run go on where they are.

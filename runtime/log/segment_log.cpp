@@ -93,8 +93,12 @@ result<void> segment_log::check_extent(end_mark::extent marked) const {
                                         "lost, go on without it: delete "
                                       + mark_->path()};
   };
-  if (segments_.empty())
-    return lacks(directory_ + ": the log is missing; restore it");
+  if (segments_.empty()) {
+    auto what = directory_ + ": the log is missing; restore it";
+    // Only one that may begin late can be done without.
+    return settings_.begins_late ? lacks(what)
+                                 : refusal{errc::corrupt, what + or_join_anew};
+  }
   if (end_.next_batch < marked.next_batch)
     return lacks(path(out_seq_) + ": the log ends at byte "
                  + std::to_string(at_) + ", but "

@@ -244,7 +244,8 @@ failure cluster_entry::ask_neighbours(boot_time waited) {
     return {errc::foreign_node,
             "this node left its cluster, where so many others have left since "
             "that it is forgotten",
-            "start with an empty data directory to join as a new node"};
+            "start with an empty data directory to join as a new node, and "
+            "keep this one until troupectl health is good"};
   boot::candidate question;
   question.who = introduction();
   auto request = boot::encode_request(question);
@@ -370,7 +371,8 @@ std::string cluster_entry::way_out(const std::string& directory) const {
     std::lock_guard guard{mutex_};
     if (outlived_)
       return "its cluster began anew without it: to join that, start it with "
-             "an empty data directory";
+             "an empty data directory; keep this one until troupectl health is "
+             "good there";
   }
   return quorum_hint(node_.map.voters_out_of_reach(node_.self.node), directory);
 }

@@ -127,7 +127,8 @@ void node::impl::on_refused(const link::refused_link& what) {
   if (static_cast<errc>(what.what.owner_code) == errc::foreign_node)
     give_up({errc::foreign_node,
              "this node is no member any more: " + what.what.text,
-             "start with an empty data directory to join as a new node"});
+             "start with an empty data directory to join as a new node, and "
+             "keep this one until troupectl health is good"});
   else if (boot_now() - refused_since_ > patience)
     give_up({errc::foreign_node, "this node is not let in: " + what.what.text,
              "see in 'troupectl nodes' whether it is a member"});

@@ -91,6 +91,26 @@ TEST_CASE("a start with an empty directory does not replace the last keeper",
   }
 }
 
+TEST_CASE("a directory that is restored in part does not replace its node",
+          "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  c.start();
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3); }));
+  auto& node = c[2];
+  node.child.kill();
+  auto whole = node.data + ".backup";
+  std::filesystem::rename(node.data, whole);
+  std::filesystem::create_directory(node.data);
+  std::filesystem::copy(whole + "/events", node.data + "/events");
+  node.start();
+  CHECK(node.child.wait(seconds{60}) == 1);
+  CHECK_THAT(node.child.output(), has_text("identity is missing"));
+  std::filesystem::remove_all(node.data);
+  std::filesystem::rename(whole, node.data);
+  node.start();
+  c.wait_settled();
+}
+
 TEST_CASE("all disks are wiped in turn, each as soon as health is good",
           "[chaos][durable]") {
   cluster c{{3, 12, {"--durable"}}};

@@ -215,6 +215,14 @@ TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
   CHECK(problems_of(x).at(0).step.starts_with("start n1 or n2; only if"));
 }
 
+TEST_CASE("problems: keepers that run may have lost their events",
+          "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1", "n2", "n3"};
+  x.ownerless = true;
+  CHECK(problems_of(x).at(0).step.ends_with("counter 0 --to NODE --empty"));
+}
+
 TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};
