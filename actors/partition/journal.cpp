@@ -91,33 +91,8 @@ journal::journal(partition& owner, scribe* to) : owner_(owner), to_(to) {
 
 journal::~journal() = default;
 
-auto journal::find(const google::protobuf::Descriptor* type) const
-    -> const taker* {
-  auto i = std::find_if(takers_.begin(), takers_.end(),
-                        [&](auto& one) { return one.type == type; });
-  return i == takers_.end() ? nullptr : &*i;
-}
-
-void journal::take(const google::protobuf::Message& prototype, apply f) {
-  next_takers_.push_back(
-      {prototype.GetDescriptor(),
-       std::unique_ptr<google::protobuf::Message>{prototype.New()},
-       std::move(f)});
-  if (!applies_) // else it would take away the one that runs, and its event
-    change_takers();
-}
-
-void journal::change_takers() {
-  for (auto& next : std::exchange(next_takers_, {})) {
-    if (auto* before = find(next.type))
-      takers_.erase(takers_.begin() + (before - takers_.data()));
-    takers_.push_back(std::move(next));
-  }
-}
-
 void journal::forget_hooks() {
   takers_.clear();
-  next_takers_.clear();
   if (commands_)
     commands_->forget_namers();
 }
@@ -125,15 +100,13 @@ void journal::forget_hooks() {
 void journal::record(const std::string& key,
                      const google::protobuf::Message& event) {
   auto* type = event.GetDescriptor();
-  auto* to = find(type);
+  auto* to = takers_.find(type);
   // One that follows from another is applied later, when the next ones count.
-  if (!to
-      && !(applies_
-           && std::ranges::count(next_takers_, type, &taker::type) > 0))
+  if (!to && !takers_.comes(type))
     throw std::logic_error{"no on_event takes " + type->full_name()};
   if (!durable())
-    return applies_ ? append(key, event) : only_apply(*to, key, event);
-  if (applies_ && !loaded_)
+    return takers_.runs() ? append(key, event) : only_apply(*to, key, event);
+  if (takers_.runs() && !loaded_)
     return; // it follows from one that is kept, and is kept behind that
   if (saves_)
     throw std::logic_error{"on_save cannot persist: the event would be in the "
@@ -141,7 +114,7 @@ void journal::record(const std::string& key,
   check_room(key, event);
   append(key, event);
   said_.store(number_ + 1, std::memory_order_release);
-  if (!loaded_ || applies_)
+  if (!loaded_ || takers_.runs())
     return; // in its turn, as each start will apply it
   auto end = events_.size();
   apply_one(*to, key, event);
@@ -158,16 +131,13 @@ void journal::only_apply(const taker& to, const std::string& key,
 
 void journal::apply_one(const taker& to, const std::string& key,
                         const google::protobuf::Message& event) {
-  raised meanwhile{applies_};
-  if (durable()) {
+  takers_.run([&] {
+    if (!durable())
+      return to.f(key, event);
     bool before = std::exchange(torn_, true);
     owner_.without_quit("on_event", [&] { to.f(key, event); });
     torn_ = before;
-  } else {
-    to.f(key, event);
-  }
-  if (!next_takers_.empty())
-    change_takers();
+  });
 }
 
 void journal::check_room(const std::string& key,
@@ -395,10 +365,8 @@ void journal::apply_kept(proto::KeptEvents& message) {
     known_commands().add(owner_.plane().now(),
                          std::move(*message.mutable_command()));
   for (auto& event : message.events()) {
-    auto to = std::find_if(takers_.begin(), takers_.end(), [&](auto& one) {
-      return one.type->full_name() == event.type();
-    });
-    if (to == takers_.end())
+    auto* to = takers_.find(event.type());
+    if (!to)
       throw unknown_event{"no on_event takes " + event.type()
                           + ", which this partition has kept"};
     if (!parse_protobuf(event.data(), *to->scratch))

@@ -18,6 +18,7 @@
 #include <caf/message.hpp>
 #include <google/protobuf/message.h>
 
+#include <troupe/actors/partition/event_takers.hpp>
 #include <troupe/actors/partition/held_output.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
 #include <troupe/cluster/handoff/fifo.hpp>
@@ -55,9 +56,6 @@ struct rows_missing : std::runtime_error {
 ///             called by any.
 class journal {
 public:
-  using apply = std::function<void(const std::string& key,
-                                   const google::protobuf::Message& event)>;
-
   /// `to` null: the region is not durable, and events are only applied.
   journal(partition& owner, scribe* to);
   ~journal();
@@ -66,7 +64,7 @@ public:
 
   // -- the partition's thread -------------------------------------------------
 
-  void take(const google::protobuf::Message& prototype, apply f);
+  event_takers& takers() { return takers_; }
   /// Messages of the type take effect once: see `partition::once`.
   void name_commands(
       const google::protobuf::Descriptor* type,
@@ -154,11 +152,7 @@ public:
 private:
   static constexpr std::size_t held_max = 65536;
 
-  struct taker {
-    const google::protobuf::Descriptor* type;
-    std::unique_ptr<google::protobuf::Message> scratch;
-    apply f;
-  };
+  using taker = event_takers::taker;
   struct held {
     held(std::uint64_t row, held_output&& x)
         : number(row), what(std::move(x)) {}
@@ -174,10 +168,8 @@ private:
     std::weak_ptr<latch> waits;
   };
 
-  const taker* find(const google::protobuf::Descriptor* type) const;
   void load(const partition_state& from,
             const std::function<void(std::string_view)>& load);
-  void change_takers();
   commands& known_commands();
   void check_room(const std::string& key,
                   const google::protobuf::Message& event) const;
@@ -197,7 +189,7 @@ private:
 
   partition& owner_;
   scribe* to_;
-  boost::container::small_vector<taker, 1> takers_;
+  event_takers takers_;
   std::unique_ptr<commands> commands_; // null: there are none
   std::string events_;           // KeptEvents of the message that is handled
   std::shared_ptr<latch> latch_; // of that message too; null: it sends nothing
@@ -212,13 +204,11 @@ private:
   bool owes_state_ = false;
   bool misread_ = false; // an event since the last state, of a later program
   bool ahead_ = false;
-  bool loaded_ = false;  // all that is kept is applied, and it is the owner
-  bool applies_ = false; // on_event runs
-  bool saves_ = false;   // on_save runs
-  bool torn_ = false;    // on_event has thrown
-  bool undone_ = false;  // the state has events that are not kept
+  bool loaded_ = false; // all that is kept is applied, and it is the owner
+  bool saves_ = false;  // on_save runs
+  bool torn_ = false;   // on_event has thrown
+  bool undone_ = false; // the state has events that are not kept
   std::vector<std::string> early_; // rows that came before the state
-  std::vector<taker> next_takers_; // once on_event has returned
 
   std::atomic<std::uint64_t> said_{0}; // row that it waits for, if said now
   std::atomic<std::uint64_t> free_{0}; // what waits for no more may leave

@@ -119,7 +119,7 @@ public:
     static_assert(caf::detail::tl_size<args>::value == 2,
                   "on_event takes f(const std::string& key, const Event&)");
     using event = std::decay_t<caf::detail::tl_at_t<args, 1>>;
-    events().take(
+    events().takers().add(
         event::default_instance(),
         [f](const std::string& key, const google::protobuf::Message& what) {
           f(key, static_cast<const event&>(what));

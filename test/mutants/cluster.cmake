@@ -1182,7 +1182,7 @@ mutant(own_disk_bounds_nothing actor_durable actors/member/scribe.cpp
 mutant(slow_learner_sets_the_pace actor_durable cluster/keep/copies_watch.cpp
   "!awaited.contains(node)" "false" "*set the pace*")
 mutant(derived_event_counts_twice actor_durable actors/partition/journal.cpp
-  "applies_ && !loaded_" "false" "*follows from another*")
+  "takers_.runs() && !loaded_" "false" "*follows from another*")
 mutant(event_that_threw_is_kept actor_durable actors/partition/journal.cpp
   "if (torn_) //" "if (false) //" "*on_event has thrown*")
 mutant(undoing_is_forgotten actor_durable actors/partition/journal.cpp
@@ -1223,3 +1223,12 @@ mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
   "*split into*")
 mutant(crowded_outlet_slows_nothing actor_durable actors/partition/places.cpp
   "!brake_.expired() &&" "false &&" "*slows a feed*")
+mutant(kept_error_holds_a_feed actor_durable
+  actors/partition/partition_mailbox.cpp "place() ? caf::message{} :"
+  "false ? caf::message{} :" "*copy of a command*")
+mutant(last_keeper_is_replaced unit_coordinator
+  cluster/coordinator/coordinator_entry.cpp "stranded == 0" "true"
+  "*not given anew*")
+mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
+  cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"
+  "*not given anew*")
