@@ -85,25 +85,21 @@ private:
     return x.lease.count() == 0 || x.keeps_disk;
   }
   // As many nodes of the weight 0 as make three with the others, if they do.
-  // Hosts that lack a role may come and go: a lone one is better off without.
   void find_thirds() {
     std::vector<node_id> light;
-    std::vector<node_id> unsuited;
     std::size_t others = 0;
     std::size_t serving = 0; // of them
     for (auto& [id, node] : map_.nodes()) {
-      if (!node.is_member() || forgets(id) || !has_region(id))
+      if (!node.is_member() || forgets(id) || !is_host(node))
         continue;
       bool stays = serves(id) && !goes(id);
-      if (node.weight > 0 && is_host(node)) {
+      if (node.weight > 0) {
         ++others;
         serving += stays ? 1 : 0;
       } else if (stays || contains(members_.voters, id)) {
-        (is_host(node) ? light : unsuited).push_back(id);
+        light.push_back(id);
       }
     }
-    if (others == 2)
-      light.insert(light.end(), unsuited.begin(), unsuited.end());
     if (others >= 3 || others + light.size() < 3)
       return;
     std::ranges::stable_sort(light, {}, [&](node_id id) {
@@ -112,19 +108,14 @@ private:
     light.resize(std::min(light.size(), 3 - serving));
     thirds_.insert(light.begin(), light.end());
   }
-  bool has_region(node_id id) const {
-    return std::ranges::any_of(map_.regions(), [&](auto& region) {
-      return std::ranges::binary_search(region.second.hosts, id);
-    });
-  }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {
       return shard_map::can_host(region.second, x);
     });
   }
   bool hosts(const node_record& x) const {
-    return map_.regions().empty() || thirds_.contains(x.id)
-           || (x.weight > 0 && is_host(x));
+    return map_.regions().empty()
+           || ((x.weight > 0 || thirds_.contains(x.id)) && is_host(x));
   }
 
   const shard_map& map_;

@@ -84,8 +84,7 @@ struct group {
     map.apply(log_index{++at}, entry);
   }
   /// These host a region from now on, with the weight.
-  void host(std::uint64_t first, std::uint64_t last, double weight,
-            const std::string& needs = {}, bool has_it = true) {
+  void host(std::uint64_t first, std::uint64_t last, double weight) {
     proto::MapEntry entry;
     for (auto id = first; id <= last; ++id) {
       auto& up = *entry.add_commands()->mutable_node_up();
@@ -97,10 +96,6 @@ struct group {
       host.set_incarnation(1);
       host.mutable_settings()->set_partitions(1);
       host.set_hosts(true);
-      if (!needs.empty())
-        host.mutable_settings()->add_roles(needs);
-      if (!needs.empty() && has_it)
-        up.add_roles(needs);
     }
     map.apply(log_index{++at}, entry);
   }
@@ -171,19 +166,6 @@ TEST_CASE("voters: a node of the weight 0 votes where it makes three",
     g.settle(1);
     CHECK(g.members.voters == std::vector{node_id{1}, node_id{3}, node_id{4}});
   }
-}
-
-TEST_CASE("voters: a host that lacks the role votes as the third beside two",
-          "[unit][coordinator]") {
-  auto [suited, voters] =
-      GENERATE(table<unsigned, unsigned>({{1, 1}, {2, 3}, {3, 3}}));
-  group g{5};
-  g.members.voters = {node_id{1}};
-  g.members.learners.clear();
-  g.host(1, suited, 100, "x");
-  g.host(suited + 1, 5, 100, "x", false);
-  g.settle(1);
-  CHECK(g.members.voters.size() == voters);
 }
 
 TEST_CASE("voters: one of the weight 0 that is down does not make three",
