@@ -120,7 +120,9 @@ cluster_search::on_reply(const boot::address& from, const join_reply& x,
   } else if (asked_ && asked_->to == from) {
     auto& later = std::get<join_retry>(x.outcome);
     asked_.reset();
-    word_ = "; " + from + " says: " + later.sentence;
+    // It may say so for days: the status stays the same meanwhile.
+    if (auto says = " says: " + later.sentence; !word_.ends_with(says))
+      word_ = "; " + from + says;
     not_before_ = std::max<time_point>(not_before_, now + later.after);
   } else {
     ignored = ignored_reason::unexpected;
@@ -163,14 +165,16 @@ std::string cluster_search::status() const {
            "by chance: "
            + name_clusters();
   auto text = "found cluster " + to_hex(*cluster_);
+  auto again = text + ": asking again" + word_;
   if (asked_)
-    return text + ": asking " + asked_->to + " to be let in" + word_;
+    return word_.empty() ? text + ": asking " + asked_->to + " to be let in"
+                         : again;
   if (members_.empty())
     return text + ": nobody answers as its member any more";
   if (std::none_of(members_.begin(), members_.end(),
                    [](auto& row) { return row.second.can_forward; }))
     return text + ": waiting for a member that sees a leader" + word_;
-  return text + ": about to ask again" + word_;
+  return again;
 }
 
 std::string cluster_search::hint() const {

@@ -254,6 +254,7 @@ private:
   static void add_rows(proto::CommandReply& to, const region_record&,
                        const placement_plan&, const shard_map&);
   failure start_refusal(const proto::CommandRequest&, const shard_map&) const;
+  failure replacement_refusal(const proto::MapCommand&, const shard_map&) const;
   failure level_refusal(proto::RaiseLevel&, const shard_map&) const;
   std::set<node_id> keyless(const region_record&, const shard_map&) const;
   placement_input input_for(const region_record&, const shard_map&,
@@ -334,6 +335,8 @@ private:
   std::set<node_id> leaving_;                // of them, who has given all away
   boot_time wished_at_{0};                   // when the last of them asked
   bool resting_ = false; // one of them takes the majority along
+  // Whose disks somebody has given up. The next leader has to be told again.
+  std::set<std::pair<node_id, incarnation>> forgotten_;
 };
 
 } // namespace troupe

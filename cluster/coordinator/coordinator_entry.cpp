@@ -29,32 +29,6 @@ void keep_leaves_in_order(proto::MapEntry& entry, const shard_map& map) {
     entry.set_time_us(times.back() + 1);
 }
 
-// Who takes the name of a node that is down ends that one's membership, and its
-// copies count no more. An empty directory may be a volume that is not mounted.
-failure replacement_refusal(const proto::MapCommand& what,
-                            const shard_map& map) {
-  auto& admit = what.admit_node();
-  auto* old = what.has_admit_node() ? map.node(admit.name()) : nullptr;
-  if (!old || old->liveness != liveness::down || old->uuid == admit.uuid())
-    return {};
-  auto is_up = [&](node_id id) { return map.is_up(id); };
-  std::size_t stranded = 0;
-  for (auto& [id, region] : map.regions())
-    for (auto& a : region.partitions)
-      if (a.keepers && a.keepers->has(old->id)
-          && std::ranges::none_of(a.keepers->nodes, is_up))
-        ++stranded;
-  if (stranded == 0)
-    return {};
-  return {errc::no_owner,
-          "'" + old->name + "' had another data directory, with "
-              + std::to_string(stranded)
-              + " durable partitions that no node has that is up",
-          "start it with that directory, or start their other keepers; if it "
-          "is gone for good: troupectl forget "
-              + old->name};
-}
-
 } // namespace
 
 std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
@@ -182,8 +156,9 @@ bool coordinator::is_early(const builder& b, queued& what) {
 void coordinator::add_requests(builder& b) {
   // The entry does, which the map does not show yet.
   bool deletes = false;
-  bool loses_nodes = std::ranges::any_of(b.out.entry.commands(),
-                                         &proto::MapCommand::has_node_down);
+  bool loses_nodes = std::ranges::any_of(b.out.entry.commands(), [](auto& x) {
+    return x.has_node_down() || x.has_node_left();
+  });
   for (auto& one : std::exchange(queue_, {})) {
     // A quarantined partition may have a state: who has it? It begins without
     // only if somebody says so.

@@ -185,24 +185,65 @@ bool coordinator::is_at_rest(const shard_map& map) const {
   return true;
 }
 
+// Durable partitions on its disk of which no keeper is up.
+static std::size_t stranded_at(const node_record& node, const shard_map& map) {
+  if (node.lease.count() > 0 && !node.keeps_disk)
+    return 0;
+  auto is_up = [&](node_id id) { return map.is_up(id); };
+  std::size_t out = 0;
+  for (auto& [id, region] : map.regions())
+    for (auto& a : region.partitions)
+      if (a.keepers && a.keepers->has(node.id)
+          && std::ranges::none_of(a.keepers->nodes, is_up))
+        ++out;
+  return out;
+}
+
+// Who takes the name of a node that does not run ends that one for good, and
+// its copies count no more. An empty directory may be a volume that is not
+// mounted.
+failure coordinator::replacement_refusal(const proto::MapCommand& what,
+                                         const shard_map& map) const {
+  auto& admit = what.admit_node();
+  auto* old = what.has_admit_node() ? map.node(admit.name()) : nullptr;
+  if (!old || old->uuid == admit.uuid()
+      || (old->liveness == liveness::left
+          && forgotten_.contains({old->id, old->incarnation})))
+    return {};
+  auto stranded = stranded_at(*old, map);
+  if (stranded == 0)
+    return {};
+  return {errc::no_owner,
+          "'" + old->name + "' had another data directory, with "
+              + std::to_string(stranded)
+              + " durable partitions that no node has that is up",
+          "start it with that directory, or start their other keepers; if it "
+          "is gone for good: troupectl forget "
+              + old->name};
+}
+
 void coordinator::on_forget(command_origin from,
                             const proto::ForgetRequest& what,
                             const std::string& cause, const shard_map& map) {
   auto* node = map.node(what.node());
-  if (!node || node->liveness == liveness::left)
+  bool has_left = node && node->liveness == liveness::left;
+  if (!node || (has_left && stranded_at(*node, map) == 0))
     return answer(from, errc::unknown_node,
                   "no node '" + what.node() + "' is a member",
                   "list the nodes with 'troupectl nodes'");
-  if (node->liveness != liveness::down)
+  if (!has_left && node->liveness != liveness::down)
     return answer(from, errc::conflict,
                   "'" + what.node() + "' is "
                       + std::string{to_string(node->liveness)},
                   "only a node that does not run is forgotten: stop it first");
+  std::erase_if(forgotten_, [&](auto& one) { return one.first == node->id; });
+  forgotten_.emplace(node->id, node->incarnation);
   auto name = [&](auto& cmd) {
     cmd.set_node(node->id.value);
     cmd.set_incarnation(node->incarnation.value);
   };
-  if (node->intent == intent::restart) { // nothing waits for it any more
+  if (!has_left
+      && node->intent == intent::restart) { // nothing waits for it any more
     queued over;
     name(*over.command.mutable_node_down());
     over.command.mutable_node_down()->set_cause("forgotten");

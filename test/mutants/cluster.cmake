@@ -1227,7 +1227,7 @@ mutant(kept_error_holds_a_feed actor_durable
   actors/partition/partition_mailbox.cpp "place() ? caf::message{} :"
   "false ? caf::message{} :" "*copy of a command*")
 mutant(last_keeper_is_replaced unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp "stranded == 0" "true"
+  cluster/coordinator/coordinator_leaves.cpp "stranded == 0" "true"
   "*not given anew*")
 mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"

@@ -125,7 +125,11 @@ TEST_CASE("joining: told to wait, a node asks again after that time",
   for (auto now = 20ms; now < 710ms; now += 10ms)
     CHECK_FALSE(find<ask_to_join>(
         it.on(replied{"a:1", encode_reply(member_of(7, 'a'))}, now)));
-  CHECK(find<ask_to_join>(it.on(tick{}, 710ms)));
+  out = it.on(tick{}, 710ms);
+  CHECK(find<ask_to_join>(out));
+  // The same answer again is no news.
+  CHECK_FALSE(find<progress>(out));
+  CHECK_FALSE(find<progress>(it.on(replied{"a:1", later}, 720ms)));
 }
 
 TEST_CASE("joining: a refusal ends the start with its sentence",

@@ -321,3 +321,27 @@ TEST_CASE("coordinator: a name is not given anew while its node has copies "
   CHECK(l.map.node(node_id{3})->liveness == liveness::down);
   CHECK(l.answer() == errc::no_owner);
 }
+
+TEST_CASE("coordinator: nor while that node has left, until it is forgotten",
+          "[unit][coordinator]") {
+  lab l{3, 3, {}, {}, "balanced", {}, durability::replicated};
+  l.run();
+  proto::MapEntry leaves;
+  auto& left = *leaves.add_commands()->mutable_node_left();
+  left.set_node(3);
+  left.set_incarnation(1);
+  l.apply(leaves);
+  auto ask = [&](const proto::CommandRequest& what) {
+    l.leader.request(l.now, {node_id{1}, 77}, what, l.map);
+    all(l);
+    return l.map.node(node_id{3})->liveness;
+  };
+  proto::CommandRequest joins;
+  joins.mutable_map()->mutable_admit_node()->set_name("n3");
+  joins.mutable_map()->mutable_admit_node()->set_uuid("empty");
+  CHECK(ask(joins) == liveness::left);
+  proto::CommandRequest forget;
+  forget.mutable_forget()->set_node("n3");
+  CHECK(ask(forget) == liveness::left);
+  CHECK(ask(joins) == liveness::removed);
+}
