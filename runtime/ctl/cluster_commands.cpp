@@ -146,9 +146,9 @@ void add_move(CLI::App& app, session& with) {
   x->add_option("PARTITION", options->partition, "The partition's number")
       ->required();
   x->add_option("--to", options->to, "The node that is to own it")->required();
-  x->add_flag(
-      "--empty", options->empty,
-      "Let a quarantined partition begin without the state that it had");
+  x->add_flag("--empty", options->empty,
+              "Let a partition begin without its state: if it is quarantined, "
+              "or no disk has its events any more");
   x->add_flag("--accept-loss", options->accept_loss,
               "Let a durable partition whose disks are gone go on from the "
               "newest copy that is left")

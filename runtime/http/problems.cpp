@@ -140,7 +140,6 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                     const std::vector<node_row>& nodes) {
   idle_hosts idle{region, nodes};
   std::uint32_t free = 0;
-  std::string or_empty;              // if a keeper that runs does not start one
   std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
   for (auto& p : region.partitions) {
@@ -148,11 +147,6 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
       continue;
     auto away = p.keepers;
     auto up = std::erase_if(away, [&](auto& x) { return runs(nodes, x); });
-    if (up > 0 && away.empty() && !p.quarantined && or_empty.empty())
-      or_empty = "; if its keepers have lost their events, restore those, or "
-                 "let each begin anew: troupectl move "
-                 + region.region + " " + std::to_string(p.partition)
-                 + " --to NODE --empty";
     if (p.quarantined)
       to.push_back(problem_of(region.region, p));
     else if (p.parked && !p.unmet.empty())
@@ -205,7 +199,11 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
         {true,
          std::to_string(free) + " partitions of region " + region.region
              + " have no owner",
-         "see why: troupectl events --region " + region.region + or_empty});
+         "see why: troupectl events --region " + region.region
+             + (region.settings.durability == "none"
+                    ? ""
+                    : "; if nodes were started without their events, "
+                      "restore those, or see: troupectl move --help")});
 }
 
 // Those that run go on where they are.

@@ -219,8 +219,8 @@ TEST_CASE("problems: keepers that run may have lost their events",
           "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};
-  x.ownerless = true;
-  CHECK(problems_of(x).at(0).step.ends_with("counter 0 --to NODE --empty"));
+  x.durable = x.ownerless = true;
+  CHECK(problems_of(x).at(0).step.ends_with("troupectl move --help"));
 }
 
 TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
