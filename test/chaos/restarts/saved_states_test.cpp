@@ -121,6 +121,14 @@ TEST_CASE("a saved state that does not load is kept until somebody mends it, "
   CHECK(again.status == 1);
   CHECK(again.output.find("none of a counter") != std::string::npos);
 
+  auto ctl = [&](const char* what) {
+    return run({TROUPECTL_PATH, "--addr", x.other->http, what, x.owner->name},
+               seconds{60});
+  };
+  CHECK(ctl("drain").output.find("on no disk of a node that stays")
+        != std::string::npos);
+  REQUIRE(ctl("undrain").status == 0);
+
   x.restart([] {});
   REQUIRE(stuck());
   bool empty = GENERATE(false, true);
