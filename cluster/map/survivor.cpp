@@ -32,7 +32,8 @@ bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
                        std::set<node_id> also,
-                       const std::map<partition_key, epoch>& earlier) {
+                       const std::map<partition_key, epoch>& earlier,
+                       const std::set<partition_key>& kept) {
   TROUPE_ASSERT(at > last.version(), "a map at {} after one at {}", at,
                 last.version());
   proto::MapSnapshot all;
@@ -69,6 +70,10 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
         a.set_source_epoch(at.value);
       if (auto copy = earlier.find(key); copy != earlier.end())
         a.set_source_epoch(copy->second.value);
+      if (kept.contains(key) && a.stage() == proto::STAGE_UNASSIGNED) {
+        a.mutable_keepers()->add_nodes(survivor.value);
+        a.mutable_keepers()->set_changed_at(at.value);
+      }
     }
   }
   google::protobuf::RepeatedPtrField<proto::NodeRecord> nodes;

@@ -16,10 +16,12 @@ namespace troupe {
 ///
 /// `at`: greater than every epoch of the earlier cluster. `also`: nodes whose
 /// copies of durable partitions the survivor has got. `earlier`: partitions
-/// that go on from a copy which ends in that epoch, whatever it lacks.
+/// that go on from a copy which ends in that epoch, whatever it lacks. `kept`:
+/// durable ones that go on from the survivor's disk; it is their keeper.
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
                        std::set<node_id> also = {},
-                       const std::map<partition_key, epoch>& earlier = {});
+                       const std::map<partition_key, epoch>& earlier = {},
+                       const std::set<partition_key>& kept = {});
 
 } // namespace troupe

@@ -99,6 +99,7 @@ struct stock {
   std::size_t behind = 0; // it has an earlier copy
   std::size_t missing = 0;
   std::map<partition_key, epoch> earlier; // they go on from that
+  std::set<partition_key> kept;           // these, and the whole ones
   std::set<node_id> keepers;              // of the others
 };
 
@@ -109,7 +110,10 @@ stock take_stock(const shard_map& was, const shard_map& next,
   auto look_at = [&](partition_key key) {
     auto& a = *next.find(key);
     auto has = events.last(key).epoch;
-    if (has >= (a.awaits_restart() ? a.epoch : a.source_epoch)) {
+    bool is_whole = has >= (a.awaits_restart() ? a.epoch : a.source_epoch);
+    if (has && a.source_epoch && (is_whole || accept_loss))
+      out.kept.insert(key);
+    if (is_whole) {
       out.whole += has ? 1 : 0;
       return;
     }
@@ -198,15 +202,13 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   auto& disks = out.disks = ids_of(others, newest);
   disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
-  auto map_with = [&](const std::map<partition_key, epoch>& earlier) {
+  auto map_with = [&](const stock& found) {
     return survivor_map(newest, next.node,
                         {next.cluster.begin(), next.cluster.end()},
-                        index_above(last), disks, earlier);
+                        index_above(last), disks, found.earlier, found.kept);
   };
-  auto map = map_with({});
-  auto found = take_stock(newest, map, *events, wish.accept_loss);
-  if (!found.earlier.empty())
-    map = map_with(found.earlier);
+  auto found = take_stock(newest, map_with({}), *events, wish.accept_loss);
+  auto map = map_with(found);
   proto::MapSnapshot snapshot;
   map.save(snapshot);
   raft::snapshot_meta meta{map.version(),
@@ -243,6 +245,23 @@ recovered_disk recover_member(const disk::opened_store& last,
           + std::to_string(end_of(last).second.value)};
 }
 
+// The new log and identity take the places of the old ones. That is several
+// steps, so a mark says that it has begun, and where the old log goes.
+void change_over(const disk::directory_lock& lock, const fs::path& aside) {
+  fs::path root{lock.directory()};
+  auto mark = disk::recovery_mark_in(lock.directory());
+  auto before = root / take(disk::read_file(lock.fs(), mark));
+  if (!fs::exists(before / "raft"))
+    fs::rename(root / "raft", before / "raft");
+  for (const auto* name : {"raft", "identity"})
+    if (fs::exists(aside / name))
+      fs::rename(aside / name, root / name);
+  fs::remove(disk::copy_mark_in(lock.directory()));
+  check(disk::sync_directory(lock.fs(), lock.directory()));
+  fs::remove(mark);
+  check(disk::sync_directory(lock.fs(), lock.directory()));
+}
+
 } // namespace
 
 void recover(const recovery& wish) {
@@ -252,6 +271,10 @@ void recover(const recovery& wish) {
                   "name that of a node, or of a member of a group"};
   auto lock =
       take(disk::directory_lock::acquire(disk::posix_file_system(), directory));
+  fs::path aside = fs::path{directory} / "recovering";
+  auto mark = disk::recovery_mark_in(directory);
+  if (fs::exists(mark)) // of a try that ended in the middle of it
+    change_over(lock, aside);
   auto who = take(disk::identity_file{lock}.load()).value();
   bool of_group = is_of_group(who);
   if (!who.has_log)
@@ -260,7 +283,6 @@ void recover(const recovery& wish) {
   if (of_group && !wish.others.empty())
     throw failure{exit_code::usage, "a member of a group has all by itself",
                   "leave out --with"};
-  fs::path root{directory}, aside = root / "recovering";
   fs::remove_all(aside); // of a try that did not come to its end
   auto next = who;
   next.cluster = disk::random_uuid();
@@ -271,11 +293,9 @@ void recover(const recovery& wish) {
   auto told = of_group ? recover_member(open_log(lock, who), next, aside)
                        : recover_node(lock, who, next, wish, aside);
   auto before = set_aside(lock, told.disks);
-  fs::rename(root / "raft", before / "raft");
-  fs::rename(aside / "raft", root / "raft");
-  fs::rename(aside / "identity", root / "identity");
-  fs::remove(disk::copy_mark_in(directory));
+  check(disk::replace_file(lock.fs(), mark, before.filename().string()));
   check(disk::sync_directory(lock.fs(), directory));
+  change_over(lock, aside);
   fs::remove_all(aside);
   std::printf(
       "%s goes on alone, %s.\n"

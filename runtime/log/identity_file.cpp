@@ -127,6 +127,11 @@ identity_file::identity_file(const directory_lock& lock)
 }
 
 result<std::optional<identity>> identity_file::load() const {
+  if (read_file(lock_->fs(), recovery_mark_in(lock_->directory())))
+    return refusal{errc::corrupt,
+                   lock_->directory()
+                       + ": a recovery was interrupted; keep the directory, "
+                         "and run troupectl raft recover again"};
   auto text = read_file(lock_->fs(), path_);
   if (!text && text.error().code == errc::not_found) {
     std::vector<std::string> names;

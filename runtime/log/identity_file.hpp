@@ -77,4 +77,9 @@ private:
   std::string path_;
 };
 
+/// A file that is there while `raft recover` replaces the identity and the log.
+inline std::string recovery_mark_in(const std::string& directory) {
+  return directory + "/half-recovered";
+}
+
 } // namespace troupe::disk

@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 
 using namespace troupe::chaos;
 using troupe::test::has_text;
@@ -207,6 +208,64 @@ TEST_CASE("a recovered cluster is recovered again, and a disk turns up that "
              has_text("goes on alone") && !has_text("keep that directory"));
   CHECK_THAT(recover(c[0].data, {c[2].data}),
              has_text("goes on alone") && has_text("keep that directory"));
+}
+
+TEST_CASE("a recovery goes on after it was killed among its last steps",
+          "[chaos][durable]") {
+  namespace fs = std::filesystem;
+  cluster c{{3, 4, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(200));
+  l.stop();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.kill();
+  fs::path root{c[0].data};
+  REQUIRE_THAT(recover(root), has_text("goes on alone"));
+  // Its last steps are taken back.
+  fs::path before;
+  for (auto& one : fs::directory_iterator{root})
+    if (one.path().filename().string().starts_with("before-recovery"))
+      before = one;
+  std::ofstream{root / "half-recovered"} << before.filename().string();
+  fs::create_directory(root / "recovering");
+  fs::rename(root / "identity", root / "recovering/identity");
+  fs::copy(before / "identity", root / "identity");
+  auto steps = GENERATE(1, 2, 3);
+  if (steps > 1)
+    fs::rename(root / "raft", root / "recovering/raft");
+  if (steps > 2)
+    fs::rename(before / "raft", root / "raft");
+  c[0].start();
+  CHECK(c[0].child.wait(seconds{30}) == 1);
+  CHECK_THAT(c[0].child.output(), has_text("a recovery was interrupted"));
+  REQUIRE_THAT(recover(root, {c[1].data, c[2].data}),
+               has_text("goes on alone"));
+  start_recovered(c, c[0]);
+  l.verify(c[0].http);
+  CHECK(l.problems().empty());
+}
+
+TEST_CASE("what is recovered has a keeper before it runs", "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(200));
+  l.stop();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.kill();
+  REQUIRE_THAT(recover(c[0].data), has_text("the events of 4"));
+  c[0].flags.insert(c[0].flags.end(), {"--weight", "0"}); // so nothing runs
+  c[0].start();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].ready(); }));
+  CHECK_THAT(c[0].get("/v1/health").text, !has_text("--empty"));
+  std::filesystem::remove_all(c[1].data);
+  c[1].start();
+  c.wait_settled();
+  l.verify(c[1].http);
+  CHECK(l.problems().empty());
 }
 
 TEST_CASE("backups of five nodes, one after the other, are restored",
