@@ -216,7 +216,7 @@ failure coordinator::replacement_refusal(const proto::MapCommand& what,
   return {errc::no_owner,
           "'" + old->name + "' had another data directory, with "
               + std::to_string(stranded)
-              + " durable partitions that no node has that is up",
+              + " durable partitions that no running node has",
           "start it with that directory, or start their other keepers; if it "
           "is gone for good: troupectl forget "
               + old->name};
@@ -242,8 +242,8 @@ void coordinator::on_forget(command_origin from,
     cmd.set_node(node->id.value);
     cmd.set_incarnation(node->incarnation.value);
   };
-  if (!has_left
-      && node->intent == intent::restart) { // nothing waits for it any more
+  // Nothing waits for it any more.
+  if (!has_left && node->intent == intent::restart) {
     queued over;
     name(*over.command.mutable_node_down());
     over.command.mutable_node_down()->set_cause("forgotten");
