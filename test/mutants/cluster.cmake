@@ -1224,8 +1224,8 @@ mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
 mutant(crowded_outlet_slows_nothing actor_durable actors/partition/places.cpp
   "!brake_.expired() &&" "false &&" "*slows a feed*")
 mutant(kept_error_holds_a_feed actor_durable
-  actors/partition/partition_mailbox.cpp "place() ? caf::message{} :"
-  "false ? caf::message{} :" "*copy of a command*")
+  actors/partition/partition_mailbox.cpp "deliver(place() ?"
+  "deliver(false ?" "*copy of a command*")
 mutant(last_keeper_is_replaced unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp "stranded == 0" "true"
   "*not given anew*")
