@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import random
+import select
 import shutil
 import signal
 import socket
@@ -57,6 +58,9 @@ class Client:
                                                      timeout=20)
 
     def call(self, method, path, body=None):
+        # A node ends a connection that is idle for long, with the status 408.
+        if (kept := self.connection.sock) and select.select([kept], [], [], 0)[0]:
+            self.connection.close()
         try:
             self.connection.request(method, path,
                                     None if body is None else json.dumps(body))
@@ -65,6 +69,9 @@ class Client:
         except (OSError, http.client.HTTPException):
             self.connection.close()
             raise
+        if answer.status == 408 and kept:  # just now
+            self.connection.close()
+            return self.call(method, path, body)
         if answer.status >= 300:
             raise Refused(answer.status, text)
         return text
