@@ -28,11 +28,12 @@ TEST_CASE("run_soon: it concerns one thread, and none that it makes",
   std::thread{[&] {
     troupe::run_soon(5);
     CHECK(slice() == (usual > 0 ? 100'000 : 0));
-    CHECK(::getpriority(PRIO_PROCESS, 0) <= nice);
+    auto own = ::getpriority(PRIO_PROCESS, 0);
+    CHECK(own <= nice);
     std::thread{[&] {
       CHECK(slice() == usual);
-      // Who makes it gives on no priority that takes a right: sched(7).
-      CHECK(::getpriority(PRIO_PROCESS, 0) == std::max(nice, 0));
+      // Who makes it gives on no negative nice value: sched(7).
+      CHECK(::getpriority(PRIO_PROCESS, 0) == std::max(own, 0));
     }}.join();
   }}.join();
   CHECK(slice() == usual);
