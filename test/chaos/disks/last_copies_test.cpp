@@ -22,6 +22,11 @@ counter_node& start_with_one_keeper(cluster& c) {
   return keeper;
 }
 
+answer add_three(counter_node& by) {
+  return by.post("/v1/regions/counter/send?key=alice",
+                 R"({"type": "counter.Add", "message": {"by": 3}})");
+}
+
 } // namespace
 
 TEST_CASE("a stop that leaves the last copies behind says so",
@@ -47,9 +52,7 @@ TEST_CASE(
     "[chaos][durable]") {
   cluster c{{3, 4, {"--durable"}}};
   auto& keeper = start_with_one_keeper(c);
-  const std::string send = "/v1/regions/counter/send?key=alice";
-  const std::string add = R"({"type": "counter.Add", "message": {"by": 3}})";
-  REQUIRE(c[0].post(send, add).good());
+  REQUIRE(add_three(c[0]).good());
   keeper.child.kill();
   REQUIRE(eventually(seconds{30}, [&] {
     return c[0].nodes()[keeper.name]["status"] == "down";
@@ -58,16 +61,14 @@ TEST_CASE(
         == 4);
   keeper.start();
   c.wait_settled();
-  CHECK(c[0].post(send, add).body()["message"]["total"] == "6");
+  CHECK(add_three(c[0]).body()["message"]["total"] == "6");
 }
 
 TEST_CASE("a start with an empty directory does not replace the last keeper",
           "[chaos][durable]") {
   cluster c{{3, 4, {"--durable"}}};
   auto& keeper = start_with_one_keeper(c);
-  const std::string send = "/v1/regions/counter/send?key=alice";
-  const std::string add = R"({"type": "counter.Add", "message": {"by": 3}})";
-  REQUIRE(c[0].post(send, add).good());
+  REQUIRE(add_three(c[0]).good());
   keeper.child.kill();
   std::filesystem::rename(keeper.data, keeper.data + ".volume");
   keeper.start();
@@ -81,7 +82,7 @@ TEST_CASE("a start with an empty directory does not replace the last keeper",
     std::filesystem::rename(keeper.data + ".volume", keeper.data);
     keeper.start();
     c.wait_settled();
-    CHECK(c[0].post(send, add).body()["message"]["total"] == "6");
+    CHECK(add_three(c[0]).body()["message"]["total"] == "6");
   }
   SECTION("until it is forgotten") {
     REQUIRE(c[0].post("/v1/nodes/" + keeper.name + "/forget").good());

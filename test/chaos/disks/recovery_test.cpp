@@ -34,6 +34,15 @@ void start_recovered(cluster& c, counter_node& node) {
   c.wait_settled();
 }
 
+// Of three nodes, each of which has all that was counted.
+void kill_all_once_kept(cluster& c, load& l) {
+  REQUIRE(l.flows(200));
+  l.stop();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].child.kill();
+}
+
 } // namespace
 
 TEST_CASE(
@@ -216,11 +225,7 @@ TEST_CASE("a recovery goes on after it was killed among its last steps",
   cluster c{{3, 4, {"--durable"}}};
   c.start();
   load l{c.fronts()};
-  REQUIRE(l.flows(200));
-  l.stop();
-  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
-  for (std::size_t i = 0; i < 3; ++i)
-    c[i].child.kill();
+  kill_all_once_kept(c, l);
   fs::path root{c[0].data};
   REQUIRE_THAT(recover(root), has_text("goes on alone"));
   // Its last steps are taken back.
@@ -251,11 +256,7 @@ TEST_CASE("what is recovered has a keeper before it runs", "[chaos][durable]") {
   cluster c{{3, 4, {"--durable"}}};
   c.start();
   load l{c.fronts()};
-  REQUIRE(l.flows(200));
-  l.stop();
-  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
-  for (std::size_t i = 0; i < 3; ++i)
-    c[i].child.kill();
+  kill_all_once_kept(c, l);
   REQUIRE_THAT(recover(c[0].data), has_text("the events of 4"));
   c[0].flags.insert(c[0].flags.end(), {"--weight", "0"}); // so nothing runs
   c[0].start();

@@ -22,6 +22,8 @@ TEST_CASE("replicated_kv: who watches from before a snapshot hears of one gap",
   for (auto level : {feed.end(), change_feed::place{.since = 23}})
     CHECK_FALSE(feed.take(level, "").gap);
   feed.add({24, "a", true, "1"});
+  change_feed::place as_early{.since = 5};
+  CHECK(feed.take(as_early, "").gap);
   auto other = early;
   CHECK(feed.take(early, "").changes.size() == 1);
   CHECK(feed.take(other, "b").changes.empty());
