@@ -10,6 +10,8 @@
 #include <boost/container/small_vector.hpp>
 #include <google/protobuf/message.h>
 
+#include <troupe/actors/partition/raised.hpp>
+
 namespace troupe::keep {
 
 /// What a partition's `on_event` was given, by the type of the event. One that
@@ -54,14 +56,10 @@ public:
   /// `call` calls one of them.
   template <class F>
   void run(F call) {
-    runs_ = true;
-    try {
+    {
+      raised meanwhile{runs_};
       call();
-    } catch (...) {
-      runs_ = false;
-      throw;
     }
-    runs_ = false;
     if (!next_.empty())
       change();
   }

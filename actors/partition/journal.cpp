@@ -9,6 +9,7 @@
 #include <troupe/actors/member/scribe.hpp>
 #include <troupe/actors/partition/commands.hpp>
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/actors/partition/raised.hpp>
 #include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
@@ -60,17 +61,6 @@ void each_part(const std::string& events, std::size_t from, F use) {
     use(part);
   }
 }
-
-class raised {
-public:
-  explicit raised(bool& flag) : flag_(flag) { flag_ = true; }
-  raised(const raised&) = delete;
-  raised& operator=(const raised&) = delete;
-  ~raised() { flag_ = false; }
-
-private:
-  bool& flag_;
-};
 
 } // namespace
 

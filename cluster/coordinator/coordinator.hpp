@@ -336,7 +336,7 @@ private:
   boot_time wished_at_{0};                   // when the last of them asked
   bool resting_ = false; // one of them takes the majority along
   // Whose disks somebody has given up. The next leader has to be told again.
-  std::set<std::pair<node_id, incarnation>> forgotten_;
+  std::map<node_id, incarnation> forgotten_;
 };
 
 } // namespace troupe

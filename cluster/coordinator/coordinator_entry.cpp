@@ -116,8 +116,8 @@ void coordinator::add_nodes(builder& b) {
   constexpr boot_time longest_cut = std::chrono::minutes{10};
   for (auto& [id, since] : away_.down)
     if (auto* node = b.map.node(id); node && node->liveness == liveness::down) {
-      bool no_disk = node->lease.count() > 0 && !node->keeps_disk;
-      auto limit = no_disk ? longest_cut : boot_time{settings_.forget_after};
+      auto limit =
+          node->lacks_disk() ? longest_cut : boot_time{settings_.forget_after};
       // Leaders may change more often. Each gives it the time of a cut.
       auto away = b.now - since;
       auto time_us = b.out.entry.time_us();

@@ -187,7 +187,7 @@ bool coordinator::is_at_rest(const shard_map& map) const {
 
 // Durable partitions on its disk of which no keeper is up.
 static std::size_t stranded_at(const node_record& node, const shard_map& map) {
-  if (node.lease.count() > 0 && !node.keeps_disk)
+  if (node.lacks_disk())
     return 0;
   auto is_up = [&](node_id id) { return map.is_up(id); };
   std::size_t out = 0;
@@ -206,9 +206,11 @@ failure coordinator::replacement_refusal(const proto::MapCommand& what,
                                          const shard_map& map) const {
   auto& admit = what.admit_node();
   auto* old = what.has_admit_node() ? map.node(admit.name()) : nullptr;
-  if (!old || old->uuid == admit.uuid()
-      || (old->liveness == liveness::left
-          && forgotten_.contains({old->id, old->incarnation})))
+  if (!old || old->uuid == admit.uuid())
+    return {};
+  if (auto given_up = forgotten_.find(old->id);
+      old->liveness == liveness::left && given_up != forgotten_.end()
+      && given_up->second == old->incarnation)
     return {};
   auto stranded = stranded_at(*old, map);
   if (stranded == 0)
@@ -236,8 +238,7 @@ void coordinator::on_forget(command_origin from,
                   "'" + what.node() + "' is "
                       + std::string{to_string(node->liveness)},
                   "only a node that does not run is forgotten: stop it first");
-  std::erase_if(forgotten_, [&](auto& one) { return one.first == node->id; });
-  forgotten_.emplace(node->id, node->incarnation);
+  forgotten_[node->id] = node->incarnation;
   auto name = [&](auto& cmd) {
     cmd.set_node(node->id.value);
     cmd.set_incarnation(node->incarnation.value);

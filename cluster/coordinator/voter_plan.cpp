@@ -22,7 +22,7 @@ public:
       : map_(map), members_(members), leaving_(leaving), settled_(settled) {
     any_disk_ =
         std::any_of(map.nodes().begin(), map.nodes().end(), [](auto& x) {
-          return x.second.liveness == liveness::up && keeps_disk(x.second);
+          return x.second.liveness == liveness::up && !x.second.lacks_disk();
         });
     find_thirds();
   }
@@ -36,7 +36,7 @@ public:
   /// is so of all.
   bool forgets(node_id id) const {
     auto* node = map_.node(id);
-    return node && any_disk_ && !keeps_disk(*node);
+    return node && any_disk_ && node->lacks_disk();
   }
   /// Up, stays, and may vote. Who votes already has time to say what it hosts.
   bool fit(node_id id) const {
@@ -80,10 +80,6 @@ public:
   }
 
 private:
-  // Who has not said what it has is believed to have it.
-  static bool keeps_disk(const node_record& x) {
-    return x.lease.count() == 0 || x.keeps_disk;
-  }
   // As many nodes of the weight 0 as make three with the others, if they do.
   void find_thirds() {
     std::vector<node_id> light;

@@ -86,8 +86,7 @@ command_result shard_map::on(apply_context& ctx, const proto::AdmitNode& cmd) {
   // Who left without a disk never comes back as itself.
   for (auto i = nodes_.begin(); i != nodes_.end();) {
     auto& [id, old] = *i++;
-    if (old.liveness == liveness::left && old.lease.count() > 0
-        && !old.keeps_disk)
+    if (old.liveness == liveness::left && old.lacks_disk())
       retire(ctx, id);
   }
   for (auto& [id, old] : nodes_) {

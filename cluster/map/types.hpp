@@ -98,6 +98,8 @@ struct node_record {
   bool is_member() const {
     return liveness != liveness::left && liveness != liveness::removed;
   }
+  /// Who has not said what it has is believed to have one.
+  bool lacks_disk() const { return lease.count() > 0 && !keeps_disk; }
   /// May own partitions now.
   bool available() const {
     return liveness == liveness::up && intent == intent::none && weight > 0;

@@ -134,13 +134,15 @@ result<std::optional<identity>> identity_file::load() const {
                          "and run troupectl raft recover again"};
   auto text = read_file(lock_->fs(), path_);
   if (!text && text.error().code == errc::not_found) {
-    std::vector<std::string> names;
-    auto log = lock_->directory() + "/raft";
-    if (lock_->fs().list(log, names) == 0 && !names.empty())
-      return refusal{
-          errc::corrupt,
-          path_ + ": the file is missing, but there is a log; restore it"
-              + or_join_anew};
+    // As a new node it would end the membership of the one that this is.
+    for (const auto* log : {"/raft", "/events"})
+      if (std::vector<std::string> names;
+          lock_->fs().list(lock_->directory() + log, names) == 0
+          && !names.empty())
+        return refusal{
+            errc::corrupt,
+            path_ + ": the file is missing, but there is a log; restore it"
+                + or_join_anew};
     return std::optional<identity>{};
   }
   if (!text)

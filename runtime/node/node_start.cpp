@@ -126,12 +126,6 @@ failure node::impl::open_directory() {
               "the data directory " + data_ + " belongs to node '"
                   + identity_.name + "', not '" + options_.name + "'",
               "start with that name, or choose an empty directory"};
-  } else if (std::filesystem::exists(data_ + "/events", ignored)
-             && !std::filesystem::is_empty(data_ + "/events", ignored)) {
-    // As a new node it would end the membership of the one that this is.
-    return {errc::data_directory,
-            data_ + "/identity is missing, but there is a log of events",
-            "restore the whole directory, or start with an empty one"};
   } else {
     identity_.node_uuid = disk::random_uuid();
     identity_.name = options_.name;

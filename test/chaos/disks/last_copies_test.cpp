@@ -105,7 +105,7 @@ TEST_CASE("a directory that is restored in part does not replace its node",
   std::filesystem::copy(whole + "/events", node.data + "/events");
   node.start();
   CHECK(node.child.wait(seconds{60}) == 1);
-  CHECK_THAT(node.child.output(), has_text("identity is missing"));
+  CHECK_THAT(node.child.output(), has_text("identity: the file is missing"));
   std::filesystem::remove_all(node.data);
   std::filesystem::rename(whole, node.data);
   node.start();
