@@ -91,8 +91,8 @@ public:
   /// no other node can take ends with it.
   void stop(stop_kind how = stop_kind::drain);
 
-  /// After a drain, while other nodes go on: whether it has left durable
-  /// partitions behind that none of these has. Then keep the data directory.
+  /// After a drain, while other nodes go on: whether it has left partitions
+  /// on its disk that none of these has. Then keep the data directory.
   /// After any stop: whether the disk has failed, perhaps while it saved.
   failure left_behind() const;
 

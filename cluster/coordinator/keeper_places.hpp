@@ -82,9 +82,11 @@ public:
     return a.keepers && a.keepers->has(id) && a.owner != id && !a.quarantined
            && !a.parked && any_takes(*a.keepers);
   }
-  /// The node keeps it, and all others that do go.
+  /// The node has it on its disk, and all others that do go.
   static bool is_last(const node_map& nodes, node_id id, const assignment& a) {
-    return a.keepers && a.keepers->has(id)
+    if (!a.keepers) // in memory: what it has saved there, and could not load
+      return a.quarantined && a.source_epoch && a.source == id;
+    return a.keepers->has(id)
            && std::ranges::all_of(a.keepers->nodes, [&](node_id other) {
                 return other == id || goes(nodes, other);
               });

@@ -30,7 +30,7 @@ struct departing {
   bool last = false;      // nobody was there to give anything to
   bool votes = false;     // it is still a member, and expected back
   std::uint32_t kept = 0; // partitions that nobody took, and still run
-  /// Durable partitions that none of the nodes which go on has a copy of.
+  /// Partitions on its disk that none of the nodes which go on has a copy of.
   std::uint32_t last_copies = 0;
   std::string refused{}; // why the leader would not have it go
   std::string down{};    // who finds no leader before the last one is back:

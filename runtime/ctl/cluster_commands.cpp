@@ -251,7 +251,7 @@ void add_forget(CLI::App& app, session& with) {
                + " partitions whose state waited on its disk begin empty";
       if (auto last = number_of(answer, "last_copies"))
         out += "; keep its disk, which has the last copies of "
-               + std::to_string(last) + " durable partitions";
+               + std::to_string(last) + " partitions";
       return printable(out) + '\n';
     });
   });

@@ -312,7 +312,7 @@ struct node_command_accepted {
   node_state state = node_state::up;
   std::uint32_t partitions = 0;  // still owned
   std::uint32_t begin_empty = 0; // forget: their state waited on its disk
-  std::uint32_t last_copies = 0; // forget: durable, and on no disk that stays
+  std::uint32_t last_copies = 0; // forget: on no disk that stays
 };
 
 /// What came of reading a node's options again; options by their names.

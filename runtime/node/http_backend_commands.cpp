@@ -233,7 +233,7 @@ void http_backend::forget(const http::caller& by, std::string node,
                     node_.self.name, for_people(out.node), out.begin_empty);
     if (out.last_copies > 0)
       logger().warn("{}: {} is forgotten: keep its disk, which has the last "
-                    "copies of {} durable partitions",
+                    "copies of {} partitions",
                     node_.self.name, for_people(out.node), out.last_copies);
     done(out);
   });

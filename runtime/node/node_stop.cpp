@@ -158,12 +158,12 @@ failure node::impl::left_behind() const {
   std::lock_guard guard{mutex_};
   if (broken_ && broken_->code == errc::data_directory)
     return *broken_;
-  if (!departing_ || departing_->last_copies == 0)
+  if (!departing_ || departing_->last_copies == 0 || temporary_)
     return {};
   return {
       errc::data_directory,
       std::to_string(departing_->last_copies)
-          + " durable partitions are on no disk of a node that goes on",
+          + " partitions are on no disk of a node that goes on",
       "keep " + data_
           + "; to do without it, start the node again beside another host of "
             "its regions, and stop it once this has succeeded: troupectl drain "

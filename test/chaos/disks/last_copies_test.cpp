@@ -36,7 +36,7 @@ TEST_CASE("a stop that leaves the last copies behind says so",
   keeper.child.signal(SIGTERM);
   CHECK(keeper.child.wait(seconds{60}) == 1);
   CHECK_THAT(keeper.child.output(),
-             has_text("4 durable partitions are on no disk of a node that goes "
+             has_text("4 partitions are on no disk of a node that goes "
                       "on; keep "
                       + keeper.data));
   keeper.start();

@@ -3,6 +3,7 @@
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 
+#include <csignal>
 #include <fstream>
 #include <sstream>
 
@@ -140,6 +141,28 @@ TEST_CASE("a saved state that does not load is kept until somebody mends it, "
   CHECK(freed.status == 0);
   CHECK(x.total() == (empty ? "0" : "7"));
   CHECK(x.count_events("state_lost") == (empty ? 1 : 0));
+}
+
+TEST_CASE("a stop says that it leaves a state behind which did not load",
+          "[chaos][disks]") {
+  saved x;
+  std::string good;
+  x.restart([&] {
+    good = read(x.file());
+    spoil(x.owner->data, x.partition);
+  });
+  REQUIRE(eventually(seconds{20},
+                     [&] { return x.row().value("quarantined", false); }));
+  x.owner->child.signal(SIGTERM);
+  CHECK(x.owner->child.wait(seconds{60}) == 1);
+  CHECK(says(*x.owner, "1 partitions are on no disk of a node"));
+  x.owner->start();
+  REQUIRE(eventually(seconds{20}, [&] { return x.owner->ready(); }));
+  write(x.file(), good);
+  auto freed = x.move();
+  CAPTURE(freed.output);
+  CHECK(freed.status == 0);
+  CHECK(x.total() == "7");
 }
 
 TEST_CASE("a partition whose saved state is damaged waits until it is mended",
