@@ -105,6 +105,23 @@ std::optional<log_line> node::impl::tell_of_drain(const node_core& core) {
                   "drained: it owns no partition, and may be stopped"};
 }
 
+// What was right for the first start is a trap once others have joined.
+void node::impl::warn_if_founder(const shard_map& map) {
+  bool founds_alone = options_.join.empty() || options_.expect == 1;
+  auto is_other = [&](auto& one) {
+    return one.first != identity_.node && one.second.is_member();
+  };
+  if (warned_founder_ || !founds_alone || temporary_
+      || std::ranges::none_of(map.nodes(), is_other))
+    return;
+  warned_founder_ = true;
+  logger().warn(
+      "{}: if it ever starts without its data directory, it may found "
+      "a second cluster: for its next start, give it a join list "
+      "with the other nodes, and no expect of 1",
+      identity_.name);
+}
+
 void node::impl::region_changed(const region_record& region) {
   mirror_.update(region);
 }
@@ -116,6 +133,7 @@ void node::impl::partition_changed(const region_record& region,
 
 void node::impl::nodes_changed(const node_core& core) {
   mirror_.update_nodes(core);
+  warn_if_founder(core.map());
   std::erase_if(blocked_gauges_, [&](auto& one) {
     auto* keeper = core.map().node(one.first.first);
     return !keeper || !keeper->is_member();

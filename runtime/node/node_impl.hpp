@@ -186,6 +186,7 @@ private:
   void tell_of(const node_core& core, boot_time now);
   void log_all(const std::vector<log_line>& lines) const;
   std::optional<log_line> tell_of_drain(const node_core& core);
+  void warn_if_founder(const shard_map& map);
   void tell_of_keys(const std::optional<link::link_keys::news>& x) const;
   void look_at_directory();
   void look_for_room(bool log_starved);
@@ -207,6 +208,7 @@ private:
   quorum_watch quorum_;               // coordinator's thread
   boot_time awake_since_{0};          // too: it had stood still before
   bool drained_ = false;              // the same; it was told
+  bool warned_founder_ = false;       // the same
 };
 
 /// The links' frames are the same from 2 on. Who speaks 3 reads maps of level

@@ -97,6 +97,19 @@ TEST_CASE("a copy from when a node was alone ends, and is no second cluster",
   CHECK(says(c[0].child.output(), "a copy from when it was alone"));
 }
 
+TEST_CASE("a first node that would found again is warned once others join",
+          "[chaos][start]") {
+  const std::string warning = "it may found a second cluster";
+  cluster c{{1, 4, {}}};
+  c.start();
+  CHECK_FALSE(says(c[0].child.output(), warning));
+  c.add().start();
+  c.wait_settled();
+  CHECK(eventually(seconds{20},
+                   [&] { return says(c[0].child.output(), warning); }));
+  CHECK_FALSE(says(c[1].child.output(), warning));
+}
+
 TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
           "[chaos][start]") {
   cluster c;
