@@ -24,6 +24,12 @@ api_error stopping_error() {
   return {api_errc::stopping, "the node is stopping, and has not done this"};
 }
 
+api_error plain_error() {
+  return {api_errc::malformed,
+          "this port speaks TLS, and the request came plainly",
+          "write https:// in front of the address"};
+}
+
 /// Clients know 408 as the end of an idle connection, and ask again.
 api_answer idle_answer() {
   auto out = to_answer({api_errc::deadline, "no request came for too long",
@@ -152,9 +158,7 @@ void connection::on_greeted(error_code ec) {
     core_->count_closed("tls");
     linger(); // or the client would not hear why
   } else if (ec == stream::not_encrypted) {
-    turn_away(to_answer({api_errc::malformed,
-                         "this port speaks TLS, and the request came plainly",
-                         "write https:// in front of the address"}));
+    turn_away(to_answer(plain_error()));
     linger();
   } else if (!ec && state_ == state::closing) {
     say_goodbye(); // which it could not hear before
@@ -218,6 +222,18 @@ void connection::read_header() {
       });
 }
 
+/// What was good for the handshake may have been taken back since, or ended.
+std::optional<api_error> connection::check_protection() {
+  auto now = core_->protection();
+  if (!stream_.is_sealed() && !now.takes_plain)
+    return plain_error();
+  if (!from_.shown.certificate.empty() && !stream_.is_still_believed(now)) {
+    from_.shown.certificate.clear();
+    last_ = true; // the next handshake says why
+  }
+  return std::nullopt;
+}
+
 /// RFC 9112, 3.2: one Host, and a good one; of an absolute target that too.
 std::optional<api_error> connection::check_host() {
   auto& head = parser_->get();
@@ -273,6 +289,8 @@ std::optional<api_error> connection::check_caller() {
 
 /// What can be refused before the body is there.
 std::optional<api_error> connection::check_header() {
+  if (auto error = check_protection())
+    return error;
   if (auto error = check_host())
     return error;
   if (auto error = check_origin())
@@ -438,8 +456,9 @@ void connection::on_reply(std::uint64_t request, api_reply reply) {
   // A write may still be under way when the client has left.
   std::shared_ptr<http::stream> stream(shared_from_this(), &stream_);
   auto allowed = [self = shared_from_this()] {
-    return !self->core_->api().refusal(
-        with_head(self->from_, self->parser_->get()));
+    return !self->check_protection()
+           && !self->core_->api().refusal(
+               with_head(self->from_, self->parser_->get()));
   };
   events_ = std::make_shared<event_writer>(core_, std::move(stream), what,
                                            allowed, done);

@@ -73,6 +73,7 @@ private:
   void read_body();
   void read_more();
   void on_read_error(error_code ec);
+  std::optional<api_error> check_protection();
   std::optional<api_error> check_host();
   std::optional<api_error> check_origin();
   std::optional<api_error> check_header();

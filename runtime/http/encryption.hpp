@@ -14,7 +14,7 @@ struct protection {
   bool takes_plain = true;          // too
 };
 
-/// That of a server, which may change while it runs: for connections to come.
+/// That of a server, which may change while it runs.
 ///
 /// Threads: any.
 class encryption {

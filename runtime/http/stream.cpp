@@ -1,6 +1,7 @@
 #include <troupe/runtime/http/stream.hpp>
 
 #include <troupe/runtime/tls/channel.hpp>
+#include <troupe/runtime/tls/trust.hpp>
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
@@ -149,6 +150,7 @@ struct stream::impl {
 
   boost::beast::tcp_stream tcp;
   const protection how;
+  std::shared_ptr<SSL_CTX> believed_by = how.context; // the client, last
   std::string early; // what a plain client said first
   std::unique_ptr<tls::channel> seal;
   SSL* session = nullptr; // of `seal`
@@ -217,6 +219,20 @@ bool stream::has_heard() const {
 tls::certificate_ptr stream::certificate() const {
   return tls::certificate_ptr{
       impl_->session ? SSL_get1_peer_certificate(impl_->session) : nullptr};
+}
+
+bool stream::is_sealed() const {
+  return impl_->seal != nullptr;
+}
+
+bool stream::is_still_believed(const protection& now) {
+  auto& x = *impl_;
+  if (now.context != x.believed_by
+      && !(now.context && tls::is_signed_for(*now.context, *x.session)))
+    return false;
+  x.believed_by = now.context; // it is not verified again for each request
+  auto* shown = SSL_get0_peer_certificate(x.session);
+  return X509_cmp_current_time(X509_get0_notAfter(shown)) > 0;
 }
 
 std::string stream::trouble() const {

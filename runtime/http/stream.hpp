@@ -68,6 +68,11 @@ public:
   /// A client's certificate that is good; none: it showed none.
   tls::certificate_ptr certificate() const;
 
+  bool is_sealed() const;
+
+  /// Whether `now` knows the CA of that certificate, and it has not ended.
+  bool is_still_believed(const protection& now);
+
   /// What was wrong with TLS, for people, without a subject: "does not speak
   /// TLS". Empty: nothing.
   std::string trouble() const;

@@ -31,6 +31,15 @@ connection::connection(line x, std::size_t read_buffer_bytes, owner& to)
   remote_ = e ? "?" : to_string(from);
 }
 
+bool connection::is_refused_by(const protection& x) {
+  if (x.takes_plain() || (seal_ && judged_era_ == x.era))
+    return false;
+  if (!seal_ || !seal_->is_believed_by(*x.own))
+    return true;
+  judged_era_ = x.era;
+  return false;
+}
+
 void connection::start() {
   if (seal_) // the handshake may have read more than its own
     take();

@@ -76,6 +76,9 @@ public:
     return !x.dials_tls() || (seal_ && era_ == x.era);
   }
 
+  /// Whether `x` lets nobody in who shows what the other side has shown.
+  bool is_refused_by(const protection& x);
+
   /// No call of the owner follows.
   void close();
   bool closed() const { return closed_; }
@@ -100,6 +103,7 @@ private:
   tcp_socket socket_;
   std::shared_ptr<tls::channel> seal_; // none: plain
   const std::uint64_t era_;
+  std::uint64_t judged_era_ = era_; // of the last protection that let it stay
   owner* owner_;
   std::string remote_;
   frame_reader reader_;

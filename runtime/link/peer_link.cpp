@@ -557,6 +557,10 @@ void peer_link::tick(steady_clock::time_point now) {
   } else if (now - connection_->heard() >= in_.what.silence_timeout) {
     disconnect(close_reason::silent);
     stage_ == stage::leaving ? leave() : retry_with_backoff();
+  } else if (stage_ == stage::running
+             && connection_->is_refused_by(in_.net.safety)) {
+    disconnect(close_reason::replaced); // the next handshake says what it lacks
+    retry_with_backoff();
   } else {
     std::unique_lock guard{mutex_};
     auto written = std::max(connection_->sent(), written_at_);

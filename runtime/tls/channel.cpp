@@ -9,6 +9,7 @@
 
 #include <openssl/err.h>
 
+#include <troupe/runtime/tls/credentials.hpp>
 #include <troupe/runtime/tls/trust.hpp>
 
 namespace troupe::tls {
@@ -213,6 +214,11 @@ void channel::gather() {
   else
     going_ += std::exchange(sealed_, {});
   sealed_any_ = false;
+}
+
+bool channel::is_believed_by(const credentials& own) {
+  std::lock_guard guard{mutex_};
+  return own.believes(*session_);
 }
 
 std::string channel::trouble() {

@@ -14,6 +14,8 @@
 
 namespace troupe::tls {
 
+class credentials;
+
 /// One end of a TLS connection without its socket: sealed bytes on one side,
 /// the owner's on the other.
 ///
@@ -64,6 +66,9 @@ public:
 
   /// Something is sealed and not written.
   bool is_behind() const { return sealed_any_ || !going_.empty(); }
+
+  /// After the handshake: see `credentials::believes`.
+  bool is_believed_by(const credentials& own);
 
   /// Why it failed, for people, without a subject: "does not speak TLS". Empty:
   /// the other side has closed it.

@@ -92,6 +92,7 @@ credentials::pointer credentials::make(const certificates& chain, EVP_PKEY& key,
                                        std::vector<std::string> names) {
   std::shared_ptr<credentials> out{new credentials};
   out->names_ = std::move(names);
+  out->names_itself_ = is_named(out->names_, chain.front());
   out->ends_ = end_of(chain, cas);
   out->prints_ = print_of(chain) + print_of(cas);
   out->context_.reset(SSL_CTX_new(TLS_method()));
@@ -106,6 +107,12 @@ credentials::pointer credentials::make(const certificates& chain, EVP_PKEY& key,
     return nullptr;
   SSL_CTX_set_cert_store(x, store_of(cas).release()); // takes it over
   return out;
+}
+
+bool credentials::believes(const SSL& session) const {
+  return is_signed_for(*context_, session)
+         && is_named(names_, certificate{certificate_ptr{
+                                 SSL_get1_peer_certificate(&session)}});
 }
 
 context_ptr credentials::for_visitors(const certificates& known) const {

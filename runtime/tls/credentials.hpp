@@ -32,6 +32,13 @@ public:
   session_ptr begin(const std::string& host,
                     const std::string& found_by = "") const;
 
+  /// Whether the other side of a session that began earlier is still taken for
+  /// a node. That its certificate has ended since is not held against it.
+  bool believes(const SSL& session) const;
+
+  /// Whether a node with the same `tls.names` would take this one.
+  bool names_itself() const { return names_itself_; }
+
   /// For a server of people and programs, which speak TLS 1.2 too. Who has a
   /// certificate of `known` may show it; a wrong one is refused.
   context_ptr for_visitors(const certificates& known) const;
@@ -51,6 +58,7 @@ private:
   date ends_{};
   std::string prints_; // of all certificates
   std::vector<std::string> names_;
+  bool names_itself_ = true;
 };
 
 } // namespace troupe::tls

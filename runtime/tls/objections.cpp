@@ -12,9 +12,6 @@ namespace troupe::tls {
 
 namespace {
 
-using verification_ptr =
-    std::unique_ptr<X509_STORE_CTX, free_by<X509_STORE_CTX_free>>;
-
 struct free_stack {
   void operator()(STACK_OF(X509) * x) const { sk_X509_free(x); }
 };

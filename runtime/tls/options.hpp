@@ -22,6 +22,8 @@ struct tls_options {
   /// `allow` takes it, `prefer` dials it too, `require` takes nothing else.
   /// Empty: `require` with a certificate, `off` without.
   std::string mode;
+
+  friend bool operator==(const tls_options&, const tls_options&) = default;
 };
 
 namespace tls {

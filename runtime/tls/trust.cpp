@@ -5,10 +5,10 @@
 
 #include <strings.h>
 
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/tls/certificate.hpp>
 
 namespace troupe::tls {
 
@@ -82,9 +82,7 @@ std::pair<int, std::string> object_to(const certificate& leaf,
                 + (what.found_by.empty()
                        ? what.host
                        : what.found_by + " or a name right below it")};
-  if (!what.names.empty()
-      && std::ranges::none_of(
-          what.names, [&](const std::string& x) { return is_one_of(x, leaf); }))
+  if (!is_named(what.names, leaf))
     return {X509_V_ERR_HOSTNAME_MISMATCH, "is for " + list_of(leaf.hosts())
                                               + ", and tls.names wants "
                                               + list_of(what.names)};
@@ -129,6 +127,26 @@ void expect(SSL& session, int mode, expectation what) {
 std::string distrust_of(const SSL& session) {
   auto* x = static_cast<verdict*>(SSL_get_ex_data(&session, verdict_index()));
   return x ? x->why : std::string{};
+}
+
+bool is_signed_for(const SSL_CTX& now, const SSL& session) {
+  auto* shown = SSL_get0_peer_certificate(&session);
+  verification_ptr run{X509_STORE_CTX_new()};
+  if (shown == nullptr || !run
+      || X509_STORE_CTX_init(run.get(), SSL_CTX_get_cert_store(&now), shown,
+                             SSL_get_peer_cert_chain(&session))
+             != 1)
+    return false;
+  X509_STORE_CTX_set_flags(run.get(), X509_V_FLAG_NO_CHECK_TIME);
+  bool good = X509_verify_cert(run.get()) == 1;
+  ERR_clear_error();
+  return good;
+}
+
+bool is_named(const std::vector<std::string>& names, const certificate& x) {
+  return names.empty() || std::ranges::any_of(names, [&](auto& name) {
+           return is_one_of(name, x);
+         });
 }
 
 std::string meaning_of_alert(int number) {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include <troupe/runtime/tls/handles.hpp>
+#include <troupe/runtime/tls/certificate.hpp>
 
 namespace troupe::tls {
 
@@ -29,6 +29,13 @@ void expect(SSL& session, int mode, expectation what);
 /// Why it was not believed, without a subject: "has expired on ...". Empty: it
 /// was, or there was none.
 std::string distrust_of(const SSL& session);
+
+/// Whether a CA that `now` knows has signed the certificate which the other
+/// side showed in the handshake. Dates are not looked at.
+bool is_signed_for(const SSL_CTX& now, const SSL& session);
+
+/// Whether `expectation::names` lets it pass.
+bool is_named(const std::vector<std::string>& names, const certificate& x);
 
 /// What the other side's last word means, an alert of TLS; without a subject.
 std::string meaning_of_alert(int number);

@@ -103,13 +103,12 @@ TEST_CASE("https: a plain request is told so, where it is not taken",
   CHECK(raw_client(both.f.port, both.session()).get("/healthz").status == 200);
 }
 
-TEST_CASE("https: a change counts for the connections that follow",
-          "[unit][http]") {
+TEST_CASE("https: a change counts for open connections too", "[unit][http]") {
   secure f({}, true);
   auto before = plain(f.f.port);
   CHECK(before.get("/healthz").status == 200);
   f.safety->set(f.keys.protect());
-  CHECK(before.get("/healthz").status == 200);
+  CHECK(before.get("/healthz").status == 400);
   CHECK(plain(f.f.port).get("/healthz").status == 400);
 }
 
@@ -178,4 +177,22 @@ TEST_CASE("https: a client is known by the names in its certificate",
   CHECK(reply.status == 401);
   CHECK(parsed(reply).at("detail").get<std::string>().ends_with(
       "names: bob, b.example"));
+}
+
+TEST_CASE("https: an open connection loses what its certificate has lost",
+          "[unit][http]") {
+  http_settings settings;
+  settings.guests = std::make_shared<guest_book>(
+      guest_list{access_rules{{"alice", {role::operate}, {}, {}, {}}}});
+  secure f(settings);
+  auto alice = person(f.people);
+  raw_client client(f.f.port, f.session(&alice));
+  auto ask = [&] { return client.post("/v1/nodes/n2/drain").status; };
+  CHECK(ask() == 202);
+  auto others = tls::make_ca(tls::valid_for(std::chrono::days{2}, {"others"}));
+  f.safety->set(f.keys.protect({others.cert, f.people.cert}));
+  CHECK(ask() == 202);
+  CHECK(ask() == 202);
+  f.safety->set(f.keys.protect({others.cert}));
+  CHECK(ask() == 401);
 }

@@ -242,6 +242,45 @@ TEST_CASE("tls: from plain to TLS, and to another CA, while frames go on",
   CHECK(a.node.transport.metrics().connections_plain == 0);
 }
 
+TEST_CASE("tls: a link ends with the belief in its other end", "[unit][link]") {
+  auto made = tls::make_certificate(other_ca(), order());
+  auto believing = [&](const tls::certificates& cas,
+                       std::vector<std::string> names = {}) {
+    return tls::credentials::make({made.cert}, *made.key, cas,
+                                  std::move(names));
+  };
+  const tls::certificates both{cluster_ca().cert, other_ca().cert};
+  auto theirs = tls::make_certificate(cluster_ca(), order());
+  using enum tls::mode;
+  const protection other{
+      require, tls::credentials::make({theirs.cert}, *theirs.key, both)};
+  struct {
+    const char* what = "";
+    protection before, other, after;
+  } rows[] = {
+      {"its CA",
+       {require, believing(both)},
+       other,
+       {require, believing({other_ca().cert})}},
+      {"its name",
+       {require, believing(both)},
+       other,
+       {require, believing(both, {"elsewhere"})}},
+      {"plain", {allow, believing(both)}, {}, {require, believing(both)}},
+  };
+  for (auto& row : rows)
+    for (bool dials : {true, false}) {
+      CAPTURE(row.what, dials);
+      tls_speaker a{who(1), row.before};
+      tls_speaker b{who(2), row.other};
+      (dials ? a : b).node.transport.set_peers({(dials ? b : a).node.at()});
+      REQUIRE(a.node.wait_connected(b.node));
+      a.node.transport.protect(row.after);
+      CHECK(a.node.wait(
+          [&] { return a.node.transport.metrics().connections == 0; }));
+    }
+}
+
 TEST_CASE("tls: who is not believed gets an alert and nothing else",
           "[unit][link]") {
   tls_speaker a{who(1), with(cluster_ca(), order())};
