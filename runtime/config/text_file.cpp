@@ -8,8 +8,10 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <optional>
 #include <string_view>
+#include <thread>
 
 #include <troupe/cluster/text.hpp>
 
@@ -112,6 +114,24 @@ result<std::string> read_text(const std::string& path, std::size_t bytes_max) {
   if (auto why = other_encoding(path, out))
     return *why;
   return out;
+}
+
+result<std::string> read_settled(const std::string& path,
+                                 std::size_t bytes_max) {
+  constexpr auto pause = std::chrono::milliseconds{100};
+  auto text = read_text(path, bytes_max);
+  std::error_code unknown;
+  auto written = std::filesystem::last_write_time(path, unknown);
+  if (unknown || decltype(written)::clock::now() - written > 20 * pause)
+    return text;
+  for (int i = 0; i < 20; ++i) {
+    std::this_thread::sleep_for(pause);
+    auto again = read_text(path, bytes_max);
+    if (text ? again && *text == *again : !again)
+      return again;
+    text = std::move(again);
+  }
+  return text;
 }
 
 } // namespace troupe::config

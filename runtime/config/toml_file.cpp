@@ -13,8 +13,6 @@ namespace troupe::config {
 
 namespace {
 
-constexpr std::size_t toml_bytes_max = 1u << 20;
-
 struct bare_time {
   unsigned line;
 };

@@ -22,6 +22,8 @@ struct toml_file {
                  std::string hint) const;
 };
 
+constexpr std::size_t toml_bytes_max = 1u << 20;
+
 /// Reads a file, or says why it is none.
 result<toml_file> read_toml(const std::string& path);
 

@@ -11,11 +11,18 @@ std::optional<tls::refusal> link_keys::open(const tls_options& from,
   auto where = parse_address(address);
   host_ = where ? where->host : "";
   protection found;
-  if (auto why = read(found)) {
+  auto why = read(found);
+  // It would end all links at once. At a start each node may name the others.
+  if (!why && opened_ && found.own && !found.own->names_itself()
+      && (!now_.own || now_.own->names_itself()))
+    why = tls::refusal{"tls.names does not name the certificate of this node",
+                       "correct it, or add a name of this node's certificate"};
+  if (why) {
     from_ = std::move(before);
     return why;
   }
   now_ = std::move(found);
+  opened_ = true;
   trouble_.clear();
   links_.protect(now_);
   return std::nullopt;

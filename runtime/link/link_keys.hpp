@@ -48,6 +48,7 @@ private:
   std::string host_;
   tls_options from_;
   protection now_;
+  bool opened_ = false;
   std::string trouble_;
 };
 

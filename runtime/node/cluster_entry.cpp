@@ -89,6 +89,7 @@ failure cluster_entry::enter() {
       return why;
     if (node_.stop_asked >= 0)
       return {errc::stopping, "stopped before it had found its cluster", ""};
+    node_.meanwhile();
     if (boot_now() >= warn_at) {
       auto& [what, hint] = waits_for_; // changed by this thread alone
       logger().warn("{}: has no cluster yet: {}{}{}", self.name, what,

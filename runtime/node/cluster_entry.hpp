@@ -35,6 +35,8 @@ public:
     member& actors;
     const map_mirror& map;
     const std::atomic<int>& stop_asked; // negative: not yet
+    /// Called now and then while `enter` waits.
+    std::function<void()> meanwhile;
     /// Ends a process that still starts.
     std::function<void(const failure&)> give_up;
     /// The same, and its directory is not started again.

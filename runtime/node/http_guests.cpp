@@ -1,6 +1,5 @@
 #include <troupe/runtime/node/http_guests.hpp>
 
-#include <thread>
 #include <utility>
 
 #include <troupe/runtime/config/text_file.hpp>
@@ -14,21 +13,6 @@ namespace {
 
 constexpr std::size_t access_bytes_max = 1u << 20;
 
-/// A file that somebody is writing has the beginning of what it will have,
-/// which may make sense: it counts once it stays the same for a moment.
-config::result<std::string> read_settled(const std::string& path) {
-  constexpr auto pause = std::chrono::milliseconds{100};
-  auto text = config::read_text(path, access_bytes_max);
-  for (int i = 0; i < 20; ++i) {
-    std::this_thread::sleep_for(pause);
-    auto again = config::read_text(path, access_bytes_max);
-    if (text && again && *text == *again)
-      return again;
-    text = std::move(again);
-  }
-  return text;
-}
-
 void add_host(const std::string& address, std::vector<std::string>& to) {
   if (auto where = link::parse_address(address))
     to.push_back(where->host);
@@ -38,7 +22,8 @@ void add_host(const std::string& address, std::vector<std::string>& to) {
 
 failure http_guests::open(const node_options& from) {
   std::lock_guard guard{mutex_};
-  if (own_names_.empty())
+  bool first = own_names_.empty();
+  if (first)
     for (auto* address :
          {&from.http, &from.http_advertise, &from.listen, &from.advertise})
       add_host(*address, own_names_);
@@ -47,6 +32,8 @@ failure http_guests::open(const node_options& from) {
   std::string text;
   if (!from.http_access.empty()) {
     auto read = config::read_text(from.http_access, access_bytes_max);
+    if (!first && read && text_ != *read)
+      read = config::read_settled(from.http_access, access_bytes_max);
     if (!read)
       return read.error();
     auto rules = http::parse_access(*read, from.http_access, certificates);
@@ -80,7 +67,7 @@ void http_guests::look() {
   if (same(text))
     return;
   guard.unlock(); // nobody else waits for who writes it
-  text = read_settled(path);
+  text = config::read_settled(path, access_bytes_max);
   guard.lock();
   if (same(text))
     return;

@@ -65,14 +65,14 @@ node::reloaded live_options::reload() {
   tidy(*read);
   auto options = this->now();
   auto now = rows();
-  std::set<std::string> changed;
+  values changed;
   for (std::size_t i = 0; i < now.size(); ++i) {
     next[i].value = find_option(next[i].name)->get(*read);
     if (next[i].value != now[i].value)
-      changed.insert(next[i].name);
+      changed[next[i].name] = next[i].value;
   }
   node::reloaded out;
-  auto taken = tell(*read, changed, out.why);
+  auto taken = tell(options, changed, out.why);
   for (std::size_t i = 0; i < now.size(); ++i) {
     auto& row = now[i];
     bool waits = changed.count(row.name) != taken.count(row.name);
@@ -81,10 +81,8 @@ node::reloaded live_options::reload() {
       row.next = next[i].value;
       continue;
     }
-    if (taken.count(row.name) != 0) {
+    if (taken.count(row.name) != 0)
       out.taken.push_back(row.name);
-      set_option(options, *find_option(row.name), next[i].value);
-    }
     row = next[i];
   }
   if (out.why && !out.taken.empty())
@@ -97,19 +95,23 @@ node::reloaded live_options::reload() {
 }
 
 // Which of the changed ones are taken.
-std::set<std::string> live_options::tell(const node_options& options,
-                                         const std::set<std::string>& changed,
-                                         failure& first) {
-  std::set<std::string> out;
+live_options::values live_options::tell(node_options& in_force,
+                                        const values& changed, failure& first) {
+  values out;
   for (auto& part : parts_) {
-    std::set<std::string> its;
-    for (auto& name : changed)
-      if (covers(part.names, name))
-        its.insert(name);
-    if (auto why = part.take(options, !its.empty()))
+    auto next = in_force;
+    values its;
+    for (auto& [name, value] : changed)
+      if (covers(part.names, name)) {
+        its[name] = value;
+        set_option(next, *find_option(name), value);
+      }
+    if (auto why = part.take(next, !its.empty())) {
       first = first ? first : why;
-    else
-      out.merge(its);
+      continue;
+    }
+    in_force = std::move(next);
+    out.merge(its);
   }
   return out;
 }

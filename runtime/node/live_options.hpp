@@ -3,7 +3,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,9 +20,9 @@ namespace troupe {
 /// Threads: any. One reload at a time calls the parts, in the thread that asks.
 class live_options {
 public:
-  /// Takes its options out of all of them. `changed`: they have other values
-  /// than before; else files that they name may have other contents. If it
-  /// fails, the part goes on as it was.
+  /// Gets its own options as they were read, and all others as they are in
+  /// force. `changed`: its own have other values than before; else files that
+  /// they name may have other contents. If it fails, it goes on as it was.
   using taker = std::function<failure(const node_options&, bool changed)>;
 
   explicit live_options(const node_options& given);
@@ -45,15 +44,15 @@ private:
     taker take;
   };
 
-  std::set<std::string> tell(const node_options& options,
-                             const std::set<std::string>& changed,
-                             failure& first);
+  using values = std::map<std::string, std::string>;
+
+  values tell(node_options& in_force, const values& changed, failure& first);
 
   std::vector<part> parts_;
   std::mutex reloads_;
   std::shared_ptr<const option_sources> sources_;
   /// What the program has set after it had read them.
-  std::map<std::string, std::string> fixed_;
+  values fixed_;
   mutable std::mutex mutex_; // for what follows
   node_options now_;
   std::vector<setting> rows_;

@@ -170,10 +170,13 @@ private:
   failure check_regions() const;
   void refuse_region(const std::string& name, const failure& why);
   void expect_reloads();
+  void expect_safety_reloads();
+  failure take_new_keys(const node_options& options, bool changed);
+  void reload_if_asked();
   void give_up(const failure& why);
   failure open_directory();
-  failure find_open_ports() { return look_at_ports(options_); }
-  failure look_at_ports(const node_options& options);
+  failure find_open_ports();
+  failure refuse_open_ports(const node_options& options) const;
   std::vector<http::problem> own_problems() const;
   failure open_links();
   failure enter_cluster();
@@ -202,6 +205,7 @@ private:
   std::optional<departing> departing_; // guarded by mutex_
   std::atomic<int> stop_asked_{-1};    // a stop_kind
   std::atomic<bool> reload_asked_{false};
+  std::mutex reloading_;
   std::counting_semaphore<> stop_signal_{0};
   boot_time refused_since_{0};        // while it starts; transport's thread
   std::optional<job_batch> arrivals_; // of this burst; transport's thread

@@ -2,6 +2,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
+#include <troupe/runtime/tls/client_cas.hpp>
 
 namespace troupe {
 
@@ -15,7 +16,6 @@ void log_as_told(const node_options& options) {
 
 } // namespace
 
-// Other parts say what they take where they are opened.
 void node::impl::expect_reloads() {
   live_.on_reload("log", [](const node_options& options, bool changed) {
     if (changed)
@@ -35,12 +35,55 @@ void node::impl::expect_reloads() {
       });
 }
 
+// Once the ports have their keys and guests.
+void node::impl::expect_safety_reloads() {
+  live_.on_reload("tls., http.client_ca",
+                  [this](const node_options& options, bool changed) {
+                    return take_new_keys(options, changed);
+                  });
+  if (!guests_)
+    return;
+  for (const auto* name : {"http.access", "http.hosts"})
+    live_.on_reload(name, [this](const node_options& options, bool) {
+      auto why = refuse_open_ports(options);
+      return why ? why : guests_->open(options);
+    });
+}
+
+// Links and HTTP take them together, or neither does.
+failure node::impl::take_new_keys(const node_options& options, bool changed) {
+  if (auto why = refuse_open_ports(options))
+    return why;
+  std::optional<tls::refusal> why;
+  if (http_keys_ && tls::mode_of(options.tls) != tls::mode::off)
+    if (auto known = tls::read_client_cas(options.http_client_ca, options.tls);
+        !known)
+      why = known.error();
+  if (!why && options.tls != live_.now().tls)
+    why = keys_->open(options.tls, address_);
+  if (!why && http_keys_)
+    why = http_keys_->open(options);
+  if (auto trouble = keys_->trouble(); !why && !changed && !trouble.empty())
+    why = tls::refusal{trouble, "the files of before stay in use"};
+  return why ? failure{errc::invalid_setting, why->what, why->step} : failure{};
+}
+
+void node::impl::reload_if_asked() {
+  if (reload_asked_.exchange(false))
+    reload();
+}
+
 node::reloaded node::impl::reload() {
   if (phase_ != phase::starting && phase_ != phase::started)
     return {{errc::wrong_state, "the node does not run",
              "read the options again after its start"}};
+  std::lock_guard one_at_a_time{reloading_};
   files_.look(); // what is in the files that options name
   auto out = live_.reload();
+  if (!out.taken.empty())
+    find_open_ports();
+  if (!out.taken.empty() && http_)
+    links_->set_http_address(http_->url());
   auto& name = identity_.name;
   if (out.why)
     logger().warn("{}: not all options are taken: {}; {}", name, out.why.detail,

@@ -10,10 +10,12 @@ namespace troupe {
 
 // A port that serves everybody is told of at each start, or the node does not
 // start; nor is one opened later.
-failure node::impl::look_at_ports(const node_options& options) {
-  auto found = open_ports(options);
-  if (auto why = refusal_of(found); why && !options_.insecure)
-    return why;
+failure node::impl::refuse_open_ports(const node_options& options) const {
+  return options_.insecure ? failure{} : refusal_of(open_ports(options));
+}
+
+failure node::impl::find_open_ports() {
+  auto found = open_ports(live_.now());
   for (std::string port : {"links", "http"}) {
     auto is = [&](const open_port& x) { return x.name == port; };
     auto now = std::find_if(found.begin(), found.end(), is);

@@ -51,8 +51,8 @@ failure node::impl::start() {
                 &impl::enter_cluster,    &impl::open_core,
                 &impl::wait_until_joined};
   auto why = check(options_);
-  if (!why && !options_.insecure)
-    why = refusal_of(open_ports(options_));
+  if (!why)
+    why = refuse_open_ports(options_);
   if (!why && !options_.log.empty())
     logger().set_level(spdlog::level::from_str(options_.log));
   else if (!why && !options_.join.empty())
@@ -153,6 +153,7 @@ failure node::impl::open_links() {
       .actors = *member_,
       .map = mirror_,
       .stop_asked = stop_asked_,
+      .meanwhile = [this] { reload_if_asked(); },
       .give_up =
           [this](const failure& why) {
             if (phase_ == phase::starting)
@@ -167,22 +168,13 @@ failure node::impl::open_links() {
   // The host as it was written: so it stands in join lists.
   address_ = options_.advertise.empty() ? options_.listen : options_.advertise;
   keys_.emplace(*links_);
-  auto open_keys = [this](const tls_options& tls) {
-    auto why = keys_->open(tls, address_);
-    return why ? failure{errc::invalid_setting, why->what, why->step}
-               : failure{};
-  };
-  if (auto why = open_keys(options_.tls))
-    return why;
+  if (auto why = keys_->open(options_.tls, address_))
+    return {errc::invalid_setting, why->what, why->step};
+  if (auto own = keys_->now().own; own && !own->names_itself())
+    logger().warn("{}: tls.names does not name its own certificate: nodes with "
+                  "the same list refuse it",
+                  identity_.name);
   files_.add([this] { tell_of_keys(keys_->look()); });
-  live_.on_reload("tls.", [=, this](const node_options& options, bool changed) {
-    if (changed)
-      return open_keys(options.tls);
-    auto trouble = keys_->trouble();
-    return trouble.empty() ? failure{}
-                           : failure{errc::invalid_setting, trouble,
-                                     "the files of before stay in use"};
-  });
   link_metrics_.emplace(metrics_, *links_, *keys_);
   if (auto why = links_->start())
     return {errc::address_in_use, why->text, ""};
@@ -385,8 +377,10 @@ failure node::impl::open_core() {
 }
 
 failure node::impl::open_http() {
-  if (options_.http.empty())
+  if (options_.http.empty()) {
+    expect_safety_reloads();
     return {};
+  }
   http::http_settings settings;
   auto where = *link::parse_address(options_.http); // checked with the options
   settings.host = where.host;
@@ -397,22 +391,12 @@ failure node::impl::open_http() {
   if (auto why = http_keys_->open(options_))
     return {errc::invalid_setting, why->what, why->step};
   files_.add([this] { tell_of_keys(http_keys_->look()); });
-  live_.on_reload("http.client_ca", [this](const node_options& options, bool) {
-    auto why = http_keys_->open(options);
-    return why ? failure{errc::invalid_setting, why->what, why->step}
-               : failure{};
-  });
   settings.safety = http_keys_->safety();
   guests_.emplace(identity_.name);
   if (auto why = guests_->open(options_))
     return why;
   files_.add([this] { guests_->look(); });
-  auto take = [this](const node_options& options, bool) {
-    auto why = look_at_ports(options);
-    return why ? why : guests_->open(options);
-  };
-  live_.on_reload("http.access", take);
-  live_.on_reload("http.hosts", take);
+  expect_safety_reloads();
   settings.guests = guests_->book();
   http_ = std::make_unique<http_backend>(
       http_backend::parts{.options = options_,
@@ -459,6 +443,7 @@ failure node::impl::wait_until_joined() {
     if (changed_.wait_for(guard, std::chrono::seconds{3}, over))
       break;
     guard.unlock();
+    reload_if_asked();
     if (said.add("", "waits"))
       tell_of_waiting(boot_now() - began);
   }

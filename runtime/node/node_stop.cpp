@@ -25,8 +25,7 @@ void node::impl::request_reload() noexcept {
 node::end node::impl::wait() {
   for (;;) {
     stop_signal_.acquire();
-    if (reload_asked_.exchange(false))
-      reload();
+    reload_if_asked();
     std::lock_guard guard{mutex_};
     if (stop_asked_ >= 0 || broken_)
       break;

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <troupe/runtime/config/text_file.hpp>
 #include <troupe/runtime/options/presets.hpp>
 
 namespace troupe {
@@ -26,6 +27,21 @@ bool names(std::string_view text, std::string_view name) {
       return true;
   }
   return false;
+}
+
+config::result<node_options>
+combine_file(const option_sources& from,
+             const config::result<config::toml_file>& file) {
+  if (!file)
+    return file.error();
+  auto found = options_in(*file);
+  if (found.problems.empty())
+    return combine(from, found.given);
+  auto why = found.problems.front();
+  if (auto more = found.problems.size() - 1; more > 0)
+    why.hint += "; 'troupectl config check " + from.file + "' shows "
+                + std::to_string(more) + " more";
+  return why;
 }
 
 } // namespace
@@ -61,17 +77,7 @@ node_options combine(option_sources from,
 config::result<node_options> read_all(const option_sources& from) {
   if (from.file.empty())
     return combine(from, {});
-  auto file = config::read_toml(from.file);
-  if (!file)
-    return file.error();
-  auto found = options_in(*file);
-  if (found.problems.empty())
-    return combine(from, found.given);
-  auto why = found.problems.front();
-  if (auto more = found.problems.size() - 1; more > 0)
-    why.hint += "; 'troupectl config check " + from.file + "' shows "
-                + std::to_string(more) + " more";
-  return why;
+  return combine_file(from, config::read_toml(from.file));
 }
 
 config::result<node_options> read_again(const option_sources& from) {
@@ -80,7 +86,19 @@ config::result<node_options> read_again(const option_sources& from) {
   if (::stat(from.file.c_str(), &what) == 0 && !S_ISREG(what.st_mode))
     return invalid_setting(from.file + " can be read only once",
                            "start the node with a file");
-  return read_all(from);
+  auto text = config::read_settled(from.file, config::toml_bytes_max);
+  if (!text)
+    return text.error();
+  // As a program leaves it that was to write it, and has failed.
+  auto was_in_file = [&](auto& one) {
+    return one.second.starts_with(from.file + ':');
+  };
+  if (text->find_first_not_of(" \t\r\n") == text->npos
+      && std::ranges::any_of(from.places, was_in_file))
+    return invalid_setting(
+        from.file + " has become empty",
+        "if it is to have no options, put a comment into it");
+  return combine_file(from, config::parse_toml(*text, from.file));
 }
 
 std::string places_of(const node_options& options, std::string_view text) {

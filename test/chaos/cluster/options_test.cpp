@@ -82,6 +82,27 @@ TEST_CASE("options come from a file; what can change at once does at SIGHUP",
   CHECK(c[0].ready());
 }
 
+TEST_CASE("SIGHUP counts while a node waits for its cluster",
+          "[chaos][options]") {
+  cluster c{{3, 4, {}}};
+  auto& node = c[0];
+  node.flags.insert(node.flags.end(), {"--config", node.data + ".toml"});
+  write_options(node, "moves_max = 1\n");
+  if (GENERATE(false, true)) { // as a member
+    c.start();
+    for (auto* one : c.running())
+      one->child.kill();
+  }
+  node.start();
+  REQUIRE(
+      eventually(seconds{20}, [&] { return node.get("/v1/settings").good(); }));
+  write_options(node, "moves_max = 2\n");
+  node.child.signal(SIGHUP);
+  CHECK(eventually(seconds{20}, [&] {
+    return option(node, "moves_max").starts_with("2 from");
+  }));
+}
+
 // Not as far as `require`: clients of these tests speak plainly.
 TEST_CASE("a running cluster goes from plain links to TLS by reloads",
           "[chaos][options]") {
