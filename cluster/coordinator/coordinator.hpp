@@ -244,8 +244,8 @@ private:
                     const std::function<bool(node_id)>& closed) const;
   bool settled(const builder&, const region_record&) const;
   boot_time stable_at(region_id) const;
-  std::string waiting_for(boot_time now, const region_record&,
-                          bool asked_for) const;
+  std::string waiting_for(boot_time now, const region_record&, bool asked_for,
+                          const shard_map&) const;
   failure weights_refusal(const proto::ConfigureRegion&,
                           const shard_map&) const;
   static failure level_lacks(const shard_map&, std::uint32_t level,

@@ -262,6 +262,7 @@ coordinator::stand_in(const builder& b, const region_record& region,
            || !shard_map::can_take(region, p, *b.map.node(id))
            || places.fit_of(id, p) > places.fit_of(a.owner, p)
            || damaged_.contains({key, id})
+           || reports_.missing_link(b.map, key, id)
            || under_way_.closed_until(a.owner, id) > b.now;
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {

@@ -400,7 +400,8 @@ coordinator::add_moves(builder& b, const region_record& region,
       for (std::size_t i = 0;
            i < partitions.size() && i / copies_per_move < settings_.moves_max;
            ++i)
-        if (runs_at(way.first, partitions[i]))
+        if (runs_at(way.first, partitions[i])
+            && !reports_.missing_link(b.map, {id, partitions[i]}, way.second))
           (void)awaits_copy(b, {id, partitions[i]}, way.second);
   }
   // Whether the way's next move waits.
@@ -414,14 +415,21 @@ coordinator::add_moves(builder& b, const region_record& region,
     auto to = planned;
     if (drained)
       to = elsewhere(b, region, run, key, to, [&](node_id x) {
-        return b.now < under_way_.closed_until(source, x);
+        return b.now < under_way_.closed_until(source, x)
+               || reports_.missing_link(b.map, key, x);
       });
+    if (reports_.missing_link(b.map, key, to)) { // it would pause in vain
+      again = std::min<boot_time>(again, b.now + settings_.heartbeat);
+      return true;
+    }
     if (auto until = under_way_.closed_until(source, to);
         b.now < until && asked.empty()) {
       again = std::min(again, until);
       return true;
     }
-    if ((to == planned && awaits_copy(b, key, to))
+    // No copy is made ahead for a node that lacks a link.
+    bool is_heir = to == planned || reports_.missing_link(b.map, key, planned);
+    if ((is_heir && awaits_copy(b, key, to))
         || !b.moves->has_room(source, to, drained) || !b.claim(key))
       return true;
     b.moves->add(source, to, {.moves = 1});

@@ -198,7 +198,7 @@ void coordinator::on_plan(boot_time now, command_origin from,
       continue;
     found = true;
     if (waits.empty())
-      waits = waiting_for(now, region, what.apply());
+      waits = waiting_for(now, region, what.apply(), map);
     auto result = plan_for(region, map, loads_.beside(id, map));
     if (auto* refused = std::get_if<placement_refusal>(&result)) {
       answer(from, errc::conflict, refused->text,
@@ -226,7 +226,8 @@ void coordinator::on_plan(boot_time now, command_origin from,
 // What a plan of the region waits for before it starts by itself; one that was
 // asked for waits for room only.
 std::string coordinator::waiting_for(boot_time now, const region_record& region,
-                                     bool asked_for) const {
+                                     bool asked_for,
+                                     const shard_map& map) const {
   auto until = stable_at(region.id);
   if (!asked_for && until > now) {
     auto tenths = (until - now + std::chrono::milliseconds{99})
@@ -239,6 +240,16 @@ std::string coordinator::waiting_for(boot_time now, const region_record& region,
            + (moving == 1 ? " move under way" : " moves under way");
   if (heirs_.any(region.id))
     return "copies on the next owners";
+  if (auto work = work_.find(region.id);
+      work != work_.end() && work->second.plan)
+    for (auto& [way, partitions] : work->second.plan->moves)
+      if (auto other =
+              partitions.empty()
+                  ? node_id{}
+                  : reports_.missing_link(map, {region.id, partitions.front()},
+                                          way.second))
+        return "a link between " + map.name_of(way.second) + " and "
+               + map.name_of(other);
   return under_way_.any_closed(now) && !asked_for
              ? "another try of moves that were rolled back"
              : "";
@@ -315,6 +326,13 @@ void coordinator::on_move(boot_time now, command_origin from,
                   "partition " + std::to_string(what.partition()) + " is "
                       + std::string{to_string(a.stage)} + " now",
                   "wait until it runs, then ask again");
+  if (a.stage == stage::running)
+    if (auto other = reports_.missing_link(map, {region->id, what.partition()},
+                                           target->id))
+      return answer(from, errc::conflict,
+                    "'" + what.to() + "' has no link to '" + map.name_of(other)
+                        + "', and cannot run the partition without one",
+                    "choose another node, or see in their logs why");
   queued one{from, {}};
   proto::PartitionRow* row;
   if (a.stage == stage::running) {

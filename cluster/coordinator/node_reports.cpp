@@ -105,6 +105,29 @@ outage_set node_reports::outages() const {
   return out;
 }
 
+node_id node_reports::missing_link(const shard_map& map, partition_key key,
+                                   node_id to) const {
+  auto& region = *map.region(key.region);
+  auto& a = region.partitions[key.partition];
+  if (are_apart(a.owner, to) && !(a.keepers && a.keepers->has(to)))
+    return a.owner;
+  if (!region.settings.durable() || of(to).outages.empty())
+    return {};
+  node_id out;
+  std::size_t disks = 0;
+  for (const auto& [id, node] : map.nodes()) {
+    bool keeps = a.keepers && a.keepers->has(id);
+    if (!map.is_up(id)
+        || !(keeps || (node.available() && shard_map::can_host(region, node))))
+      continue;
+    if (are_apart(id, to))
+      out = id;
+    else
+      ++disks;
+  }
+  return disks < map.keepers_min(region) ? out : node_id{};
+}
+
 std::uint32_t node_reports::level_of(node_id node) const {
   auto i = levels_.find(node);
   return i == levels_.end() ? 0 : i->second;

@@ -65,6 +65,15 @@ public:
   const report& of(node_id node) const;
   /// Some of what all say, as much as people would read.
   outage_set outages() const;
+  /// One of the two has said that it has no link to the other.
+  bool are_apart(node_id x, node_id y) const {
+    return of(x).outages.contains({x, y}) || of(y).outages.contains({y, x});
+  }
+  /// To whom `to` has no link that it needs to go on with a running partition:
+  /// its owner, for the state, or one of too many hosts, for copies. None: it
+  /// has all.
+  node_id missing_link(const shard_map& map, partition_key key,
+                       node_id to) const;
   /// Zero: the node has not said it.
   std::uint32_t level_of(node_id node) const;
 

@@ -84,8 +84,8 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
   for (auto& node : nodes) {
     if (node.state == node_state::down)
       to.push_back({false, node.name + " is down",
-                    "start it again, or, if it is gone for good: troupectl "
-                    "forget "
+                    "start it again; if it runs, see whether it reaches the "
+                    "leader; if it is gone for good: troupectl forget "
                         + node.name});
     if (node.state == node_state::joining)
       to.push_back({false, node.name + " was admitted, and is not up yet",

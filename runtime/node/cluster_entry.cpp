@@ -159,6 +159,7 @@ failure cluster_entry::perform(const boot::effects& effects, bool& done) {
   self.change([&](auto& id) { id.self = counted->self; });
   std::lock_guard guard{mutex_};
   waits_for_ = {};
+  is_new_ = admitted_.has_value();
   return {};
 }
 
@@ -364,6 +365,7 @@ void cluster_entry::is_up() {
   node_.actors.post(
       [this](coordinator_actor& c) { end_if_outgrown(c.core()); });
   std::lock_guard guard{mutex_};
+  is_new_ = false;
   outlived_ = false; // most of the others were there after all
 }
 
@@ -374,6 +376,8 @@ std::string cluster_entry::way_out(const std::string& directory) const {
       return "its cluster began anew without it: to join that, start it with "
              "an empty data directory; keep this one until troupectl health is "
              "good there";
+    if (is_new_) // its directory has nothing to begin anew from
+      return "see whether they run, and whether it reaches each of them";
   }
   return quorum_hint(node_.map.voters_out_of_reach(node_.self.node), directory);
 }

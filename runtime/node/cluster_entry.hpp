@@ -107,6 +107,7 @@ private:
   // What is heard of others while it waits to be up.
   std::set<std::string> strangers_;        // of other clusters
   std::map<std::string, std::string> led_; // who see a leader: names, by uuid
+  bool is_new_ = false;                    // it was admitted by this start
   bool friends_ = false;                   // there were others of its own
   bool outlived_ = false;                  // its cluster began anew without it
   bool known_ = false;   // to one that sees a leader, in this round

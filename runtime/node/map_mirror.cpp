@@ -43,6 +43,15 @@ void map_mirror::update(const node_core& core, boot_time now,
   state_ = std::move(next);
 }
 
+std::vector<std::string> map_mirror::linked_and_down() const {
+  std::lock_guard guard{mutex_};
+  std::vector<std::string> out;
+  for (auto& [id, node] : nodes_)
+    if (node.liveness == liveness::down && linked_.contains(id))
+      out.push_back(node.name);
+  return out;
+}
+
 void map_mirror::update_nodes(const node_core& core) {
   std::lock_guard guard{mutex_};
   nodes_ = core.map().nodes();

@@ -63,6 +63,8 @@ public:
   void handler_hangs(const hanging_handler& which, bool still, boot_time now);
   /// There is a connection with the node, or none any more.
   void linked(node_id id, bool is);
+  /// Names of those that are down, though this node has a link to them.
+  std::vector<std::string> linked_and_down() const;
 
   summary state() const;
   log_index version() const;

@@ -82,6 +82,15 @@ std::vector<http::problem> node::impl::own_problems() const {
                            "the partitions of the other do not get there",
                      "their logs say why; see whether each reaches the address "
                      "that the other advertises"});
+  if (auto leader = mirror_.state().leadership.leader;
+      leader && leader != identity_.node)
+    for (auto& name : mirror_.linked_and_down())
+      out.push_back({false,
+                     name + " runs and has a link to " + identity_.name
+                         + ", but the leader " + mirror_.name_of(leader)
+                         + " has not taken it back",
+                     "if this lasts, see whether these two reach each other; "
+                     "their logs say why not"});
   // Links tell of it once a minute.
   auto is_recent = [](boot_time last) {
     return last != boot_time{0} && boot_now() - last < std::chrono::seconds{90};

@@ -358,7 +358,7 @@ mutant(new_standby_begins_empty actor_durable
   "if (false)" "*does not begin empty*")
 mutant(moves_wait_for_no_copy actor_durable
   cluster/coordinator/coordinator_placement.cpp
-  "to == planned && awaits_copy(b, key, to)" "false" "*copy first*")
+  "is_heir && awaits_copy(b, key, to)" "false" "*copy first*")
 mutant(moves_wait_for_no_standby actor_durable
   cluster/coordinator/coordinator_keepers.cpp "*a.keepers, loads)"
   "*a.keepers, false)" "*no state travels*")
@@ -1232,3 +1232,6 @@ mutant(last_keeper_is_replaced unit_coordinator
 mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"
   "*not given anew*")
+mutant(moves_go_where_no_link_is unit_coordinator
+  cluster/coordinator/node_reports.cpp "if (are_apart(a.owner, to) &&"
+  "if (false &&" "cuts:*")

@@ -144,6 +144,22 @@ TEST_CASE(
   CHECK(eventually(seconds{20}, [&] { return old.ready(); }));
 }
 
+TEST_CASE("a node that only the leader does not reach is said to run",
+          "[chaos][cluster]") {
+  cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
+  c.start();
+  auto* leader = c.leader();
+  REQUIRE(leader);
+  auto others = c.running();
+  std::erase(others, leader);
+  c.net().cut(leader->host(), others[0]->host());
+  c.net().cut(others[0]->host(), leader->host());
+  CHECK(eventually(seconds{30}, [&] {
+    return others[1]->get("/v1/health").text.find(" runs and has a link to ")
+           != std::string::npos;
+  }));
+}
+
 TEST_CASE("every node names two others that have no link", "[chaos][cluster]") {
   cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
   c.start();
