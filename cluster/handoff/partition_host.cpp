@@ -155,12 +155,13 @@ void partition_host::stopped_with_log(partition_key key, epoch at) {
 }
 
 void partition_host::failed(partition_key key, epoch at, std::string why,
-                            bool unstarted) {
+                            bool unstarted, bool unhosted) {
   if (!has_actor(key, at))
     return;
   update(key, [&](record& r) {
     set_life(key, r, life::none);
     fail(r, at, std::move(why), unstarted);
+    r.failed->unhosted = unhosted;
   });
 }
 

@@ -98,8 +98,9 @@ public:
   /// A durable one stopped gently: its state is what the log here has.
   void stopped_with_log(partition_key key, epoch at);
   /// The actor could not start, or died. `unstarted`: there was none.
+  /// `unhosted`: since the program lacks the region.
   void failed(partition_key key, epoch at, std::string why,
-              bool unstarted = false);
+              bool unstarted = false, bool unhosted = false);
   /// A durable one is not to go on starting: that keeper has more of it.
   void gives_way(partition_key key, epoch at, node_id to, std::string why);
   /// The actor is to stop, and cannot save: its state is in it alone.
@@ -200,6 +201,7 @@ private:
     bool unstarted = false;  // it failed before there was an actor
     bool unreadable = false; // for what the disk has: others are no help
     node_id ahead = {};      // it is no failure if this keeper can start
+    bool unhosted = false;   // the program lacks the region
   };
 
   struct record {

@@ -78,6 +78,7 @@ void partition_host::add_fact(proto::Facts& to, partition_key key) const {
     row = to.add_failed();
     row->set_text(r.failed->why);
     row->set_unstarted(r.failed->unstarted);
+    row->set_unhosted(r.failed->unhosted);
     row->set_source(r.failed->ahead.value);
   } else if (r.now.stage == stage::starting) {
     row = to.add_started();

@@ -215,7 +215,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
         .set_cause(row.text());
     auto failed_at = a->owner;
     auto& region = *this->region(region_id{row.region()});
-    drop_keeper(ctx, *a, region, failed_at); // its copy may be the cause
+    if (!row.unhosted() || level_ < map_level_unhosted)
+      drop_keeper(ctx, *a, region, failed_at); // its copy may be the cause
     unassign(*a, region);
     a->target = failed_at;
     a->failure = row.text();

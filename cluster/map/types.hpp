@@ -43,8 +43,9 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// 9: a durable partition may go on from an older copy; a keeper that it moves
 /// to starts from its own log. 10: its lost owner is a keeper until it has
 /// another. 11: a node that has left with last copies is remembered; one host
-/// waits for no second disk. 12: a region can be deleted.
-inline constexpr std::uint32_t map_level_newest = 12;
+/// waits for no second disk. 12: a region can be deleted. 13: a keeper whose
+/// program lacks the region stays one.
+inline constexpr std::uint32_t map_level_newest = 13;
 /// New clusters begin with this one, so that nodes of the release before may
 /// join. Their first durable region raises it, and so does the first wish.
 inline constexpr std::uint32_t map_level_founded = 2;
@@ -57,6 +58,7 @@ inline constexpr std::uint32_t map_level_heirs = 9;
 inline constexpr std::uint32_t map_level_returns = 10;
 inline constexpr std::uint32_t map_level_last_copies = 11;
 inline constexpr std::uint32_t map_level_deletions = 12;
+inline constexpr std::uint32_t map_level_unhosted = 13;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

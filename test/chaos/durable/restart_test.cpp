@@ -96,3 +96,24 @@ TEST_CASE("a node that is not up yet does not agree to a restart in vain",
   REQUIRE(status);
   CHECK(*status == 0);
 }
+
+TEST_CASE("a region that is taken out of the programs keeps its keepers",
+          "[chaos][durable]") {
+  cluster c{{3, 8, {"--durable"}}};
+  c.start();
+  REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3); }));
+  for (auto* node : c.running()) {
+    REQUIRE(node->post("/v1/nodes/" + node->name + "/restart").good());
+    REQUIRE(node->child.wait(seconds{30}) == 0);
+    node->program = numbers_program();
+    std::ranges::replace(node->flags, "--durable", "--region=other");
+    node->start();
+    REQUIRE(eventually(seconds{30}, [&] {
+      auto rows = node->partitions();
+      return node->ready() && !rows.empty()
+             && std::ranges::count(rows, node->name, &partition_view::owner)
+                    == 0;
+    }));
+  }
+  CHECK(eventually(seconds{20}, [&] { return c[0].all_have_keepers(3); }));
+}

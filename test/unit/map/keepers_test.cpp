@@ -216,3 +216,17 @@ TEST_CASE("map: a node that has stopped is told from a dead one without events",
   x.leave(2);
   CHECK_FALSE(x.map.node(node_id{2})->stopped);
 }
+
+TEST_CASE("keepers: one whose program lacks the region stays one",
+          "[unit][map]") {
+  auto level = GENERATE(map_level_unhosted - 1, map_level_unhosted);
+  bool unhosted = GENERATE(false, true);
+  kept_partition x{level};
+  auto& row = *x.entry.add_commands()->mutable_failed()->add_rows();
+  x.row(row, 1);
+  row.set_unstarted(true);
+  row.set_unhosted(unhosted);
+  x.apply();
+  CHECK(x.now().keepers->has(node_id{1})
+        == (unhosted && level == map_level_unhosted));
+}

@@ -83,8 +83,10 @@ caf::behavior take(numbers_partition* self) {
 
 int main(int argc, char** argv) {
   troupe::chaos::node_main program{"chaos_numbers"};
+  std::string region = "counter";
+  program.sub->add_option("--region", region);
   program.sub->add_flag("--burn", burns);
   return program.run(argc, argv, [&](troupe::node& node) {
-    node.spawn_region("counter", take, program.region);
+    node.spawn_region(region, take, program.region);
   });
 }
