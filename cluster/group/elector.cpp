@@ -156,8 +156,11 @@ void elector::receive(member_id from, std::string_view bytes) {
     return;
   if (auto own = origin(); said.asks() && !own.empty())
     aside_.send.emplace_back(from, std::move(own));
-  if (admits(from, to_ids(said.founders()), msg ? &*msg : nullptr) && msg)
-    core_.receive(std::move(*msg));
+  if (!admits(from, to_ids(said.founders()), msg ? &*msg : nullptr) || !msg)
+    return;
+  if (std::ranges::binary_search(core_.conf().voters, from))
+    heard_at_[from] = last_tick_;
+  core_.receive(std::move(*msg));
 }
 
 // It has nothing of any leader.
@@ -248,7 +251,22 @@ answer elector::remove(member_id who) {
   // Nobody would be elected, and only a leader adds members.
   if (who == leadership().leader && members().size() <= cfg_.members_min)
     return {code::too_few_voters};
+  if (leadership().role == role::leader && !decides_without(who))
+    return {code::too_few_voters};
   return core_.change({{{change_op::remove, who}}, transition::automatic});
+}
+
+// Whether most of the others are heard.
+bool elector::decides_without(member_id who) const {
+  auto stay = members();
+  std::erase(stay, who);
+  auto heard = std::ranges::count_if(stay, [&](member_id id) {
+    auto at = heard_at_.find(id);
+    return id == self_
+           || (at != heard_at_.end()
+               && last_tick_ - at->second < 2 * cfg_.election);
+  });
+  return stay.empty() || 2 * heard > std::ssize(stay);
 }
 
 std::vector<member_id> elector::members() const {

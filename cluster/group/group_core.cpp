@@ -143,6 +143,7 @@ void group_core::lead(const raft::leadership& next) {
     restored_.clear();
   }
   leadership_ = next;
+  offered_at_.erase(next.leader); // it can lead
   emit(leader_changed{next});
 }
 

@@ -168,7 +168,8 @@ private:
   bool answers(member_id id, boot_time now) const;
   std::optional<member_change> next_change(boot_time now);
   void check_transfer(boot_time now);
-  member_id best_successor() const;
+  void offer_lead(boot_time now);
+  member_id best_successor(boot_time now) const;
 
   // group_core_snapshots.cpp
   void snapshot_if_due(boot_time now);
@@ -194,7 +195,9 @@ private:
   std::uint64_t next_transfer_ = std::uint64_t{1} << 63; // apart from batches
 
   std::map<member_id, std::string> met_;
-  std::map<member_id, boot_time> heard_at_; // since its link was last down
+  std::map<member_id, boot_time> heard_at_;   // since its link was last down
+  std::map<member_id, boot_time> offered_at_; // the lead, last and in vain
+  boot_time next_offer_{0};                   // of a leader that is to go
   std::uint64_t managing_ = 0; // own batch about members, under way
   snapshot_stream stream_;
   bool saving_ = false;

@@ -297,8 +297,7 @@ std::optional<member_change> group_core::next_change(boot_time now) {
                   || !enough_without(x.id))))
         continue;
       if (voter && x.id == config_.self) {
-        if (auto to = best_successor())
-          (void)raft_.transfer(to);
+        offer_lead(now);
         continue;
       }
       return member_change{
@@ -307,17 +306,32 @@ std::optional<member_change> group_core::next_change(boot_time now) {
   return std::nullopt;
 }
 
-member_id group_core::best_successor() const {
+// Nothing is written while it tries, so there is a pause after each try.
+void group_core::offer_lead(boot_time now) {
+  if (now < next_offer_)
+    return;
+  if (auto to = best_successor(now); to && raft_.transfer(to)) {
+    offered_at_[to] = now;
+    next_offer_ = now + 3 * config_.settings.election;
+  }
+}
+
+// Of those that answer. One that has just come to nothing may not reach the
+// others: they are tried in turn.
+member_id group_core::best_successor(boot_time now) const {
   member_id best{};
-  log_index most{};
+  std::pair<boot_time, log_index> most{};
   for (auto& [id, match] : raft_.status().matches) {
     auto* row = roster_.find(id);
     if (id == config_.self || !contains(raft_.conf().voters, id)
-        || row == nullptr || row->leaving || !row->votes)
+        || row == nullptr || row->leaving || !row->votes || !answers(id, now))
       continue;
-    if (!best || match > most) {
+    boot_time rested = 100 * config_.settings.election;
+    if (auto offered = offered_at_.find(id); offered != offered_at_.end())
+      rested = std::min(rested, now - offered->second);
+    if (std::pair next{rested, match}; !best || next > most) {
       best = id;
-      most = match;
+      most = next;
     }
   }
   return best;
@@ -334,7 +348,7 @@ std::uint64_t group_core::transfer(boot_time now, member_id to) {
   if (leadership_.role != role::leader)
     return end(group_code::no_leader);
   if (!to)
-    to = best_successor();
+    to = best_successor(now);
   if (!to)
     return end(group_code::too_few_voters);
   if (transfer_)
@@ -343,6 +357,7 @@ std::uint64_t group_core::transfer(boot_time now, member_id to) {
     return end(from_core(got.why));
   if (to == config_.self)
     return end(group_code::none);
+  offered_at_[to] = now;
   // The core gives up after an election timeout; the new leader may be late.
   transfer_ = {number, leadership_.term, now + 2 * config_.settings.election};
   return number;

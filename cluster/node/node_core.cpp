@@ -332,13 +332,19 @@ void node_core::tell_leader(boot_time now) {
   local_event(now, std::move(event));
 }
 
+// Each try is with the next voter: the last one may be dead, or not reach the
+// others.
 bool node_core::hand_over() {
-  for (auto id : members().voters) {
+  auto voters = members().voters;
+  std::ranges::rotate(voters, std::ranges::upper_bound(voters, offered_to_));
+  for (auto id : voters) {
     auto* node = map_.node(id);
     if (id != config_.self && node && node->liveness == liveness::up
         && node->intent == intent::none && !coordinator_.leaving().count(id)
-        && raft_.transfer(id))
+        && raft_.transfer(id)) {
+      offered_to_ = id;
       return true;
+    }
   }
   return false;
 }

@@ -315,6 +315,7 @@ private:
   boot_time led_from_{0};       // the detector's base, when this node leads
   boot_time next_members_{0};   // look for changes of `members`
   boot_time next_hand_over_{0}; // as one voter too many
+  node_id offered_to_;          // the lead, last
   struct degradation {
     boot_time since;
     std::string region;

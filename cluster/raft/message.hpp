@@ -32,7 +32,8 @@ enum class code : std::uint8_t {
   not_voter,
   /// A committed change is not applied here yet: apply it first.
   not_applied,
-  /// Fewer voters are known than `voters_min`: add some first.
+  /// Fewer voters are known than `voters_min`, or most that would stay are
+  /// silent.
   too_few_voters,
   /// Reads rest on the leader's lease: transfer its leadership instead.
   lease_held,

@@ -65,7 +65,8 @@ std::string_view describe(code x) {
   case code::not_applied:
     return "a committed change is not applied here yet: try again once it is";
   case code::too_few_voters:
-    return "fewer voters are known than the minimum: add voters first";
+    return "too few voters are known, or heard: remove those that are down, or "
+           "add voters, first";
   case code::lease_held:
     return "reads rest on the leader's lease: transfer its leadership "
            "instead";

@@ -213,6 +213,12 @@ void engine::set_peers() {
     links_->set_peers(first_peers_); // what this member knows is history
     return;
   }
+  // With a wildcard or a name to listen at, it does not know where it is.
+  if (auto& known = members.find(self_)->address;
+      known != address_ && members.rows().size() > 1
+      && (!options_.address.empty() || link::source_of(options_.listen)))
+    warn("the others dial this member at " + known + ", not at " + address_
+         + ": give it that address, or remove it, and let a new one join");
   std::vector<link::peer_address> peers;
   for (auto& x : members.rows())
     if (x.id != self_)

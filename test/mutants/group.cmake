@@ -44,3 +44,5 @@ mutant(late_subscriber_hears_of_nobody actor_group runtime/group/engine.cpp
 mutant(follower_sends_into_a_broken_link unit_group
   cluster/group/group_core_wishes.cpp "heard_at_.contains(leader)" "true"
   "*link is down*")
+mutant(successors_take_no_turns unit_group cluster/group/group_core_wishes.cpp
+  "rested = std::min(rested, now - offered->second);" ";" "successor:*")

@@ -286,6 +286,23 @@ TEST_CASE("election: no change is made after which nobody could go on",
   CHECK(find_flaw({.tick = 1ms, .election = 20min}) != "");
 }
 
+TEST_CASE("election: a leader removes the dead before the living",
+          "[unit][group]") {
+  electorate e{1, 3};
+  e.run(100);
+  auto leader = e.leader();
+  auto others = e.all();
+  std::erase(others, leader);
+  e.stop(others[0]);
+  e.run(100);
+  CHECK(e[leader].remove(others[1]).why == code::too_few_voters);
+  CHECK(e[leader].remove(others[0]));
+  e.work(leader);
+  e.run(100);
+  CHECK(e[leader].members().size() == 2);
+  CHECK(e.leader() == leader);
+}
+
 TEST_CASE("[ER-5] election: losing the leader is told too", "[unit][group]") {
   electorate x{5, 3};
   x.run(120);
