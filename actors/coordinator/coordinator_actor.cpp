@@ -378,7 +378,7 @@ void coordinator_actor::on(const lease_extended& x) {
 
 void coordinator_actor::on(const happened& x) {
   for (auto& event : x.events)
-    ports_.happened(event);
+    x.is_history ? ports_.had_happened(event) : ports_.happened(event);
 }
 
 void coordinator_actor::on(const command_done& x) {

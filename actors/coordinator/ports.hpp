@@ -44,6 +44,8 @@ public:
   /// The nodes of the map.
   virtual void nodes_changed(const node_core& core) = 0;
   virtual void happened(const proto::Event& event) = 0;
+  /// While this node did not follow the log.
+  virtual void had_happened(const proto::Event& /*event*/) {}
   virtual void command_done(const proto::CommandReply& reply) = 0;
   virtual void stop_process(const failure& why) = 0;
   /// It takes longer than anybody waits for it: told once, and once more when

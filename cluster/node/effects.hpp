@@ -71,6 +71,7 @@ struct lease_extended {
 
 struct happened {
   std::vector<proto::Event> events;
+  bool is_history = false; // from a snapshot: to be looked up, and no news
 };
 
 /// The answer to a command of this node.

@@ -204,6 +204,7 @@ void node_core::restore(boot_time now, const raft::snapshot_meta& meta,
   std::map<region_id, region_settings> regions;
   for (auto& [id, region] : map_.regions())
     regions[id] = region.settings;
+  auto first_untold = map_.next_event();
   proto::MapSnapshot snapshot;
   if (!snapshot.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
       || !map_.restore(snapshot)) {
@@ -234,6 +235,12 @@ void node_core::restore(boot_time now, const raft::snapshot_meta& meta,
   publish_all(now, lost);
   if (lease_.applied(applied()))
     emit(lease_extended{lease_.end()});
+  happened missed{{}, true};
+  for (auto& event : map_.events())
+    if (event.seq() >= first_untold)
+      missed.events.push_back(event);
+  if (!missed.events.empty())
+    emit(std::move(missed));
 }
 
 void node_core::take_snapshot() {

@@ -1,5 +1,6 @@
 #include <troupe/runtime/node/event_feed.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
@@ -10,11 +11,12 @@
 
 namespace troupe {
 
-event_feed::event_feed(metrics::registry& to)
+event_feed::event_feed(metrics::registry& to, std::size_t history)
     : metrics_(to),
       moves_(to.distribution("troupe_move_seconds",
                              "from the pause of a partition until it ran again",
-                             metrics::latency_bounds_s())) {
+                             metrics::latency_bounds_s())),
+      cluster_(std::max<std::size_t>(history, 4096)) {
 }
 
 void event_feed::add(const proto::Event& event) {
@@ -41,6 +43,11 @@ void event_feed::add(const proto::Event& event) {
     cluster_.append(std::move(row));
   for (auto& who : subscribers_)
     static_cast<event_subscriber*>(who->get())->tell(told);
+}
+
+void event_feed::remember(const proto::Event& event) {
+  std::lock_guard guard{mutex_};
+  cluster_.append(to_row(event));
 }
 
 bool event_feed::begin() {

@@ -18,9 +18,13 @@ namespace troupe {
 /// Threads: any.
 class event_feed {
 public:
-  explicit event_feed(metrics::registry& to);
+  /// `history`: so many of the cluster's events can be read again, and 4,096 at
+  /// least.
+  event_feed(metrics::registry& to, std::size_t history);
 
   void add(const proto::Event& event);
+  /// One of the cluster's that is no news: only who reads them gets it.
+  void remember(const proto::Event& event);
 
   /// The node has joined: what was added before is history, which is neither
   /// logged nor counted. False: it had joined already.
@@ -41,7 +45,7 @@ public:
 private:
   metrics::registry& metrics_;
   metrics::histogram& moves_;
-  http::event_ring cluster_{4096};
+  http::event_ring cluster_;
   http::event_ring local_{4096};
   std::mutex mutex_; // guards what follows, and the order in the rings
   bool begun_ = false;

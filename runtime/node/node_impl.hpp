@@ -70,6 +70,9 @@ public:
   void partition_changed(const region_record& region, partition_id p) override;
   void nodes_changed(const node_core& core) override;
   void happened(const proto::Event& event) override;
+  void had_happened(const proto::Event& event) override {
+    events_.remember(event);
+  }
   void command_done(const proto::CommandReply&) override {}
   void stop_process(const failure& why) override;
   void handler_hangs(const hanging_handler& which, bool still) override;
@@ -106,7 +109,7 @@ public:
   std::map<std::string, failure> flaws_;         // of their options
   map_mirror mirror_;
   metrics::registry metrics_;
-  event_feed events_{metrics_};
+  event_feed events_{metrics_, options_.settings.event_history};
   handler_failures failures_{metrics_};
   feed_watch feeds_{metrics_};
   // By keeper and region; the coordinator's.

@@ -234,3 +234,20 @@ TEST_CASE("strangers are refused by name, and many join at once "
   for (auto* one : {&c[0], &c[1], &c[2]})
     CHECK(one->status()["node"]["incarnation"] == 1);
 }
+
+TEST_CASE("events that a snapshot has are there after a start",
+          "[chaos][start]") {
+  cluster c{{3, 12, {"--set", "snapshot_every=2", "--set", "keep_tail=1"}}};
+  c.start();
+  auto& newcomer = c.add();
+  newcomer.start();
+  c.wait_balanced();
+  c[0].child.kill();
+  c[0].start();
+  c.wait_settled();
+  for (auto* node : {&c[0], &newcomer}) {
+    auto first = node->events().at(0);
+    CHECK(first["event"] != "gap");
+    CHECK(first["seq"] == 1);
+  }
+}
