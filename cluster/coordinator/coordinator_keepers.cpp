@@ -267,7 +267,9 @@ coordinator::stand_in(const builder& b, const region_record& region,
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {
     auto count = given.find(id);
-    return std::pair{reports_.of(id).loading.contains(key),
+    auto& said = reports_.of(id);
+    return std::pair{said.loading.contains(key)
+                         || !said.standbys.contains(region.id),
                      count == given.end() ? 0 : count->second};
   });
   return best == others.end() ? node_id{} : *best;

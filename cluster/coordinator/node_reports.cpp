@@ -184,7 +184,7 @@ bool node_reports::has_stand_ins(
       auto is_ready = [&, key = partition_key{id, p}](node_id keeper) {
         auto& said = of(keeper);
         return is_heard(keeper) && said.standbys.contains(key.region)
-               && !said.loading.contains(key);
+               && map.node(keeper)->available() && !said.loading.contains(key);
       };
       if (!runs || !a.keepers
           || std::ranges::count_if(a.keepers->nodes, is_heard) < least

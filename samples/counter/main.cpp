@@ -38,14 +38,9 @@ int report(const troupe::failure& why) {
   return 1;
 }
 
-int run_node(troupe::node_options options, std::uint32_t partitions,
-             const std::string& strategy, bool durable) {
+int run_node(troupe::node_options options,
+             const troupe::region_options& region) {
   troupe::node node{std::move(options)};
-  troupe::region_options region;
-  region.partitions = partitions;
-  region.strategy = strategy;
-  if (durable)
-    region.durability = troupe::durability::replicated;
   node.spawn_region("counter", counter_partition, region);
   the_node = &node;
   std::signal(SIGTERM, on_signal);
@@ -81,13 +76,18 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   auto* node = app.add_subcommand("node", "Run one node until it is stopped");
   node->footer(troupe::options_help());
-  std::uint32_t partitions = 64;
-  std::string strategy = "balanced";
+  troupe::region_options region;
+  region.partitions = 64;
   bool durable = false;
-  node->add_option("--partitions", partitions, "Partitions of the region");
-  node->add_option("--strategy", strategy,
+  node->add_option("--partitions", region.partitions,
+                   "Partitions of the region");
+  node->add_option("--strategy", region.strategy,
                    "Placement: " + troupe::list_of(troupe::strategy_names()));
-  node->add_flag("--durable", durable, "What was counted survives kill -9");
+  auto* keeps =
+      node->add_flag("--durable", durable, "What was counted survives kill -9");
+  node->add_flag("--standby", region.standby,
+                 "Keepers have the totals loaded, to go on at once")
+      ->needs(keeps);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& why) {
@@ -97,5 +97,7 @@ int main(int argc, char** argv) {
     report(wrong);
     return 2;
   }
-  return run_node(std::move(options), partitions, strategy, durable);
+  if (durable)
+    region.durability = troupe::durability::replicated;
+  return run_node(std::move(options), region);
 }

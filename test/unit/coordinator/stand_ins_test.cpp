@@ -92,6 +92,10 @@ TEST_CASE("stand-ins: it is waited for if one partition could not go on at "
     l.says[node_id{1}].clear_standbys();
     l.fill(*l.says[node_id{2}].add_loading(), p);
   }
+  SECTION("the only one is on a node that is drained") {
+    l.says[node_id{1}].clear_standbys();
+    l.intend(2, proto::INTENT_DRAIN);
+  }
   SECTION("too few keepers would be left") {
     l.keep(p, {1, 3});
   }
