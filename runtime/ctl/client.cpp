@@ -234,10 +234,9 @@ std::string client::post(std::string_view target, std::string_view body,
   return request(beast_http::verb::post, target, body, timeout, changes);
 }
 
-std::optional<no_answer>
-client::follow(std::string_view target, milliseconds timeout,
-               clock::time_point until,
-               const std::function<bool(std::string_view)>& on_line) {
+std::optional<no_answer> client::follow(
+    std::string_view target, milliseconds timeout, clock::time_point until,
+    const std::function<bool(std::string_view)>& on_line, bool any_node) {
   std::optional<beast_http::response_parser<beast_http::buffer_body>> answer;
   std::string text;
   std::array<char, 16 * 1024> part;
@@ -275,11 +274,13 @@ client::follow(std::string_view target, milliseconds timeout,
       disconnect();
     refuse(status, text);
   });
-  if (until == clock::time_point::max())
-    wire_.stream().expires_never();
-  else
-    wire_.stream().expires_at(until);
   while (!answer->is_done()) {
+    if (any_node && nodes_.size() > 1)
+      wire_.stream().expires_at(std::min(until, clock::now() + timeout));
+    else if (until == clock::time_point::max())
+      wire_.stream().expires_never();
+    else
+      wire_.stream().expires_at(until);
     if (auto ec = read_part()) {
       disconnect();
       return lost(ec);

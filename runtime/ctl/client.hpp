@@ -47,10 +47,13 @@ public:
 
   /// Calls `on_line` for each line of an answer, until it returns false or the
   /// answer ends. Only the header must be there in `timeout`, the rest by
-  /// `until`. Returns why the answer broke off, if it did.
+  /// `until`. Returns why the answer broke off, if it did. `any_node`: all
+  /// would say the same, so one of several that is silent for `timeout` has
+  /// broken off: it may stand still, or be cut off.
   std::optional<no_answer>
   follow(std::string_view target, milliseconds timeout, clock::time_point until,
-         const std::function<bool(std::string_view)>& on_line);
+         const std::function<bool(std::string_view)>& on_line,
+         bool any_node = false);
 
   /// The node that is asked, as HOST:PORT.
   std::string where() const;
@@ -80,7 +83,7 @@ private:
 
   std::vector<address> nodes_;
   const std::string token_;
-  std::size_t at_ = 0; // who is asked
+  std::size_t at_ = 0;       // who is asked
   tls::context_ptr context_; // once it is needed
   const SSL* session_ = nullptr;
   wire wire_;

@@ -87,7 +87,8 @@ read_events(session& with, const event_options& options, std::uint64_t& since,
     return !wanted(event, options) || each(line, event);
   };
   try {
-    auto broken = with.node().follow(target, with.request_timeout(), end, take);
+    auto broken = with.node().follow(target, with.request_timeout(), end, take,
+                                     !options.local);
     if (broken)
       check_time();
     return broken;
@@ -95,6 +96,15 @@ read_events(session& with, const event_options& options, std::uint64_t& since,
     if (follow && !why.json.empty()) // it stops, and says so
       why.code = exit_code::unreachable;
     throw;
+  }
+}
+
+bool is_ready(session& with) {
+  try {
+    with.get_text("/readyz");
+    return true;
+  } catch (const failure&) {
+    return false;
   }
 }
 
@@ -138,6 +148,9 @@ void show_events(session& with, const event_options& options, bool follow) {
       return;
     if (!follow && !broken)
       return;
+    bool is_silent = follow && broken && broken->code == exit_code::deadline;
+    if (is_silent && !options.local && is_ready(with))
+      continue; // nothing has happened
     // The cluster's events have the same numbers everywhere, a node's do not.
     if (follow && !options.local && with.node().pass_over()) {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));

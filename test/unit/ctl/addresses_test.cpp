@@ -158,6 +158,35 @@ TEST_CASE("troupectl: watch goes on through another node, with no event lost "
   CHECK(numbers == std::vector{1, 2, 3, 4, 5});
 }
 
+TEST_CASE("troupectl: watch does not stay with a node that hears nothing",
+          "[unit][ctl]") {
+  ctl_fixture cut_off, member;
+  http::event_row event;
+  event.seq = 1;
+  event.kind = "node_down";
+  member.backend.cluster_events.append(event);
+  cut_off.backend.set_health({true, false, "no quorum"});
+  auto x = ctl::run({"watch", "--count", "1", "--for", "60", "--timeout", "2",
+                     "--addr",
+                     cut_off.server.address() + ',' + member.server.address()});
+  CHECK(x.code == 0);
+  CHECK(contains(x.out, "node_down"));
+}
+
+TEST_CASE("troupectl: watch stays with a node that has nothing to say",
+          "[unit][ctl]") {
+  ctl_fixture quiet, other;
+  http::event_row event;
+  event.seq = 1;
+  event.kind = "node_down";
+  other.backend.cluster_events.append(event);
+  auto x = ctl::run({"watch", "--count", "1", "--for", "5", "--timeout", "4",
+                     "--addr",
+                     quiet.server.address() + ',' + other.server.address()});
+  CHECK(x.code == 4);
+  CHECK(x.out.empty());
+}
+
 TEST_CASE("troupectl: a node without a map is passed over", "[unit][ctl]") {
   ctl_fixture newcomer, member;
   http::health none{true, false, "not yet a member"};
