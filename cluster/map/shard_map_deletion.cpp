@@ -14,10 +14,18 @@ failure shard_map::in_use(const region_record& region, bool force) const {
   auto& rows = region.partitions;
   if (auto owned = std::find_if(rows.begin(), rows.end(),
                                 [](auto& a) { return bool{a.owner}; });
-      owned != rows.end())
-    return {errc::conflict,
-            quoted + " has partitions on " + name_of((*owned).owner),
-            "take it out of the programs of all nodes first"};
+      owned != rows.end()) {
+    const auto* owner = node((*owned).owner);
+    auto name = name_of((*owned).owner);
+    bool is_away = owner != nullptr
+                   && (owner->liveness != liveness::up
+                       || owner->intent == intent::restart);
+    return {errc::conflict, quoted + " has partitions on " + name,
+            is_away ? "they wait for its return: start it without the region, "
+                      "or, once it is down: troupectl forget "
+                          + name
+                    : "take it out of the programs of all nodes first"};
+  }
   std::vector<std::string> hosts;
   for (auto id : region.hosts)
     if (auto* host = node(id);

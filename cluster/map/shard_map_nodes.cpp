@@ -97,7 +97,7 @@ command_result shard_map::on(apply_context& ctx, const proto::AdmitNode& cmd) {
                     "the name " + in_quotes(cmd.name()) + " belongs to node "
                         + std::to_string(id.value) + " at " + old.address,
                     "choose another --name, or start with that node's data "
-                    "directory");
+                    "directory; if it has just ended, try again in a moment");
     set_liveness(ctx, old, liveness::removed);
     old.intent = intent::none;
     unassign_all(ctx, id, false);

@@ -241,9 +241,10 @@ void add_forget(CLI::App& app, session& with) {
                         "troupectl forget n2");
   x->add_option("NODE", *node, "The node's name")->required();
   x->callback([&with, node] {
+    auto id = id_of(with, *node);
     auto text =
         with.post_text("/v1/nodes/" + http::percent_encode(*node) + "/forget");
-    wait_for_leave(with, *node);
+    wait_for_leave(with, *node, id);
     with.record(text, [](const json& answer) {
       auto out = text_of(answer, "node") + " is forgotten";
       if (auto empty = number_of(answer, "begin_empty"))

@@ -43,10 +43,13 @@ other_disk::other_disk(const std::string& directory)
       who_(take(disk::identity_file{lock_}.load()).value()) {
 }
 
-std::size_t other_disk::give_newer(disk::event_log& to) const {
+std::size_t other_disk::give_newer(disk::event_log& to,
+                                   const shard_map& map) const {
   auto from = take(disk::event_log::open(lock_, who_, false));
   std::size_t out = 0;
   for (auto key : from->partitions()) {
+    if (map.is_deleted(key.region))
+      continue;
     auto has = to.names(key);
     auto more = from->names(key);
     auto theirs = keep::remnant::of(more);

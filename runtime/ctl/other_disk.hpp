@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 
+#include <troupe/cluster/map/shard_map.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
@@ -22,8 +23,9 @@ public:
   const disk::identity& who() const { return who_; }
 
   /// Gives the log what it lacks of each partition of which there is more here.
-  /// Returns how many those are. If it fails, it may be called again.
-  std::size_t give_newer(disk::event_log& to) const;
+  /// Returns how many those are. If it fails, it may be called again. `map`
+  /// knows which regions were deleted.
+  std::size_t give_newer(disk::event_log& to, const shard_map& map) const;
 
 private:
   disk::result<disk::directory_lock> unused_; // none if it cannot be written

@@ -195,10 +195,10 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                      "may lack events which are there, and do not get them: "
                      "keep that directory.\n";
   auto events = take(disk::event_log::open(lock, who, false));
+  auto newest = newest_map(last);
   for (auto& one : others)
     std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
-                one.give_newer(*events));
-  auto newest = newest_map(last);
+                one.give_newer(*events, newest));
   auto& disks = out.disks = ids_of(others, newest);
   disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);

@@ -219,10 +219,11 @@ static void check_last_copies(session& with, const std::string& node) {
       last += keepers.empty() && text_of(p, "state_on") == node;
       if (std::count(keepers.begin(), keepers.end(), node) == 0)
         continue;
-      ++kept;
-      last += std::none_of(keepers.begin(), keepers.end(), [&](json& x) {
+      auto others = std::ranges::count_if(keepers, [&](const json& x) {
         return stay.contains(x.get<std::string>());
       });
+      kept += others < 3; // else it is about to be dropped
+      last += others == 0;
     }
     if (last > 0)
       throw failure{exit_code::refused,
@@ -383,12 +384,20 @@ std::string wait_for_version(session& with, std::uint64_t map_version) {
   return text_of(status, "map_level");
 }
 
-void wait_for_leave(session& with, const std::string& node) {
+std::string id_of(session& with, const std::string& node) {
+  for (auto& x : rows_of(with.get("/v1/nodes?all=true"), "nodes"))
+    if (text_of(x, "name") == node)
+      return text_of(x, "id");
+  return {};
+}
+
+void wait_for_leave(session& with, const std::string& node,
+                    const std::string& id) {
   auto start = clock::now();
   poll(with, "the leave", [&] {
     for (auto& x : rows_of(with.get("/v1/nodes?all=true"), "nodes")) {
-      if (text_of(x, "name") != node)
-        continue;
+      if (text_of(x, "name") != node || (!id.empty() && text_of(x, "id") != id))
+        continue; // another one may have taken the name at once
       auto state = text_of(x, "status");
       if (state == "up" && clock::now() - start > known_everywhere)
         throw failure{exit_code::refused, node + " is back, and up",

@@ -69,6 +69,9 @@ std::string wait_for_version(session& with, std::uint64_t map_version);
 /// Waits until a node that was forgotten is no member of the group any more.
 ///
 /// Errors: throws `failure`: refused when it is back, deadline.
-void wait_for_leave(session& with, const std::string& node);
+void wait_for_leave(session& with, const std::string& node,
+                    const std::string& id);
+/// Of the node that has this name now; empty: there is none.
+std::string id_of(session& with, const std::string& node);
 
 } // namespace troupe::ctl

@@ -194,6 +194,12 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                   std::to_string(free) + " partitions of region "
                       + region.region + " have no owner: " + idle.text,
                   "start or undrain a node that may take them"});
+  else if (free > 0 && idle.others.empty())
+    to.push_back(
+        {true,
+         std::to_string(free) + " partitions of region " + region.region
+             + " have no owner: no node runs that has it in its program",
+         "start " + any_of_names(region.hosts)});
   else if (free > 0)
     to.push_back(
         {true,

@@ -223,6 +223,15 @@ TEST_CASE("problems: keepers that run may have lost their events",
   CHECK(problems_of(x).at(0).step.ends_with("troupectl move --help"));
 }
 
+TEST_CASE("problems: keepers that run may lack the region", "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n3"};
+  x.durable = x.ownerless = x.two_hosts = true;
+  x.states[0] = x.states[1] = node_state::down;
+  auto all = problems_of(x);
+  CHECK(std::ranges::count(all, "start n1 or n2", &problem::step) == 1);
+}
+
 TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};

@@ -265,6 +265,14 @@ TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
   CHECK(remove(true).results[0].refused.detail
         == "region 'r.feed.S' has partitions on n1");
   CHECK_FALSE(lab.map.has_deleted());
+  proto::MapEntry restart;
+  auto& intent = *restart.add_commands()->mutable_set_intent();
+  intent.set_node(1);
+  intent.set_intent(proto::INTENT_RESTART);
+  lab.apply(restart);
+  CHECK(remove(true).results[0].refused.hint.ends_with("troupectl forget n1"));
+  intent.clear_intent();
+  lab.apply(restart);
   proto::MapEntry left;
   left.add_commands()->mutable_node_left()->set_node(1);
   left.mutable_commands(0)->mutable_node_left()->set_incarnation(1);
