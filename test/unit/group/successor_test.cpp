@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <troupe/cluster/group/group_core.hpp>
+#include <troupe/cluster/raft/codec.hpp>
 
 using namespace troupe;
 using namespace troupe::raft;
@@ -67,8 +68,16 @@ public:
   }
 
   std::vector<member_id> followers; // at first
+  member_id unwilling;              // answers, and never takes the lead
 
 private:
+  bool arrives(member_id from, const send_frame& frame) const {
+    proto::RaftMessage what;
+    return !cuts_.contains({from, frame.to})
+           && !(frame.to == unwilling && what.ParseFromString(frame.bytes)
+                && what.has_timeout_now());
+  }
+
   bool perform() {
     bool any = false;
     for (auto& [id, core] : cores_)
@@ -79,7 +88,7 @@ private:
         else if (auto* apply = std::get_if<apply_commands>(&effect))
           core.applied(apply->upto);
         else if (auto* frame = std::get_if<send_frame>(&effect);
-                 frame != nullptr && !cuts_.contains({id, frame->to}))
+                 frame != nullptr && arrives(id, *frame))
           cores_.at(frame->to).receive(now_, id, frame->kind, frame->bytes);
       }
     return any;
@@ -98,12 +107,21 @@ TEST_CASE("successor: a leader that is to go finds one that can lead",
   auto old = x.leader();
   x.demote(old);
   // The first one has all entries, and is asked first.
-  bool is_dead = GENERATE(false, true);
-  CAPTURE(is_dead);
-  for (auto other : x.followers)
-    x.cut(x.followers[0], other);
-  if (is_dead)
-    x.cut(x.followers[0], old);
+  auto first = x.followers[0];
+  auto cut_from = [&](const std::vector<member_id>& others) {
+    for (auto other : others)
+      x.cut(first, other);
+  };
+  SECTION("it is dead") {
+    cut_from(x.followers);
+    cut_from({old});
+  }
+  SECTION("it reaches only the leader") {
+    cut_from(x.followers);
+  }
+  SECTION("nothing comes of the offer") {
+    x.unwilling = first;
+  }
   x.run(20);
   REQUIRE(x.leader());
   CHECK(x.leader() != old);
