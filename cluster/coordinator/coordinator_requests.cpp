@@ -242,14 +242,14 @@ std::string coordinator::waiting_for(boot_time now, const region_record& region,
     return "copies on the next owners";
   if (auto work = work_.find(region.id);
       work != work_.end() && work->second.plan)
-    for (auto& [way, partitions] : work->second.plan->moves)
-      if (auto other =
-              partitions.empty()
-                  ? node_id{}
-                  : reports_.missing_link(map, {region.id, partitions.front()},
-                                          way.second))
+    for (auto& [way, partitions] : work->second.plan->moves) {
+      if (partitions.empty())
+        continue;
+      partition_key next{region.id, partitions.front()};
+      if (auto other = reports_.missing_link(map, next, way.second))
         return "a link between " + map.name_of(way.second) + " and "
                + map.name_of(other);
+    }
   return under_way_.any_closed(now) && !asked_for
              ? "another try of moves that were rolled back"
              : "";
