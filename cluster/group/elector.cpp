@@ -114,7 +114,8 @@ elector::elector(election_settings cfg, member_id self, std::uint64_t seed,
       seed_(seed),
       disk_(begin(std::move(members), stored)),
       core_(core_settings(cfg, self, seed), disk_),
-      last_tick_(now) {
+      last_tick_(now),
+      heard_(self, cfg.election) {
   if (is_new()) {
     founders_ = disk_.snapshot.conf.voters;
     if (std::ranges::binary_search(founders_, self_))
@@ -159,7 +160,7 @@ void elector::receive(member_id from, std::string_view bytes) {
   if (!admits(from, to_ids(said.founders()), msg ? &*msg : nullptr) || !msg)
     return;
   if (std::ranges::binary_search(core_.conf().voters, from))
-    heard_at_[from] = last_tick_;
+    heard_.heard(from, last_tick_);
   core_.receive(std::move(*msg));
 }
 
@@ -251,22 +252,10 @@ answer elector::remove(member_id who) {
   // Nobody would be elected, and only a leader adds members.
   if (who == leadership().leader && members().size() <= cfg_.members_min)
     return {code::too_few_voters};
-  if (leadership().role == role::leader && !decides_without(who))
+  if (leadership().role == role::leader && members() != std::vector{who}
+      && !heard_.decide_without(who, members(), last_tick_))
     return {code::too_few_voters};
   return core_.change({{{change_op::remove, who}}, transition::automatic});
-}
-
-// Whether most of the others are heard.
-bool elector::decides_without(member_id who) const {
-  auto stay = members();
-  std::erase(stay, who);
-  auto heard = std::ranges::count_if(stay, [&](member_id id) {
-    auto at = heard_at_.find(id);
-    return id == self_
-           || (at != heard_at_.end()
-               && last_tick_ - at->second < 2 * cfg_.election);
-  });
-  return stay.empty() || 2 * heard > std::ssize(stay);
 }
 
 std::vector<member_id> elector::members() const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/group/last_heard.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/raft/driver.hpp>
 
@@ -75,7 +76,6 @@ public:
 
 private:
   bool is_new() const;
-  bool decides_without(member_id who) const;
   bool admits(member_id from, std::vector<member_id> founders,
               const message* msg);
   void begin_anew(member_id from, std::vector<member_id> founders);
@@ -92,7 +92,7 @@ private:
   std::vector<member_id> founders_; // sorted; empty: not known
   driver core_;
   boot_time last_tick_;
-  std::map<member_id, boot_time> heard_at_;
+  last_heard heard_;
   std::optional<boot_time> asks_at_; // for the founders, until one has said
   output aside_;                     // of what the core has no part in
   bool ended_ = false;

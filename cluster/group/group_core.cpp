@@ -16,6 +16,7 @@ group_core::group_core(group_config config, recovered disk, roster members,
       leadership_(raft_.current()),
       lease_(lease_length(config_.settings)),
       last_tick_(now),
+      heard_(config_.self, config_.settings.election),
       unseen_(disk.snapshot.index),
       saved_at_(now) {
   if (unseen_)
@@ -45,7 +46,7 @@ void group_core::tick(boot_time now) {
 
 void group_core::receive(boot_time now, member_id from, group_frame kind,
                          std::string_view bytes) {
-  heard_at_[from] = now;
+  heard_.heard(from, now);
   if (kind == group_frame::chunk)
     return on_chunk(now, from, bytes);
   if (kind == group_frame::chunk_taken)

@@ -11,6 +11,7 @@
 
 #include <troupe/cluster/group/effects.hpp>
 #include <troupe/cluster/group/entry_codec.hpp>
+#include <troupe/cluster/group/last_heard.hpp>
 #include <troupe/cluster/group/lease_clock.hpp>
 #include <troupe/cluster/group/own_batches.hpp>
 #include <troupe/cluster/group/settings.hpp>
@@ -62,7 +63,7 @@ public:
   void receive(boot_time now, member_id from, group_frame kind,
                std::string_view bytes);
   void unreachable(member_id peer) {
-    heard_at_.erase(peer);
+    heard_.forget(peer);
     raft_.unreachable(peer);
   }
   /// The session with a member's process ended.
@@ -165,7 +166,6 @@ private:
   bool in_force(const pending_wish& x) const;
   void end_wish(std::uint64_t number, group_code why, member_id who);
   void manage_members(boot_time now);
-  bool answers(member_id id, boot_time now) const;
   std::optional<member_change> next_change(boot_time now);
   void check_transfer(boot_time now);
   void offer_lead(boot_time now);
@@ -184,6 +184,7 @@ private:
   raft::leadership leadership_;
   lease_clock lease_;
   boot_time last_tick_;
+  last_heard heard_; // since its link was last down
 
   own_batches batches_;
   log_index unseen_; // snapshots jumped up to here
@@ -195,7 +196,6 @@ private:
   std::uint64_t next_transfer_ = std::uint64_t{1} << 63; // apart from batches
 
   std::map<member_id, std::string> met_;
-  std::map<member_id, boot_time> heard_at_;   // since its link was last down
   std::map<member_id, boot_time> offered_at_; // the lead, last and in vain
   boot_time next_offer_{0};                   // of a leader that is to go
   std::uint64_t managing_ = 0; // own batch about members, under way

@@ -51,7 +51,7 @@ log_index group_core::log_needed(boot_time now, log_index covered) {
     auto x =
         std::ranges::find(members, one.first, [](auto& m) { return m.first; });
     return x == members.end() || x->second >= covered
-           || !answers(x->first, now);
+           || !heard_.answers(x->first, now);
   });
   for (auto& [id, at] : restored_)
     from = std::min(from, at);

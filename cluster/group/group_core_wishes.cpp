@@ -55,7 +55,7 @@ std::uint64_t group_core::propose_own(boot_time now,
 // What is sent to a leader that has died is lost, and nobody knows that it is.
 bool group_core::reaches_leader() const {
   auto leader = raft_.current().leader;
-  return leader == config_.self || heard_at_.contains(leader);
+  return leader == config_.self || heard_.was_heard(leader);
 }
 
 void group_core::propose_held() {
@@ -254,13 +254,6 @@ void group_core::manage_members(boot_time now) {
   }
 }
 
-bool group_core::answers(member_id id, boot_time now) const {
-  auto heard = heard_at_.find(id);
-  return id == config_.self
-         || (heard != heard_at_.end()
-             && now - heard->second < 2 * config_.settings.election);
-}
-
 // First those that come and rise, so that there is always one to succeed. Then
 // those that go, the silent ones first: what stays must be able to decide.
 std::optional<member_change> group_core::next_change(boot_time now) {
@@ -274,18 +267,13 @@ std::optional<member_change> group_core::next_change(boot_time now) {
                       >= status.last.value;
     return false;
   };
-  auto enough_without = [&](member_id gone) {
-    auto stay = std::ranges::count_if(
-        conf.voters, [&](member_id x) { return x != gone && answers(x, now); });
-    return 2 * static_cast<std::size_t>(stay) > conf.voters.size() - 1;
-  };
   for (auto& x : roster_.rows()) {
     if (x.leaving)
       continue;
     if (!is_member(conf, x.id))
       return member_change{change_op::add_learner, x.id};
     if (x.votes && !contains(conf.voters, x.id) && caught_up(x.id)
-        && answers(x.id, now))
+        && heard_.answers(x.id, now))
       return member_change{change_op::add_voter, x.id};
   }
   for (bool silent : {true, false})
@@ -293,8 +281,8 @@ std::optional<member_change> group_core::next_change(boot_time now) {
       bool voter = contains(conf.voters, x.id);
       if ((!x.leaving && (x.votes || !voter)) || !is_member(conf, x.id)
           || (voter
-              && (conf.voters.size() == 1 || answers(x.id, now) == silent
-                  || !enough_without(x.id))))
+              && (conf.voters.size() == 1 || heard_.answers(x.id, now) == silent
+                  || !heard_.decide_without(x.id, conf.voters, now))))
         continue;
       if (voter && x.id == config_.self) {
         offer_lead(now);
@@ -324,7 +312,8 @@ member_id group_core::best_successor(boot_time now) const {
   for (auto& [id, match] : raft_.status().matches) {
     auto* row = roster_.find(id);
     if (id == config_.self || !contains(raft_.conf().voters, id)
-        || row == nullptr || row->leaving || !row->votes || !answers(id, now))
+        || row == nullptr || row->leaving || !row->votes
+        || !heard_.answers(id, now))
       continue;
     boot_time rested = 100 * config_.settings.election;
     if (auto offered = offered_at_.find(id); offered != offered_at_.end())

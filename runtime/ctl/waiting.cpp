@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/waiting.hpp>
 
+#include <troupe/cluster/map/types.hpp>
 #include <troupe/runtime/ctl/failure.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
@@ -222,7 +223,8 @@ static void check_last_copies(session& with, const std::string& node) {
       auto others = std::ranges::count_if(keepers, [&](const json& x) {
         return stay.contains(x.get<std::string>());
       });
-      kept += others < 3; // else it is about to be dropped
+      kept +=
+          others < region_settings::copies; // else it is about to be dropped
       last += others == 0;
     }
     if (last > 0)

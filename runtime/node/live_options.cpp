@@ -35,7 +35,6 @@ live_options::live_options(const node_options& given)
 }
 
 void live_options::on_reload(std::string_view names, taker take) {
-  std::lock_guard guard{reloads_};
   parts_.push_back({names_in(names), std::move(take)});
 }
 
@@ -50,7 +49,6 @@ std::vector<setting> live_options::rows() const {
 }
 
 node::reloaded live_options::reload() {
-  std::lock_guard one_at_a_time{reloads_};
   if (!sources_ || sources_->file.empty())
     return {invalid_setting("this node reads no file of options",
                             "start it with --config FILE or TROUPE_CONFIG")};

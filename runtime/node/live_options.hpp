@@ -17,7 +17,8 @@ namespace troupe {
 /// In:      parts that take new options while the node runs.
 /// Out:     options for these parts; all with their values, for people.
 /// Errors:  sentences about the file; then nothing has changed.
-/// Threads: any. One reload at a time calls the parts, in the thread that asks.
+/// Threads: `on_reload` and `reload`, which calls the parts, one at a time. Any
+///          for the others.
 class live_options {
 public:
   /// Gets its own options as they were read, and all others as they are in
@@ -49,7 +50,6 @@ private:
   values tell(node_options& in_force, const values& changed, failure& first);
 
   std::vector<part> parts_;
-  std::mutex reloads_;
   std::shared_ptr<const option_sources> sources_;
   /// What the program has set after it had read them.
   values fixed_;

@@ -2,6 +2,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
+#include <troupe/runtime/options/option_table.hpp>
 #include <troupe/runtime/tls/client_cas.hpp>
 
 namespace troupe {
@@ -17,6 +18,7 @@ void log_as_told(const node_options& options) {
 } // namespace
 
 void node::impl::expect_reloads() {
+  std::lock_guard guard{reloading_};
   live_.on_reload("log", [](const node_options& options, bool changed) {
     if (changed)
       log_as_told(options);
@@ -37,6 +39,7 @@ void node::impl::expect_reloads() {
 
 // Once the ports have their keys and guests.
 void node::impl::expect_safety_reloads() {
+  std::lock_guard guard{reloading_};
   live_.on_reload("tls., http.client_ca",
                   [this](const node_options& options, bool changed) {
                     return take_new_keys(options, changed);
@@ -65,7 +68,7 @@ failure node::impl::take_new_keys(const node_options& options, bool changed) {
     why = http_keys_->open(options);
   if (auto trouble = keys_->trouble(); !why && !changed && !trouble.empty())
     why = tls::refusal{trouble, "the files of before stay in use"};
-  return why ? failure{errc::invalid_setting, why->what, why->step} : failure{};
+  return why ? invalid_setting(why->what, why->step) : failure{};
 }
 
 void node::impl::reload_if_asked() {

@@ -70,7 +70,8 @@ std::vector<http::problem> node::impl::own_problems() const {
     if (auto keeper = mirror_.node(id);
         keeper && keeper->liveness == liveness::up)
       waits(region, identity_.name, keeper->name);
-  auto outages = mirror_.state().outages;
+  auto state = mirror_.state();
+  auto& outages = state.outages;
   for (auto& [from, to, region] : outages)
     if (region && from != identity_.node)
       waits(mirror_.name_of(region), mirror_.name_of(from),
@@ -82,8 +83,7 @@ std::vector<http::problem> node::impl::own_problems() const {
                            "the partitions of the other do not get there",
                      "their logs say why; see whether each reaches the address "
                      "that the other advertises"});
-  if (auto leader = mirror_.state().leadership.leader;
-      leader && leader != identity_.node)
+  if (auto leader = state.leadership.leader; leader && leader != identity_.node)
     for (auto& name : mirror_.linked_and_down())
       out.push_back({false,
                      name + " runs and has a link to " + identity_.name

@@ -42,7 +42,7 @@ mutant(group_reads_without_a_quorum sim_group cluster/raft/core_leader.cpp
 mutant(late_subscriber_hears_of_nobody actor_group runtime/group/engine.cpp
   "(*to)(view().leader);" "(*to)(leader_view{});" "*a late subscriber*")
 mutant(follower_sends_into_a_broken_link unit_group
-  cluster/group/group_core_wishes.cpp "heard_at_.contains(leader)" "true"
+  cluster/group/group_core_wishes.cpp "heard_.was_heard(leader)" "true"
   "*link is down*")
 mutant(successors_take_no_turns unit_group cluster/group/group_core_wishes.cpp
   "rested = std::min(rested, now - offered->second);" ";" "successor:*")
