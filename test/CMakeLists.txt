@@ -128,7 +128,10 @@ if(TROUPE_BUILD_SAMPLES)
   # Skipped where nats-server or libnats-dev is not installed.
   add_test(NAME orders
     COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR})
-  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders
+  # Skipped where nodejs or node-jsdom is not installed.
+  add_test(NAME status_page
+    COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/page/run ${PROJECT_BINARY_DIR})
+  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders status_page
     PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
 endif()
