@@ -18,8 +18,7 @@
 namespace troupe::nats {
 
 client::client(client_options options)
-    : options_(std::move(options)),
-      connection_(std::make_shared<connection>(options_)) {
+    : connection_(std::make_shared<connection>(std::move(options))) {
 }
 
 client::~client() {
@@ -35,7 +34,6 @@ client::client(client&&) noexcept = default;
 
 client& client::operator=(client&& other) noexcept {
   client next{std::move(other)}; // ends with what this one had
-  std::swap(options_, next.options_);
   std::swap(connection_, next.connection_);
   std::swap(publishers_, next.publishers_);
   return *this;
@@ -111,7 +109,7 @@ failure client::feed_from_queue(node& by, const region& to,
   auto name = reader_of(to, options);
   auto from = source_of(to, std::move(options));
   // Its own: the library remembers only the last refusal of a connection.
-  from.by = std::make_shared<connection>(options_);
+  from.by = connection_->another(true);
   auto all = std::make_shared<queue_reader::lines>(std::move(from));
   by.spawn_region<queue_reader>(name, {.partitions = 4}, std::move(all),
                                 to.router());
@@ -165,8 +163,8 @@ std::shared_ptr<nats::publisher>
 client::open_publisher(std::shared_ptr<outlet_tally> tally) {
   static std::mutex mutex; // a client moves, and this is rare
   std::lock_guard guard{mutex};
-  return publishers_.emplace_back(nats::publisher::make(
-      std::make_shared<connection>(options_, false), std::move(tally)));
+  return publishers_.emplace_back(
+      nats::publisher::make(connection_->another(false), std::move(tally)));
 }
 
 basic_result<caf::actor, failure> client::outlet(node& by,

@@ -25,7 +25,8 @@ class publisher;
 struct feed_source;
 
 struct client_options {
-  /// Any of them may answer; the others are learnt from it.
+  /// Any of them may answer; the others are learnt from it. An entry may be
+  /// several, with commas between them.
   std::vector<std::string> servers{"nats://localhost:4222"};
   std::string credentials{}; // a file, as `nsc` writes it
   std::string ca{};          // for tls:// : a file of certificates to trust
@@ -144,7 +145,6 @@ private:
   std::shared_ptr<nats::publisher>
   open_publisher(std::shared_ptr<outlet_tally> tally);
 
-  client_options options_;
   std::shared_ptr<class connection> connection_;
   std::vector<std::shared_ptr<nats::publisher>> publishers_;
 };

@@ -27,17 +27,12 @@ static std::string reason(natsStatus what) {
 }
 
 // Whoever has certificates, or says tls://, does not want to be overheard.
-static bool is_secret(const client_options& options) {
+static bool is_secret(const client_options& options,
+                      const server_list& servers) {
   return !options.ca.empty() || !options.certificate.empty()
-         || std::any_of(options.servers.begin(), options.servers.end(),
-                        [](auto& one) { return one.starts_with("tls://"); });
-}
-
-static std::string list_of(const std::vector<std::string>& servers) {
-  std::string out;
-  for (auto& one : servers) // without what may be a password
-    out += (out.empty() ? "" : ", ") + one.substr(one.find('@') + 1);
-  return out;
+         || std::ranges::any_of(servers.given().urls, [](auto& one) {
+              return one.starts_with("tls://");
+            });
 }
 
 namespace {
@@ -86,19 +81,38 @@ static void on_complaint(natsConnection* of, natsSubscription*, natsStatus what,
   logger().warn("NATS refuses this program's user: {}", for_people(said));
 }
 
-std::string connection::connect() {
+std::shared_ptr<connection> connection::another(bool keeps) const {
+  auto out = std::make_shared<connection>(options_, keeps);
+  out->servers_ = servers_;
+  return out;
+}
+
+// Empty: it is in `to`. Needs no lock.
+std::string connection::dial(std::optional<line>& to) {
   try {
     watcher_.post([] {});
   } catch (const std::system_error&) {
     return "no thread for a connection";
   }
+  auto why = dial(servers_->given(), to);
+  if (to) {
+    servers_->has_answered(to->connection.get());
+    servers_->learn(to->connection.get());
+  } else if (auto others = servers_->learnt(); !others.urls.empty()) {
+    dial(others, to);
+  }
+  return to ? "" : why;
+}
+
+std::string connection::dial(const server_list::choice& among,
+                             std::optional<line>& to) const {
   natsOptions* made = nullptr;
   if (natsOptions_Create(&made) != NATS_OK)
     return "no memory for a connection";
   std::unique_ptr<natsOptions, void (*)(natsOptions*)> options{
       made, natsOptions_Destroy};
   std::vector<const char*> servers;
-  for (auto& one : options_.servers)
+  for (auto& one : among.urls)
     servers.push_back(one.c_str());
   auto text = [](const std::string& x) {
     return x.empty() ? nullptr : x.c_str();
@@ -115,6 +129,9 @@ std::string connection::connect() {
     became = natsOptions_SetReconnectJitter(made, 50, 50);
   if (became == NATS_OK)
     became = natsOptions_SetPingInterval(made, 2000);
+  // A write to a server that stands still holds up the pings, too.
+  if (became == NATS_OK)
+    became = natsOptions_SetWriteDeadline(made, 5000);
   if (became == NATS_OK)
     became = natsOptions_SetAllowReconnect(made, keeps_);
   if (became == NATS_OK)
@@ -127,21 +144,22 @@ std::string connection::connect() {
   if (became == NATS_OK && !file.certificate.empty())
     became = natsOptions_LoadCertificatesChain(made, file.certificate.c_str(),
                                                text(file.key));
+  if (became == NATS_OK && !among.host.empty())
+    became = natsOptions_SetExpectedHostname(made, among.host.c_str());
   // Else the server decides.
-  if (became == NATS_OK && is_secret(file))
+  if (became == NATS_OK && is_secret(file, *servers_))
     became = natsOptions_SetSecure(made, true);
   natsConnection* next = nullptr;
   if (became == NATS_OK)
     became = natsConnection_Connect(&next, made);
   if (became == NATS_NO_SERVER)
-    return "no server answers at " + list_of(options_.servers);
+    return "no server answers at " + servers_->text();
   if (became == NATS_SECURE_CONNECTION_WANTED)
-    return list_of(options_.servers)
+    return servers_->text()
            + " has no TLS, and nothing is sent to it "
              "without";
   if (became != NATS_OK)
-    return "no connection to " + list_of(options_.servers) + ": "
-           + reason(became);
+    return "no connection to " + servers_->text() + ": " + reason(became);
   jsOptions waits;
   jsOptions_Init(&waits);
   waits.Wait = 2000;
@@ -150,12 +168,17 @@ std::string connection::connect() {
   line both{{next, natsConnection_Destroy}, {streams, jsCtx_Destroy}};
   if (became != NATS_OK)
     return "no memory for JetStream";
+  to = std::move(both);
+  return {};
+}
+
+void connection::take(line next) {
+  streams_ = next.streams.get();
+  if (auto* before = connection_.exchange(next.connection.get()))
+    natsConnection_Close(before);
   if (!keeps_)
     all_.clear();
-  all_.push_back(std::move(both));
-  connection_ = next;
-  streams_ = streams;
-  return {};
+  all_.push_back(std::move(next));
 }
 
 // Closing wakes all who wait in the library.
@@ -170,14 +193,21 @@ void connection::watch_clock() {
   if (!connection_)
     return;
   logger().warn("the clock was set back: the connection to {} is made anew",
-                list_of(options_.servers));
+                servers_->text());
   natsConnection_Close(connection_);
+}
+
+bool connection::is_connected() const {
+  bool out =
+      connection_
+      && natsConnection_Status(connection_) == NATS_CONN_STATUS_CONNECTED;
+  is_missed_ = is_missed_ && !out;
+  return out;
 }
 
 bool connection::is_up() const {
   std::lock_guard guard{mutex_};
-  return connection_
-         && natsConnection_Status(connection_) == NATS_CONN_STATUS_CONNECTED;
+  return is_connected();
 }
 
 bool connection::has_denied(const std::string& subject,
@@ -192,21 +222,45 @@ bool connection::has_denied(const std::string& subject,
   });
 }
 
-std::string connection::wait(std::chrono::milliseconds limit) {
-  {
-    std::lock_guard guard{mutex_};
-    bool over =
-        !connection_
-        || natsConnection_Status(connection_) == NATS_CONN_STATUS_CLOSED;
-    if (over)
-      if (auto why = connect(); !why.empty())
-        return why;
+// Each two seconds. The library has until the next time to mend its connection,
+// and may do so while another is dialled.
+void connection::look_after(std::unique_lock<std::mutex>& guard) {
+  servers_->learn(connection_);
+  std::string why;
+  if (!is_connected() && std::exchange(is_missed_, true)) {
+    next_look_ = time_point::max();
+    std::optional<line> next;
+    guard.unlock();
+    why = dial(next);
+    guard.lock();
+    if (next && !is_connected())
+      take(std::move(*next));
   }
-  auto until = std::chrono::steady_clock::now() + limit;
-  while (!is_up()) {
-    if (std::chrono::steady_clock::now() >= until)
-      return "no server answers at " + list_of(options_.servers);
+  trouble_ = std::move(why);
+  next_look_ = steady_clock::now() + 2s;
+}
+
+std::string connection::wait(std::chrono::milliseconds limit) {
+  auto until = steady_clock::now() + limit;
+  std::unique_lock guard{mutex_};
+  if (!connection_
+      || natsConnection_Status(connection_) == NATS_CONN_STATUS_CLOSED) {
+    if (connection_ && !std::exchange(is_missed_, true))
+      servers_->learn(connection_);
+    std::optional<line> next;
+    if (auto why = dial(next); !next)
+      return why;
+    take(std::move(*next));
+  } else if (steady_clock::now() >= next_look_) {
+    look_after(guard);
+  }
+  while (!is_connected()) {
+    if (steady_clock::now() >= until)
+      return trouble_.empty() ? "no server answers at " + servers_->text()
+                              : trouble_;
+    guard.unlock();
     std::this_thread::sleep_for(10ms);
+    guard.lock();
   }
   return {};
 }

@@ -33,16 +33,25 @@ std::shared_ptr<outlet_tally> outlet_tally::of(node& by,
   return found;
 }
 
+// With the lock. A try may take longer than that, at a server that stands
+// still.
+bool outlet_tally::is_delayed(boot_time now) const {
+  return !delay_.why.empty()
+         && (now - delay_.last < delay_is_over || stored_then_ == stored);
+}
+
 void outlet_tally::delayed(boot_time now, std::string why) {
   std::lock_guard guard{mutex_};
-  bool goes_on = !delay_.why.empty() && now - delay_.last < delay_is_over;
-  delay_ = {std::move(why), goes_on ? delay_.since : now, now};
+  delay_ = {std::move(why), is_delayed(now) ? delay_.since : now, now};
+  stored_then_ = stored;
 }
 
 void outlet_tally::lose(boot_time now, std::string why) {
   ++lost_;
   std::lock_guard guard{mutex_};
   loss_ = {std::move(why), now, now};
+  if (waiting == 0)
+    delay_ = {};
 }
 
 std::vector<http::problem>
@@ -50,7 +59,7 @@ outlet_tally::problems(boot_time now, const std::string& whose) const {
   std::vector<http::problem> out;
   std::lock_guard guard{mutex_};
   if (auto count = waiting.load();
-      count > 0 && now - delay_.last < delay_is_over
+      count > 0 && is_delayed(now)
       && delay_.last - delay_.since >= std::chrono::seconds{1})
     out.push_back({true,
                    std::to_string(count) + " messages wait in " + whose

@@ -26,7 +26,7 @@ public:
   std::atomic<std::uint64_t> waiting{0};
   std::atomic<std::uint64_t> stored{0};
 
-  /// One has to be sent again. Said each two seconds at least while it is so.
+  /// One has to be sent again.
   void delayed(boot_time now, std::string why);
   void lose(boot_time now, std::string why);
 
@@ -41,10 +41,13 @@ private:
     boot_time last{0};
   };
 
+  bool is_delayed(boot_time now) const;
+
   std::atomic<std::uint64_t> lost_{0};
   std::vector<std::shared_ptr<void>> gauges_;
   mutable std::mutex mutex_; // guards what follows
   trouble delay_;
+  std::uint64_t stored_then_ = 0; // at its last
   trouble loss_;
 };
 
