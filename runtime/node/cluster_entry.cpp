@@ -248,20 +248,43 @@ failure cluster_entry::ask_neighbours(boot_time waited) {
             "that it is forgotten",
             "start with an empty data directory to join as a new node, and "
             "keep this one until troupectl health is good"};
+  ask_join_list([this](const std::string& from, const boot::reply& said) {
+    on_neighbour(from, said);
+  });
+  if (waited >= std::chrono::seconds{30} && !std::exchange(warned_, true))
+    warn_of_strangers();
+  return {};
+}
+
+// Others dial it from wherever they are, unless it cannot be dialled. Nothing
+// that is said here ends a node that has run.
+void cluster_entry::seek_members(boot_time now) {
+  if (now < next_search_)
+    return;
+  next_search_ = now + std::chrono::seconds{3};
+  ask_join_list([this](const std::string&, const boot::reply& said) {
+    auto* member = std::get_if<boot::member_introduction>(&said);
+    if (member
+        && bytes_as<disk::uuid>(member->cluster.bytes) == node_.self.cluster
+        && bytes_as<disk::uuid>(member->uuid.bytes) != node_.self.node_uuid)
+      node_.actors.post([member = *member](coordinator_actor& c) {
+        hear_addresses(c, member);
+      });
+  });
+}
+
+void cluster_entry::ask_join_list(const answered& done) {
   boot::candidate question;
   question.who = introduction();
   auto request = boot::encode_request(question);
   for (auto& to : node_.options.join)
     if (to != node_.address)
       ask_each(to, request,
-               [this](const std::string& from,
+               [done](const std::string& from,
                       link::transport::introduction_result result) {
                  if (auto* bytes = std::get_if<std::string>(&result))
-                   on_neighbour(from, boot::decode_reply(*bytes));
+                   done(from, boot::decode_reply(*bytes));
                });
-  if (waited >= std::chrono::seconds{30} && !std::exchange(warned_, true))
-    warn_of_strangers();
-  return {};
 }
 
 void cluster_entry::on_neighbour(const std::string& from,

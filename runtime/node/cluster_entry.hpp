@@ -23,7 +23,9 @@ namespace troupe {
 /// again; what it hears of others until it is up; and what it answers to those
 /// that come.
 ///
-/// Threads: `answer`, `waits_for` and `way_out`: any; the others: `start`'s.
+/// Threads: `answer`, `waits_for` and `way_out`: any; `seek_members`: one,
+/// after
+///          `is_up`; the others: `start`'s.
 class cluster_entry {
 public:
   struct parts {
@@ -56,6 +58,8 @@ public:
   /// since. A failure: by what they said before, it never will be.
   failure ask_neighbours(boot_time waited);
   void is_up();
+  /// While it hears no majority: the others may all have new addresses.
+  void seek_members(boot_time now);
 
   /// A member answers by the map, and passes on who asks to join.
   using introduction_reply = link::transport_handler::introduction_reply;
@@ -81,6 +85,9 @@ private:
                 const introduced& done);
   void introduce(const std::string& to, const std::string& name,
                  const std::string& request, const introduced& done);
+  using answered =
+      std::function<void(const std::string& from, const boot::reply&)>;
+  void ask_join_list(const answered& done);
   void on_neighbour(const std::string& from, const boot::reply& said);
   void on_member(coordinator_actor& c, const std::string& from,
                  const boot::member_introduction& member);
@@ -95,6 +102,7 @@ private:
   int unknown_rounds_ = 0; // of which nobody said otherwise
   bool warned_ = false;    // of strangers
   std::size_t turn_ = 0;   // of those that a name stands for
+  boot_time next_search_{0};
 
   std::mutex found_mutex_;
   std::map<std::string, std::string> found_; // names, by address; guarded by it

@@ -150,3 +150,40 @@ TEST_CASE(
   CHECK_FALSE(one.get());
   CHECK_FALSE(other.get());
 }
+
+TEST_CASE("node: one that cannot be dialled finds the others at new addresses",
+          "[actor][node]") {
+  service all;
+  directory data;
+  auto pod = [&](int i, int host) {
+    auto out = all.pod(i, host);
+    out.advertise = out.listen;
+    out.join.front() = all.number(1) + all.port;
+    out.expect = host == 1 ? 1 : 0;
+    out.data = data / out.name;
+    return out;
+  };
+  std::unique_ptr<node> others[2];
+  auto start_others = [&](int host) {
+    all.names.set("pods.test", {all.number(host), all.number(host + 1)});
+    for (int i : {0, 1})
+      others[i] = std::make_unique<node>(pod(1 + i, host + i));
+    std::future<failure> ends[] = {start(*others[0]), start(*others[1])};
+    for (auto& one : ends)
+      REQUIRE_FALSE(one.get());
+  };
+  start_others(1);
+  auto options = pod(3, 3);
+  options.advertise = all.number(9) + all.port; // where nobody listens
+  options.http = "127.0.0.1:0";
+  node hidden{options};
+  REQUIRE_FALSE(hidden.start());
+  auto is_ready = [&] {
+    return ask_http(hidden, "GET", "/readyz").status == "200";
+  };
+  for (auto& one : others)
+    one->stop(node::stop_kind::now);
+  REQUIRE(eventually(std::not_fn(is_ready)));
+  start_others(4);
+  CHECK(eventually(is_ready));
+}
