@@ -121,7 +121,7 @@ void node_core::watch_stranded(boot_time now) {
     event.set_kind(proto::EVENT_KIND_STRANDED);
     event.set_region(map_.region(id)->settings.name);
     event.set_text(std::to_string(one.partitions)
-                   + " partitions are on no disk of a node that is up"
+                   + " partitions are whole on no disk of a node that is up"
                    + (one.keepers.empty()
                           ? ""
                           : "; they are kept by "

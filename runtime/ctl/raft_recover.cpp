@@ -80,17 +80,19 @@ std::size_t count_partitions(const shard_map& map, Pred pred) {
   return out;
 }
 
-// Not those whose ids others have by now.
-std::set<node_id> ids_of(const std::list<other_disk>& others,
-                         const shard_map& map) {
-  std::set<node_id> out;
-  for (auto& one : others) {
-    auto& uuid = one.who().node_uuid;
-    if (auto* node = map.node(one.who().node);
-        node && node->uuid == std::string{uuid.begin(), uuid.end()})
-      out.insert(node->id);
-  }
-  return out;
+// The node whose copies the directory has. None: another has that id by now, or
+// it has run since on a later state of the directory.
+node_id keeper_of(const other_disk& disk, const shard_map& map) {
+  auto& who = disk.who();
+  auto* node = map.node(who.node);
+  if (!node
+      || node->uuid != std::string{who.node_uuid.begin(), who.node_uuid.end()})
+    return {};
+  if (who.self >= node->incarnation)
+    return node->id;
+  std::printf("%s is from before the last start of %s: it may lack events.\n",
+              disk.lock().directory().c_str(), node->name.c_str());
+  return {};
 }
 
 // Durable partitions, by what the log of events has of them.
@@ -158,16 +160,19 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
   return out;
 }
 
-// A disk does not know what happened after its node had ended.
+// A disk does not know what happened after its node had ended: also who was
+// away then may have come back. `named`: of those that is said already.
 std::string warning_of_later(const shard_map& last,
-                             const std::set<node_id>& disks) {
+                             const std::set<node_id>& disks,
+                             const std::set<std::string>& named) {
   std::vector<std::string> names;
   for (auto& [id, node] : last.nodes())
-    if (node.liveness == liveness::up && !disks.contains(id))
+    if (node.is_member() && !disks.contains(id) && !named.contains(node.name))
       names.push_back(node.name);
   if (names.empty())
     return {};
-  return "The last that this disk knows is that others ran: " + list_of(names)
+  return "This disk does not know what others did after its node had ended: "
+         + list_of(names)
          + ". Events that they recorded without it are lost. If such a disk is "
            "left, do not empty it, and start no node: run this again with "
            "--with ITS_DIRECTORY.\n";
@@ -196,10 +201,13 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                      "keep that directory.\n";
   auto events = take(disk::event_log::open(lock, who, false));
   auto newest = newest_map(last);
-  for (auto& one : others)
+  auto& disks = out.disks;
+  for (auto& one : others) {
     std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
                 one.give_newer(*events, newest));
-  auto& disks = out.disks = ids_of(others, newest);
+    if (auto id = keeper_of(one, newest))
+      disks.insert(id);
+  }
   disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
   auto map_with = [&](const stock& found) {
@@ -230,8 +238,11 @@ recovered_disk recover_node(const disk::directory_lock& lock,
     if (!disks.contains(id))
       keepers.insert(newest.name_of(id));
   out.lacks += warning_of(found, keepers, wish.accept_loss);
-  if (keepers.empty() && found.whole > 0)
-    out.lacks += warning_of_later(newest, disks);
+  if (found.whole > 0)
+    out.lacks += warning_of_later(newest, disks, keepers);
+  if (found.whole > 0 && !others.empty())
+    out.lacks += "Each directory counts as its node has left it. Of a snapshot "
+                 "that was made while the node ran, later events are lost.\n";
   return out;
 }
 

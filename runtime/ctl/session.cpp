@@ -72,7 +72,7 @@ void session::progress(const std::string& line) {
 
 void session::warn_of_age(const json& view) {
   if (!view.is_object() || view.value("quorum", true)
-      || !view.contains("age_ms"))
+      || !view.contains("age_ms") || !view.value("has_map", true))
     return;
   auto seconds = number_of(view, "age_ms") / 1000;
   std::fprintf(stderr,

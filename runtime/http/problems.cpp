@@ -139,7 +139,7 @@ struct idle_hosts {
 void add_partitions(std::vector<problem>& to, const region_view& region,
                     const std::vector<node_row>& nodes) {
   idle_hosts idle{region, nodes};
-  std::uint32_t free = 0;
+  std::vector<partition_id> free;
   std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
   for (auto& p : region.partitions) {
@@ -152,7 +152,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
     else if (p.parked && !p.unmet.empty())
       continue; // see add_unmet
     else if (up > 0 && (idle.others.empty() || away.empty()))
-      ++free;
+      free.push_back(p.partition);
     else if (!away.empty()) // its last owner may be none of them
       waits[any_of_names(away)].push_back(p.partition);
     else if (find(nodes, p.state_on) != nullptr && !runs(nodes, p.state_on))
@@ -161,7 +161,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
              && region.settings.durability != "none")
       orphans.push_back(p.partition);
     else
-      ++free;
+      free.push_back(p.partition);
   }
   auto or_lose = [&](partition_id first) {
     return "; only if that disk is gone for good, let each go on from an older "
@@ -184,32 +184,33 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
                       + region.region + " wait for what " + node
                       + " has on its disk",
                   "start " + node + or_lose(partitions.front())});
-  if (free > 0 && region.hosts.empty())
+  if (!free.empty() && region.hosts.empty())
     to.push_back({false, "region " + region.region + " is in no node's program",
                   "start one that hosts it; or, if all that it has stored may "
                   "go: troupectl delete-region "
                       + region.region});
-  else if (free > 0 && idle.others.empty() && !idle.text.empty())
+  else if (!free.empty() && idle.others.empty() && !idle.text.empty())
     to.push_back({true,
-                  std::to_string(free) + " partitions of region "
+                  std::to_string(free.size()) + " partitions of region "
                       + region.region + " have no owner: " + idle.text,
                   "start or undrain a node that may take them"});
-  else if (free > 0 && idle.others.empty())
+  else if (!free.empty() && idle.others.empty())
     to.push_back(
         {true,
-         std::to_string(free) + " partitions of region " + region.region
+         std::to_string(free.size()) + " partitions of region " + region.region
              + " have no owner: no node runs that has it in its program",
          "start " + any_of_names(region.hosts)});
-  else if (free > 0)
-    to.push_back(
-        {true,
-         std::to_string(free) + " partitions of region " + region.region
-             + " have no owner",
-         "see why: troupectl events --region " + region.region
-             + (region.settings.durability == "none"
-                    ? ""
-                    : "; if nodes were started without their events, "
-                      "restore those, or see: troupectl move --help")});
+  else if (!free.empty())
+    to.push_back({true,
+                  std::to_string(free.size()) + " partitions of region "
+                      + region.region + " have no owner",
+                  "see why: troupectl events --region " + region.region
+                      + (region.settings.durability == "none"
+                             ? ""
+                             : "; if a keeper was started without its events, "
+                               "or on an earlier copy of them, "
+                               "put its newest disk back"
+                                   + or_lose(free.front()))});
 }
 
 // Those that run go on where they are.
@@ -333,15 +334,25 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   auto& idle = hosts.text;
   std::size_t stuck = 0;  // on too few disks, and no node gets a copy
   std::size_t copied = 0; // on too few for now
-  for (auto& p : region.partitions)
-    if (p.stage != partition_stage::unassigned && !p.keepers.empty()
-        && p.keepers.size() < least)
-      ++(p.learner.empty() && !idle.empty() ? stuck : copied);
+  for (auto& p : region.partitions) {
+    if (p.stage == partition_stage::unassigned || p.keepers.empty()
+        || p.keepers.size() >= least)
+      continue;
+    auto keeps = [&](auto& name) {
+      return std::ranges::count(p.keepers, name) > 0;
+    };
+    bool has_no_taker =
+        !idle.empty() || std::ranges::all_of(hosts.others, keeps);
+    ++(p.learner.empty() && has_no_taker ? stuck : copied);
+  }
   auto on_too_few = [&](std::size_t partitions) {
     return std::to_string(partitions) + " partitions of region " + region.region
            + " are on fewer than " + std::to_string(least) + " disks";
   };
-  if (stuck > 0)
+  if (stuck > 0 && idle.empty())
+    to.push_back({false, on_too_few(stuck) + ": no other host runs",
+                  "start one, and take no disk away until it has its copies"});
+  else if (stuck > 0)
     to.push_back({false, on_too_few(stuck) + ": " + idle,
                   "such nodes get no copies: change that, or start another"});
   if (copied > 0)

@@ -299,6 +299,8 @@ json to_json(const problem& x) {
 json with_age(json view, const health& x) {
   view["quorum"] = x.quorum;
   view["age_ms"] = x.age.count();
+  if (!x.has_map)
+    view["has_map"] = false;
   return view;
 }
 

@@ -206,7 +206,7 @@ TEST_CASE("a recovered cluster is recovered again, and a disk turns up that "
   c[1].child.kill();
   c[2].child.kill();
   std::filesystem::remove_all(c[1].data);
-  CHECK_THAT(recover(c[0].data), has_text("others ran: n"));
+  CHECK_THAT(recover(c[0].data), has_text("had ended: n"));
   start_recovered(c, c[0]);
   c[1].start();
   c.wait_settled();
@@ -267,6 +267,39 @@ TEST_CASE("what is recovered has a keeper before it runs", "[chaos][durable]") {
   c.wait_settled();
   l.verify(c[1].http);
   CHECK(l.problems().empty());
+}
+
+TEST_CASE("a recovery does not take a backup for its node's last disk",
+          "[chaos][durable]") {
+  namespace fs = std::filesystem;
+  cluster c{{3, 4, {"--durable"}}};
+  c[0].flags.insert(c[0].flags.end(), {"--weight", "0"}); // it keeps nothing
+  c.start();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(2); }));
+  REQUIRE(c[1].post("/v1/nodes/" + c[1].name + "/restart").good());
+  REQUIRE(c[1].child.wait(seconds{60}) == 0);
+  auto backup = c[1].data + ".copy";
+  fs::copy(c[1].data, backup, fs::copy_options::recursive);
+  c[1].start();
+  c.wait_settled();
+  for (std::size_t i : {1, 2, 0}) // the first one's log is the newest
+    c[i].child.kill();
+  CHECK_THAT(recover(c[0].data, {backup}),
+             has_text("is from before the last start of " + c[1].name)
+                 && has_text("4 durable partitions are whole on other disks"));
+}
+
+TEST_CASE("a recovery names nodes that were down, as they may have come back",
+          "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  c.start();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  c[1].child.kill();
+  c.wait_settled();
+  c[0].child.kill();
+  c[2].child.kill();
+  auto said = recover(c[0].data);
+  CHECK_THAT(said.substr(said.find("had ended: ")), has_text(c[1].name));
 }
 
 TEST_CASE("backups of five nodes, one after the other, are restored",

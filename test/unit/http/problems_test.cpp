@@ -220,7 +220,9 @@ TEST_CASE("problems: keepers that run may have lost their events",
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};
   x.durable = x.ownerless = true;
-  CHECK(problems_of(x).at(0).step.ends_with("troupectl move --help"));
+  CHECK(problems_of(x).at(0).step.ends_with(
+      "troupectl move counter 0 --to NODE --accept-loss; without one, "
+      "--empty"));
 }
 
 TEST_CASE("problems: keepers that run may lack the region", "[unit][http]") {
@@ -257,6 +259,12 @@ TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   CHECK(problems_of(x).at(0).what
         == "4 partitions of region counter are on fewer than 2 disks: n2 has "
            "the weight 0, n3 has the weight 0");
+  x.weightless = {};
+  x.states[1] = x.states[2] = node_state::down;
+  CHECK(std::ranges::any_of(problems_of(x), [](auto& one) {
+    return one.what.ends_with("fewer than 2 disks: no other host runs");
+  }));
+  x.states[1] = x.states[2] = node_state::up;
   x.keepers = {"n1", "n2"};
   x.weightless = {2};
   CHECK(problems_of(x).empty());
