@@ -267,9 +267,7 @@ coordinator::stand_in(const builder& b, const region_record& region,
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {
     auto count = given.find(id);
-    auto& said = reports_.of(id);
-    return std::pair{said.loading.contains(key)
-                         || !said.standbys.contains(region.id),
+    return std::pair{!reports_.of(id).has_standby(key),
                      count == given.end() ? 0 : count->second};
   });
   return best == others.end() ? node_id{} : *best;

@@ -332,6 +332,15 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
+    if (auto other = reports_.missing_link(b.map, key, to)
+                         ? reports_.linked_keeper(b.map, key)
+                         : node_id{}) {
+      if (reports_.holder_of(key, a, other) != other) { // it has not said yet
+        leave();
+        continue;
+      }
+      to = other;
+    }
     proto::PartitionRow row;
     set_row(row, key, a, to);
     // What a durable partition has is on a disk, and comes back with it.

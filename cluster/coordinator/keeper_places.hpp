@@ -34,11 +34,18 @@ public:
                                          region_.settings.roles));
   }
 
-  /// A host that is none of them and may get a copy.
-  bool takes(node_id id, const keeper_set& now) const {
+  /// A host that may get copies.
+  bool may_keep(node_id id) const {
     auto i = nodes_.find(id);
     return i != nodes_.end() && i->second.available()
-           && shard_map::can_host(region_, i->second) && !now.has(id);
+           && shard_map::can_host(region_, i->second);
+  }
+  bool may_own(node_id id, partition_id p) const {
+    return may_keep(id) && shard_map::can_take(region_, p, nodes_.at(id));
+  }
+  /// One that may, and is none of them yet.
+  bool takes(node_id id, const keeper_set& now) const {
+    return may_keep(id) && !now.has(id);
   }
   bool is_up(node_id id) const {
     auto i = nodes_.find(id);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/cluster/coordinator/disks_in_reach.hpp>
 #include <troupe/cluster/keep/remnant.hpp>
 
 namespace troupe {
@@ -113,19 +114,28 @@ node_id node_reports::missing_link(const shard_map& map, partition_key key,
     return a.owner;
   if (!region.settings.durable() || of(to).outages.empty())
     return {};
-  node_id out;
-  std::size_t disks = 0;
-  for (const auto& [id, node] : map.nodes()) {
-    bool keeps = a.keepers && a.keepers->has(id);
-    if (!map.is_up(id)
-        || !(keeps || (node.available() && shard_map::can_host(region, node))))
-      continue;
-    if (are_apart(id, to))
-      out = id;
-    else
-      ++disks;
-  }
-  return disks < map.keepers_min(region) ? out : node_id{};
+  return disk_out_of_reach(map, key,
+                           [&](node_id id) { return are_apart(id, to); });
+}
+
+node_id node_reports::linked_keeper(const shard_map& map,
+                                    partition_key key) const {
+  auto& region = *map.region(key.region);
+  auto& a = region.partitions[key.partition];
+  if (!a.keepers)
+    return {};
+  keeper_places places{map.nodes(), region};
+  auto holds = [&](node_id id) { return holder_of(key, a, id) == id; };
+  auto all = a.keepers->nodes;
+  std::erase_if(all, [&](node_id id) {
+    return id == a.target || !places.may_own(id, key.partition)
+           || missing_link(map, key, id)
+           || !(holds(id) || of(id).told.all() < a.version);
+  });
+  auto best = std::ranges::min_element(all, {}, [&](node_id id) {
+    return std::pair{places.fit_of(id, key.partition), !holds(id)};
+  });
+  return best == all.end() ? node_id{} : *best;
 }
 
 std::uint32_t node_reports::level_of(node_id node) const {
@@ -182,9 +192,8 @@ bool node_reports::has_stand_ins(
       if (a.owner != node && (runs || a.source != node))
         continue;
       auto is_ready = [&, key = partition_key{id, p}](node_id keeper) {
-        auto& said = of(keeper);
-        return is_heard(keeper) && said.standbys.contains(key.region)
-               && map.node(keeper)->available() && !said.loading.contains(key);
+        return is_heard(keeper) && map.node(keeper)->available()
+               && of(keeper).has_standby(key);
       };
       if (!runs || !a.keepers
           || std::ranges::count_if(a.keepers->nodes, is_heard) < least

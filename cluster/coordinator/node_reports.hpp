@@ -36,6 +36,11 @@ public:
     std::set<partition_key> loading;            // those that are not ready
     std::map<partition_key, proto::Remnant> remnants;
     outage_set outages;
+
+    /// If it keeps the partition, an actor there is ready to go on with it.
+    bool has_standby(partition_key key) const {
+      return standbys.contains(key.region) && !loading.contains(key);
+    }
   };
   struct holder {
     node_id node;
@@ -69,11 +74,15 @@ public:
   bool are_apart(node_id x, node_id y) const {
     return of(x).outages.contains({x, y}) || of(y).outages.contains({y, x});
   }
-  /// To whom `to` has no link that it needs to go on with a running partition:
+  /// To whom `to` has no link that it needs to go on with a partition:
   /// its owner, for the state, or one of too many hosts, for copies. None: it
   /// has all.
   node_id missing_link(const shard_map& map, partition_key key,
                        node_id to) const;
+  /// Of a durable partition without an owner, a keeper that lacks no link and
+  /// could own it: one that has it, else one that has not said so yet. None:
+  /// there is none.
+  node_id linked_keeper(const shard_map& map, partition_key key) const;
   /// Zero: the node has not said it.
   std::uint32_t level_of(node_id node) const;
 

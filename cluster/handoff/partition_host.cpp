@@ -155,14 +155,24 @@ void partition_host::stopped_with_log(partition_key key, epoch at) {
 }
 
 void partition_host::failed(partition_key key, epoch at, std::string why,
-                            bool unstarted, bool unhosted) {
+                            end how) {
   if (!has_actor(key, at))
     return;
   update(key, [&](record& r) {
     set_life(key, r, life::none);
-    fail(r, at, std::move(why), unstarted);
-    r.failed->unhosted = unhosted;
+    fail(r, at, std::move(why), how != end::died);
+    r.failed->unhosted = how == end::unhosted;
   });
+}
+
+void partition_host::steps_down(partition_key key) {
+  if (knows(key))
+    update(key, [&](record& r) {
+      if (r.actor == life::none || r.killed || !mine(r))
+        return;
+      r.steps_down = true;
+      kill(key, r);
+    });
 }
 
 void partition_host::gives_way(partition_key key, epoch at, node_id to,
@@ -335,8 +345,11 @@ void partition_host::give_up(record& r, std::string why) {
 void partition_host::set_life(partition_key key, record& r, life next) {
   alive_ += (next != life::none) - (r.actor != life::none);
   r.actor = next;
-  if (next == life::none)
+  if (next == life::none) {
     r.killed = false;
+    if (std::exchange(r.steps_down, false) && mine(r) && !r.has_failed())
+      give_up(r, "its node has links to fewer disks than copies_min");
+  }
   if (next != life::stopping)
     r.unsaved = false;
   if (next == life::starting || next == life::stopping)

@@ -73,7 +73,7 @@ using host_effect = std::variant<start_actor, stop_actor, continue_actor,
 /// View:       one node; owned by its coordinator.
 /// In:         the map's changes, the actors' lives, states from other nodes.
 /// Out:        effects; facts, which the leader needs to go on.
-/// Invariants: [INV-HOST-1..8] in cluster/README.md.
+/// Invariants: [INV-HOST-1..9] in cluster/README.md.
 /// Errors:     none; what names another epoch is ignored.
 /// Threads:    none of its own.
 class partition_host {
@@ -97,10 +97,17 @@ public:
                std::optional<partition_state> state);
   /// A durable one stopped gently: its state is what the log here has.
   void stopped_with_log(partition_key key, epoch at);
-  /// The actor could not start, or died. `unstarted`: there was none.
-  /// `unhosted`: since the program lacks the region.
+  /// What became of an actor that has failed.
+  enum class end : std::uint8_t {
+    died,      // or could not start
+    unstarted, // there was none
+    unhosted   // the same, and the map is to know that the program has none
+  };
   void failed(partition_key key, epoch at, std::string why,
-              bool unstarted = false, bool unhosted = false);
+              end how = end::died);
+  /// A durable one cannot have anything kept from here: its actor is killed,
+  /// and then it is said to have failed. [INV-HOST-9]
+  void steps_down(partition_key key);
   /// A durable one is not to go on starting: that keeper has more of it.
   void gives_way(partition_key key, epoch at, node_id to, std::string why);
   /// The actor is to stop, and cannot save: its state is in it alone.
@@ -208,6 +215,7 @@ private:
     place now;
     life actor = life::none;
     bool killed = false;
+    bool steps_down = false;   // killed for that
     bool unsaved = false;      // it could not, and nothing came of that yet
     troupe::epoch epoch;       // of the actor
     troupe::epoch ready;       // to be started without its state

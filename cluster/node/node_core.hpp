@@ -289,6 +289,7 @@ private:
                      const char* cause);
   void watch_disks(boot_time now);
   outage_set own_outages(boot_time now);
+  bool is_better_linked_elsewhere(partition_key key) const;
   void watch_stranded(boot_time now);
   void local_event(boot_time now, proto::Event event);
 

@@ -354,9 +354,10 @@ void node_core::actor_unknown(boot_time now, partition_key key, epoch at) {
   auto* region = map_.region(key.region);
   auto name = region ? region->settings.name : std::string{};
   // An older leader would copy the field into the log.
-  bool may_say = map_.level() >= map_level_unhosted;
-  host_.failed(key, at, "this node does not host region '" + name + "'", true,
-               may_say);
+  auto how = map_.level() >= map_level_unhosted
+                 ? partition_host::end::unhosted
+                 : partition_host::end::unstarted;
+  host_.failed(key, at, "this node does not host region '" + name + "'", how);
   auto said = announced_.find(name);
   if (region && (said == announced_.end() || said->second.hosts)) {
     announced_[name] = {region->settings, false, false, true, key.region};

@@ -3,9 +3,31 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/coordinator/disks_in_reach.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
+
+// This node reaches too few disks for the partition, and a keeper that suits it
+// as well reaches enough.
+bool node_core::is_better_linked_elsewhere(partition_key key) const {
+  auto lacks = [&](node_id from) {
+    return disk_out_of_reach(map_, key, [&](node_id to) {
+      return outages_.contains({from, to}) || outages_.contains({to, from});
+    });
+  };
+  auto& region = *map_.region(key.region);
+  keeper_places places{map_.nodes(), region};
+  auto could_go_on = [&](node_id id) {
+    return places.may_own(id, key.partition)
+           && places.fit_of(id, key.partition)
+                  <= places.fit_of(config_.self, key.partition)
+           && !lacks(id);
+  };
+  auto& keepers = region.partitions[key.partition].keepers;
+  return keepers && lacks(config_.self)
+         && std::ranges::any_of(keepers->nodes, could_go_on);
+}
 
 void node_core::waits_for_disk(boot_time now, partition_key key,
                                node_id keeper) {
@@ -14,8 +36,13 @@ void node_core::waits_for_disk(boot_time now, partition_key key,
   auto [at, is_new] = blocked_.try_emplace({region, keeper});
   auto& [event, since, last] = at->second;
   last = now;
-  if (!is_new)
+  if (!is_new) {
+    if (now - since >= config_.settings.move_step
+        && outages_.contains({config_.self, keeper})
+        && is_better_linked_elsewhere(key))
+      host_.steps_down(key);
     return;
+  }
   since = now;
   event.set_kind(proto::EVENT_KIND_BLOCKED);
   event.set_node(config_.self.value);

@@ -1152,8 +1152,8 @@ mutant(voter_goes_whose_vote_is_needed sim_cluster
   cluster/coordinator/voter_plan.cpp
   "if (!group.serves(id) || enough_without(id))" "if (true)" "*another one goes*")
 mutant(standby_that_loads_is_ready unit_coordinator
-  cluster/coordinator/node_reports.cpp "!said.loading.contains(key)" "true"
-  "stand-ins*")
+  cluster/coordinator/node_reports.hpp "!loading.contains(key)" "true"
+  cluster/coordinator/node_reports.cpp "stand-ins*")
 mutant(states_in_memory_are_not_waited_for unit_coordinator
   cluster/coordinator/node_reports.cpp
   "if (a.owner != node && (runs || a.source != node))"

@@ -56,6 +56,27 @@ TEST_CASE("host: an assignment without the state of the actor that runs here "
   CHECK(l.did() == "start9 ");
 }
 
+TEST_CASE("host: who steps down says so when its actor has ended",
+          "[unit][move]") {
+  lab l{1};
+  l.run();
+  l.h.steps_down(key);
+  l.h.steps_down(key);
+  CHECK(l.did() == "kill5 ");
+  CHECK(l.says() == "");
+  SECTION("it is no reason for a quarantine") {
+    l.h.stopped(key, first, std::nullopt);
+    REQUIRE(l.says() == "failed5 ");
+    CHECK(l.h.facts().failed(0).unstarted());
+  }
+  SECTION("nothing is said of the next owner") {
+    l.learn(row(stage::starting, 2, 9));
+    l.h.stopped(key, first, std::nullopt);
+    CHECK(l.says() == "");
+  }
+  CHECK(l.did() == "");
+}
+
 TEST_CASE("host: what failed is said, and not tried again at its epoch",
           "[unit][move]") {
   lab l{1};
