@@ -35,6 +35,7 @@ outbox::totals outbox::close() {
   // Not recycled: a batch may still be writing them.
   data_.clear();
   large_.clear();
+  spare_.clear(); // its peer may never return
   data_bytes_ = reserved_bytes_ = 0;
   cursor_run_ = cursor_offset_ = 0;
   last_ = acknowledged_ = written_ = written_ever_ = 0;

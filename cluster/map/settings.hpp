@@ -99,7 +99,7 @@ struct cluster_settings {
   std::size_t state_piece_bytes = 256u << 10;
   /// Of all states on their way to one node; but of each a piece always is.
   std::size_t state_window_bytes = 4u << 20;
-  std::uint64_t snapshot_every = 20000; // applied entries
+  std::uint64_t snapshot_every = 20000; // entries, or changes of partitions
   std::uint64_t keep_tail = 2000;       // entries kept for slow followers
   /// Durable partitions of a node that announces a restart move to others that
   /// keep them, and do not wait for it.

@@ -261,6 +261,7 @@ private:
   void lose(boot_time now, node_id id);
   void restore(boot_time now, const raft::snapshot_meta& meta,
                std::string_view bytes);
+  bool is_snapshot_due() const;
   void take_snapshot();
   void set_wall(boot_time now, std::uint64_t time_ms);
   std::uint64_t wall_us(boot_time now) const;
@@ -359,7 +360,8 @@ private:
     owner_lost then;
   };
   std::map<node_id, farewell> farewells_; // of nodes that went in order
-  log_index snapshot_at_; // newest snapshot of our own, durable or failed
+  log_index snapshot_at_;   // newest snapshot of our own, durable or failed
+  std::size_t changes_ = 0; // of partitions, since one was begun
   bool saving_ = false;
   raft::snapshot_meta saving_meta_;
   std::shared_ptr<const std::string> saving_bytes_;

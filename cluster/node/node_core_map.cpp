@@ -17,9 +17,23 @@ void node_core::apply(boot_time now, const std::vector<raft::entry>& entries) {
   raft_.applied(applied());
   if (lease_.applied(applied()))
     emit(lease_extended{lease_.end()});
-  if (applied().value - snapshot_at_.value >= config_.settings.snapshot_every
-      && !saving_)
+  if (!saving_ && is_snapshot_due())
     take_snapshot();
+}
+
+// One entry may change thousands of partitions, and each start and newcomer
+// goes through all since the last snapshot.
+bool node_core::is_snapshot_due() const {
+  constexpr std::size_t changes_each = 4; // pay for a partition's share of it
+  auto every = config_.settings.snapshot_every;
+  if (applied().value - snapshot_at_.value >= every)
+    return true;
+  if (changes_ < every)
+    return false;
+  std::size_t partitions = 0;
+  for (auto& [id, region] : map_.regions())
+    partitions += region.partitions.size();
+  return changes_ >= changes_each * partitions;
 }
 
 void node_core::apply_one(boot_time now, const raft::entry& entry) {
@@ -57,6 +71,7 @@ void node_core::apply_one(boot_time now, const raft::entry& entry) {
 // then where partitions are.
 void node_core::publish(boot_time now, troupe::applied what) {
   published_ += what.partitions.size();
+  changes_ += what.partitions.size();
   // Streams to itself are never given up: what its own actors did not begin
   // comes back in order when they are killed.
   for (auto id : what.lost)
@@ -224,6 +239,7 @@ void node_core::restore(boot_time now, const raft::snapshot_meta& meta,
   if (raft_.restoring())
     raft_.restored();
   snapshot_at_ = meta.index;
+  changes_ = 0;
   // Who may have gone while this node did not look.
   std::vector<node_id> lost;
   for (auto& [id, started] : before)
@@ -250,6 +266,7 @@ void node_core::take_snapshot() {
   saving_bytes_ =
       std::make_shared<const std::string>(snapshot.SerializeAsString());
   saving_ = true;
+  changes_ = 0;
   emit(save_snapshot{saving_meta_, saving_bytes_});
 }
 

@@ -447,7 +447,11 @@ failure node::impl::wait_until_joined() {
     if (said.add("", "waits"))
       tell_of_waiting(boot_now() - began);
   }
-  std::lock_guard guard{mutex_};
+  std::unique_lock guard{mutex_};
+  // A newcomer is a member already: only once it is up can it leave.
+  if (entry_->admitted() && stop_asked_ == static_cast<int>(stop_kind::drain))
+    changed_.wait_for(guard, std::chrono::seconds{5},
+                      [&] { return mirror_.state().joined || broken_; });
   if (broken_)
     return *broken_;
   if (!mirror_.state().joined)

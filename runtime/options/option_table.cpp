@@ -232,8 +232,9 @@ const option_row rows[] = {
     row_of<&c::state_window_bytes>("state_window_bytes", "bytes", 4096,
                                    1ull << 40, here,
                                    "of all states on their way to one node"),
-    row_of<&c::snapshot_every>("snapshot_every", "entries", 1, 1ull << 40, here,
-                               "between two snapshots"),
+    row_of<&c::snapshot_every>(
+        "snapshot_every", "entries", 1, 1ull << 40, here,
+        "between two snapshots, or changes of partitions in them"),
     row_of<&c::keep_tail>("keep_tail", "entries", 0, 1ull << 40, here,
                           "kept for slow followers"),
 };

@@ -183,6 +183,24 @@ TEST_CASE("node: a snapshot of its own that failed is followed by another",
   CHECK(l.count<save_snapshot>() == 2);
 }
 
+TEST_CASE("node: few entries that change many partitions make a snapshot, too",
+          "[unit][node]") {
+  lab l;
+  l.running();
+  auto every = cluster_settings{}.snapshot_every;
+  std::uint64_t entries = 0;
+  for (; entries < every && l.count<save_snapshot>() == 0; ++entries) {
+    proto::MapEntry entry;
+    auto& assign = *entry.add_commands()->mutable_assign();
+    for (partition_id p : {0, 1})
+      l.fill(*assign.add_rows(), p, 2);
+    l.effects.clear();
+    l.run(entry);
+  }
+  CHECK(entries <= every / 2);
+  CHECK(entries > every / 3);
+}
+
 TEST_CASE("node: what follows an entry that it cannot read is neither applied "
           "nor saved",
           "[unit][node]") {
