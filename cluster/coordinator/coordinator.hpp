@@ -182,7 +182,8 @@ private:
     // Those that are not begun, by (from, to).
     std::map<std::pair<node_id, node_id>, std::deque<partition_id>> moves;
     std::vector<partition_id> parked; // which the map does not say yet
-    bool diverted = false; // some went elsewhere: it ends in no balance
+    bool diverted = false; // some went elsewhere, or were not asked about: it
+                           // may end in no balance
   };
 
   void answer(command_origin to, errc code, std::string detail,

@@ -146,17 +146,20 @@ void coordinator::add_learners(builder& b) {
   bool counted = false;
   proto::Keep out;
   std::size_t seen = 0;
-  for (auto& [id, region] : b.map.regions()) {
-    if (!region.settings.durable())
-      continue;
-    seen += region.partitions.size();
+  // Of the region's partitions, those that are on so many disks.
+  auto look_at = [&](const region_record& region, std::size_t disks) {
+    auto id = region.id;
+    seen += disks == 1 ? region.partitions.size() : 0;
     keeper_places places{b.map.nodes(), region};
     auto least = b.map.keepers_min(region);
     bool spreads = looks_at_zones && places.has_zones();
     for (partition_id p = 0; p < region.partitions.size() && !b.full(); ++p) {
       auto& a = region.partitions[p];
       bool owned = a.stage == stage::running || a.stage == stage::starting;
-      if (!owned || !a.keepers)
+      if (!owned || !a.keepers
+          || std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
+                                     region_settings::copies)
+                 != disks)
         continue;
       auto goes = [&](node_id x) {
         return keeper_places::goes(b.map.nodes(), x)
@@ -228,7 +231,12 @@ void coordinator::add_learners(builder& b) {
       row.set_epoch(a.epoch.value);
       to_proto(next, *row.mutable_keepers());
     }
-  }
+  };
+  // An entry may not have room for all.
+  for (std::size_t disks = 1; disks <= region_settings::copies; ++disks)
+    for (auto& [id, region] : b.map.regions())
+      if (region.settings.durable())
+        look_at(region, disks);
   // Without a change of the map, only the passing of time brings more to do.
   keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
   keepers_fine_until_ = b.now + 20 * pause_after(seen);

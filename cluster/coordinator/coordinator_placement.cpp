@@ -232,8 +232,11 @@ bool coordinator::follows(plan_under_way& run, partition_key key,
   if (!a || key.partition >= owners.size())
     return false;
   auto planned = owners[key.partition];
+  // Its start was as planned, or it has other keepers ahead of its move.
+  if (a->stage == stage::running)
+    return bool{planned};
   if (a->stage != stage::unassigned)
-    return planned ? final_owner(*a) == planned : a->stage != stage::running;
+    return !planned || final_owner(*a) == planned;
   run.first = std::min(run.first, key.partition);
   return a->quarantined || a->parked || planned;
 }
@@ -266,10 +269,19 @@ auto coordinator::current_plan(builder& b, const region_record& region)
   run.parked = std::move(plan.parked);
   for (auto& move : plan.moves)
     run.moves[{move.from, move.to}].push_back(move.partition);
-  for (partition_id p = 0; p < region.partitions.size(); ++p)
-    if (auto at = region.partitions[p].stage;
-        at == stage::starting || at == stage::pausing)
-      run.owners[p] = {}; // it was not asked: its end is news
+  // About those under way it was not asked: their end is news. A plan with
+  // moves has that wait for its own end, unless they are to go on at once: with
+  // each new one other nodes would get copies, and others be under way.
+  for (partition_id p = 0; p < region.partitions.size(); ++p) {
+    auto& a = region.partitions[p];
+    if (a.stage != stage::starting && a.stage != stage::pausing)
+      continue;
+    auto* to = b.map.node(final_owner(a));
+    if (run.moves.empty() || !to || !takes_more(region, *to, leaves_))
+      run.owners[p] = {};
+    else
+      run.diverted = true;
+  }
   return &run;
 }
 

@@ -1235,3 +1235,12 @@ mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
 mutant(moves_go_where_no_link_is unit_coordinator
   cluster/coordinator/node_reports.cpp "if (are_apart(a.owner, to) &&"
   "if (false &&" "cuts:*")
+mutant(other_keepers_end_a_plan unit_coordinator
+  cluster/coordinator/coordinator_placement.cpp "return bool{planned};"
+  "return a->owner == planned;" "*not made again for the copies*")
+mutant(moves_of_before_end_a_plan unit_coordinator
+  cluster/coordinator/coordinator_placement.cpp "if (run.moves.empty() || !to ||"
+  "if (true || !to ||" "*made among moves*")
+mutant(most_disks_get_learners_first unit_coordinator
+  cluster/coordinator/coordinator_keepers.cpp "look_at(region, disks);"
+  "look_at(region, 4 - disks);" "*fewest disks*")

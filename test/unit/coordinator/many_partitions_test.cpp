@@ -1,5 +1,7 @@
 // Regions of more partitions than one entry, one heartbeat, or one plan's worth
 // of moves can hold. Here "many" is 40.
+#include <troupe/cluster/map/codec.hpp>
+
 #include "words.hpp"
 
 namespace troupe {
@@ -122,6 +124,83 @@ TEST_CASE("coordinator: a plan is carried out as it was made, and a second one "
   all(l);
   CHECK(l.idle());
   CHECK(*ask.calls <= 2);
+}
+
+TEST_CASE("coordinator: a plan that is made among moves is not made again when "
+          "they end",
+          "[unit][coordinator]") {
+  counted ask;
+  lab l{4, many, narrow(), ask.strategies(), "counted"};
+  l.run();
+  l.intend(1, proto::INTENT_DRAIN);
+  l.step();
+  l.intend(2, proto::INTENT_DRAIN);
+  *ask.calls = 0;
+  // One at a time, so that others are always under way.
+  for (int i = 0; i < 200; ++i) {
+    all(l);
+    for (partition_id n = 0; n < many; ++n) {
+      auto p = (n + 7 * i) % many;
+      if (l.row(p).stage == stage::running)
+        continue;
+      if (l.row(p).stage == stage::starting)
+        l.say_started(p);
+      else
+        l.say_confirmed(p);
+      break;
+    }
+  }
+  for (auto& a : l.rows())
+    CHECK(a.owner > node_id{2});
+  CHECK(*ask.calls <= 4);
+}
+
+TEST_CASE("coordinator: a plan is not made again for the copies that it has "
+          "asked for",
+          "[unit][coordinator]") {
+  counted ask;
+  lab l{3,
+        many,
+        narrow(),
+        ask.strategies(),
+        "counted",
+        {},
+        durability::replicated};
+  l.run();
+  l.intend(1, proto::INTENT_DRAIN);
+  *ask.calls = 0;
+  auto version = l.map.version();
+  for (int i = 0; i < 10; ++i) {
+    l.pass(100ms);
+    all(l);
+  }
+  REQUIRE(l.map.version() > version);
+  CHECK(*ask.calls == 1);
+}
+
+TEST_CASE(
+    "coordinator: partitions on the fewest disks get their learners first",
+    "[unit][coordinator]") {
+  lab l{3, many, narrow(), {}, "balanced", {}, durability::replicated};
+  l.run();
+  proto::MapEntry entry;
+  auto& keep = *entry.add_commands()->mutable_keep();
+  for (partition_id p = 0; p < many; ++p) {
+    auto next = *l.row(p).keepers;
+    if (p < many - per_entry)
+      next.nodes.push_back(node_id{l.row(p).owner.value % 3 + 1});
+    next.learner = {};
+    auto& row = *keep.add_rows();
+    row.set_region(1);
+    row.set_partition(p);
+    row.set_epoch(l.row(p).epoch.value);
+    to_proto(next, *row.mutable_keepers());
+  }
+  l.apply(entry);
+  l.pass(100ms);
+  l.step();
+  for (partition_id p = 0; p < many; ++p)
+    CHECK(bool{l.row(p).keepers->learner} == (p >= many - per_entry));
 }
 
 TEST_CASE("coordinator: a plan is given up when something else happens",
