@@ -216,6 +216,7 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
+  void add_levellers(builder&, proto::Keep& to);
   bool add_keeper_ahead(const builder& b, proto::Assign& to,
                         const proto::PartitionRow& failed) const;
   bool awaits_copy(const builder&, partition_key, node_id to);
@@ -325,6 +326,7 @@ private:
   boot_time next_zones_{0};           // when keepers are spread over them
   by_partition<std::uint8_t> spread_; // so often, since it was cleared
   boot_time spread_cleared_{0};
+  partition_key next_levelled_;
   slow_keepers slow_keepers_;
   std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart

@@ -1,92 +1,22 @@
 // Other disks for durable partitions that have too few, or too many in one
-// zone, or are about to move.
+// zone or on full nodes, or are about to move.
 #include <algorithm>
 #include <functional>
-#include <tuple>
+#include <utility>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
-#include <troupe/cluster/coordinator/keeper_places.hpp>
+#include <troupe/cluster/coordinator/keeper_choice.hpp>
 #include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
 
-// Of the nodes that may get a copy from its owner, those that suit the
-// partition best are its next owners: of them one in a zone with the fewest
-// that `stay`, and of those the one with the fewest copies. None: nobody.
-static node_id emptiest(const keeper_places& places, partition_id p,
-                        const assignment& a, const std::vector<node_id>& stay,
-                        const std::map<node_id, std::size_t>& copies,
-                        const outage_set& outages) {
-  node_id least;
-  std::tuple<fit, std::size_t, std::size_t> has{};
-  for (auto& [id, count] : copies)
-    if (places.takes(id, *a.keepers) && !outages.contains({a.owner, id}))
-      if (std::tuple next{places.fit_of(id, p), places.neighbours(id, stay),
-                          count};
-          !least || next < has) {
-        least = id;
-        has = next;
-      }
-  return least;
-}
-
-// A node that spreads the keepers better over zones if it takes the place of
-// one from the fullest, and suits the partition as well. None: there is none.
-static node_id spreader(const keeper_places& places, partition_id p,
-                        const assignment& a,
-                        const std::map<node_id, std::size_t>& copies,
-                        const outage_set& outages) {
-  auto& nodes = a.keepers->nodes;
-  // Of those that share a zone, the one that `spare` would name.
-  std::pair<fit, std::size_t> worst{};
-  for (auto id : nodes)
-    if (auto beside = places.neighbours(id, nodes); beside > 0 && id != a.owner)
-      worst = std::max(worst, {places.fit_of(id, p), beside});
-  if (worst.second == 0)
-    return {};
-  auto better = copies;
-  std::erase_if(better, [&](auto& one) {
-    return !places.takes(one.first, *a.keepers)
-           || places.fit_of(one.first, p) > worst.first
-           || places.neighbours(one.first, nodes) >= worst.second;
-  });
-  return emptiest(places, p, a, nodes, better, outages);
-}
-
-// Of too many keepers: one that is not up, or not for the owner; else one that
-// suits the region or the partition least, is in the fullest zone, and has the
-// most copies.
-static node_id spare(const keeper_places& places, partition_key key,
-                     const assignment& a, const std::vector<node_id>& nodes,
-                     const std::map<node_id, std::size_t>& copies,
-                     const outage_set& outages) {
-  return *std::ranges::max_element(nodes, {}, [&](node_id id) {
-    auto count = copies.find(id);
-    bool is_out = outages.contains({a.owner, id})
-                  || outages.contains({a.owner, id, key.region});
-    return std::tuple{id != a.owner,
-                      !places.is_up(id),
-                      is_out,
-                      places.is_unsuited(id),
-                      places.unfitness(id, key.partition, nodes),
-                      count == copies.end() ? ~std::size_t{0} : count->second};
-  });
-}
-
-// Of each node, those that it is getting too.
-static std::map<node_id, std::size_t> count_copies(const shard_map& map) {
-  std::map<node_id, std::size_t> out;
-  for (auto& [id, node] : map.nodes())
-    out[id] = 0;
-  for (auto& [id, region] : map.regions())
-    if (region.settings.durable())
-      for (auto& a : region.partitions)
-        if (a.keepers) {
-          for (auto node : a.keepers->nodes)
-            ++out[node];
-          ++out[a.keepers->learner];
-        }
-  return out;
+static void add_row(proto::Keep& to, partition_key key, const assignment& a,
+                    const keeper_set& next) {
+  auto& row = *to.add_rows();
+  row.set_region(key.region.value);
+  row.set_partition(key.partition);
+  row.set_epoch(a.epoch.value);
+  to_proto(next, *row.mutable_keepers());
 }
 
 // An owner with too few keepers that leaves out one which is up has waited for
@@ -142,7 +72,8 @@ void coordinator::add_learners(builder& b) {
     return away != away_.down.end()
            && b.now - away->second >= settings_.keeper_replaced_after;
   };
-  std::map<node_id, std::size_t> copies; // counted when somebody needs one
+  copy_counts copies; // counted when somebody needs one
+  bool any_learns = false;
   bool counted = false;
   proto::Keep out;
   std::size_t seen = 0;
@@ -161,6 +92,7 @@ void coordinator::add_learners(builder& b) {
                                      region_settings::copies)
                  != disks)
         continue;
+      any_learns = any_learns || a.keepers->learner;
       auto goes = [&](node_id x) {
         return keeper_places::goes(b.map.nodes(), x)
                || (x != a.owner && places.is_unsuited(x));
@@ -184,10 +116,11 @@ void coordinator::add_learners(builder& b) {
       if (!std::exchange(counted, true)) {
         copies = count_copies(b.map);
         std::erase_if(copies, [&](auto& one) {
-          return !one.first || slow_keepers_.rests(b.now, one.first);
+          return slow_keepers_.rests(b.now, one.first);
         });
       }
       auto next = *a.keepers;
+      keeper_choice choice{places, {id, p}, a, copies, outages};
       bool spreading = false;
       if (copies.contains(heir) && places.takes(heir, next)
           && !outages.contains({a.owner, heir})) {
@@ -197,13 +130,21 @@ void coordinator::add_learners(builder& b) {
         if (!enough) {
           auto stay = nodes;
           std::erase_if(stay, std::not_fn(lasts));
-          next.learner = emptiest(places, p, a, stay, copies, outages);
+          // Who is left out while it restarts lacks little; others, all.
+          bool may_wait = stay == nodes && up == std::ssize(nodes)
+                          && nodes.size() >= std::max<std::size_t>(least, 2);
+          if (!may_wait || !places.any_returns(next))
+            next.learner = choice.emptiest(stay);
         } else if (spreads && a.stage == stage::running && !heir
                    && nodes.size() == region_settings::copies
-                   && up == std::ssize(nodes) && last == up
-                   && spread_.get({id, p}) < steps_max) {
-          next.learner = spreader(places, p, a, copies, outages);
-          spreading = bool{next.learner};
+                   && up == std::ssize(nodes) && last == up) {
+          auto better = choice.spreader();
+          auto steps = spread_.get({id, p});
+          spreading = better && steps < steps_max;
+          if (spreading)
+            next.learner = better;
+          else if (!better && steps > 0)
+            spread_.set({id, p}, 0);
         }
         if (next.learner)
           ++copies[next.learner];
@@ -214,7 +155,7 @@ void coordinator::add_learners(builder& b) {
       // Who that is may be another once the partition has moved.
       if (next.nodes.size() > region_settings::copies && !next.has(heir)
           && a.stage == stage::running && next.has(a.owner)) {
-        auto one = spare(places, {id, p}, a, next.nodes, copies, outages);
+        auto one = choice.spare(next.nodes);
         std::erase(next.nodes, one);
         if (auto count = copies.find(one); count != copies.end())
           --count->second;
@@ -225,11 +166,7 @@ void coordinator::add_learners(builder& b) {
         continue;
       if (spreading)
         spread_.set({id, p}, spread_.get({id, p}) + 1);
-      auto& row = *out.add_rows();
-      row.set_region(id.value);
-      row.set_partition(p);
-      row.set_epoch(a.epoch.value);
-      to_proto(next, *row.mutable_keepers());
+      add_row(out, {id, p}, a, next);
     }
   };
   // An entry may not have room for all.
@@ -237,11 +174,60 @@ void coordinator::add_learners(builder& b) {
     for (auto& [id, region] : b.map.regions())
       if (region.settings.durable())
         look_at(region, disks);
+  if (looks_at_zones && !any_learns && out.rows().empty())
+    add_levellers(b, out);
   // Without a change of the map, only the passing of time brings more to do.
   keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
   keepers_fine_until_ = b.now + 20 * pause_after(seen);
   if (!out.rows().empty())
     *b.add().mutable_keep() = std::move(out);
+}
+
+// Copies go from full nodes to empty ones, `moves_max` at a time, when there is
+// nothing else to do. Each look goes on where the last one has ended.
+void coordinator::add_levellers(builder& b, proto::Keep& to) {
+  constexpr int looks_max = 1024;
+  if (is_busy() || !is_settled(b.now))
+    return;
+  auto copies = count_copies(b.map);
+  if (std::ranges::any_of(copies, [&](auto& one) {
+        return slow_keepers_.rests(b.now, one.first);
+      }))
+    return;
+  auto& regions = b.map.regions();
+  auto& [at, p] = next_levelled_;
+  int looks = 0;
+  for (auto i = regions.lower_bound(at); i != regions.end(); ++i, p = 0) {
+    auto& region = i->second;
+    at = region.id;
+    keeper_places places{b.map.nodes(), region};
+    for (; region.settings.durable() && p < region.partitions.size(); ++p) {
+      if (looks++ == looks_max
+          || std::cmp_equal(to.rows_size(), settings_.moves_max))
+        return;
+      auto& a = region.partitions[p];
+      // An owner of an earlier release may drop another keeper.
+      if (a.stage != stage::running || !a.keepers
+          || a.keepers->nodes.size() != region_settings::copies
+          || reports_.level_of(a.owner) < map_level_unhosted
+          || !std::ranges::all_of(a.keepers->nodes, [&](node_id id) {
+               return places.may_keep(id);
+             }))
+        continue;
+      auto step =
+          keeper_choice{
+              places, {at, p}, a, copies, reports_.of(a.owner).outages}
+              .leveller();
+      if (!step.to || !b.claim({at, p}))
+        continue;
+      --copies[step.from];
+      ++copies[step.to];
+      auto next = *a.keepers;
+      next.learner = step.to;
+      add_row(to, {at, p}, a, next);
+    }
+  }
+  next_levelled_ = {};
 }
 
 // The keeper that goes on while the owner restarts: of those that suit the

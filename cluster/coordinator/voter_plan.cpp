@@ -25,6 +25,7 @@ public:
           return x.second.liveness == liveness::up && !x.second.lacks_disk();
         });
     find_thirds();
+    find_witness();
   }
 
   bool goes(node_id id) const {
@@ -103,6 +104,24 @@ private:
     });
     light.resize(std::min(light.size(), 3 - serving));
     thirds_.insert(light.begin(), light.end());
+  }
+  // Between two zones, one node of the weight 0 in a third one decides.
+  void find_witness() {
+    std::set<std::string_view> zones;
+    std::vector<node_id> light;
+    for (auto& [id, node] : map_.nodes()) {
+      if (!node.is_member() || forgets(id) || !is_host(node))
+        continue;
+      if (node.weight > 0)
+        zones.insert(node.zone());
+      else if (!node.zone().empty() && serves(id) && !goes(id))
+        light.push_back(id);
+    }
+    std::erase_if(light, [&](node_id id) { return zones.contains(zone(id)); });
+    if (zones.size() == 2 && !light.empty())
+      thirds_.insert(std::ranges::min(light, {}, [&](node_id id) {
+        return !contains(members_.voters, id);
+      }));
   }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {

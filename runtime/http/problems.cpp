@@ -307,6 +307,37 @@ void add_copies(std::vector<problem>& to, const region_view& region,
          "link is missing"});
 }
 
+// What a partition wants comes before zones, and so does a reservation.
+void add_zones(std::vector<problem>& to, const region_view& region,
+               const std::vector<node_row>& nodes,
+               const std::vector<std::string>& takers) {
+  std::map<std::string, std::string> zone_of;
+  std::set<std::string> zones;
+  for (auto& node : nodes) {
+    if (node.state == node_state::left)
+      continue;
+    auto label = node.labels.find("zone");
+    auto& zone = zone_of[node.name] =
+        label == node.labels.end() ? "" : label->second;
+    if (!node.reserved && std::ranges::count(takers, node.name) > 0)
+      zones.insert(zone);
+  }
+  if (zones.size() < 2)
+    return;
+  auto partitions = std::ranges::count_if(region.partitions, [&](auto& p) {
+    return p.wants.empty() && p.keepers.size() >= copies
+           && std::ranges::all_of(p.keepers, [&](auto& name) {
+                return zone_of[name] == zone_of[p.keepers.front()];
+              });
+  });
+  if (partitions > 0)
+    to.push_back({false,
+                  std::to_string(partitions) + " partitions of region "
+                      + region.region + " have all their copies in one zone",
+                  "take no zone away until they are spread; if this lasts, a "
+                  "disk is slow or a link is missing"});
+}
+
 // So many disks are never given up: answers wait for the one that is away.
 void add_keepers(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes, std::uint32_t level) {
@@ -359,6 +390,7 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
     to.push_back({false, on_too_few(copied),
                   "wait for the copies, and take no disk away until then"});
   add_copies(to, region, hosts.others, least);
+  add_zones(to, region, nodes, hosts.others);
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""

@@ -39,6 +39,24 @@ testing::node_traits in_zone(std::size_t zone) {
   return {.labels = {{"zone", std::to_string(zone)}}};
 }
 
+std::vector<std::vector<std::size_t>> all_keepers(const testing::region& bank) {
+  std::vector<std::vector<std::size_t>> out;
+  for (partition_id p = 0; p < bank.partitions(); ++p)
+    out.push_back(bank.keepers(p));
+  return out;
+}
+
+std::ptrdiff_t copies_on(const testing::region& bank, std::size_t node) {
+  return std::ranges::count_if(all_keepers(bank), [&](auto& all) {
+    return std::ranges::count(all, node) > 0;
+  });
+}
+
+bool all_have_three(const testing::region& bank) {
+  return std::ranges::all_of(all_keepers(bank),
+                             [](auto& all) { return all.size() == 3; });
+}
+
 /// Three nodes after one another share a zone.
 bool all_span(const testing::region& bank, std::size_t zones) {
   for (partition_id p = 0; p < bank.partitions(); ++p) {
@@ -225,21 +243,15 @@ TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
                      {.partitions = 32, .durability = durability::replicated});
   c.settle();
   deposit(bank, 0);
-  auto keepers = [&] {
-    std::vector<std::vector<std::size_t>> out;
-    for (partition_id p = 0; p < bank.partitions(); ++p)
-      out.push_back(bank.keepers(p));
-    return out;
-  };
   for (std::size_t zone : {1, 2}) {
     for (int i = 0; i < 3; ++i)
       c.add_node(in_zone(zone));
     c.settle();
     c.run_for(20s);
     REQUIRE(all_span(bank, zone + 1));
-    auto before = keepers();
+    auto before = all_keepers(bank);
     c.run_for(1500ms);
-    CHECK(keepers() == before);
+    CHECK(all_keepers(bank) == before);
   }
   for (std::size_t to = 0; to < 9; ++to) // a new owner replaces its neighbour
     if (bank.owner(0) != to) {
@@ -255,6 +267,76 @@ TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
     c.crash(node);
   c.settle();
   CHECK(all_have(bank, 4, 2));
+}
+
+TEST_CASE("durable: keepers spread again each time that a zone is back",
+          "[actor][durable][keepers]") {
+  cluster c{4, {.nodes = {in_zone(0), in_zone(0), in_zone(0), in_zone(1)}}};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  for (int round = 0; round < 4; ++round) {
+    c.drain(3);
+    c.run_for(3s);
+    REQUIRE(copies_on(bank, 3) == 0);
+    c.undrain(3);
+    c.run_for(5s);
+    REQUIRE(all_span(bank, 2));
+  }
+}
+
+TEST_CASE("durable: nodes that come take copies off the others, by weight",
+          "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 130, .durability = durability::replicated});
+  c.settle();
+  deposit(bank, 0);
+  for (std::uint32_t weight : {100, 100, 100, 50})
+    c.add_node({.weight = weight});
+  c.settle();
+  c.run_for(15s);
+  for (std::size_t node = 0; node < 7; ++node)
+    CHECK(copies_on(bank, node) == Approx(node < 6 ? 60 : 30).epsilon(0.15));
+  CHECK(all_have_three(bank));
+  auto before = all_keepers(bank);
+  c.run_for(3500ms);
+  CHECK(all_keepers(bank) == before);
+  c.crash(0);
+  c.settle();
+  CHECK(all_have(bank, 4, 1));
+}
+
+TEST_CASE("durable: a keeper's place stays open during its restart",
+          "[actor][durable][keepers]") {
+  cluster c{5};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 20, .durability = durability::replicated});
+  c.settle();
+  c.run_for(5s);
+  auto before = all_keepers(bank);
+  auto had = copies_on(bank, 4);
+  c.stop(4, node::stop_kind::restart);
+  for (int i = 0; i < 200; ++i)
+    bank.tell(0, "k" + std::to_string(i), add(1));
+  c.run_for(5s);
+  REQUIRE(copies_on(bank, 4) < had);
+  for (partition_id p = 0; p < bank.partitions(); ++p)
+    for (auto node : bank.keepers(p))
+      CHECK(std::ranges::count(before[p], node) == 1);
+  SECTION("it gets it back") {
+    c.start(4);
+    c.run_for(5s);
+    CHECK(copies_on(bank, 4) >= had - 1);
+  }
+  SECTION("not for longer than restart_grace") {
+    c.run_for(30s);
+    for (int i = 0; i < 200; ++i)
+      bank.tell(0, "k" + std::to_string(i), add(1));
+    c.run_for(5s);
+  }
+  CHECK(all_have_three(bank));
 }
 
 TEST_CASE("durable: keepers spread over zones as far as their wishes allow",

@@ -84,13 +84,18 @@ struct group {
     map.apply(log_index{++at}, entry);
   }
   /// These host a region from now on, with the weight.
-  void host(std::uint64_t first, std::uint64_t last, double weight) {
+  void host(std::uint64_t first, std::uint64_t last, double weight,
+            const char* zone = nullptr) {
     proto::MapEntry entry;
     for (auto id = first; id <= last; ++id) {
       auto& up = *entry.add_commands()->mutable_node_up();
       up.set_node(id);
       up.set_incarnation(1);
       up.set_weight(weight);
+      if (zone) {
+        up.add_labels()->set_name("zone");
+        up.mutable_labels(0)->set_value(zone);
+      }
       auto& host = *entry.add_commands()->mutable_announce_region();
       host.set_node(id);
       host.set_incarnation(1);
@@ -317,6 +322,25 @@ TEST_CASE("voters: who has no disk of its own, or hosts nothing, does not vote",
   g.kill(5);
   g.settle(4);
   CHECK(g.members.voters == std::vector{node_id{4}, node_id{5}, node_id{6}});
+}
+
+TEST_CASE("voters: between two zones one of the weight 0 in a third decides",
+          "[unit][coordinator]") {
+  std::uint64_t in_a = GENERATE(1, 2, 3, 4);
+  std::uint64_t in_b = GENERATE(2, 3);
+  CAPTURE(in_a, in_b);
+  auto both = in_a + in_b;
+  group g{both + 2};
+  g.host(1, in_a, 100, "a");
+  g.host(in_a + 1, both, 100, "b");
+  g.host(both + 1, both + 2, 0, "c");
+  g.settle(1);
+  std::map<std::string_view, std::size_t> voters;
+  for (auto id : g.members.voters)
+    ++voters[g.map.node(id)->zone()];
+  CHECK(voters["c"] == 1);
+  if (in_a > 1 || in_b == 2) // else all five vote
+    CHECK(2 * std::max(voters["a"], voters["b"]) < g.members.voters.size());
 }
 
 TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {

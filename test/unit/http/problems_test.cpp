@@ -15,6 +15,10 @@ struct sick_backend : fake_backend {
       out.at(i).state = state;
     for (auto i : weightless)
       out.at(i).weight = 0;
+    if (fourth_is_east) {
+      out.at(3) = out.at(0);
+      out.at(3).name = "n4";
+    }
     if (third_is_to_vote) {
       out.at(2).member = member_kind::learner;
       out.at(2).is_to_vote = true;
@@ -77,6 +81,7 @@ struct sick_backend : fake_backend {
   std::string state_on;
   bool two_hosts = false;
   bool elsewhere = false; // they run in other processes
+  bool fourth_is_east = false;
   bool third_is_to_vote = false;
   std::vector<std::string> keepers;
   std::vector<std::string> keepers_left;
@@ -248,6 +253,19 @@ TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
   CHECK(says("would record nothing without n2"));
   x.states[1] = node_state::left;
   CHECK(says("record nothing until n2 is back"));
+}
+
+TEST_CASE("problems: all copies are in one zone", "[unit][http]") {
+  sick_backend x;
+  x.fourth_is_east = true;
+  x.keepers = {"n1", "n2", "n4"};
+  CHECK(problems_of(x).at(0).what
+        == "4 partitions of region counter have all their copies in one zone");
+  x.weightless = {2};
+  CHECK(problems_of(x).empty());
+  x.weightless = {};
+  x.keepers = {"n1", "n2", "n3"};
+  CHECK(problems_of(x).empty());
 }
 
 TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
