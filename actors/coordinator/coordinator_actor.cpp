@@ -79,6 +79,8 @@ caf::behavior coordinator_actor::make_behavior() {
             core_->acknowledges(now(), id);
         core_->loads(standbys_.loading());
         core_->copies(plane_.events() && plane_.events()->copies_state());
+        core_->has_little_room(plane_.events()
+                               && !plane_.events()->has_room_to_spare());
         core_->tick(now(), clock_.wall_ms());
         wish_for_keepers();
         look_at_keys();

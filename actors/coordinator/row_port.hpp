@@ -49,6 +49,8 @@ public:
 
   /// Little room is left on the disk: no new events are to be recorded here.
   virtual bool is_full() const { return false; }
+  /// For copies that only relieve other disks.
+  virtual bool has_room_to_spare() const { return !is_full(); }
 
   /// They go as far as an actor of this epoch, so that they count as its state.
   bool reach(partition_key key, epoch at) const {

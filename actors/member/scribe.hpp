@@ -59,6 +59,7 @@ public:
   }
 
   bool is_full() const { return in_.disk.is_full(); }
+  bool has_room_to_spare() const { return in_.disk.has_room_to_spare(); }
   /// This node's disk is much slower than those of others: what it owns waits.
   bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
   /// A piece of a state that this node lacks has just come.

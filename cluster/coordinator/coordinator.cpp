@@ -11,7 +11,8 @@ coordinator::coordinator(cluster_settings settings, strategies own)
       entry_max_(settings.entry_partitions_max),
       detector_(settings),
       under_way_(settings.move_step),
-      heirs_(settings.stop_deadline + settings.move_step) {
+      heirs_(settings.stop_deadline + settings.move_step),
+      levelling_(settings.stop_deadline + settings.move_step) {
 }
 
 void coordinator::adjust(const cluster_settings& next) {
@@ -67,8 +68,10 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
     return;
   if (std::ssize(reports_.of(from).loading) > facts.loading_size())
     heirs_.has_loaded(now, from);
-  if (facts.copies())
+  if (facts.copies()) {
     heirs_.copies(now, from);
+    levelling_.copies(now, from);
+  }
   if (reports_.heard(from, applied, facts, map))
     drop_idle_times();
 }

@@ -12,6 +12,7 @@
 
 #include <troupe/cluster/coordinator/failure_detector.hpp>
 #include <troupe/cluster/coordinator/heirs.hpp>
+#include <troupe/cluster/coordinator/levelling.hpp>
 #include <troupe/cluster/coordinator/move_traffic.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
 #include <troupe/cluster/coordinator/node_reports.hpp>
@@ -216,7 +217,10 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
-  void add_levellers(builder&, proto::Keep& to);
+  bool holds_place(const builder&, const region_record&,
+                   const keeper_set&) const;
+  void add_levellers(builder&, std::size_t partitions, proto::Keep& to);
+  void call_off_levellers(builder&);
   bool add_keeper_ahead(const builder& b, proto::Assign& to,
                         const proto::PartitionRow& failed) const;
   bool awaits_copy(const builder&, partition_key, node_id to);
@@ -282,6 +286,7 @@ private:
   node_reports reports_;
   partitions_under_way under_way_;
   heirs heirs_;
+  levelling levelling_;
   parking parking_;
   relapses relapses_;
   // Nodes that are not up, since when.
@@ -326,7 +331,6 @@ private:
   boot_time next_zones_{0};           // when keepers are spread over them
   by_partition<std::uint8_t> spread_; // so often, since it was cleared
   boot_time spread_cleared_{0};
-  partition_key next_levelled_;
   slow_keepers slow_keepers_;
   std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart

@@ -45,6 +45,24 @@ void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
   }
 }
 
+// Who is left out while it restarts lacks little when it is back; another node
+// would need all. The map does not say whom a partition has left out.
+bool coordinator::holds_place(const builder& b, const region_record& region,
+                              const keeper_set& now) const {
+  keeper_places places{b.map.nodes(), region};
+  auto returns = [&](auto& away) {
+    auto& [id, since] = away;
+    return b.now - since < settings_.restart_grace && !now.has(id)
+           && std::ranges::binary_search(region.hosts, id)
+           && !places.is_unsuited(id);
+  };
+  return std::ranges::any_of(away_.restarting, returns)
+         && now.nodes.size()
+                >= std::max<std::size_t>(b.map.keepers_min(region), 2)
+         && std::ranges::all_of(
+             now.nodes, [&](node_id id) { return places.may_keep(id); });
+}
+
 // The owner copies what it has to the learner, and says when that is level. Who
 // goes gives its place on. If nobody can take it, it stays a keeper: what it
 // has is good until something is written without it.
@@ -54,6 +72,7 @@ void coordinator::add_learners(builder& b) {
     return;
   next_learners_ = b.now + pause;
   heirs_.forget_old(b.now);
+  call_off_levellers(b);
   if (b.map.version() == keepers_fine_in_ && heirs_.empty()
       && b.now < keepers_fine_until_)
     return;
@@ -130,10 +149,7 @@ void coordinator::add_learners(builder& b) {
         if (!enough) {
           auto stay = nodes;
           std::erase_if(stay, std::not_fn(lasts));
-          // Who is left out while it restarts lacks little; others, all.
-          bool may_wait = stay == nodes && up == std::ssize(nodes)
-                          && nodes.size() >= std::max<std::size_t>(least, 2);
-          if (!may_wait || !places.any_returns(next))
+          if (up < std::ssize(nodes) || !holds_place(b, region, *a.keepers))
             next.learner = choice.emptiest(stay);
         } else if (spreads && a.stage == stage::running && !heir
                    && nodes.size() == region_settings::copies
@@ -143,7 +159,8 @@ void coordinator::add_learners(builder& b) {
           spreading = better && steps < steps_max;
           if (spreading)
             next.learner = better;
-          else if (!better && steps > 0)
+          else if (!better && steps > 0
+                   && copies.size() == b.map.nodes().size())
             spread_.set({id, p}, 0);
         }
         if (next.learner)
@@ -175,7 +192,7 @@ void coordinator::add_learners(builder& b) {
       if (region.settings.durable())
         look_at(region, disks);
   if (looks_at_zones && !any_learns && out.rows().empty())
-    add_levellers(b, out);
+    add_levellers(b, seen, out);
   // Without a change of the map, only the passing of time brings more to do.
   keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
   keepers_fine_until_ = b.now + 20 * pause_after(seen);
@@ -185,18 +202,19 @@ void coordinator::add_learners(builder& b) {
 
 // Copies go from full nodes to empty ones, `moves_max` at a time, when there is
 // nothing else to do. Each look goes on where the last one has ended.
-void coordinator::add_levellers(builder& b, proto::Keep& to) {
-  constexpr int looks_max = 1024;
-  if (is_busy() || !is_settled(b.now))
+void coordinator::add_levellers(builder& b, std::size_t partitions,
+                                proto::Keep& to) {
+  auto looks_max = std::max<std::size_t>(1024, partitions / 64);
+  if (partitions == 0 || is_busy() || !is_settled(b.now))
     return;
   auto copies = count_copies(b.map);
-  if (std::ranges::any_of(copies, [&](auto& one) {
-        return slow_keepers_.rests(b.now, one.first);
-      }))
-    return;
+  std::set<node_id> willing;
+  for (auto& [id, count] : copies)
+    if (!slow_keepers_.is_doubted(b.now, id) && !reports_.of(id).little_room)
+      willing.insert(id);
   auto& regions = b.map.regions();
-  auto& [at, p] = next_levelled_;
-  int looks = 0;
+  auto& [at, p] = levelling_.next;
+  std::size_t looks = 0;
   for (auto i = regions.lower_bound(at); i != regions.end(); ++i, p = 0) {
     auto& region = i->second;
     at = region.id;
@@ -217,7 +235,7 @@ void coordinator::add_levellers(builder& b, proto::Keep& to) {
       auto step =
           keeper_choice{
               places, {at, p}, a, copies, reports_.of(a.owner).outages}
-              .leveller();
+              .leveller(willing);
       if (!step.to || !b.claim({at, p}))
         continue;
       --copies[step.from];
@@ -225,9 +243,24 @@ void coordinator::add_levellers(builder& b, proto::Keep& to) {
       auto next = *a.keepers;
       next.learner = step.to;
       add_row(to, {at, p}, a, next);
+      levelling_.begin(b.now, {at, p}, step.to);
     }
   }
-  next_levelled_ = {};
+  levelling_.next = {};
+}
+
+void coordinator::call_off_levellers(builder& b) {
+  proto::Keep out;
+  for (auto [key, node] : levelling_.overdue(b.now, b.map)) {
+    slow_keepers_.left_out(b.now, node);
+    if (auto* a = heirs_.of(key) == node ? nullptr : b.claim(key)) {
+      auto next = *a->keepers;
+      next.learner = {};
+      add_row(out, key, *a, next);
+    }
+  }
+  if (!out.rows().empty())
+    *b.add().mutable_keep() = std::move(out);
 }
 
 // The keeper that goes on while the owner restarts: of those that suit the

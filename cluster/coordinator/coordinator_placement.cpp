@@ -364,6 +364,9 @@ coordinator::add_assignments(builder& b, const region_record& region,
     b.given[to] += a.weight;
     if (std::exchange(owners[p], to) != to)
       work.unbalanced = run.diverted = true;
+    if (auto* node = b.map.node(to);
+        node && !takes_more(region, *node, leaves_))
+      owners[p] = {}; // it is to go on as soon as it runs
     auto suits = [&] { return fit_of(region, p, b.map.node(to)) == fit::good; };
     auto* cause = a.parked   ? (suits() ? "wish" : "spill")
                   : !a.epoch ? "first"

@@ -87,21 +87,23 @@ node_id keeper_choice::spare(const std::vector<node_id>& nodes) const {
   });
 }
 
-keeper_choice::exchange keeper_choice::leveller() const {
+keeper_choice::exchange
+keeper_choice::leveller(const std::set<node_id>& willing) const {
   constexpr double more = 1.1;
   exchange out;
   double least = 0; // that `out.to` would have, or the fullest keeper has
   for (auto id : now.keepers->nodes)
     if (id != now.owner)
       least = std::max(least, load_of(*this, id) / more);
-  for (const auto& [id, count] : copies) {
-    auto then = places.load(id, count + 1);
+  for (auto id : willing) {
+    auto then = places.load(id, copies.at(id) + 1);
     if (then >= least || !may_get(*this, id))
       continue;
     auto all = now.keepers->nodes;
     all.push_back(id);
-    if (auto from = spare(all);
-        from != id && load_of(*this, from) > more * then) {
+    auto from = spare(all);
+    if (from != id && load_of(*this, from) > more * then
+        && places.neighbours(id, all) <= places.neighbours(from, all)) {
       out = {from, id};
       least = then;
     }

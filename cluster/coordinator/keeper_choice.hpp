@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <vector>
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
@@ -38,13 +39,14 @@ struct keeper_choice {
   /// has the most copies.
   node_id spare(const std::vector<node_id>& nodes) const;
 
-  /// A node with few copies, and the keeper that would be `spare` beside it and
-  /// has a tenth more than the node would have then. None: there are none.
+  /// One of the `willing` with few copies, and the keeper that would be `spare`
+  /// beside it, has a tenth more than it would have then, and is in a zone with
+  /// no fewer. None: there are none.
   struct exchange {
     node_id from;
     node_id to;
   };
-  exchange leveller() const;
+  exchange leveller(const std::set<node_id>& willing) const;
 };
 
 } // namespace troupe

@@ -57,14 +57,6 @@ public:
     auto weight = i == nodes_.end() ? 1 : std::max<double>(i->second.weight, 1);
     return static_cast<double>(copies) / weight;
   }
-  /// It has said that it will be back soon, and is none of them.
-  bool any_returns(const keeper_set& now) const {
-    return std::ranges::any_of(region_.hosts, [&](node_id id) {
-      auto i = nodes_.find(id);
-      return i != nodes_.end() && i->second.intent == intent::restart
-             && !is_unsuited(id) && !now.has(id);
-    });
-  }
   /// How a node that is there suits the partition.
   fit fit_of(node_id id, partition_id p) const {
     return troupe::fit_of(nodes_.at(id), wanted_by(region_.settings.wants, p));

@@ -38,6 +38,7 @@ bool node_reports::heard(node_id from, log_index applied,
   last.remnants.clear();
   for (auto& one : facts.remnants())
     last.remnants[{region_id{one.region()}, one.partition()}] = one;
+  last.little_room = facts.little_room();
   last.outages = from_proto(facts.outages());
   std::map<node_id, std::uint32_t> lingering;
   for (auto& [to, partitions] : facts.lingering())

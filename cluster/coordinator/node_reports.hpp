@@ -36,6 +36,7 @@ public:
     std::set<partition_key> loading;            // those that are not ready
     std::map<partition_key, proto::Remnant> remnants;
     outage_set outages;
+    bool little_room = false; // for copies that are not needed
 
     /// If it keeps the partition, an actor there is ready to go on with it.
     bool has_standby(partition_key key) const {

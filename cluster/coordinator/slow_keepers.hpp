@@ -20,6 +20,9 @@ public:
     bool again = now < one.until + 2 * one.pause;
     one.pause = again ? std::min(2 * one.pause, longest) : shortest;
     one.until = now + one.pause;
+    if (now >= one.doubted_until) // else it is for the same reason
+      one.doubt = std::clamp(2 * one.doubt, doubt_min, doubt_max);
+    one.doubted_until = now + one.doubt;
   }
 
   bool rests(boot_time now, node_id who) const {
@@ -27,13 +30,23 @@ public:
     return one != all_.end() && now < one->second.until;
   }
 
+  /// It is to get only copies that are needed: it may soon lose them again.
+  bool is_doubted(boot_time now, node_id who) const {
+    auto one = all_.find(who);
+    return one != all_.end() && now < one->second.doubted_until;
+  }
+
 private:
+  static constexpr boot_time doubt_min = std::chrono::minutes{10};
+  static constexpr boot_time doubt_max = std::chrono::hours{24};
   static constexpr boot_time shortest = std::chrono::seconds{1};
   static constexpr boot_time longest = std::chrono::seconds{30};
 
   struct rest {
     boot_time pause{0};
     boot_time until{0};
+    boot_time doubt{0};
+    boot_time doubted_until{0};
   };
   std::map<node_id, rest> all_;
 };

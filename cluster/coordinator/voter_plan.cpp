@@ -60,7 +60,7 @@ public:
   std::size_t voters_wanted() const {
     auto nodes = std::ranges::count_if(map_.nodes(),
                                        [&](auto& x) { return fit(x.first); });
-    return nodes >= 5 ? 5 : 3;
+    return nodes >= 5 && !lopsided_ ? 5 : 3;
   }
   std::size_t fit_voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(
@@ -107,21 +107,22 @@ private:
   }
   // Between two zones, one node of the weight 0 in a third one decides.
   void find_witness() {
-    std::set<std::string_view> zones;
+    std::map<std::string_view, std::size_t> zones; // of the others
     std::vector<node_id> light;
     for (auto& [id, node] : map_.nodes()) {
       if (!node.is_member() || forgets(id) || !is_host(node))
         continue;
       if (node.weight > 0)
-        zones.insert(node.zone());
+        ++zones[node.zone()];
       else if (!node.zone().empty() && serves(id) && !goes(id))
         light.push_back(id);
     }
     std::erase_if(light, [&](node_id id) { return zones.contains(zone(id)); });
-    if (zones.size() == 2 && !light.empty())
-      thirds_.insert(std::ranges::min(light, {}, [&](node_id id) {
-        return !contains(members_.voters, id);
-      }));
+    if (zones.size() != 2 || light.empty())
+      return;
+    lopsided_ = std::min(zones.begin()->second, zones.rbegin()->second) < 2;
+    thirds_.insert(std::ranges::min(
+        light, {}, [&](node_id id) { return !contains(members_.voters, id); }));
   }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {
@@ -138,6 +139,7 @@ private:
   const std::set<node_id>& leaving_;
   bool settled_;
   bool any_disk_ = false;
+  bool lopsided_ = false; // of five votes, one zone would have three
   std::set<node_id> thirds_;
 };
 

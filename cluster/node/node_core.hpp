@@ -101,6 +101,8 @@ public:
   const std::vector<partition_key>& loading() const { return loading_; }
   /// Whether it is getting a state that it lacks: moves here wait for that.
   void copies(bool does) { copies_ = does; }
+  /// On its disk: it gets only copies that are needed.
+  void has_little_room(bool has) { little_room_ = has; }
   /// Durable partitions that have had no owner for so long, and of which no
   /// keeper is up, or this one lacks the last epoch; `heartbeat_facts_max` at
   /// most.
@@ -343,6 +345,7 @@ private:
   std::set<region_id> standbys_;
   std::vector<partition_key> loading_;
   bool copies_ = false;
+  bool little_room_ = false;
   named_keys::fingerprints keys_;
   named_keys::others other_keys_;
   std::set<node_id> linked_;

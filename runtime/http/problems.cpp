@@ -303,7 +303,8 @@ void add_copies(std::vector<problem>& to, const region_view& region,
              + (learners.empty()
                     ? ""
                     : ", on " + list_of({learners.begin(), learners.end()})),
-         "take no disk away until then; if this lasts, a disk is slow or a "
+         "take no disk away until then; if this lasts though no node restarts, "
+         "a disk is slow or a "
          "link is missing"});
 }
 
@@ -325,7 +326,8 @@ void add_zones(std::vector<problem>& to, const region_view& region,
   if (zones.size() < 2)
     return;
   auto partitions = std::ranges::count_if(region.partitions, [&](auto& p) {
-    return p.wants.empty() && p.keepers.size() >= copies
+    return p.stage == partition_stage::running && p.wants.empty()
+           && p.keepers_left.empty() && p.keepers.size() >= copies
            && std::ranges::all_of(p.keepers, [&](auto& name) {
                 return zone_of[name] == zone_of[p.keepers.front()];
               });

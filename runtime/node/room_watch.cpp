@@ -37,4 +37,11 @@ std::optional<std::uint64_t> free_bytes(const std::string& directory) {
   return space.available;
 }
 
+bool is_tight(const std::string& directory) {
+  std::error_code why;
+  auto space = std::filesystem::space(directory, why);
+  return !why && space.available < space.capacity / 5
+         && space.available < std::uint64_t{10} << 30;
+}
+
 } // namespace troupe

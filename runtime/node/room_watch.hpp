@@ -33,5 +33,7 @@ private:
 
 /// Where the directory is, for who is not root. None: nobody knows.
 std::optional<std::uint64_t> free_bytes(const std::string& directory);
+/// Less than a fifth of its disk is free, and less than 10 GiB.
+bool is_tight(const std::string& directory);
 
 } // namespace troupe

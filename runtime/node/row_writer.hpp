@@ -39,6 +39,7 @@ public:
   bool is_full() const override {
     return full_.load(std::memory_order_relaxed);
   }
+  bool has_room_to_spare() const override { return !is_full() && !tight_; }
 
   bool starved() const { return events_->starved(); }
   const write_clock& writes() const { return writes_; }
@@ -52,6 +53,7 @@ private:
   std::function<void(boot_time, std::size_t)> written_;
   write_clock writes_;
   std::atomic<bool> full_{false};
+  std::atomic<bool> tight_{false};
   std::uint64_t free_ = ~std::uint64_t{0}; // bytes, at the last look
   bool refused_ = false;                   // the last rows found no room
   std::chrono::steady_clock::time_point look_at_{};

@@ -307,6 +307,23 @@ TEST_CASE("durable: nodes that come take copies off the others, by weight",
   CHECK(all_have(bank, 4, 1));
 }
 
+TEST_CASE(
+    "durable: no copies go to a disk that is full, only to fill it evenly",
+    "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 40, .durability = durability::replicated});
+  c.settle();
+  auto late = c.add_node();
+  c.fill_disk(late);
+  c.run_for(10s);
+  CHECK(copies_on(bank, late) <= 10); // what it owns
+  c.fill_disk(late, false);
+  c.run_for(10s);
+  CHECK(copies_on(bank, late) > 25);
+}
+
 TEST_CASE("durable: a keeper's place stays open during its restart",
           "[actor][durable][keepers]") {
   cluster c{5};

@@ -339,8 +339,7 @@ TEST_CASE("voters: between two zones one of the weight 0 in a third decides",
   for (auto id : g.members.voters)
     ++voters[g.map.node(id)->zone()];
   CHECK(voters["c"] == 1);
-  if (in_a > 1 || in_b == 2) // else all five vote
-    CHECK(2 * std::max(voters["a"], voters["b"]) < g.members.voters.size());
+  CHECK(2 * std::max(voters["a"], voters["b"]) < g.members.voters.size());
 }
 
 TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {
