@@ -72,9 +72,9 @@ void node::impl::tell_of(const node_core& core, boot_time now) {
                                  mirror_.voters_out_of_reach(identity_.node),
                                  core.degraded_since() != boot_time{0}))
       lines.push_back(std::move(*line));
-    if (quorum_.lost())
-      entry_->seek_members(now);
   }
+  if (phase_ == phase::started && now >= heard)
+    entry_->seek_members(now);
   if (auto line = disk_watch_->look(now, disk_->writes_since()))
     lines.push_back(std::move(*line));
   disk_hangs_ = disk_watch_->hangs_since();

@@ -385,7 +385,7 @@ mutant(giving_way_is_a_failure actor_durable
   cluster/coordinator/coordinator_entry.cpp
   "add_keeper_ahead(b, given_way, row)" "false" "*no start fails*")
 mutant(failed_node_waits_for_empty_keepers actor_durable
-  cluster/coordinator/node_reports.cpp "of(id).told.all() < a.version" "true"
+  cluster/coordinator/node_reports.cpp "(of(id).told.all() < a.version ||" "(true ||"
   "*if no other keeper can*")
 mutant(own_failed_start_is_in_the_way actor_durable cluster/keep/taker.cpp
   "return part.owner == self" "return part.owner != self" "*sends its state*")
@@ -787,9 +787,7 @@ mutant(state_that_cannot_be_read_is_sent unit_handoff
   "sent_to_ == next || problem()" "sent_to_ == next"
   "*saved and cannot be read*")
 mutant(second_kill_is_not_said unit_handoff cluster/handoff/partition_host.cpp
-  [==[  if (next == life::none)
-    r.killed = false;]==]
-  "  ;"
+  "r.killed = false;" ";"
   "*two actors in a row*")
 mutant(failed_start_is_tried_again_at_once unit_handoff
   cluster/handoff/partition_host.cpp
