@@ -6,9 +6,8 @@
 #include <span>
 #include <string_view>
 
-#include <arpa/inet.h>
-
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/tls/certificate.hpp>
 
 namespace troupe::nats {
 
@@ -26,10 +25,7 @@ struct url_parts {
   // Empty: it is a number.
   std::string host_name() const {
     const std::string host{address.substr(0, address.find(':'))};
-    in_addr number{};
-    const bool is_number = host.starts_with('[')
-                           || ::inet_pton(AF_INET, host.c_str(), &number) == 1;
-    return is_number ? "" : host;
+    return host.starts_with('[') || tls::is_ip(host) ? "" : host;
   }
 
   std::string_view user; // with its '@'
@@ -103,10 +99,10 @@ void server_list::learn(natsConnection* from) {
 }
 
 std::string server_list::text() const {
-  std::string out;
-  for (const auto& one : given_.urls)
-    out += (out.empty() ? "" : ", ") + one.substr(one.rfind('@') + 1);
-  return out;
+  auto all = given_.urls;
+  for (auto& one : all)
+    one.erase(0, one.rfind('@') + 1);
+  return list_of(all);
 }
 
 } // namespace troupe::nats

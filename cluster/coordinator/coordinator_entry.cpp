@@ -68,10 +68,7 @@ void coordinator::add_nodes(builder& b) {
   auto has_stand_ins = [&, looks = b.now >= next_stand_ins_](node_id silent) {
     if (!looks)
       return false;
-    std::size_t seen = 0;
-    for (auto& [id, region] : b.map.regions())
-      seen += region.partitions.size();
-    next_stand_ins_ = b.now + pause_after(seen);
+    next_stand_ins_ = b.now + pause_after(b.map.partitions());
     return reports_.has_stand_ins(silent, b.map, [&](node_id id) {
       return id != silent && !suspected(id, b.now, b.map);
     });

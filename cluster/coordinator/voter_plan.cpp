@@ -87,7 +87,7 @@ private:
     std::size_t others = 0;
     std::size_t serving = 0; // of them
     for (auto& [id, node] : map_.nodes()) {
-      if (!node.is_member() || forgets(id) || !is_host(node))
+      if (!could_vote(node))
         continue;
       bool stays = serves(id) && !goes(id);
       if (node.weight > 0) {
@@ -110,7 +110,7 @@ private:
     std::map<std::string_view, std::size_t> zones; // of the others
     std::vector<node_id> light;
     for (auto& [id, node] : map_.nodes()) {
-      if (!node.is_member() || forgets(id) || !is_host(node))
+      if (!could_vote(node))
         continue;
       if (node.weight > 0)
         ++zones[node.zone()];
@@ -123,6 +123,9 @@ private:
     lopsided_ = std::min(zones.begin()->second, zones.rbegin()->second) < 2;
     thirds_.insert(std::ranges::min(
         light, {}, [&](node_id id) { return !contains(members_.voters, id); }));
+  }
+  bool could_vote(const node_record& x) const {
+    return x.is_member() && !forgets(x.id) && is_host(x);
   }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {

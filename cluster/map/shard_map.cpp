@@ -186,6 +186,13 @@ bool shard_map::can_host(const region_record& region, const node_record& node) {
                           roles.end());
 }
 
+std::size_t shard_map::partitions() const {
+  std::size_t out = 0;
+  for (auto& [id, region] : regions_)
+    out += region.partitions.size();
+  return out;
+}
+
 std::size_t shard_map::keepers_min(const region_record& region) const {
   return troupe::keepers_min(region, nodes_, level_);
 }

@@ -98,6 +98,8 @@ public:
   const region_record* region(region_id id) const;
   const region_record* region(std::string_view name) const;
   const assignment* find(partition_key key) const;
+  /// Of all regions.
+  std::size_t partitions() const;
   /// Not one that this map does not know yet.
   bool is_deleted(region_id id) const {
     return id.value < next_region_ && !regions_.contains(id);

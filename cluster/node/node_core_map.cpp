@@ -28,12 +28,7 @@ bool node_core::is_snapshot_due() const {
   auto every = config_.settings.snapshot_every;
   if (applied().value - snapshot_at_.value >= every)
     return true;
-  if (changes_ < every)
-    return false;
-  std::size_t partitions = 0;
-  for (auto& [id, region] : map_.regions())
-    partitions += region.partitions.size();
-  return changes_ >= changes_each * partitions;
+  return changes_ >= every && changes_ >= changes_each * map_.partitions();
 }
 
 void node_core::apply_one(boot_time now, const raft::entry& entry) {

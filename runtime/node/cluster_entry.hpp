@@ -24,8 +24,7 @@ namespace troupe {
 /// that come.
 ///
 /// Threads: `answer`, `waits_for` and `way_out`: any; `seek_members`: one,
-/// after
-///          `is_up`; the others: `start`'s.
+///          after `is_up`; the others: `start`'s.
 class cluster_entry {
 public:
   struct parts {

@@ -29,10 +29,10 @@ void node::impl::look_at_directory() {
 }
 
 void node::impl::look_for_room(bool log_starved) {
-  auto free = free_bytes(data_);
-  if (!free)
+  auto disk = room_at(data_);
+  if (!disk)
     return;
-  if (auto line = room_->look(boot_now(), *free, log_starved))
+  if (auto line = room_->look(boot_now(), disk->free, log_starved))
     logger().log(line->level, "{}: {}", identity_.name, line->text);
   little_room_ = room_->low();
 }

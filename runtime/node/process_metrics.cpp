@@ -69,7 +69,8 @@ std::vector<std::shared_ptr<void>> process_metrics(metrics::registry& to,
       to.computed("troupe_data_free_bytes",
                   "room that is left where the node's data is",
                   [where = std::move(directory)] {
-                    return static_cast<double>(free_bytes(where).value_or(0));
+                    return static_cast<double>(
+                        room_at(where).value_or(disk_room{}).free);
                   }),
   };
 }

@@ -29,19 +29,12 @@ room_watch::look(boot_time now, std::uint64_t free_bytes, bool starved) {
                         "finds none, and can save nothing when it stops"};
 }
 
-std::optional<std::uint64_t> free_bytes(const std::string& directory) {
+std::optional<disk_room> room_at(const std::string& directory) {
   std::error_code why;
   auto space = std::filesystem::space(directory, why);
   if (why)
     return std::nullopt;
-  return space.available;
-}
-
-bool is_tight(const std::string& directory) {
-  std::error_code why;
-  auto space = std::filesystem::space(directory, why);
-  return !why && space.available < space.capacity / 5
-         && space.available < std::uint64_t{10} << 30;
+  return disk_room{space.available, space.capacity};
 }
 
 } // namespace troupe

@@ -31,9 +31,17 @@ private:
   bool was_full_ = false; // since the log is starved: it will find room now
 };
 
-/// Where the directory is, for who is not root. None: nobody knows.
-std::optional<std::uint64_t> free_bytes(const std::string& directory);
-/// Less than a fifth of its disk is free, and less than 10 GiB.
-bool is_tight(const std::string& directory);
+/// In bytes.
+struct disk_room {
+  std::uint64_t free = 0; // for who is not root
+  std::uint64_t size = 0;
+
+  bool is_tight() const {
+    return free < size / 5 && free < std::uint64_t{10} << 30;
+  }
+};
+
+/// Where the directory is. None: nobody knows.
+std::optional<disk_room> room_at(const std::string& directory);
 
 } // namespace troupe

@@ -68,10 +68,11 @@ void row_writer::look_for_room() {
   if (now < look_at_)
     return;
   look_at_ = now + 100ms;
-  auto free = free_bytes(events_->directory());
-  free_ = free.value_or(~std::uint64_t{0});
-  tight_ = is_tight(events_->directory());
-  bool little = free && *free < room_watch::enough_bytes;
+  auto disk = room_at(events_->directory())
+                  .value_or(disk_room{.free = ~std::uint64_t{0}});
+  free_ = disk.free;
+  tight_ = disk.is_tight();
+  bool little = disk.free < room_watch::enough_bytes;
   // A quota shows only by a try, which takes what is left of it for a moment.
   if (!events_->starved()) {
     try_pause_ = {};

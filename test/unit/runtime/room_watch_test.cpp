@@ -53,3 +53,12 @@ TEST_CASE("room: a log that finds none though there is some has none",
   CHECK(has(l.after(5s, 0, true), "only 0 MiB"));
   CHECK(has(l.after(5s, 2 * enough, true), "room again"));
 }
+
+TEST_CASE("room: a disk is tight below a fifth and below 10 GiB",
+          "[unit][runtime]") {
+  constexpr std::uint64_t gib = 1U << 30;
+  CHECK(disk_room{1 * gib, 6 * gib}.is_tight());
+  CHECK_FALSE(disk_room{1 * gib, 5 * gib}.is_tight());
+  CHECK(disk_room{9 * gib, 1000 * gib}.is_tight());
+  CHECK_FALSE(disk_room{10 * gib, 1000 * gib}.is_tight());
+}
