@@ -138,10 +138,6 @@ void coordinator_actor::wish_for_keepers() {
     return;
   proto::CommandRequest request;
   auto& wishes = *request.mutable_map()->mutable_keep();
-  auto stays = [&](node_id id) {
-    return core_->map().is_up(id)
-           && !keeper_places::goes(core_->map().nodes(), id);
-  };
   for (auto& one : found) {
     if (core_->has_just_woken(now()))
       one.missed.clear();
@@ -167,6 +163,13 @@ void coordinator_actor::wish_for_keepers() {
       continue;
     }
     auto& region = *core_->map().region(one.key.region);
+    // Whether the last one beyond a zone may go is for the leader to say.
+    auto stays = [&](node_id id) {
+      keeper_places places{core_->map().nodes(), region};
+      return places.is_up(id)
+             && (!places.goes(id)
+                 || places.is_alone_beyond(id, a->keepers->nodes));
+    };
     auto next = keep::wish(*a->keepers, a->owner, !starts, one,
                            core_->map().keepers_min(region), stays);
     for (auto id : one.missed)

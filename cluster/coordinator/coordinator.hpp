@@ -28,6 +28,8 @@
 
 namespace troupe {
 
+struct keeper_choice;
+
 /// Partitions of the node, or of any, have stopped, or are to stop, for its
 /// restart.
 bool awaits_return(const shard_map& map, node_id id = {});
@@ -173,6 +175,7 @@ private:
     region_id of = {};                   // as in CommandRequest
   };
   struct builder;
+  struct keeper_look;
   enum class way_out;
   // A plan while it is carried out: it holds until anything else than that
   // happens to the nodes or to the partitions of the region.
@@ -217,6 +220,11 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
+  void add_keepers(builder&, const region_record&, std::size_t disks,
+                   keeper_look&, proto::Keep& to);
+  std::optional<keeper_set> next_keepers(const builder&, const region_record&,
+                                         partition_id, keeper_look&);
+  node_id next_spreader(const builder&, const keeper_choice&);
   bool holds_place(const builder&, const region_record&,
                    const keeper_set&) const;
   void add_levellers(builder&, std::size_t partitions, proto::Keep& to);

@@ -63,9 +63,142 @@ bool coordinator::holds_place(const builder& b, const region_record& region,
              now.nodes, [&](node_id id) { return places.may_keep(id); });
 }
 
+// One look at all durable partitions.
+struct coordinator::keeper_look {
+  bool at_zones = false;
+  bool any_learns = false;
+  std::optional<copy_counts> copies = {}; // counted when somebody needs one
+  // Of the region whose turn it is.
+  bool spreads = false;
+  std::size_t keepers_min = 0;
+};
+
+// Two steps spread any keepers. An owner of an earlier release may drop the
+// wrong one each time: it is not to copy all the time.
+node_id coordinator::next_spreader(const builder& b,
+                                   const keeper_choice& choice) {
+  constexpr std::uint8_t steps_max = 2;
+  auto better = choice.spreader();
+  auto steps = spread_.get(choice.key);
+  if (better && steps < steps_max && !b.touched.contains(choice.key)) {
+    spread_.set(choice.key, steps + 1);
+    return better;
+  }
+  if (!better && steps > 0 && choice.copies.size() == b.map.nodes().size())
+    spread_.set(choice.key, 0);
+  return {};
+}
+
 // The owner copies what it has to the learner, and says when that is level. Who
 // goes gives its place on. If nobody can take it, it stays a keeper: what it
-// has is good until something is written without it.
+// has is good until something is written without it. None: it stays as it is.
+std::optional<keeper_set> coordinator::next_keepers(const builder& b,
+                                                    const region_record& region,
+                                                    partition_id p,
+                                                    keeper_look& look) {
+  constexpr auto wanted = region_settings::copies;
+  partition_key key{region.id, p};
+  keeper_places places{b.map.nodes(), region};
+  auto& a = region.partitions[p];
+  auto& nodes = a.keepers->nodes;
+  auto& outages = reports_.of(a.owner).outages;
+  auto goes = [&](node_id x) {
+    return places.goes(x) || (x != a.owner && places.is_unsuited(x));
+  };
+  auto lasts = [&](node_id x) {
+    auto away = away_.down.find(x);
+    return !goes(x)
+           && (away == away_.down.end()
+               || b.now - away->second < settings_.keeper_replaced_after);
+  };
+  auto serves = [&](node_id x) {
+    return !away_.down.contains(x)
+           && !outages.contains({a.owner, x, region.id});
+  };
+  std::size_t last = std::ranges::count_if(nodes, lasts);
+  std::size_t up = std::ranges::count_if(nodes, serves);
+  // Without so many that are up, also for the owner, answers wait.
+  bool enough = last >= wanted && up >= look.keepers_min;
+  auto heir = heirs_.of(key);
+  if (enough && a.keepers->places() == wanted && !look.spreads && !heir)
+    return std::nullopt;
+
+  if (!look.copies) {
+    look.copies = count_copies(b.map);
+    std::erase_if(*look.copies, [&](auto& one) {
+      return slow_keepers_.rests(b.now, one.first);
+    });
+  }
+  auto& copies = *look.copies;
+  keeper_choice choice{places, key, a, copies, outages};
+  auto stay = nodes;
+  std::erase_if(stay, std::not_fn(lasts));
+  // Who is all that they have beyond one zone waits for its successor there.
+  bool bridges = std::ranges::any_of(nodes, [&](node_id x) {
+    if (!goes(x) || !b.map.is_up(x) || !places.is_alone_beyond(x, nodes))
+      return false;
+    auto successor = choice.emptiest(stay);
+    return successor && places.neighbours(successor, stay) == 0;
+  });
+  auto next = *a.keepers;
+  auto* learner = b.map.node(next.learner);
+  if (copies.contains(heir) && places.takes(heir, next)
+      && !outages.contains({a.owner, heir})) {
+    next.learner = heir; // in place of any other, which may be slow
+  } else if (!(learner && learner->available())) {
+    next.learner = {}; // its owner may wait for it
+    if (!enough || bridges) {
+      if (bridges || up < nodes.size() || !holds_place(b, region, *a.keepers))
+        next.learner = choice.emptiest(stay);
+    } else if (look.spreads && a.stage == stage::running && !heir
+               && nodes.size() == wanted && up == wanted && last == wanted) {
+      next.learner = next_spreader(b, choice);
+    }
+    if (next.learner)
+      ++copies[next.learner];
+  }
+  std::erase_if(next.nodes, [&](node_id x) {
+    return x != a.owner && (enough && !bridges ? goes(x) : !b.map.node(x));
+  });
+  // Who that is may be another once the partition has moved.
+  if (next.nodes.size() > wanted && !bridges && !next.has(heir)
+      && a.stage == stage::running && next.has(a.owner)) {
+    auto one = choice.spare(next.nodes);
+    // The one too many may be an owner that goes: this one would be named
+    // again.
+    if (last > wanted || !lasts(one) || !serves(one) || !goes(a.owner)) {
+      std::erase(next.nodes, one);
+      if (auto count = copies.find(one); count != copies.end())
+        --count->second;
+    }
+  }
+  if (next.learner == a.keepers->learner && next.nodes.size() == nodes.size())
+    return std::nullopt;
+  return next;
+}
+
+// Of the region's partitions, those that are on so many disks.
+void coordinator::add_keepers(builder& b, const region_record& region,
+                              std::size_t disks, keeper_look& look,
+                              proto::Keep& to) {
+  look.spreads =
+      look.at_zones && keeper_places{b.map.nodes(), region}.has_zones();
+  look.keepers_min = b.map.keepers_min(region);
+  for (partition_id p = 0; p < region.partitions.size() && !b.full(); ++p) {
+    auto& a = region.partitions[p];
+    bool owned = a.stage == stage::running || a.stage == stage::starting;
+    if (!owned || !a.keepers
+        || std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
+                                   region_settings::copies)
+               != disks)
+      continue;
+    look.any_learns = look.any_learns || a.keepers->learner;
+    if (auto next = next_keepers(b, region, p, look);
+        next && b.claim({region.id, p}))
+      add_row(to, {region.id, p}, a, *next);
+  }
+}
+
 void coordinator::add_learners(builder& b) {
   constexpr boot_time pause = std::chrono::milliseconds{100};
   if (b.now < next_learners_)
@@ -76,123 +209,26 @@ void coordinator::add_learners(builder& b) {
   if (b.map.version() == keepers_fine_in_ && heirs_.empty()
       && b.now < keepers_fine_until_)
     return;
-  bool looks_at_zones = b.now >= next_zones_;
-  if (looks_at_zones)
+  keeper_look look{.at_zones = b.now >= next_zones_};
+  if (look.at_zones)
     next_zones_ = b.now + 10 * pause;
-  // Two steps spread any keepers. An owner of an earlier release may drop the
-  // wrong one each time: it is not to copy all the time.
-  constexpr std::uint8_t steps_max = 2;
   if (b.now - spread_cleared_ >= std::chrono::minutes{5}) {
     spread_.clear();
     spread_cleared_ = b.now;
   }
-  auto is_away = [&](node_id id) {
-    auto away = away_.down.find(id);
-    return away != away_.down.end()
-           && b.now - away->second >= settings_.keeper_replaced_after;
-  };
-  copy_counts copies; // counted when somebody needs one
-  bool any_learns = false;
-  bool counted = false;
   proto::Keep out;
   std::size_t seen = 0;
-  // Of the region's partitions, those that are on so many disks.
-  auto look_at = [&](const region_record& region, std::size_t disks) {
-    auto id = region.id;
-    seen += disks == 1 ? region.partitions.size() : 0;
-    keeper_places places{b.map.nodes(), region};
-    auto least = b.map.keepers_min(region);
-    bool spreads = looks_at_zones && places.has_zones();
-    for (partition_id p = 0; p < region.partitions.size() && !b.full(); ++p) {
-      auto& a = region.partitions[p];
-      bool owned = a.stage == stage::running || a.stage == stage::starting;
-      if (!owned || !a.keepers
-          || std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
-                                     region_settings::copies)
-                 != disks)
-        continue;
-      any_learns = any_learns || a.keepers->learner;
-      auto goes = [&](node_id x) {
-        return keeper_places::goes(b.map.nodes(), x)
-               || (x != a.owner && places.is_unsuited(x));
-      };
-      auto lasts = [&](node_id x) { return !goes(x) && !is_away(x); };
-      auto* learner = b.map.node(a.keepers->learner);
-      auto& nodes = a.keepers->nodes;
-      auto last = std::count_if(nodes.begin(), nodes.end(), lasts);
-      // Without so many that are up, also for the owner, answers wait.
-      auto& outages = reports_.of(a.owner).outages;
-      auto serves = [&, of = region.id](node_id x) {
-        return away_.down.count(x) == 0 && !outages.contains({a.owner, x, of});
-      };
-      auto up = std::count_if(nodes.begin(), nodes.end(), serves);
-      bool enough = static_cast<std::size_t>(last) >= region_settings::copies
-                    && static_cast<std::size_t>(up) >= least;
-      auto heir = heirs_.of({id, p});
-      if (enough && nodes.size() == region_settings::copies
-          && !a.keepers->learner && !spreads && !heir)
-        continue;
-      if (!std::exchange(counted, true)) {
-        copies = count_copies(b.map);
-        std::erase_if(copies, [&](auto& one) {
-          return slow_keepers_.rests(b.now, one.first);
-        });
-      }
-      auto next = *a.keepers;
-      keeper_choice choice{places, {id, p}, a, copies, outages};
-      bool spreading = false;
-      if (copies.contains(heir) && places.takes(heir, next)
-          && !outages.contains({a.owner, heir})) {
-        next.learner = heir; // in place of any other, which may be slow
-      } else if (!(learner && learner->available())) {
-        next.learner = {}; // its owner may wait for it
-        if (!enough) {
-          auto stay = nodes;
-          std::erase_if(stay, std::not_fn(lasts));
-          if (up < std::ssize(nodes) || !holds_place(b, region, *a.keepers))
-            next.learner = choice.emptiest(stay);
-        } else if (spreads && a.stage == stage::running && !heir
-                   && nodes.size() == region_settings::copies
-                   && up == std::ssize(nodes) && last == up) {
-          auto better = choice.spreader();
-          auto steps = spread_.get({id, p});
-          spreading = better && steps < steps_max;
-          if (spreading)
-            next.learner = better;
-          else if (!better && steps > 0
-                   && copies.size() == b.map.nodes().size())
-            spread_.set({id, p}, 0);
-        }
-        if (next.learner)
-          ++copies[next.learner];
-      }
-      std::erase_if(next.nodes, [&](node_id x) {
-        return x != a.owner && (enough ? goes(x) : !b.map.node(x));
-      });
-      // Who that is may be another once the partition has moved.
-      if (next.nodes.size() > region_settings::copies && !next.has(heir)
-          && a.stage == stage::running && next.has(a.owner)) {
-        auto one = choice.spare(next.nodes);
-        std::erase(next.nodes, one);
-        if (auto count = copies.find(one); count != copies.end())
-          --count->second;
-      }
-      bool changes = next.learner != a.keepers->learner
-                     || next.nodes.size() != nodes.size();
-      if (!changes || !b.claim({id, p}))
-        continue;
-      if (spreading)
-        spread_.set({id, p}, spread_.get({id, p}) + 1);
-      add_row(out, {id, p}, a, next);
-    }
-  };
   // An entry may not have room for all.
   for (std::size_t disks = 1; disks <= region_settings::copies; ++disks)
     for (auto& [id, region] : b.map.regions())
-      if (region.settings.durable())
-        look_at(region, disks);
-  if (looks_at_zones && !any_learns && out.rows().empty())
+      if (region.settings.durable()) {
+        seen += disks == 1 ? region.partitions.size() : 0;
+        add_keepers(b, region, disks, look, out);
+      }
+  if (look.at_zones && !look.any_learns && out.rows().empty())
     add_levellers(b, seen, out);
+  if (!b.full())
+    next_learners_ = std::max(next_learners_, b.now + 2 * pause_after(seen));
   // Without a change of the map, only the passing of time brings more to do.
   keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
   keepers_fine_until_ = b.now + 20 * pause_after(seen);

@@ -88,6 +88,8 @@ coordinator::input_for(const region_record& region, const shard_map& map,
     row.movable =
         free || (a.stage == stage::running && restarting.count(a.owner) == 0);
     row.wants = wanted_by(region.settings.wants, p);
+    if (a.keepers)
+      row.keepers = a.keepers->nodes;
     // A planned move loses nothing, so one that runs does not wait.
     auto spill = region.settings.spill;
     row.waits = free ? spill > spill.zero() && !parking_.is_over({region.id, p})

@@ -81,7 +81,7 @@ node_id keeper_choice::spare(const std::vector<node_id>& nodes) const {
     return std::tuple{id != now.owner,
                       !places.is_up(id),
                       is_out,
-                      places.is_unsuited(id),
+                      places.is_unsuited(id) || places.goes(id),
                       places.unfitness(id, key.partition, nodes),
                       load_of(*this, id)};
   });

@@ -35,8 +35,8 @@ struct keeper_choice {
   node_id spreader() const;
 
   /// Of too many keepers: one that is not up, or not for the owner; else one
-  /// that suits the region or the partition least, is in the fullest zone, and
-  /// has the most copies.
+  /// that goes, or suits the region or the partition least, is in the fullest
+  /// zone, and has the most copies.
   node_id spare(const std::vector<node_id>& nodes) const;
 
   /// One of the `willing` with few copies, and the keeper that would be `spare`

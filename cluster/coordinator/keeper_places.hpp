@@ -24,6 +24,8 @@ public:
            || !i->second.is_member();
   }
 
+  bool goes(node_id id) const { return goes(nodes_, id); }
+
   /// It would get no copy for its roles or its weight: it keeps those that it
   /// has until others do.
   bool is_unsuited(node_id id) const {
@@ -76,6 +78,12 @@ public:
     auto suits = nodes_.contains(id) ? fit_of(id, p) : fit::last;
     return static_cast<std::size_t>(suits) * among.size()
            + neighbours(id, among);
+  }
+  /// All others of them share a zone, and that node is in another.
+  bool is_alone_beyond(node_id id, const std::vector<node_id>& among) const {
+    auto other = std::ranges::find_if(among, [&](auto x) { return x != id; });
+    return other != among.end() && neighbours(id, among) == 0
+           && neighbours(*other, among) + 2 == among.size();
   }
   bool has_zones() const {
     std::vector<node_id> all{region_.hosts.begin(), region_.hosts.end()};

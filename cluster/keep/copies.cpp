@@ -67,7 +67,8 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
   // node of an earlier time.
   part.runs = runs;
   part.complete = keepers.places() >= disks.wanted;
-  part.too_few = keepers.nodes.size() < disks.least;
+  part.extra = static_cast<std::int8_t>(keepers.nodes.size() - disks.least);
+  part.too_few = part.extra < 0;
   for (auto& one : before) {
     if (!one.node)
       continue;

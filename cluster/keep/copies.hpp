@@ -166,7 +166,8 @@ private:
     bool listed = false;   // this node is a keeper, by the map
     bool learns = false;   // it is the learner
     bool complete = false; // nobody who was let go is needed again
-    bool too_few = false;  // keepers
+    bool too_few = false;  // keepers that go on, at the last `look`
+    std::int8_t extra = 0; // keepers beyond the fewest, by the map
     boot_time told{0};
     boot_time rests{0}; // since when all is kept
     bool said = true;   // that it is

@@ -96,17 +96,18 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
   };
   // Nothing waits for a learner that lacks much, but it holds the only place.
   auto long_ago = now - 10 * (now - before);
-  auto is_missed = [&](const part& of, const copy& one) {
+  auto holds_up = [&](const part& of, const copy& one) {
+    if (!one.counts || one.kept >= of.on_disk)
+      return false;
+    return one.now == copy::stage::level ? is_silent(one.node, before)
+                                         : one.away < before || gone(one.node);
+  };
+  auto is_missed = [&](const part& of, const copy& one, bool spares_slow) {
     if (!one.counts)
       return one.now == copy::stage::absent || one.now == copy::stage::unread
                  ? one.away < long_ago
                  : is_silent(one.node, long_ago);
-    if (paces_.is_slow(one.node) && !of.too_few)
-      return true;
-    if (one.kept >= of.on_disk)
-      return false;
-    return one.now == copy::stage::level ? is_silent(one.node, before)
-                                         : one.away < before || gone(one.node);
+    return (spares_slow && paces_.is_slow(one.node)) || holds_up(of, one);
   };
   if (paces_.look(now) && now >= all_watched_at_) {
     all_watched_at_ = now + again;
@@ -117,6 +118,11 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
   std::map<node_id, std::size_t> parked;
   std::set<node_id> awaited;
   each_watched([&](partition_key key, part& part) {
+    // A slow disk is better than one that says nothing.
+    auto stuck = std::ranges::count_if(part.copies, [&](auto& one) {
+      return one.node != part.learner && holds_up(part, one);
+    });
+    part.too_few = stuck > part.extra;
     spare(now, key, part);
     for (auto& copy : part.copies) {
       if (copy.parked)
@@ -142,7 +148,7 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
         what.refuses = copy.node;
         what.ahead = copy.ahead;
       }
-      if (is_missed(part, copy))
+      if (is_missed(part, copy, !part.too_few && stuck == 0))
         what.missed.push_back(copy.node);
     }
     if (part.listed && what.missed.empty() && !what.level && !what.refuses)

@@ -20,7 +20,7 @@ public:
     mean = mean == boot_time{0} ? took
            : one.seen < some    ? std::min(mean, took)
                                 : mean + (took - mean) / 16;
-    one.seen += one.seen < some;
+    one.seen += one.seen < settled;
     one.writes += one.slow || took > nobody_waits; // one stall lasts in a mean
     one.heard = boot_time{0};
   }
@@ -33,9 +33,10 @@ public:
         one.heard = now;
     std::erase_if(
         all_, [&](auto& one) { return now - one.second.heard > long_enough; });
-    auto fastest = boot_time::max();
+    boot_time fastest = std::chrono::hours{1};
     for (auto& [node, one] : all_)
-      fastest = std::min(fastest, one.mean);
+      if (one.seen == settled)
+        fastest = std::min(fastest, one.mean);
     for (auto& [node, one] : all_) {
       // It counts as slow until it is far from it.
       auto limit = one.slow ? 5 * fastest : 10 * fastest;
@@ -60,7 +61,8 @@ public:
 private:
   static constexpr boot_time nobody_waits = std::chrono::milliseconds{5};
   static constexpr boot_time long_enough = std::chrono::seconds{10};
-  static constexpr int some = 16; // one of them says nothing
+  static constexpr int some = 16;          // one of them says nothing
+  static constexpr int settled = 2 * some; // a mean, no longer the best one
 
   struct pace {
     boot_time mean{0};  // of the last writes

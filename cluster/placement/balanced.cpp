@@ -1,11 +1,13 @@
 #include <troupe/cluster/placement/balanced.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <tuple>
 
 #include <troupe/cluster/placement/fair_shares.hpp>
+#include <troupe/cluster/placement/pile.hpp>
 
 namespace troupe {
 namespace {
@@ -31,10 +33,9 @@ private:
     node_id id;
     std::uint32_t weight = 0;
     wide_int surplus = 0;
-    // What it can give, by cost. Within a cost the last one goes first: one
-    // that was given to it in this run, if there is any, else the one that it
-    // has had for longest.
-    std::map<std::uint64_t, std::vector<std::size_t>> stock;
+    // What it can give, by cost. The last is one that was given to it in this
+    // run, if there is any, else the one that it has had for longest.
+    std::map<std::uint64_t, pile> stock;
   };
 
   // (distance from the share, index of the seat)
@@ -47,8 +48,9 @@ private:
   void place(seat& to, std::size_t partition, std::uint64_t cost);
   bool give(seat& from, seat& to, wide_int level);
 
+  const std::vector<placement_partition>& partitions_;
   std::vector<seat> seats_; // of equally full seats, the first takes first
-  std::vector<std::pair<std::uint64_t, std::size_t>> homeless_;
+  std::map<std::uint64_t, pile, std::greater<>> homeless_; // by cost
   wide_int capacity_ = 0;
   wide_int total_ = 0;
   wide_int lightest_ = 0; // of what can move
@@ -58,23 +60,25 @@ private:
 
 balancing::balancing(const placement_input& in, const fair_shares& shares)
     : owners(current_owners(in)),
+      partitions_(in.partitions),
       steps_left_(16 * (in.partitions.size() + in.nodes.size())) {
   close_overfull(shares);
   std::map<node_id, std::size_t> index;
   for (std::size_t i = 0; i < seats_.size(); ++i)
     index[seats_[i].id] = i;
   std::vector<std::size_t> seated;
+  std::vector<std::size_t> homeless;
   for (auto i : shares.free) {
     auto cost = shares.cost(in.partitions[i]);
     heaviest_ = std::max(heaviest_, cost * capacity_);
     lightest_ = i == shares.free.front()
                     ? heaviest_
                     : std::min(lightest_, cost * capacity_);
-    if (index.count(in.partitions[i].owner) != 0)
-      seated.push_back(i);
-    else
-      homeless_.emplace_back(cost, i);
+    (index.contains(in.partitions[i].owner) ? seated : homeless).push_back(i);
   }
+  std::ranges::reverse(homeless);
+  for (auto i : homeless)
+    homeless_[shares.cost(partitions_[i])].add(i, partitions_[i].keepers);
   std::stable_sort(seated.begin(), seated.end(), [&](auto x, auto y) {
     return in.partitions[y].since < in.partitions[x].since;
   });
@@ -140,25 +144,23 @@ balancing::order balancing::sorted(const std::vector<std::size_t>& open,
 
 void balancing::place(seat& to, std::size_t partition, std::uint64_t cost) {
   to.surplus += cost * capacity_;
-  to.stock[cost].push_back(partition);
+  to.stock[cost].add(partition, partitions_[partition].keepers);
   owners[partition] = to.id;
 }
 
 void balancing::seat_homeless() {
-  std::stable_sort(
-      homeless_.begin(), homeless_.end(),
-      [](const auto& x, const auto& y) { return x.first > y.first; });
   std::vector<std::size_t> all(seats_.size());
   for (std::size_t i = 0; i < all.size(); ++i)
     all[i] = i;
   auto line = sorted(all, 0);
-  for (auto [cost, partition] : homeless_) {
-    auto next = line.extract(line.begin());
-    auto& to = seats_[next.value().second];
-    place(to, partition, cost);
-    next.value().first = key(to, 0);
-    line.insert(std::move(next));
-  }
+  for (auto& [cost, left] : homeless_)
+    while (!left.empty()) {
+      auto next = line.extract(line.begin());
+      auto& to = seats_[next.value().second];
+      place(to, left.take(to.id), cost);
+      next.value().first = key(to, 0);
+      line.insert(std::move(next));
+    }
   homeless_.clear();
 }
 
@@ -178,8 +180,9 @@ bool balancing::give(seat& from, seat& to, wide_int level) {
                                           static_cast<std::uint64_t>(most)));
   }
   auto cost = next->first;
-  auto partition = next->second.back();
-  next->second.pop_back();
+  // Giving on what it was given is no further move.
+  bool was_given = partitions_[next->second.last()].owner != from.id;
+  auto partition = next->second.take(was_given ? node_id{} : to.id);
   if (next->second.empty())
     from.stock.erase(next);
   from.surplus -= cost * capacity_;

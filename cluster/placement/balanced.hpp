@@ -15,8 +15,9 @@ namespace troupe {
 /// a packing problem. No node ends above its share by more than the heaviest
 /// partition.
 ///
-/// Of equal partitions a node gives away those that it has had for longest:
-/// what has just moved stays, so a rolling restart moves nothing to and fro.
+/// Of equal partitions a node takes those that it keeps already. Of those, a
+/// node gives away what it has had for longest: what has just moved stays, so a
+/// rolling restart moves nothing to and fro.
 ///
 /// Where several nodes may round up, those that need no move for it do, then
 /// those with the lowest `other_load` for their weight, then the lowest id.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,7 @@ struct placement_partition {
   epoch since;              // its assignment: greater is later
   std::string_view wants;   // a label of its node, "gpu=a100"; empty: none
   bool waits = false;       // stays as it is while no node has that
+  std::span<const node_id> keepers = {}; // if it is durable: who has a copy
 };
 
 /// One region. Nodes and partitions may come in any order.

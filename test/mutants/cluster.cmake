@@ -1240,5 +1240,21 @@ mutant(moves_of_before_end_a_plan unit_coordinator
   cluster/coordinator/coordinator_placement.cpp "if (run.moves.empty() || !to ||"
   "if (true || !to ||" "*made among moves*")
 mutant(most_disks_get_learners_first unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "look_at(region, disks);"
-  "look_at(region, 4 - disks);" "*fewest disks*")
+  cluster/coordinator/coordinator_keepers.cpp "region, disks, look,"
+  "region, 4 - disks, look," "*fewest disks*")
+mutant(plan_ignores_keepers actor_durable
+  cluster/coordinator/coordinator_placement.cpp "row.keepers = a.keepers->nodes;"
+  "row.keepers = {};" "*move twice*")
+mutant(drain_leaves_one_zone actor_durable
+  cluster/coordinator/coordinator_keepers.cpp "return successor &&"
+  "return false && successor &&" "*in one zone*")
+mutant(slow_learner_never_needed actor_durable cluster/keep/copies_watch.cpp
+  "stuck > part.extra" "0 > part.extra" "*slow disk is waited for*")
+mutant(keeper_goes_for_its_owner unit_coordinator
+  cluster/coordinator/coordinator_keepers.cpp "if (last > wanted ||" "if (true ||"
+  "*owner that goes*")
+mutant(plan_among_starts_is_made_again unit_coordinator
+  cluster/coordinator/coordinator_placement.cpp " && plan.assignments.empty();" ";"
+  "*made among starts*")
+mutant(time_without_lease_is_overrun unit_node cluster/node/node_core_commands.cpp
+  "if (closed < now)" "if (false && closed < now)" "*handler that does not return*")

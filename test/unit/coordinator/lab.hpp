@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -7,6 +8,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/cluster/coordinator/coordinator.hpp>
+#include <troupe/cluster/map/codec.hpp>
 
 /// A leader and the map it decides from. Nothing happens by itself: a test
 /// takes each entry and applies it, and says what nodes report.
@@ -74,6 +76,22 @@ struct coordinator_lab {
     events.insert(events.end(), out.events.begin(), out.events.end());
     leader.applied(now, out, map);
     return out;
+  }
+  /// Each partition gets the keepers that `of` names, and no learner.
+  void
+  keep(const std::function<std::vector<troupe::node_id>(troupe::partition_id)>&
+           of) {
+    troupe::proto::MapEntry entry;
+    auto& cmd = *entry.add_commands()->mutable_keep();
+    for (troupe::partition_id p = 0; p < rows().size(); ++p) {
+      auto& one = *cmd.add_rows();
+      one.set_region(1);
+      one.set_partition(p);
+      one.set_epoch(row(p).epoch.value);
+      to_proto(troupe::keeper_set{of(p), {}, row(p).keepers->changed_at},
+               *one.mutable_keepers());
+    }
+    apply(entry);
   }
   std::optional<troupe::proposal> next() {
     return leader.next(now, 0, map, members);

@@ -1,6 +1,4 @@
 // Copies that go from full nodes to empty ones.
-#include <troupe/cluster/map/codec.hpp>
-
 #include "lab.hpp"
 
 using namespace troupe;
@@ -13,20 +11,10 @@ struct uneven_lab : coordinator_lab {
   uneven_lab()
       : coordinator_lab{4, 40, {}, {}, "balanced", {}, durability::replicated} {
     run();
-    proto::MapEntry entry;
-    auto& keep = *entry.add_commands()->mutable_keep();
-    for (partition_id p = 0; p < rows().size(); ++p) {
-      auto next = *row(p).keepers;
-      next.nodes = {node_id{1}, node_id{2},
-                    row(p).owner == node_id{4} ? node_id{4} : node_id{3}};
-      next.learner = {};
-      auto& one = *keep.add_rows();
-      one.set_region(1);
-      one.set_partition(p);
-      one.set_epoch(row(p).epoch.value);
-      to_proto(next, *one.mutable_keepers());
-    }
-    apply(entry);
+    keep([&](partition_id p) {
+      return std::vector{node_id{1}, node_id{2},
+                         std::max(row(p).owner, node_id{3})};
+    });
     for (const auto& [id, node] : map.nodes())
       leader.reads(id, map_level_newest);
   }
@@ -52,4 +40,20 @@ TEST_CASE("levelling: copies that come to no end are called off, for long",
   CHECK(l.learners_after(580s) == 0);
   CHECK(l.map.version() == version);
   CHECK(l.learners_after(20s) > 15);
+}
+
+TEST_CASE("levelling: no keeper is dropped in place of an owner that goes",
+          "[unit][coordinator]") {
+  coordinator_lab l{4, 16, {}, {}, "balanced", {}, durability::replicated};
+  l.run();
+  l.intend(1, proto::INTENT_DRAIN);
+  l.keep([](partition_id) {
+    return std::vector{node_id{1}, node_id{2}, node_id{3}, node_id{4}};
+  });
+  l.pass(100ms);
+  l.step();
+  for (const auto& a : l.rows()) {
+    CHECK(a.keepers->has(node_id{1}) == (a.owner == node_id{1}));
+    CHECK(a.keepers->nodes.size() == (a.owner == node_id{1} ? 4 : 3));
+  }
 }

@@ -162,6 +162,18 @@ TEST_CASE("copies: a disk that had little to write is not called slow for it",
   CHECK_FALSE(all.is_slow(node_id{1}));
 }
 
+TEST_CASE("paces: the best write of a newcomer is no measure for others",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  disk_paces all;
+  for (int i = 1; i <= 300; ++i) {
+    all.wrote(node_id{1}, i % 2 == 0 ? 500us : 20'000us);
+    if (i % 30 == 0)
+      all.wrote(node_id{2}, i % 60 == 0 ? 20'000us : 500us);
+    CHECK_FALSE(all.look(i * 100ms));
+  }
+}
+
 TEST_CASE("paces: one stall makes no disk slow", "[unit][keep]") {
   using namespace std::chrono_literals;
   disk_paces all;

@@ -358,3 +358,35 @@ TEST_CASE("balanced: what does not fit evenly goes to the nodes with the"
   in.nodes[1].other_load = 100;
   CHECK(plan(in, strategy("balanced")).empty());
 }
+
+TEST_CASE("balanced: partitions go to nodes that keep them, by no more moves",
+          "[unit][placement]") {
+  auto how = strategy("balanced");
+  std::mt19937_64 rng{GENERATE(1U, 2U, 3U)};
+  auto plain = make_region(7, 2100);
+  settle(plain, how);
+  SECTION("a node is drained") {
+    plain.nodes[2].eligible = false;
+  }
+  SECTION("a node weighs more") {
+    plain.nodes[2].weight = 150;
+  }
+  auto durable = plain;
+  std::vector<std::vector<node_id>> keepers(plain.partitions.size());
+  for (auto& x : durable.partitions) {
+    auto& all = keepers[x.partition] = {x.owner};
+    while (all.size() < 3)
+      if (node_id id{1 + rng() % 7}; std::ranges::count(all, id) == 0)
+        all.push_back(id);
+    x.keepers = all;
+  }
+  auto todo = plan(durable, how);
+  auto to_keepers = std::ranges::count_if(todo.moves, [&](const auto& x) {
+    return std::ranges::count(keepers[x.partition], x.to) == 1;
+  });
+  CHECK(to_keepers > std::ssize(todo.moves) * 9 / 10);
+  CHECK(todo.moves.size() == settle(plain, how));
+  apply(durable, todo);
+  CHECK(counts(durable) == counts(plain));
+  CHECK(plan(durable, how).empty());
+}

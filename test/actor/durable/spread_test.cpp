@@ -1,0 +1,164 @@
+// Copies that spread over zones, and over nodes by their weights.
+#include "keepers.hpp"
+
+#include <set>
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+/// Three nodes after one another share a zone.
+std::size_t zones_of(const testing::region& bank, partition_id p) {
+  std::set<std::size_t> seen;
+  for (auto node : bank.keepers(p))
+    seen.insert(node / 3);
+  return seen.size();
+}
+
+bool all_span(const testing::region& bank, std::size_t zones) {
+  for (partition_id p = 0; p < bank.partitions(); ++p)
+    if (zones_of(bank, p) != zones)
+      return false;
+  return all_have_three(bank);
+}
+
+} // namespace
+
+TEST_CASE("durable: keepers spread over zones as those come, and a whole zone "
+          "may be lost",
+          "[actor][durable][keepers]") {
+  cluster c{3, {.nodes = {in_zone(0), in_zone(0), in_zone(0)}}};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 32, .durability = durability::replicated});
+  c.settle();
+  deposit(bank, 0);
+  for (std::size_t zone : {1, 2}) {
+    for (int i = 0; i < 3; ++i)
+      c.add_node(in_zone(zone));
+    c.settle();
+    c.run_for(20s);
+    REQUIRE(all_span(bank, zone + 1));
+    auto before = all_keepers(bank);
+    c.run_for(1500ms);
+    CHECK(all_keepers(bank) == before);
+  }
+  for (std::size_t to = 0; to < 9; ++to) // a new owner replaces its neighbour
+    if (bank.owner(0) != to) {
+      bank.move(0, to);
+      c.run_until(
+          [&] { return bank.owner(0) == to && bank.keepers(0).size() == 3; },
+          1s);
+      REQUIRE(all_span(bank, 3));
+      c.settle();
+    }
+  deposit(bank, 0);
+  for (std::size_t node : {0, 1, 2})
+    c.crash(node);
+  c.settle();
+  CHECK(all_have(bank, 4, 2));
+}
+
+TEST_CASE("durable: keepers spread again each time that a zone is back",
+          "[actor][durable][keepers]") {
+  cluster c{4, {.nodes = {in_zone(0), in_zone(0), in_zone(0), in_zone(1)}}};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  for (int round = 0; round < 4; ++round) {
+    c.drain(3);
+    c.run_for(3s);
+    REQUIRE(copies_on(bank, 3) == 0);
+    c.undrain(3);
+    c.run_for(5s);
+    REQUIRE(all_span(bank, 2));
+  }
+}
+
+TEST_CASE("durable: nodes that come take copies off the others, by weight",
+          "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 130, .durability = durability::replicated});
+  c.settle();
+  deposit(bank, 0);
+  for (std::uint32_t weight : {100, 100, 100, 50})
+    c.add_node({.weight = weight});
+  c.settle();
+  c.run_for(15s);
+  for (std::size_t node = 0; node < 7; ++node)
+    CHECK(copies_on(bank, node) == Approx(node < 6 ? 60 : 30).epsilon(0.15));
+  CHECK(all_have_three(bank));
+  auto before = all_keepers(bank);
+  c.run_for(3500ms);
+  CHECK(all_keepers(bank) == before);
+  c.crash(0);
+  c.settle();
+  CHECK(all_have(bank, 4, 1));
+}
+
+TEST_CASE(
+    "durable: no copies go to a disk that is full, only to fill it evenly",
+    "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 40, .durability = durability::replicated});
+  c.settle();
+  auto late = c.add_node();
+  c.fill_disk(late);
+  c.run_for(10s);
+  CHECK(copies_on(bank, late) <= 10); // what it owns
+  c.fill_disk(late, false);
+  c.run_for(10s);
+  CHECK(copies_on(bank, late) > 25);
+}
+
+TEST_CASE("durable: keepers spread over zones as far as their wishes allow",
+          "[actor][durable][keepers]") {
+  auto gpu = in_zone(0);
+  gpu.labels["gpu"] = "yes";
+  bool comes_later = GENERATE(false, true); // the second that has one
+  cluster c{3, {.nodes = {gpu, comes_later ? in_zone(0) : gpu, in_zone(0)}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "gpu=yes"}}});
+  c.settle();
+  deposit(bank, 0);
+  c.run_for(2s);
+  if (comes_later)
+    c.add_node(gpu);
+  auto far = c.add_node(in_zone(1));
+  c.settle();
+  c.run_for(20s);
+  CHECK(std::ranges::count(bank.keepers(0), far) == 1);
+}
+
+TEST_CASE("durable: a drain leaves no partition in one zone, for no moment",
+          "[actor][durable][keepers]") {
+  const auto a = in_zone(0);
+  const auto b = in_zone(1);
+  cluster c{6, {.nodes = {a, a, a, b, b, b}}};
+  auto bank =
+      c.spawn_region("bank", account,
+                     {.partitions = 60, .durability = durability::replicated});
+  c.settle();
+  deposit(bank, 0);
+  c.run_for(20s);
+  REQUIRE(all_span(bank, 2));
+  c.drain(1);
+  c.run_until(
+      [&] {
+        for (partition_id p = 0; p < bank.partitions(); ++p)
+          if (zones_of(bank, p) < 2)
+            FAIL("partition " << p);
+        return !keeps_any(bank, 1);
+      },
+      10s);
+  c.run_for(2s);
+  CHECK(all_span(bank, 2));
+}
