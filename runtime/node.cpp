@@ -218,8 +218,8 @@ void node::impl::handler_failed(handler_failure what) {
                             : "";
   logger().warn("{}: region '{}', partition {}: {} failed: {}{}{}",
                 identity_.name, for_people(what.region), what.partition,
-                what.where, what.why, what.ends ? "; it starts anew" : "",
-                more);
+                what.where, what.why,
+                what.ends ? "; its actor ends, and another starts" : "", more);
   if (!what.ends) // else the map says so
     happened(to_event(std::move(what), wall_ms()));
 }

@@ -9,9 +9,9 @@ member::member(caf::actor_system& sys, plane_listener& listener)
 const node_core& member::start(const surroundings& in, node_config config,
                                node_recovered found, link::identity self,
                                std::vector<link::peer_address> first) {
-  events_.emplace(keep::scribe::surroundings{config.self, in.disk.rows(),
-                                             in.links, in.clock.now,
-                                             config.settings.unkept_bytes_max});
+  events_.emplace(keep::scribe::surroundings{
+      config.self, in.disk.rows(), in.links, in.clock.now,
+      config.settings.unkept_bytes_max, in.saves_at_once});
   plane_->attach({config.self, config.settings, in.clock.now, config.started},
                  in.links, &*events_);
   self.node = config.self;

@@ -39,6 +39,7 @@ public:
     link::transport& links;
     std::function<boot_time()> now;
     std::size_t unkept_bytes_max;
+    bool saves_at_once = false; // as in testing::cluster_options
   };
   explicit scribe(surroundings in);
 
@@ -65,6 +66,7 @@ public:
   /// A piece of a state that this node lacks has just come.
   bool copies_state() const { return in_.now() < copies_until_.load(); }
   std::size_t unkept_bytes_max() const { return in_.unkept_bytes_max; }
+  bool saves_at_once() const { return in_.saves_at_once; }
   /// So much waits for disks that no message should begin.
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
 

@@ -364,7 +364,14 @@ void journal::apply_kept(proto::KeptEvents& message) {
                                + " cannot be read"};
     if (!misread_)
       look_at_fields(*to->scratch);
-    apply_one(*to, event.key(), *to->scratch);
+    try {
+      apply_one(*to, event.key(), *to->scratch);
+    } catch (const std::exception& why) {
+      if (loaded_ || !durable()) // of the message that is at work
+        throw;
+      throw std::runtime_error{"on_event fails at a kept " + event.type() + ": "
+                               + why.what()};
+    }
   }
   if (message.has_place())
     owner_.places().done(read(message.place()));
@@ -492,8 +499,11 @@ void journal::begins() {
 bool journal::wants_state() const {
   // Until then the program that knows all fields may be back.
   constexpr std::uint64_t misread_bytes = 1u << 20;
-  auto worth = rows_worth(state_bytes_) + (misread_ ? misread_bytes : 0);
-  return durable() && (rows_bytes_ > worth || owes_state_)
+  if (!durable())
+    return false;
+  auto worth = (to_->saves_at_once() ? 0 : rows_worth(state_bytes_))
+               + (misread_ ? misread_bytes : 0);
+  return (rows_bytes_ > worth || owes_state_)
          && free_.load(std::memory_order_relaxed) >= state_at_;
 }
 

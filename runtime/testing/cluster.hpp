@@ -51,6 +51,9 @@ struct cluster_options {
   std::function<void(caf::actor_system_config&)> configure_caf{};
   /// As `node::add_strategy`.
   std::map<std::string, placement_function> strategies{};
+  /// Durable partitions call `on_save` behind each event, not behind kilobytes
+  /// of them, so that starts go through `on_load` instead of `on_event`.
+  bool saves_at_once = false;
 };
 
 /// A message that reached nobody.

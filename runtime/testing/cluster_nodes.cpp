@@ -128,6 +128,7 @@ void cluster::impl::start(std::size_t node) {
     if (!other->left)
       what.first_peers.push_back(other->id);
   what.configure_caf = options_.configure_caf;
+  what.saves_at_once = options_.saves_at_once;
   note(m.id.value << 8 | what.node.started.value);
   m.running =
       std::make_unique<process>(std::move(what), time_, net_, m.disk, *this);

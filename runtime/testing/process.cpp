@@ -92,7 +92,8 @@ void process::start(const std::map<std::string, hosted_region>& regions) {
        *this,
        *links_,
        {[this] { return time_.now(); }, [this] { return wall_ms(); }},
-       false},
+       false,
+       what_.saves_at_once},
       std::move(config), disk_.recover(), self, first);
   for (auto& [name, region] : regions)
     host(region);

@@ -46,6 +46,7 @@ public:
     std::string cluster;
     std::vector<node_id> first_peers;
     std::function<void(caf::actor_system_config&)> configure_caf;
+    bool saves_at_once = false;
   };
 
   process(config what, timeline& time, memory_network& net, memory_disk& disk,

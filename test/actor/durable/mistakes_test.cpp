@@ -287,3 +287,51 @@ TEST_CASE("mistakes: a persist without memory has recorded nothing",
   CHECK(ask(bank, 0, "alice") == 1);
 }
 #endif
+
+TEST_CASE(
+    "mistakes: a test finds a wrong on_load with one event, if it asks to",
+    "[actor][durable][hooks]") {
+  const bool at_once = GENERATE(false, true);
+  cluster c{1, {.saves_at_once = at_once}};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = account(self);
+        self->on_load([](std::string_view) {});
+        return out;
+      },
+      only_one());
+  c.settle();
+  bank.ask<Total>(0, "alice", add(5));
+  c.run_for(100ms);
+  c.crash(0);
+  c.start(0);
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == (at_once ? 0 : 5));
+}
+
+TEST_CASE("mistakes: a start names the kept event at which on_event throws",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  bool is_strict = false;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        if (is_strict)
+          self->on_event([](const std::string&, const Add&) {
+            throw std::invalid_argument{"not any more"};
+          });
+        return out;
+      },
+      only_one());
+  c.settle();
+  bank.ask<Total>(0, "alice", add(5));
+  is_strict = true;
+  c.crash(0);
+  c.start(0);
+  c.settle();
+  CHECK(c.picture().find("on_event fails at a kept " + Add{}.GetTypeName()
+                         + ": not any more")
+        != std::string::npos);
+}
