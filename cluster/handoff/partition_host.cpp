@@ -358,6 +358,12 @@ void partition_host::set_life(partition_key key, record& r, life next) {
     watched_.erase(key);
 }
 
+void partition_host::had_no_lease(boot_time now, boot_time span) {
+  for (auto& [key, one] : watched_)
+    if (!one.told && one.since != boot_time{0} && !records_.at(key).killed)
+      one.since = std::min(now, one.since + span);
+}
+
 auto partition_host::overruns(boot_time now, boot_time limit)
     -> std::vector<overrun> {
   std::vector<overrun> out;

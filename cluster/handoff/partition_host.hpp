@@ -164,6 +164,9 @@ public:
     if (auto i = watched_.find(key); i != watched_.end())
       i->second.since = boot_time{0};
   }
+  /// So much of the time until `now` does not count: without a lease no actor
+  /// starts or saves.
+  void had_no_lease(boot_time now, boot_time span);
   /// It waits for something outside the cluster: it lingers, but does not hang.
   void waits(boot_time now, partition_key key) {
     if (auto i = watched_.find(key); i != watched_.end())

@@ -347,6 +347,7 @@ private:
   bool copies_ = false;
   bool little_room_ = false;
   named_keys::fingerprints keys_;
+  boot_time handlers_watched_{0}; // last
   named_keys::others other_keys_;
   std::set<node_id> linked_;
   std::map<node_id, boot_time> unlinked_; // though they are up; since when

@@ -432,6 +432,10 @@ void node_core::session_ended(boot_time now, node_id with) {
 // `exit` is done here. [L6]
 void node_core::watch_handlers(boot_time now) {
   host_.give_up_states(now, config_.settings.move_step);
+  auto closed = std::max(std::exchange(handlers_watched_, now),
+                         lease_.end() - config_.settings.handler_budget);
+  if (closed < now)
+    host_.had_no_lease(now, now - closed);
   auto limit = config_.settings.stop_deadline + config_.settings.move_step;
   for (auto& one : host_.overruns(now, limit)) {
     auto* region = map_.region(one.key.region);

@@ -514,11 +514,22 @@ TEST_CASE("node: [R-8] a handler that does not return is an event, and ends "
   l.run(entry);
   REQUIRE(l.count<stop_actor>() == 1);
   l.pass(1ms);
+  auto pass_with_lease = [&](boot_time span) {
+    for (; span > 0s; span -= 500ms) {
+      proto::Echo echo;
+      echo.set_incarnation(1);
+      echo.set_sent_ns(l.now.count());
+      l.core->receive(l.now, node_id{2}, frame_kind::echo,
+                      echo.SerializeAsString());
+      l.pass(500ms);
+    }
+  };
   cluster_settings times;
-  l.pass(times.stop_deadline + times.move_step);
+  if (GENERATE(false, true))
+    l.pass(1min); // no actor saves without one
+  pass_with_lease(times.stop_deadline + times.move_step);
   CHECK(l.events(proto::EVENT_KIND_OVERRUN).empty());
-  l.pass(1ms);
-  l.pass(1s);
+  pass_with_lease(1s);
   auto said = l.events(proto::EVENT_KIND_OVERRUN);
   REQUIRE(said.size() == 1);
   CHECK(said[0].region() == "r");
