@@ -84,6 +84,8 @@ void coordinator_actor::look_at_remnants() {
     return;
   auto often = core_->config().settings.move_step / 10;
   look_at_remnants_ = now() + often;
+  if (core_->starts_many(now()))
+    return;
   std::vector<proto::Remnant> all;
   auto set = [](auto& to, keep::row_name from) {
     to.set_epoch(from.epoch.value);

@@ -226,7 +226,7 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
     auto& work = work_[key.region];
     if (!a || !a->epoch) // cut off, and perhaps new again in the same entry
       work.cut = now;
-    if (work.plan && !follows(*work.plan, key, a))
+    if (work.plan && !follows(*work.plan, key, map))
       work.plan.reset();
   }
   if (what.nodes || !what.regions.empty())

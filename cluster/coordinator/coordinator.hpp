@@ -164,6 +164,12 @@ public:
   const std::map<partition_key, boot_time>& ownerless() const {
     return under_way_.stranded();
   }
+  /// Very many of them are getting owners: a look at each would hold that up.
+  bool starts_many(boot_time now) const {
+    return under_way_.many_start(now - std::chrono::seconds{1});
+  }
+  /// On every node.
+  const failed_starts& starts_that_failed() const { return failed_starts_; }
   /// No node has come, and no region changed, for a while.
   bool is_settled(boot_time now) const;
 
@@ -247,7 +253,7 @@ private:
   boot_time add_moves(builder&, const region_record&, plan_under_way&,
                       std::map<std::string, proto::Pause>& by_cause);
   plan_under_way* current_plan(builder&, const region_record&);
-  static bool follows(plan_under_way&, partition_key, const assignment*);
+  bool follows(plan_under_way&, partition_key, const shard_map&) const;
   bool is_awaited(const builder&, partition_key, const assignment&,
                   node_id planned) const;
   bool add_source(builder&, proto::PartitionRow&, partition_key,

@@ -324,7 +324,15 @@ void coordinator::add_facts(builder& b) {
                                              && a->target != a->owner)
         confirm(key_of(row), *a, a->owner);
   // States that wait on the disk of a node that came back from a restart.
-  for (auto& [key, held] : reports_.holders())
+  // Of either there may be very many, and few of the other.
+  auto& awaiting = under_way_.awaiting();
+  auto& holders = reports_.holders();
+  for (auto next = awaiting.begin(); next != awaiting.end() && !b.full();) {
+    auto held = holders.lower_bound(*next);
+    if (held == holders.end())
+      break;
+    auto key = held->first;
+    next = awaiting.upper_bound(key);
     if (auto* a = b.map.find(key);
         a && a->awaits_restart()
         && reports_.holder_of(key, *a, a->owner) == a->owner)
@@ -332,11 +340,12 @@ void coordinator::add_facts(builder& b) {
           node && node->liveness == liveness::up
           && node->incarnation != a->owner_incarnation)
         confirm(key, *a, a->owner);
+  }
   if (!b.full()) // else what had no room has it in a later entry
     reports_.forget_facts();
   b.add_failures(std::move(failed), settings_.quarantine_after);
   b.add_failures(std::move(unreadable), 1);
-  given_way.set_cause("has more events");
+  given_way.set_cause(more_events);
   if (!given_way.rows().empty())
     *b.add().mutable_assign() = std::move(given_way);
   if (!started.rows().empty())

@@ -229,7 +229,8 @@ coordinator::elsewhere(const builder& b, const region_record& region,
 // Whether what became of a partition is what its plan says, or leaves the plan
 // as good as it was.
 bool coordinator::follows(plan_under_way& run, partition_key key,
-                          const assignment* a) {
+                          const shard_map& map) const {
+  auto* a = map.find(key);
   auto& owners = run.owners;
   if (!a || key.partition >= owners.size())
     return false;
@@ -237,6 +238,14 @@ bool coordinator::follows(plan_under_way& run, partition_key key,
   // Its start was as planned, or it has other keepers ahead of its move.
   if (a->stage == stage::running)
     return bool{planned};
+  // After a crash under load very many give way.
+  if (planned && a->stage == stage::starting && a->cause
+      && *a->cause == more_events) {
+    owners[key.partition] = a->owner;
+    run.diverted = true;
+    auto* to = map.node(a->owner);
+    return to && takes_more(*map.region(key.region), *to, leaves_);
+  }
   if (a->stage != stage::unassigned)
     return !planned || final_owner(*a) == planned;
   run.first = std::min(run.first, key.partition);
@@ -271,15 +280,16 @@ auto coordinator::current_plan(builder& b, const region_record& region)
   run.parked = std::move(plan.parked);
   for (auto& move : plan.moves)
     run.moves[{move.from, move.to}].push_back(move.partition);
-  // About those under way it was not asked: their end is news. A plan with
-  // moves has that wait for its own end, unless they are to go on at once: with
-  // each new one other nodes would get copies, and others be under way.
+  // About those under way it was not asked: their end is news. A plan with work
+  // has that wait for its own end, unless they are to go on at once: with each
+  // new one other nodes would get copies, and others be under way.
+  bool is_idle = run.moves.empty() && plan.assignments.empty();
   for (partition_id p = 0; p < region.partitions.size(); ++p) {
     auto& a = region.partitions[p];
     if (a.stage != stage::starting && a.stage != stage::pausing)
       continue;
     auto* to = b.map.node(final_owner(a));
-    if (run.moves.empty() || !to || !takes_more(region, *to, leaves_))
+    if (is_idle || !to || !takes_more(region, *to, leaves_))
       run.owners[p] = {};
     else
       run.diverted = true;
@@ -373,7 +383,7 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto* cause = a.parked   ? (suits() ? "wish" : "spill")
                   : !a.epoch ? "first"
                   : a.target ? "failed"
-                             : "owner lost";
+                             : owner_lost_cause;
     *by_cause[cause].add_rows() = std::move(row);
     ++count;
   }
@@ -498,8 +508,11 @@ bool coordinator::add_region(builder& b, const region_record& region) {
     return false;
   auto [under_way, starting] = under_way_.count(id);
   // All of it is done: is there more to do, as things are now?
-  if (work.plan && !assign && under_way == 0 && work.plan->moves.empty())
+  if (work.plan && (!assign || work.plan->diverted) && under_way == 0
+      && work.plan->moves.empty()) {
+    work.unbalanced = work.unbalanced || work.plan->diverted;
     work.plan.reset();
+  }
   auto* run = current_plan(b, region);
   if (!run)
     return false;

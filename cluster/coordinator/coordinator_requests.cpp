@@ -372,7 +372,8 @@ failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
             "the cluster's map is at level " + std::to_string(map.level())
                 + ", in which no partition goes on from an older copy",
             "forget the nodes that are gone, then: troupectl upgrade finish"};
-  if (!source || !under_way_.is_long_stranded(now, key))
+  if (!source || !under_way_.is_long_stranded(now, key)
+      || under_way_.many_start(now - settings_.move_step))
     return {errc::conflict, "nodes have not said yet what their disks have",
             "ask again in a few seconds"};
   auto best = reports_.newest_remnant(key);

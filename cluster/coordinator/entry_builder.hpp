@@ -11,6 +11,9 @@ inline boot_time pause_after(std::size_t partitions) {
   return partitions / some * std::chrono::milliseconds{4};
 }
 
+/// The cause of a start that takes the place of another keeper's.
+inline constexpr const char* more_events = "has more events";
+
 /// The next entry while it is made. Private to coordinator's sources.
 struct coordinator::builder {
   boot_time now;

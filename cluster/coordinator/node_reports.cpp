@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <troupe/cluster/coordinator/disks_in_reach.hpp>
+#include <troupe/cluster/handoff/fact_number.hpp>
 #include <troupe/cluster/keep/remnant.hpp>
 
 namespace troupe {
@@ -20,9 +21,22 @@ bool node_reports::is_passed_over(partition_key key, const assignment& a,
          && a.keepers && std::ranges::any_of(a.keepers->nodes, may_have);
 }
 
+// What is said again takes the place of what was. The rest comes again only
+// when its turn has.
+static void forget_part(proto::Facts& known, const proto::Facts& part) {
+  auto is_in_part = [&](const proto::PartitionRow& row) {
+    auto number = fact_number(key_of(row));
+    return number >= part.begin() && (part.end() == 0 || number < part.end());
+  };
+  for (auto* rows : {known.mutable_confirmed(), known.mutable_started(),
+                     known.mutable_failed(), known.mutable_unreadable()})
+    rows->erase(std::remove_if(rows->begin(), rows->end(), is_in_part),
+                rows->end());
+}
+
 bool node_reports::heard(node_id from, log_index applied,
                          const proto::Facts& facts, const shard_map& map) {
-  facts_[from].Clear();
+  forget_part(facts_[from], facts);
   told(from, facts, map);
   auto& last = by_node_[from];
   last.told.heard(applied, facts);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <troupe/cluster/map/assignment.hpp>
@@ -11,6 +12,9 @@
 #include <troupe/cluster/map/types.hpp>
 
 namespace troupe {
+
+/// Of a start that nobody has asked for, after one that has not failed.
+inline constexpr const char* owner_lost_cause = "owner lost";
 
 /// Partitions on their way to an owner, and the ways between two nodes on which
 /// moves were rolled back, or have failed.
@@ -26,6 +30,7 @@ public:
     boot_time since;
     node_id owner;
     node_id from = {}; // starting: where it was paused; none: it was not
+    std::uint32_t failures = 0; // of starts before
   };
   struct tally {
     std::size_t moving = 0;
@@ -40,8 +45,15 @@ public:
   bool changed(boot_time now, partition_key key, const assignment* a) {
     auto is = [&](stage x) { return a && a->stage == x; };
     step was{};
-    if (auto found = moving_.extract(key))
+    if (auto found = moving_.extract(key)) {
       was = found.mapped();
+      --counts_[key.region].moving;
+      counts_[key.region].starting -= was.stage == stage::starting;
+    }
+    if (a && a->awaits_restart())
+      awaiting_.insert(key);
+    else
+      awaiting_.erase(key);
     auto from = was.stage == stage::pausing ? was.owner : was.from;
     if (auto way = closed_.find({from, a ? a->owner : node_id{}});
         way != closed_.end()) {
@@ -50,12 +62,17 @@ public:
       else if (is(stage::starting) && was.stage == stage::pausing)
         way->second.until = boot_time{0}; // it came over
     }
-    stranded_.erase(key);
-    if (is(stage::pausing) || is(stage::starting))
+    if (stranded_.erase(key) > 0 && is(stage::starting) && a->cause
+        && *a->cause == owner_lost_cause)
+      owner_found_ = now;
+    if (is(stage::pausing) || is(stage::starting)) {
+      ++counts_[key.region].moving;
+      counts_[key.region].starting += is(stage::starting);
       moving_[key] = {a->stage, now, a->owner,
-                      is(stage::starting) ? from : node_id{}};
-    else if (is(stage::unassigned) && a->source_epoch)
+                      is(stage::starting) ? from : node_id{}, a->failures};
+    } else if (is(stage::unassigned) && a->source_epoch) {
       stranded_[key] = now;
+    }
     return was.from && was.from != was.owner && is(stage::unassigned)
            && a->target == was.owner && close(now, was.from, was.owner);
   }
@@ -70,17 +87,19 @@ public:
 
   const std::map<partition_key, step>& moving() const { return moving_; }
   tally count(region_id region) const {
-    tally out;
-    for (auto i = moving_.lower_bound({region, 0});
-         i != moving_.end() && i->first.region == region; ++i) {
-      ++out.moving;
-      out.starting += i->second.stage == stage::starting;
-    }
-    return out;
+    auto found = counts_.find(region);
+    return found == counts_.end() ? tally{} : found->second;
   }
+  /// Of those that move, who waits for its owner's restart.
+  const std::set<partition_key>& awaiting() const { return awaiting_; }
 
   const std::map<partition_key, boot_time>& stranded() const {
     return stranded_;
+  }
+  /// They are very many, and have been getting owners since then.
+  bool many_start(boot_time since) const {
+    constexpr std::size_t many = 4096;
+    return stranded_.size() > many && owner_found_ > since;
   }
   /// Since when the partition has had no owner; none: it has one.
   std::optional<boot_time> stranded_since(partition_key key) const {
@@ -123,6 +142,9 @@ private:
 
   boot_time move_step_;
   std::map<partition_key, step> moving_;
+  std::map<region_id, tally> counts_;
+  std::set<partition_key> awaiting_;
+  boot_time owner_found_{0};
   std::map<partition_key, boot_time> stranded_;              // since
   std::map<std::pair<node_id, node_id>, closed_way> closed_; // by (from, to)
 };

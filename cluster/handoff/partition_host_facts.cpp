@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include <troupe/cluster/handoff/fact_number.hpp>
+
 namespace troupe {
 
 bool partition_host::has_fact(const record& r) const {
@@ -44,20 +46,17 @@ proto::Facts partition_host::facts() const {
 }
 
 proto::Facts partition_host::next_facts(std::size_t rows_max) {
-  auto number = [](partition_key key) {
-    return std::uint64_t{key.region.value} << 32 | key.partition;
-  };
   auto begin = std::exchange(next_fact_, {});
   if (with_facts_.size() <= rows_max)
     return facts();
   proto::Facts out;
-  out.set_begin(number(begin));
+  out.set_begin(fact_number(begin));
   auto i = with_facts_.lower_bound(begin);
   for (; i != with_facts_.end() && rows_max > 0; ++i, --rows_max)
     add_fact(out, *i);
   if (i != with_facts_.end()) {
     next_fact_ = *i;
-    out.set_end(number(next_fact_));
+    out.set_end(fact_number(next_fact_));
   }
   return out;
 }

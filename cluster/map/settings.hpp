@@ -73,7 +73,8 @@ struct cluster_settings {
   /// running out, each node sends a partition no more than what is left: see
   /// `queue_room`.
   std::size_t mailbox_node_bytes_max = 1u << 30;
-  /// What one heartbeat tells of its node's partitions, 1 MB; the next goes on.
+  /// Of so many partitions without a keeper a heartbeat says what its disk has.
+  /// Of other facts it tells 4,096 at most; the next goes on.
   std::uint32_t heartbeat_facts_max = 65536;
   std::uint32_t hop_limit = 3;
   /// Moves at a time, from or to one node. A partition is paused for as long as

@@ -107,6 +107,10 @@ public:
   /// keeper is up, or this one lacks the last epoch; `heartbeat_facts_max` at
   /// most.
   std::vector<partition_key> stranded(boot_time now, boot_time since) const;
+  /// As in `coordinator`.
+  bool starts_many(boot_time now) const {
+    return coordinator_.starts_many(now);
+  }
   /// What this node's disk has of those, for the leader.
   void has_remnants(std::vector<proto::Remnant> all) {
     remnants_ = std::move(all);

@@ -123,7 +123,7 @@ std::vector<partition_key> node_core::stranded(boot_time now,
 
 // Without a lease the map may be old, and no partition could start anyway.
 void node_core::watch_stranded(boot_time now) {
-  if (now < look_at_stranded_ || now >= lease_.end())
+  if (now < look_at_stranded_ || now >= lease_.end() || starts_many(now))
     return;
   look_at_stranded_ = now + std::chrono::seconds{1};
   struct waiting {

@@ -173,8 +173,10 @@ void node_core::heartbeat(boot_time now) {
   // more does nothing about what it learns.
   if (looked_ && !retired_)
     beat.set_applied(applied().value);
-  *beat.mutable_facts() =
-      host_.next_facts(config_.settings.heartbeat_facts_max);
+  // Leases wait until the leader has read them, each time.
+  constexpr std::uint32_t repeated_max = 4096;
+  *beat.mutable_facts() = host_.next_facts(
+      std::min(config_.settings.heartbeat_facts_max, repeated_max));
   for (auto& [to, partitions] : host_.lingering(now, std::chrono::seconds{1}))
     (*beat.mutable_facts()->mutable_lingering())[to.value] = partitions;
   auto name = [](proto::PartitionRow& row, partition_key key) {

@@ -144,12 +144,16 @@ bool node::impl::leave(stop_kind how) {
     logger().warn("{}: no other node runs; who comes back finds no leader "
                   "before {} is started again: {}",
                   identity_.name, identity_.name, end.down);
+  auto is_durable = [](auto& region) { return region.settings.durable(); };
+  auto* kept = std::ranges::any_of(mirror_.regions(), is_durable)
+                   ? "; durable ones go on from their keepers' disks"
+                   : "";
   if (end.kept > 0 && !end.last)
-    logger().warn("{}: {} partitions that no other node took end with it",
-                  identity_.name, end.kept);
+    logger().warn("{}: {} partitions that no other node took end with it{}",
+                  identity_.name, end.kept, kept);
   else if (!end.in_order && !end.refused.empty())
-    logger().warn("{}: ends with all that it owns: {}", identity_.name,
-                  end.refused);
+    logger().warn("{}: ends with all that it owns: {}{}", identity_.name,
+                  end.refused, kept);
   return end.in_order;
 }
 

@@ -698,7 +698,7 @@ mutant(plan_outlives_the_nodes_that_it_is_for unit_coordinator
   "*given up when something else*")
 mutant(plan_does_not_see_moves_by_hand unit_coordinator
   cluster/coordinator/coordinator.cpp
-  "!follows(*work.plan, key, a)" "false"
+  "!follows(*work.plan, key, map)" "false"
   "*does not reach one node*")
 mutant(plan_does_not_look_back_for_what_failed unit_coordinator
   cluster/coordinator/coordinator_placement.cpp
@@ -1237,7 +1237,7 @@ mutant(other_keepers_end_a_plan unit_coordinator
   cluster/coordinator/coordinator_placement.cpp "return bool{planned};"
   "return a->owner == planned;" "*not made again for the copies*")
 mutant(moves_of_before_end_a_plan unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp "if (run.moves.empty() || !to ||"
+  cluster/coordinator/coordinator_placement.cpp "if (is_idle || !to ||"
   "if (true || !to ||" "*made among moves*")
 mutant(most_disks_get_learners_first unit_coordinator
   cluster/coordinator/coordinator_keepers.cpp "region, disks, look,"

@@ -1,6 +1,5 @@
 // Regions of more partitions than one entry, one heartbeat, or one plan's worth
 // of moves can hold. Here "many" is 40.
-#include <troupe/cluster/map/codec.hpp>
 
 #include "words.hpp"
 
@@ -155,6 +154,28 @@ TEST_CASE("coordinator: a plan that is made among moves is not made again when "
   CHECK(*ask.calls <= 4);
 }
 
+TEST_CASE(
+    "coordinator: a plan that is made among starts is not made again when "
+    "they end",
+    "[unit][coordinator]") {
+  counted ask;
+  lab l{3, many, narrow(), ask.strategies(), "counted"};
+  all(l);
+  REQUIRE(count_of(l, stage::starting) == at_once);
+  l.leader.lead(l.now, l.now, l.map);
+  l.pass(3s);
+  *ask.calls = 0;
+  // The oldest one each time, so that others are always under way.
+  for (partition_id p = 0; p < many; ++p) {
+    all(l);
+    REQUIRE(l.row(p).stage == stage::starting);
+    l.say_started(p);
+  }
+  all(l);
+  CHECK(count_of(l, stage::running) == static_cast<int>(many));
+  CHECK(*ask.calls <= 2);
+}
+
 TEST_CASE("coordinator: a plan is not made again for the copies that it has "
           "asked for",
           "[unit][coordinator]") {
@@ -183,20 +204,12 @@ TEST_CASE(
     "[unit][coordinator]") {
   lab l{3, many, narrow(), {}, "balanced", {}, durability::replicated};
   l.run();
-  proto::MapEntry entry;
-  auto& keep = *entry.add_commands()->mutable_keep();
-  for (partition_id p = 0; p < many; ++p) {
-    auto next = *l.row(p).keepers;
+  l.keep([&](partition_id p) {
+    auto all = l.row(p).keepers->nodes;
     if (p < many - per_entry)
-      next.nodes.push_back(node_id{l.row(p).owner.value % 3 + 1});
-    next.learner = {};
-    auto& row = *keep.add_rows();
-    row.set_region(1);
-    row.set_partition(p);
-    row.set_epoch(l.row(p).epoch.value);
-    to_proto(next, *row.mutable_keepers());
-  }
-  l.apply(entry);
+      all.push_back(node_id{l.row(p).owner.value % 3 + 1});
+    return all;
+  });
   l.pass(100ms);
   l.step();
   for (partition_id p = 0; p < many; ++p)

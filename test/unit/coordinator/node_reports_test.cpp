@@ -1,4 +1,5 @@
 #include <troupe/cluster/coordinator/node_reports.hpp>
+#include <troupe/cluster/handoff/fact_number.hpp>
 
 #include "lab.hpp"
 
@@ -159,4 +160,26 @@ TEST_CASE("reports: who is no keeper of a durable partition has nothing of it "
   CHECK_FALSE(all.holder_of(key, a));
   all.heard(node_id{1}, log_index{9}, facts, lab.map);
   CHECK(all.holder_of(key, a) == node_id{1});
+}
+
+TEST_CASE("reports: a part of the facts replaces only that part",
+          "[unit][coordinator]") {
+  reports_lab l;
+  auto part = [](std::uint64_t begin, std::uint64_t end) {
+    proto::Facts out;
+    out.set_begin(begin);
+    out.set_end(end);
+    return out;
+  };
+  auto behind = fact_number({region_id{1}, 1});
+  auto first = part(0, behind);
+  reports_lab::fill(*first.add_started(), 7);
+  auto started = [&] { return l.facts().at(node_id{1}).started_size(); };
+  l.hear(1, 10, first);
+  l.hear(1, 10, part(behind, 0));
+  CHECK(started() == 1);
+  l.hear(1, 10, first);
+  CHECK(started() == 1);
+  l.hear(1, 10, part(0, GENERATE_COPY(behind, std::uint64_t{0})));
+  CHECK(started() == 0);
 }
