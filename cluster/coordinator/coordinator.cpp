@@ -199,10 +199,23 @@ void coordinator::drop_idle_times() {
 
 // -- what the map became ------------------------------------------------------
 
+void coordinator::track_start(partition_key key, const assignment* a) {
+  if (!a || a->quarantined)
+    return failed_starts_.forget(key);
+  auto was = under_way_.moving().find(key);
+  if (was == under_way_.moving().end() || was->second.stage != stage::starting)
+    return;
+  if (a->stage == stage::running)
+    failed_starts_.started(key, a->owner);
+  else if (a->stage == stage::unassigned && a->failures > was->second.failures)
+    failed_starts_.failed(key, *a);
+}
+
 void coordinator::track(boot_time now, partition_key key,
                         const shard_map& map) {
   auto* a = map.find(key);
   loads_.changed(key.region);
+  track_start(key, a);
   if (under_way_.changed(now, key, a))
     work_[key.region].asked.clear();
   parking_.changed(now, key, a);
@@ -243,6 +256,7 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
   }
   for (auto id : what.lost) {
     reports_.lost(id);
+    failed_starts_.lost(id);
     // Who asked to leave and was started anew since does not go.
     if (map.is_up(id))
       forget_leave(id);
@@ -268,6 +282,7 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
 
 void coordinator::restored(boot_time now, const shard_map& map) {
   parking_ = {};
+  failed_starts_ = {};
   look_at_all(now, map);
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/coordinator/failed_starts.hpp>
 #include <troupe/cluster/coordinator/failure_detector.hpp>
 #include <troupe/cluster/coordinator/heirs.hpp>
 #include <troupe/cluster/coordinator/levelling.hpp>
@@ -281,6 +282,7 @@ private:
                             const region_loads::by_node& other) const;
   plan_result plan_for(const region_record&, const shard_map&,
                        const region_loads::by_node& other) const;
+  void track_start(partition_key key, const assignment* a);
   void track(boot_time now, partition_key key, const shard_map& map);
   void look_at_all(boot_time now, const shard_map& map);
   void look_at_nodes(boot_time now, const shard_map& map);
@@ -303,6 +305,7 @@ private:
   levelling levelling_;
   parking parking_;
   relapses relapses_;
+  failed_starts failed_starts_;
   // Nodes that are not up, since when.
   struct absences {
     std::map<node_id, boot_time> restarting; // gone with a promise to return

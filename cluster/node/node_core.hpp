@@ -119,6 +119,9 @@ public:
   const named_keys::others& other_keys() const { return other_keys_; }
   /// The same of nodes that get nothing through to others.
   const outage_set& outages() const { return outages_; }
+  const failed_starts& starts_that_failed() const {
+    return coordinator_.starts_that_failed();
+  }
   /// The session with a node ended: what was not acknowledged is lost. Streams
   /// over it are the caller's to end.
   void session_ended(boot_time now, node_id with);

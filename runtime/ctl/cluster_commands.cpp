@@ -264,6 +264,7 @@ void add_cluster_commands(CLI::App& app, session& with) {
   add_plan(app, with);
   add_rebalance(app, with);
   add_move(app, with);
+  add_retry(app, with);
   add_node_command(app, with, "drain", "Moves everything off a node",
                    "it owns nothing", true, drain);
   add_node_command(app, with, "undrain", "Takes a drain back",

@@ -24,6 +24,9 @@ void add_health(CLI::App& app, session& with);
 /// ping, send
 void add_messages(CLI::App& app, session& with);
 
+/// retry
+void add_retry(CLI::App& app, session& with);
+
 /// plan, rebalance, move, drain, undrain, restart, forget, upgrade
 void add_cluster_commands(CLI::App& app, session& with);
 

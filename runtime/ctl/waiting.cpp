@@ -100,26 +100,22 @@ tally count_moves(session& with, const json& moves, const epoch_table& before) {
     auto region = text_of(move, "region");
     auto number = number_of(move, "partition");
     auto old = before.find({region, number});
-    auto ended = out.ended();
-    for (auto& p : regions[region]) {
-      bool stuck = p.value("quarantined", false);
-      if (number_of(p, "partition") != number
-          || (text_of(p, "stage") != "running" && !stuck)
-          || (old != before.end() && number_of(p, "epoch") <= old->second))
-        continue;
-      if (stuck)
-        out.failed.push_back("partition " + std::to_string(number) + " of "
-                             + region
-                             + " failed to start: " + text_of(p, "failure"));
-      else if (text_of(p, "owner") == text_of(move, "to"))
-        ++out.done;
-      else {
-        ++out.elsewhere;
-        out.astray += move.value("durable", false) ? 0 : 1;
-      }
-    }
-    if (ended == out.ended())
+    auto& all = regions[region]; // by their numbers
+    auto p = number < all.size() ? all[number] : json::object();
+    bool stuck = p.value("quarantined", false);
+    if ((text_of(p, "stage") != "running" && !stuck)
+        || (old != before.end() && number_of(p, "epoch") <= old->second))
       out.from.insert(text_of(move, "from"));
+    else if (stuck)
+      out.failed.push_back("partition " + std::to_string(number) + " of "
+                           + region
+                           + " failed to start: " + text_of(p, "failure"));
+    else if (text_of(p, "owner") == text_of(move, "to"))
+      ++out.done;
+    else {
+      ++out.elsewhere;
+      out.astray += move.value("durable", false) ? 0 : 1;
+    }
   }
   return out;
 }
@@ -131,6 +127,8 @@ std::size_t count_copying(session& with, const std::string& node, bool or_may) {
   for (auto& region : rows_of(with.get("/v1/regions"), "regions"))
     for (auto& p :
          rows_of(read_region(with, text_of(region, "region")), "partitions")) {
+      if (text_of(p, "owner").empty()) // nobody copies it
+        continue;
       auto keepers = rows_of(p, "keepers");
       bool room =
           !keepers.empty() && keepers.size() < 3
@@ -184,6 +182,16 @@ void wait_for_moves(session& with, const json& moves,
   char line[64];
   std::snprintf(line, sizeof line, "done in %.2f s", took.count());
   with.progress(line);
+}
+
+void wait_for_starts(session& with, const json& moves,
+                     const epoch_table& before) {
+  tally now;
+  poll(with, "the start", [&] {
+    now = count_moves(with, moves, before);
+    return now.ended() >= moves.size();
+  });
+  check_failed(now);
 }
 
 json read_node(session& with, const std::string& name) {
@@ -369,6 +377,15 @@ void wait_for_restart(session& with, const std::string& node,
     }
   });
   check_failed(now);
+  if (auto failed = rows_of(read_node(with, node), "failed_starts");
+      !failed.empty() && now.elsewhere > 0)
+    throw failure{exit_code::refused,
+                  node + " has failed to start "
+                      + text_of(failed[0], "partitions")
+                      + " partitions of region " + text_of(failed[0], "region")
+                      + ": " + text_of(failed[0], "failure"),
+                  "they run elsewhere; if its program is new, give it to no "
+                  "other node"};
   if (now.astray)
     throw failure{exit_code::refused,
                   std::to_string(now.astray) + " partitions of " + node

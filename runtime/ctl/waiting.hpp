@@ -23,6 +23,10 @@ epoch_table read_epochs(session& with);
 void wait_for_moves(session& with, const json& moves,
                     const epoch_table& before);
 
+/// The same for partitions without an owner: until they run, anywhere.
+void wait_for_starts(session& with, const json& moves,
+                     const epoch_table& before);
+
 /// What the map says of the newest node of a name; null if there is none.
 json read_node(session& with, const std::string& name);
 
@@ -56,7 +60,7 @@ restart_plan plan_restart(session& with, const std::string& node);
 ///
 /// Out:    what it waits for, and how many partitions are back.
 /// Errors: throws `failure`: refused when the restart was taken back or given
-///         up, or partitions went elsewhere; deadline.
+///         up, or partitions failed there or went elsewhere; deadline.
 void wait_for_restart(session& with, const std::string& node,
                       const restart_plan& before);
 

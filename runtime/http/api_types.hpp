@@ -89,6 +89,14 @@ struct node_status {
   std::vector<degraded_row> degraded; // by region
 };
 
+/// Partitions of a region that a node's process has lately failed to start.
+struct failed_starts_row {
+  std::string region;
+  std::size_t partitions = 0;
+  std::string failure;       // the last one
+  bool others_start = false; // one has there, after that
+};
+
 struct node_row {
   node_id id;
   std::string name;
@@ -104,6 +112,7 @@ struct node_row {
   std::string version;                             // of troupe
   bool reserved = false;   // for partitions that want one of its labels
   bool is_to_vote = false; // a learner, and the voters are too few
+  std::vector<failed_starts_row> failed_starts = {};
 };
 
 struct region_settings {

@@ -94,6 +94,14 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
     if (node.state == node_state::suspected)
       to.push_back({false, node.name + " is not heard right now",
                     "see whether its process, machine and network work"});
+    for (auto& one : node.failed_starts)
+      to.push_back(
+          {false,
+           node.name + " has failed to start " + std::to_string(one.partitions)
+               + " partitions of region " + one.region + ": " + one.failure,
+           "if its program is new, give it to no other node: they run "
+           "these now",
+           one.others_start});
   }
 }
 
@@ -136,9 +144,29 @@ struct idle_hosts {
   std::vector<std::string> others;
 };
 
+void add_quarantined(std::vector<problem>& to, const std::string& region,
+                     const std::vector<const partition_row*>& all) {
+  constexpr std::size_t named_max = 3;
+  for (std::size_t i = 0; i < std::min(all.size(), named_max); ++i)
+    to.push_back(problem_of(region, *all[i]));
+  if (all.size() > named_max)
+    to.push_back({true,
+                  std::to_string(all.size() - named_max)
+                      + " more partitions of region " + region
+                      + " failed to start too often",
+                  "mend that, then start them all: troupectl retry " + region});
+}
+
 void add_partitions(std::vector<problem>& to, const region_view& region,
                     const std::vector<node_row>& nodes) {
   idle_hosts idle{region, nodes};
+  // Only so many start at a time. A few that do may hang, and hold up nothing.
+  constexpr std::ptrdiff_t many = 64;
+  bool others_start =
+      std::ranges::count(region.partitions, partition_stage::starting,
+                         &partition_row::stage)
+      >= many;
+  std::vector<const partition_row*> quarantined;
   std::vector<partition_id> free;
   std::vector<partition_id> orphans; // durable ones without any keeper
   std::map<std::string, std::vector<partition_id>> waits; // for a node's disk
@@ -148,10 +176,10 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
     auto away = p.keepers;
     auto up = std::erase_if(away, [&](auto& x) { return runs(nodes, x); });
     if (p.quarantined)
-      to.push_back(problem_of(region.region, p));
+      quarantined.push_back(&p);
     else if (p.parked && !p.unmet.empty())
       continue; // see add_unmet
-    else if (up > 0 && (idle.others.empty() || away.empty()))
+    else if (up > 0 && (idle.others.empty() || away.empty() || others_start))
       free.push_back(p.partition);
     else if (!away.empty()) // its last owner may be none of them
       waits[any_of_names(away)].push_back(p.partition);
@@ -163,6 +191,7 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
     else
       free.push_back(p.partition);
   }
+  add_quarantined(to, region.region, quarantined);
   auto or_lose = [&](partition_id first) {
     return "; only if that disk is gone for good, let each go on from an older "
            "copy: troupectl move "
@@ -200,12 +229,20 @@ void add_partitions(std::vector<problem>& to, const region_view& region,
          std::to_string(free.size()) + " partitions of region " + region.region
              + " have no owner: no node runs that has it in its program",
          "start " + any_of_names(region.hosts)});
+  else if (!free.empty() && others_start)
+    to.push_back(
+        {true,
+         std::to_string(free.size()) + " partitions of region " + region.region
+             + " have no owner yet",
+         "wait: others are starting; if this lasts: troupectl events --region "
+             + region.region});
   else if (!free.empty())
     to.push_back({true,
                   std::to_string(free.size()) + " partitions of region "
                       + region.region + " have no owner",
                   "see why: troupectl events --region " + region.region
                       + (region.settings.durability == "none"
+                                 || !region.partitions[free.front()].epoch
                              ? ""
                              : "; if a keeper was started without its events, "
                                "or on an earlier copy of them, "

@@ -105,19 +105,24 @@ json to_json(const node_status& x) {
 }
 
 json to_json(const node_row& x) {
-  return {{"id", x.id.value},
-          {"name", x.name},
-          {"incarnation", x.incarnation.value},
-          {"address", x.address},
-          {"http", x.http},
-          {"roles", x.roles},
-          {"labels", x.labels},
-          {"weight", x.weight},
-          {"status", to_string(x.state)},
-          {"member", name_json(std::string{to_string(x.member)})},
-          {"partitions", x.partitions},
-          {"version", x.version},
-          {"reserved", x.reserved}};
+  json out{{"id", x.id.value},
+           {"name", x.name},
+           {"incarnation", x.incarnation.value},
+           {"address", x.address},
+           {"http", x.http},
+           {"roles", x.roles},
+           {"labels", x.labels},
+           {"weight", x.weight},
+           {"status", to_string(x.state)},
+           {"member", name_json(std::string{to_string(x.member)})},
+           {"partitions", x.partitions},
+           {"version", x.version},
+           {"reserved", x.reserved}};
+  for (auto& one : x.failed_starts)
+    out["failed_starts"].push_back({{"region", one.region},
+                                    {"partitions", one.partitions},
+                                    {"failure", one.failure}});
+  return out;
 }
 
 json to_json(const region_settings& x) {

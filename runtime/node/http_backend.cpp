@@ -179,6 +179,11 @@ std::vector<http::node_row> http_backend::nodes() {
     row.version = node.version;
     row.reserved = node.reserved;
     row.is_to_vote = among(now.awaited_voters);
+    for (auto& one : now.starts_that_failed)
+      if (one.node == id)
+        row.failed_starts.push_back({node_.map.name_of(one.region),
+                                     one.partitions, one.failure,
+                                     one.others_start});
     out.push_back(std::move(row));
   }
   return out;

@@ -6,6 +6,7 @@
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/voter_plan.hpp>
 #include <troupe/cluster/map/keepers_min.hpp>
+#include <troupe/runtime/boot_clock.hpp>
 
 namespace troupe {
 
@@ -24,6 +25,7 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.cluster_id = core.map().cluster_id();
   next.other_keys = core.other_keys();
   next.outages = core.outages();
+  next.starts_that_failed = core.starts_that_failed().recent(wall_ms() * 1000);
   next.unannounced = core.unannounced();
   // Only this thread writes `state_`.
   next.awaited_voters =

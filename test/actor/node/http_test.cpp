@@ -206,6 +206,33 @@ TEST_CASE(
   CHECK_THAT(reply["detail"].dump(), troupe::test::has_text("region 'broken'"));
 }
 
+TEST_CASE("node: all know of one whose program starts no partition",
+          "[actor][node]") {
+  node a{with_http("a")};
+  a.spawn_region("r", idle);
+  REQUIRE_FALSE(a.start());
+  auto options = with_http("b");
+  options.join = {a.address()};
+  node b{options};
+  b.spawn_region("r", [](partition* self) {
+    self->on_start([](epoch) { throw std::runtime_error{"a bad release"}; });
+    return idle(self);
+  });
+  REQUIRE_FALSE(b.start());
+  for (auto* by : {&a, &b}) {
+    CHECK(eventually([&] {
+      auto health = get(*by, "/v1/health");
+      auto said = health["problems"].dump();
+      return health["healthy"] == false
+             && said.find("b has failed to start") != std::string::npos
+             && said.find("of region r: a bad release") != std::string::npos;
+    }));
+    auto nodes = get(*by, "/v1/nodes")["nodes"];
+    CHECK_FALSE(nodes[0].contains("failed_starts"));
+    CHECK(nodes[1]["failed_starts"][0]["failure"] == "a bad release");
+  }
+}
+
 TEST_CASE("node: one that was drained says so, and one that left hosts nothing",
           "[actor][node]") {
   node a{with_http("a")};

@@ -191,12 +191,19 @@ TEST_CASE("a partition whose saved state is damaged waits until it is mended",
   CAPTURE(again.output);
   CHECK(again.status == 1);
   CHECK(again.output.find("is damaged") != std::string::npos);
+  auto retry = [&] {
+    return run({TROUPECTL_PATH, "--addr", x.other->http, "retry", "counter"},
+               seconds{60});
+  };
+  again = retry();
+  CHECK(again.status == 1);
+  CHECK(again.output.find("is damaged") != std::string::npos);
   CHECK(x.count_events("state_lost") == 0);
 
   damaged.back() ^= 1;
   write(aside, damaged);
-  auto freed = x.move();
-  CAPTURE(freed.output);
+  auto freed = retry();
+  CHECK(freed.output == "1 partitions were quarantined, and run again\n");
   CHECK(freed.status == 0);
   CHECK(x.total() == "7");
 }

@@ -345,3 +345,46 @@ TEST_CASE("coordinator: nor while that node has left, until it is forgotten",
   CHECK(ask(forget) == liveness::left);
   CHECK(ask(joins) == liveness::removed);
 }
+
+TEST_CASE(
+    "coordinator: a node is known to fail starts, though others take them",
+    "[unit][coordinator]") {
+  lab l{3};
+  l.run();
+  auto recent = [&](std::uint64_t time_us = 0) {
+    return l.leader.starts_that_failed().recent(time_us);
+  };
+  auto begin_on_2 = [&](partition_id p) {
+    l.move(p, 2);
+    l.step();
+    l.say_confirmed(p);
+    l.step();
+  };
+  auto p = l.owned_by(1);
+  l.say_failed(l.owned_by(3), "it ran");
+  l.step();
+  l.run_for(1s);
+  begin_on_2(p);
+  l.say_failed(p, "unreadable");
+  l.step();
+  REQUIRE(recent().size() == 1);
+  CHECK(recent()[0].node == node_id{2});
+  CHECK(recent()[0].partitions == 1);
+  CHECK(recent()[0].failure == "unreadable");
+  CHECK_FALSE(recent()[0].others_start);
+  CHECK(recent(301'000'000).empty());
+  SECTION("until it starts another") {
+    begin_on_2(l.owned_by(3));
+    for (partition_id other = 0; other < l.rows().size(); ++other)
+      if (other != p && l.row(other).stage == stage::starting)
+        l.say_started(other);
+    l.step();
+    CHECK(recent().at(0).others_start);
+  }
+  SECTION("until its process is another") {
+    proto::MapEntry entry;
+    lab::add_up(entry, 2, 2);
+    l.apply(entry);
+    CHECK(recent().empty());
+  }
+}

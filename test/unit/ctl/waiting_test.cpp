@@ -67,6 +67,31 @@ TEST_CASE("troupectl: a restart whose partitions went elsewhere is a failure",
   CHECK(contains(x.err, "2 partitions of n1 run elsewhere now"));
 }
 
+TEST_CASE("troupectl: a restart fails if other keepers run what the node could "
+          "not start",
+          "[unit][ctl]") {
+  struct bad_release : http::fake_backend {
+    std::vector<http::node_row> nodes() override {
+      auto out = fake_backend::nodes();
+      if (is_out)
+        out[0].failed_starts = {{"counter", 2, "no on_event takes Moved"}};
+      return out;
+    }
+    std::atomic<bool> is_out = false;
+  } backend;
+  http::http_server server({}, backend, backend.metrics);
+  REQUIRE(server.start());
+  auto start = [&](const std::string& out) {
+    if (contains(out, "n1 stops") && !backend.is_out.exchange(true))
+      backend.crash("n1", "n2", true);
+  };
+  auto x = ctl::run({"restart", "n1", "--wait", "--addr", server.address()},
+                    {{}, false, start});
+  CHECK(x.code == 1);
+  CHECK(contains(x.err, "n1 has failed to start 2 partitions of region "
+                        "counter: no on_event takes Moved"));
+}
+
 TEST_CASE("troupectl: restart waits also while the only node that it knows is "
           "away",
           "[unit][ctl]") {

@@ -161,6 +161,44 @@ TEST_CASE("problems: partitions without an owner, and why", "[unit][http]") {
   CHECK(all[1].what == "2 partitions of region counter have no owner");
 }
 
+TEST_CASE("problems: of many quarantined partitions three are named",
+          "[unit][http]") {
+  struct all_stuck : sick_backend {
+    std::optional<region_view> region(std::string_view name) override {
+      auto out = sick_backend::region(name);
+      for (auto& p : out->partitions)
+        p.quarantined = true;
+      return out;
+    }
+  } x;
+  x.unassigned = 4;
+  auto all = problems_of(x);
+  REQUIRE(all.size() == 4);
+  CHECK(all[3].step.ends_with("troupectl retry counter"));
+}
+
+TEST_CASE("problems: no loss is offered for what waits for its turn to start",
+          "[unit][http]") {
+  struct backlog : sick_backend {
+    std::optional<region_view> region(std::string_view name) override {
+      auto out = sick_backend::region(name);
+      if (out && name == "counter") {
+        out->partitions[0].quarantined = false;
+        out->partitions[3].stage = partition_stage::starting;
+        out->partitions.resize(100, partition_row{out->partitions[3]});
+      }
+      return out;
+    }
+  } x;
+  x.keepers = {"n1", "n2", "n3"};
+  x.states[1] = GENERATE(node_state::up, node_state::down);
+  x.unassigned = 2;
+  auto all = problems_of(x);
+  CHECK(all.at(0).what == "2 partitions of region counter have no owner yet");
+  for (auto& one : all)
+    CHECK(one.step.find("--accept-loss") == std::string::npos);
+}
+
 TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};
