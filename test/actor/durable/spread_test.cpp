@@ -143,22 +143,25 @@ TEST_CASE("durable: a drain leaves no partition in one zone, for no moment",
   const auto a = in_zone(0);
   const auto b = in_zone(1);
   cluster c{6, {.nodes = {a, a, a, b, b, b}}};
-  auto bank =
-      c.spawn_region("bank", account,
-                     {.partitions = 60, .durability = durability::replicated});
   c.settle();
-  deposit(bank, 0);
-  c.run_for(20s);
-  REQUIRE(all_span(bank, 2));
+  c.drain(0);
+  c.drain(2);
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.run_for(5s);
+  if (bank.owner(0) != 1)
+    bank.move(0, 1);
+  c.undrain(0);
+  c.run_for(5s);
+  REQUIRE(bank.owner(0) == 1);
+  REQUIRE_FALSE(keeps_any(bank, 0));
+  std::size_t next = 3; // makes three in its zone
+  while (keeps_any(bank, next))
+    ++next;
+  bank.move(0, next);
   c.drain(1);
-  c.run_until(
-      [&] {
-        for (partition_id p = 0; p < bank.partitions(); ++p)
-          if (zones_of(bank, p) < 2)
-            FAIL("partition " << p);
-        return !keeps_any(bank, 1);
-      },
-      10s);
-  c.run_for(2s);
+  c.run_until([&] { return zones_of(bank, 0) < 2 || !keeps_any(bank, 1); }, 5s);
+  CHECK(bank.owner(0) == next);
+  CHECK(keeps_any(bank, 0));
   CHECK(all_span(bank, 2));
 }
