@@ -216,6 +216,12 @@ void coordinator::add_learners(builder& b) {
     spread_.clear();
     spread_cleared_ = b.now;
   }
+  // A look at many is long, which makes entries small: it has room of its own.
+  auto rows_max = b.rows_max;
+  if (!b.full())
+    b.rows_max = std::clamp<std::size_t>(
+        b.map.partitions() / 64, rows_max,
+        std::max<std::size_t>(rows_max, settings_.entry_partitions_max));
   proto::Keep out;
   std::size_t seen = 0;
   // An entry may not have room for all.
@@ -229,6 +235,7 @@ void coordinator::add_learners(builder& b) {
     add_levellers(b, seen, out);
   if (!b.full())
     next_learners_ = std::max(next_learners_, b.now + 2 * pause_after(seen));
+  b.rows_max = rows_max;
   // Without a change of the map, only the passing of time brings more to do.
   keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
   keepers_fine_until_ = b.now + 20 * pause_after(seen);
