@@ -51,15 +51,12 @@ std::string next_owner(const json& partition, std::vector<taker> takers,
   auto holders = partition.value("keepers", names{});
   holders.push_back(text_of(partition, "state_on"));
   auto wants = text_of(partition, "wants");
-  std::ranges::rotate(takers,
-                      takers.begin()
-                          + static_cast<std::ptrdiff_t>(turn % takers.size()));
-  return std::ranges::min(
-             takers, {},
-             [&](const taker& one) {
-               return std::pair{fit_of(one, wants), !has(holders, one.name)};
-             })
-      .name;
+  auto first = static_cast<std::ptrdiff_t>(turn % takers.size());
+  std::rotate(takers.begin(), takers.begin() + first, takers.end());
+  auto rank = [&](const taker& one) {
+    return std::pair{fit_of(one, wants), !has(holders, one.name)};
+  };
+  return std::ranges::min_element(takers, {}, rank)->name;
 }
 
 void retry(session& with, const std::string& name) {
