@@ -180,6 +180,6 @@ TEST_CASE("reports: a part of the facts replaces only that part",
   CHECK(started() == 1);
   l.hear(1, 10, first);
   CHECK(started() == 1);
-  l.hear(1, 10, part(0, GENERATE_COPY(behind, std::uint64_t{0})));
+  l.hear(1, 10, part(0, GENERATE(true, false) ? behind : 0));
   CHECK(started() == 0);
 }
