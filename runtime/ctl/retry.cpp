@@ -3,7 +3,6 @@
 #include <troupe/cluster/fit.hpp>
 #include <troupe/runtime/ctl/failure.hpp>
 #include <troupe/runtime/ctl/waiting.hpp>
-#include <troupe/runtime/http/uri.hpp>
 
 #include <algorithm>
 #include <map>
@@ -31,7 +30,7 @@ std::vector<taker> takers_of(session& with, const json& region) {
   auto hosts = region.value("hosts", names{});
   auto roles = region.value("settings", json::object()).value("roles", names{});
   std::vector<taker> out;
-  for (const auto& node : with.get("/v1/nodes").value("nodes", json::array())) {
+  for (const auto& node : rows_of(with.get("/v1/nodes"), "nodes")) {
     auto has_role = [&](const auto& role) {
       return has(node.value("roles", names{}), role);
     };
@@ -60,12 +59,12 @@ std::string next_owner(const json& partition, std::vector<taker> takers,
 }
 
 void retry(session& with, const std::string& name) {
-  auto region = with.get("/v1/regions/" + http::percent_encode(name));
+  auto region = read_region(with, name);
   auto takers = takers_of(with, region);
   auto moves = json::array();
   epoch_table before;
   std::vector<failure> refused; // the others are tried all the same
-  for (const auto& p : region.value("partitions", json::array())) {
+  for (const auto& p : rows_of(region, "partitions")) {
     if (!p.value("quarantined", false))
       continue;
     if (takers.empty())

@@ -76,6 +76,11 @@ std::uint64_t number_of(const json& x, const char* name) {
   return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
 }
 
+json rows_of(const json& x, const char* name) {
+  auto& value = member(x, name);
+  return value.is_array() ? value : json::array();
+}
+
 std::string show_status(const json& x, bool) {
   auto& node = member(x, "node");
   std::string out;

@@ -32,4 +32,7 @@ std::string text_of(const json& x, const char* name);
 /// Zero when there is no such number.
 std::uint64_t number_of(const json& x, const char* name);
 
+/// Empty when there is no such list.
+json rows_of(const json& x, const char* name);
+
 } // namespace troupe::ctl

@@ -31,15 +31,6 @@ void poll(session& with, const char* what, Look look) {
   }
 }
 
-json read_region(session& with, const std::string& name) {
-  return with.get("/v1/regions/" + http::percent_encode(name));
-}
-
-json rows_of(const json& x, const char* name) {
-  auto i = x.find(name);
-  return i != x.end() && i->is_array() ? *i : json::array();
-}
-
 /// Tells one start of a node from the next.
 std::string life_of(const json& node) {
   return text_of(node, "id") + '/' + text_of(node, "incarnation");
@@ -139,6 +130,10 @@ std::size_t count_copying(session& with, const std::string& node, bool or_may) {
 }
 
 } // namespace
+
+json read_region(session& with, const std::string& name) {
+  return with.get("/v1/regions/" + http::percent_encode(name));
+}
 
 epoch_table read_epochs(session& with) {
   epoch_table out;

@@ -8,6 +8,9 @@
 
 namespace troupe::ctl {
 
+/// With its partitions.
+json read_region(session& with, const std::string& name);
+
 /// The epochs of all partitions, by region and number: what to compare with.
 using epoch_table =
     std::map<std::pair<std::string, std::uint64_t>, std::uint64_t>;
