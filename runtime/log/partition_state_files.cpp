@@ -72,6 +72,7 @@ result<void> partition_state_files::save(std::string_view region,
   to.append(region).append(bytes);
   put(to.data() + checked_at - 4,
       crc32c(0, std::string_view{to}.substr(checked_at)));
+  changed_ = true;
   return replace_file(*fs_, path(region, partition), to);
 }
 
@@ -143,6 +144,7 @@ partition_state_files::find(std::string_view region, partition_id partition,
     auto found = read(file, region, partition);
     if (found && *found)
       return found;
+    changed_ = true;
     if (!found && (fs_->rename(file, aside) != 0 || !sync()))
       return found;
   }
@@ -163,11 +165,14 @@ result<void> partition_state_files::remove(std::string_view region,
     auto why = failed_call("delete", file, rc);
     if (why.code != errc::not_found)
       return why;
+  } else {
+    changed_ = true;
   }
   return {};
 }
 
 result<void> partition_state_files::remove_all() {
+  changed_ = true;
   std::vector<std::string> names;
   if (auto rc = fs_->list(directory_, names); rc != 0)
     return failed_call("list", directory_, rc);
@@ -179,6 +184,7 @@ result<void> partition_state_files::remove_all() {
 
 result<void>
 partition_state_files::remove_except(const std::vector<std::string>& regions) {
+  changed_ = true;
   std::set<std::string> stems;
   for (auto& region : regions)
     stems.insert(stem_of(region));
@@ -199,7 +205,11 @@ partition_state_files::remove_except(const std::vector<std::string>& regions) {
 }
 
 result<void> partition_state_files::sync() {
-  return sync_directory(*fs_, directory_);
+  if (!changed_)
+    return {};
+  auto synced = sync_directory(*fs_, directory_);
+  changed_ = !synced;
+  return synced;
 }
 
 } // namespace troupe::disk

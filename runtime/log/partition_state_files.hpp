@@ -50,6 +50,7 @@ public:
   result<void> remove_all();
   /// Those of all other regions than these, also what could not be read.
   result<void> remove_except(const std::vector<std::string>& regions);
+  /// Costs nothing if nothing has changed.
   result<void> sync();
 
 private:
@@ -62,6 +63,7 @@ private:
 
   file_system* fs_;
   std::string directory_;
+  bool changed_ = true; // since the last sync, perhaps by an earlier process
 };
 
 } // namespace troupe::disk

@@ -308,6 +308,29 @@ TEST_CASE("partition_state_files: what is saved and synced is loaded",
         == errc::invalid);
 }
 
+TEST_CASE("partition_state_files: only a change costs a sync", "[unit][log]") {
+  sim_fs fs{1};
+  auto lock = directory_lock::acquire(fs, "/data");
+  auto files = partition_state_files::open(*lock);
+  auto syncs = [&] {
+    auto before = fs.calls();
+    REQUIRE(files->sync());
+    return fs.calls() > before;
+  };
+  CHECK(syncs());
+  CHECK_FALSE(syncs());
+  REQUIRE(files->save("r", 0, epoch{7}, "state"));
+  CHECK(syncs());
+  REQUIRE(files->remove("r", 1));
+  CHECK_FALSE(syncs());
+  REQUIRE(files->remove("r", 0));
+  CHECK(syncs());
+  REQUIRE(files->remove_except({}));
+  CHECK(syncs());
+  REQUIRE(files->remove_all());
+  CHECK(syncs());
+}
+
 TEST_CASE("partition_state_files: a crash leaves whole files or none",
           "[unit][log]") {
   int kept = 0;
