@@ -28,7 +28,8 @@ std::vector<link::peer_address> peers::update(boot_time now,
   for (auto i = heard_.begin(); i != heard_.end();) {
     auto& [id, heard] = *i;
     auto* node = map.node(id);
-    bool same = node && node->uuid == heard.uuid;
+    bool same =
+        node && node->uuid == heard.uuid && node->liveness != liveness::left;
     bool lacks = !same && !up && !heard.mapped;
     heard.mapped = same;
     if (lacks)

@@ -30,9 +30,9 @@ public:
 
   /// Where it listens; good until the map has a newer start of it.
   void listens(const node_record& node, std::string address);
-  /// Others know a member there that the map may lack, or have an earlier
-  /// bearer of its id. It is dialled until this node is up: it may be the
-  /// leader, and not know where this one is.
+  /// Others know a member there that the map may lack, or show as left, or have
+  /// an earlier bearer of its id. It is dialled until this node is up: it may
+  /// be the leader, and not know where this one is.
   void is_member(node_id id, std::string uuid, std::string address);
 
 private:

@@ -16,7 +16,7 @@ namespace {
 
 // All nodes may have come back at other addresses than the map has. Each says
 // its own, and who knows a leader has the others' from it, also those of nodes
-// that this map lacks.
+// that this map lacks, or that have come back since they left it.
 void hear_addresses(coordinator_actor& self,
                     const boot::member_introduction& from) {
   for (auto& m : from.members) {
@@ -26,7 +26,7 @@ void hear_addresses(coordinator_actor& self,
     auto& address = itself ? from.address : m.address;
     auto* known = self.core().map().node(m.node);
     std::string uuid{m.uuid.bytes.begin(), m.uuid.bytes.end()};
-    if (known && known->uuid == uuid) {
+    if (known && known->uuid == uuid && known->liveness != liveness::left) {
       if (itself || address != known->address)
         self.listens(*known, address);
     } else if (from.can_forward_joins) {

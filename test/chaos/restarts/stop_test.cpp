@@ -171,6 +171,36 @@ TEST_CASE("cluster: a node that left is listed only if asked for; one that "
   CHECK(c[0].nodes()["n3"]["id"] == all[2]["id"]);
 }
 
+TEST_CASE("cluster: a node that left comes back to one that had left before it",
+          "[chaos][cluster]") {
+  cluster c{{3, 12, {}}};
+  c.start();
+  auto stop = [&](std::size_t i) {
+    c[i].child.signal(SIGTERM);
+    REQUIRE(c[i].child.wait(seconds{30}) == 0);
+  };
+  auto start = [&](std::size_t i) {
+    c[i].start();
+    REQUIRE(eventually(seconds{30}, [&] { return c[i].ready(); }));
+  };
+  auto voters_are = [&](std::size_t i, std::ptrdiff_t count) {
+    auto votes = [](auto& one) { return one.second["member"] == "voter"; };
+    return eventually(seconds{30}, [&] {
+      return std::ranges::count_if(c[i].nodes(), votes) == count;
+    });
+  };
+  stop(2);
+  REQUIRE(eventually(seconds{10},
+                     [&] { return c[0].post("/v1/nodes/n3/forget").good(); }));
+  REQUIRE(voters_are(0, 2));
+  stop(1);
+  start(2);
+  REQUIRE(voters_are(2, 2));
+  stop(0);
+  REQUIRE(voters_are(2, 1));
+  start(1);
+}
+
 TEST_CASE(
     "cluster: a node that hears no majority ends soon when it is told to, "
     "and says why",

@@ -124,6 +124,16 @@ TEST_CASE("peers: members that the map lacks are dialled until this node is up",
   CHECK(l.dialled(3s, false) == "h2:1 h3:1 ");
 }
 
+TEST_CASE("peers: so is one that has left the map, as it may be back and lead",
+          "[unit][node]") {
+  peers_lab l;
+  l.leave(3);
+  CHECK(l.dialled(1s, false) == "h2:1 ");
+  l.all.is_member(node_id{3}, std::string(16, 3), "h9:1");
+  CHECK(l.dialled(1s, false) == "h9:1 h2:1 ");
+  CHECK(l.dialled(2s) == "h2:1 ");
+}
+
 TEST_CASE("peers: who says hello is the one in the map, or a newcomer",
           "[unit][node]") {
   peers_lab l;
