@@ -209,7 +209,8 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   if (good < target && candidate)
     return member_change{change_op::add_voter, *candidate};
   // Who goes serves until it is let go, and takes its vote along: what stays
-  // must be able to decide without it.
+  // must be able to decide without it. One that is down or forgotten may be
+  // back, and make the majority.
   auto enough_without = [&](node_id gone) {
     auto stay = std::count_if(voters.begin(), voters.end(), [&](node_id id) {
       return id != gone && group.serves(id) && silent.count(id) == 0;
@@ -220,7 +221,7 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   auto demote = [&](auto may_go) -> std::optional<member_change> {
     std::optional<node_id> out;
     for (auto i = voters.rbegin(); i != voters.rend(); ++i)
-      if (*i != leader && may_go(*i)
+      if (*i != leader && may_go(*i) && enough_without(*i)
           && (!out || group.neighbours(*i) > group.neighbours(*out)))
         out = *i;
     if (!out)
@@ -233,15 +234,13 @@ next_member_change(const shard_map& map, const raft::configuration& members,
         || (leaving.count(id) != 0
             && keeps_vote(map, members, id, leaving, settled)))
       continue;
-    if (!group.serves(id) || enough_without(id))
+    if (enough_without(id))
       return member_change{change_op::remove, id};
     missed = true;
   }
   if (missed)
-    return demote(
-        [&](node_id x) { return !group.serves(x) && enough_without(x); });
-  if (auto change = demote(
-          [&](node_id x) { return group.forgets(x) && enough_without(x); }))
+    return demote([&](node_id x) { return !group.serves(x); });
+  if (auto change = demote([&](node_id x) { return group.forgets(x); }))
     return change;
   if (voters.size() <= target) {
     // One more for a moment, so that a zone has not two more than another.

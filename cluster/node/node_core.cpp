@@ -381,7 +381,9 @@ void node_core::change_members(boot_time now) {
       caught_up.insert(id);
   std::set<node_id> silent;
   for (auto id : members().voters)
-    if (id != config_.self && !coordinator_.spoke_since_wish(id))
+    if (id != config_.self
+        && (!coordinator_.spoke_since_wish(id) || !coordinator_.has_heard(id)
+            || coordinator_.suspected(id, now, map_)))
       silent.insert(id);
   auto change = next_member_change(map_, members(), config_.self, caught_up,
                                    coordinator_.leaving(), silent,

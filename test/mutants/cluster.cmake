@@ -1148,7 +1148,7 @@ mutant(what_is_under_way_is_looked_at_too_late unit_coordinator
   "*all of very many partitions*")
 mutant(voter_goes_whose_vote_is_needed sim_cluster
   cluster/coordinator/voter_plan.cpp
-  "if (!group.serves(id) || enough_without(id))" "if (true)" "*another one goes*")
+  "if (enough_without(id))" "if (true)" "*another one goes*")
 mutant(standby_that_loads_is_ready unit_coordinator
   cluster/coordinator/node_reports.hpp "!loading.contains(key)" "true"
   cluster/coordinator/node_reports.cpp "stand-ins*")

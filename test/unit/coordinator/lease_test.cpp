@@ -275,8 +275,7 @@ TEST_CASE("voters: nobody is let go whose vote the others need: who is down "
       g.kill(id);
     g.leaving = {node_id{2}};
     g.settle(1);
-    CHECK_FALSE(votes(2));
-    CHECK(g.members.voters.size() == 3);
+    CHECK(g.members.voters.size() == 5);
   }
 }
 
@@ -401,4 +400,26 @@ TEST_CASE(
   CHECK_FALSE(is_lost());
   now += 1ms;
   CHECK(is_lost());
+}
+
+TEST_CASE("voters: one that was forgotten stays while it may make the majority",
+          "[unit][coordinator]") {
+  group g{3};
+  g.kill(3);
+  proto::MapEntry entry;
+  entry.add_commands()->mutable_node_left()->set_node(3);
+  entry.mutable_commands(0)->mutable_node_left()->set_incarnation(1);
+  g.map.apply(log_index{++g.at}, entry);
+  std::size_t voters = 3;
+  SECTION("the other one is down") {
+    g.kill(2);
+  }
+  SECTION("it is not heard") {
+    g.silent = {node_id{2}};
+  }
+  SECTION("it is there") {
+    voters = 2;
+  }
+  g.settle(1);
+  CHECK(g.members.voters.size() == voters);
 }
