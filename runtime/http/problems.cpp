@@ -425,6 +425,14 @@ void add_keepers(std::vector<problem>& to, const region_view& region,
   else if (stuck > 0)
     to.push_back({false, on_too_few(stuck) + ": " + idle,
                   "such nodes get no copies: change that, or start another"});
+  if (auto fresh = std::ranges::count_if(region.partitions, [](auto& p) {
+        return p.stage == partition_stage::starting && p.keepers.empty();
+      }))
+    to.push_back(
+        {false,
+         std::to_string(fresh) + " partitions of region " + region.region
+             + " begin, and are on no disk yet",
+         "wait; if this lasts, a handler of their start does not return"});
   if (copied > 0)
     to.push_back({false, on_too_few(copied),
                   "wait for the copies, and take no disk away until then"});
@@ -526,7 +534,11 @@ std::vector<problem> problems_of(api_backend& of) {
   add_nodes(out, nodes);
   if (now.quorum)
     add_reserve(out, nodes);
-  for (auto& row : of.regions()) {
+  // What it knows of regions is of the time when it went.
+  auto* self = find(nodes, status.name);
+  bool has_left =
+      !now.quorum && self != nullptr && self->state == node_state::left;
+  for (auto& row : has_left ? std::vector<region_row>{} : of.regions()) {
     bool durable = row.settings.durability != "none";
     if (row.unassigned == 0 && row.pausing == 0 && row.unmet == 0 && !durable
         && !row.other_keys && row.settings.roles.empty())

@@ -417,3 +417,32 @@ TEST_CASE("problems: the only keeper was replaced", "[unit][http]") {
       GENERATE("n2", "node 7"); // its successor runs, or it has no name
   CHECK(problems_of(x).at(0).what.ends_with("that is no member any more"));
 }
+
+TEST_CASE(
+    "problems: durable partitions are on no disk before their first start",
+    "[unit][http]") {
+  sick_backend x;
+  x.starting = true;
+  CHECK(problems_of(x).empty());
+  x.durable = true;
+  auto all = problems_of(x);
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].what.ends_with("are on no disk yet"));
+}
+
+TEST_CASE("problems: a node that has left gives no advice about regions",
+          "[unit][http]") {
+  sick_backend x;
+  x.unassigned = 1;
+  health now{true, false, "no quorum"};
+  now.quorum = false;
+  x.set_health(now);
+  auto names_region = [&] {
+    return std::ranges::any_of(problems_of(x), [](auto& one) {
+      return one.what.find("of region") != std::string::npos;
+    });
+  };
+  CHECK(names_region());
+  x.states[0] = node_state::left;
+  CHECK_FALSE(names_region());
+}
