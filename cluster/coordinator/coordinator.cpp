@@ -166,11 +166,12 @@ void coordinator::done(const proposal& what, log_index at,
 
 void coordinator::failed(const proposal& what, errc code) {
   for (auto& origin : what.origins)
-    answer(origin, code,
-           code == errc::outcome_unknown
-               ? "the leader was lost before the command was known to hold"
-               : "the command was not taken",
-           "look at the map, then ask again if need be");
+    if (code == errc::outcome_unknown)
+      answer(origin, code,
+             "the leader was lost before the command was known to hold",
+             may_still_hold);
+    else
+      answer(origin, code, "the command was not taken", "ask again");
   // What it was to place still has to be.
   for (auto& command : what.entry.commands()) {
     for (auto& row : command.assign().rows())

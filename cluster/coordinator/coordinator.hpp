@@ -38,6 +38,11 @@ bool awaits_return(const shard_map& map, node_id id = {});
 /// A durable partition goes on from its disk, or not at all.
 bool has_events(const shard_map& map, node_id id);
 
+/// The hint of a command that was lost with its leader.
+inline constexpr const char* may_still_hold =
+    "it may take effect when there is a leader again, however late: look at "
+    "the map then";
+
 /// Who asked for a command: where its reply goes.
 struct command_origin {
   node_id node;

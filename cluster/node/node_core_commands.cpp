@@ -81,7 +81,7 @@ void node_core::expire_commands(boot_time now) {
     } else if (one.sent_to) {
       reply.set_code(static_cast<std::uint32_t>(errc::outcome_unknown));
       reply.set_detail("the leader was lost before it answered");
-      reply.set_hint("look at the map, then ask again if need be");
+      reply.set_hint(may_still_hold);
     } else {
       reply.set_code(static_cast<std::uint32_t>(errc::no_quorum));
       reply.set_detail("no leader was elected in time");
