@@ -42,9 +42,12 @@ void partition_host::update(partition_key key, F change) {
   auto& r = open_record(key);
   change(r);
   drive(key, r);
+  untold_.erase(key);
   if (has_fact(r)) {
     with_facts_.insert(key);
     news_.insert(key);
+    if (!only_holds(r))
+      untold_.insert(key);
   } else {
     with_facts_.erase(key);
     news_.erase(key);
@@ -102,6 +105,7 @@ void partition_host::forget(partition_key key) {
   drop(key, r.received);
   with_facts_.erase(key);
   news_.erase(key);
+  untold_.erase(key);
   awaited_.erase(key);
   if (r.actor != life::none) { // until it has stopped
     kill(key, r);

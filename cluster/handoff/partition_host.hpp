@@ -142,7 +142,8 @@ public:
   /// What the map does not say yet.
   proto::Facts facts() const;
   /// The same, of more than `rows_max` a part: each call goes on where the last
-  /// one ended, in a circle.
+  /// one ended, in a circle. New ones that end a step do not wait for their
+  /// turn.
   proto::Facts next_facts(std::size_t rows_max);
   std::size_t facts_open() const { return with_facts_.size(); }
   /// Those that are new since the last call.
@@ -256,6 +257,7 @@ private:
   void add_fact(proto::Facts& to, partition_key key) const;
   bool has_fact(const record& r) const;
   bool holds_orphan(const record& r) const;
+  bool only_holds(const record& r) const;
   bool is_unreadable(const record& r) const;
   void set_life(partition_key key, record& r, life next);
   template <class F>
@@ -291,7 +293,8 @@ private:
   std::vector<host_effect> effects_;
   std::size_t alive_ = 0;
   bool retired_ = false;
-  std::set<partition_key> news_; // of `with_facts_`
+  std::set<partition_key> news_;   // of `with_facts_`
+  std::set<partition_key> untold_; // of them, that end a step: by `next_facts`
 };
 
 } // namespace troupe

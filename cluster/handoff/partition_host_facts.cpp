@@ -32,6 +32,13 @@ bool partition_host::holds_orphan(const record& r) const {
          && (is_of(r.saved, at) || is_of(r.received, at));
 }
 
+// Of one that has a fact.
+bool partition_host::only_holds(const record& r) const {
+  return holds_orphan(r)
+         || (!r.has_failed() && r.now.stage != stage::starting
+             && (r.now.owner != self_ || r.now.target == self_));
+}
+
 bool partition_host::is_unreadable(const record& r) const {
   return r.now.stage == stage::unassigned
              ? is_of(r.saved, r.now.source_epoch) && r.saved->problem()
@@ -47,13 +54,21 @@ proto::Facts partition_host::facts() const {
 
 proto::Facts partition_host::next_facts(std::size_t rows_max) {
   auto begin = std::exchange(next_fact_, {});
-  if (with_facts_.size() <= rows_max)
+  if (with_facts_.size() <= rows_max) {
+    untold_.clear();
     return facts();
+  }
   proto::Facts out;
+  // Else each batch of starts would wait for a round through all facts.
+  for (auto half = rows_max / 2; half > 0 && !untold_.empty();
+       --half, --rows_max)
+    add_fact(out, untold_.extract(untold_.begin()).value());
   out.set_begin(fact_number(begin));
   auto i = with_facts_.lower_bound(begin);
-  for (; i != with_facts_.end() && rows_max > 0; ++i, --rows_max)
+  for (; i != with_facts_.end() && rows_max > 0; ++i, --rows_max) {
     add_fact(out, *i);
+    untold_.erase(*i);
+  }
   if (i != with_facts_.end()) {
     next_fact_ = *i;
     out.set_end(fact_number(next_fact_));
@@ -71,7 +86,7 @@ proto::Facts partition_host::take_news() {
 void partition_host::add_fact(proto::Facts& to, partition_key key) const {
   auto& r = records_.at(key);
   proto::PartitionRow* row;
-  if (holds_orphan(r)) {
+  if (only_holds(r)) {
     row = to.add_holding();
   } else if (r.has_failed()) {
     row = to.add_failed();
@@ -81,10 +96,8 @@ void partition_host::add_fact(proto::Facts& to, partition_key key) const {
     row->set_source(r.failed->ahead.value);
   } else if (r.now.stage == stage::starting) {
     row = to.add_started();
-  } else if (r.now.owner == self_ && r.now.target != self_) {
-    row = to.add_confirmed();
   } else {
-    row = to.add_holding();
+    row = to.add_confirmed();
   }
   row->set_region(key.region.value);
   row->set_partition(key.partition);

@@ -207,7 +207,9 @@ const option_row rows[] = {
                                      1u << 15, everywhere,
                                      "that one entry of the log changes"),
     row_of<&c::heartbeat_facts_max>("heartbeat_facts_max", "facts", 1, 1u << 18,
-                                    here, "that one heartbeat tells"),
+                                    here,
+                                    "that one heartbeat tells; 4,096 at most, "
+                                    "but of partitions without a keeper"),
     row_of<&c::quarantine_after>("quarantine_after", "starts", 1, 1000,
                                  at_once_everywhere, "that may fail in a row"),
     row_of<&c::keeper_patience>(

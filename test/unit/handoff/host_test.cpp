@@ -64,7 +64,7 @@ TEST_CASE("host: news are said once, facts until the map has them",
 }
 
 TEST_CASE("host: of more facts than are told at a time each is told in its "
-          "turn",
+          "turn, and a new one at once",
           "[unit][move]") {
   partition_host h{node_id{1}, incarnation{1}};
   auto start = [&](std::uint32_t region, partition_id p) {
@@ -75,6 +75,7 @@ TEST_CASE("host: of more facts than are told at a time each is told in its "
   for (partition_id p = 1; p < 5; ++p)
     for (std::uint32_t region : {1, 2})
       start(region, p);
+  REQUIRE(h.next_facts(8).started_size() == 8); // none is new any more
   std::vector<partition_key> told;
   std::uint64_t end = 0;
   auto next = [&] {
@@ -86,10 +87,12 @@ TEST_CASE("host: of more facts than are told at a time each is told in its "
     return part.started_size();
   };
   CHECK(next() == 3);
-  start(1, 0); // its turn is over
+  start(1, 0); // its turn is over, but it is new
   CHECK(next() == 3);
+  CHECK(told[3] == partition_key{region_id{1}, 0});
+  told.erase(told.begin() + 3);
   h.learn({region_id{2}, 3}, row(stage::running, 1, 5));
-  CHECK(next() == 1);
+  CHECK(next() == 2);
   CHECK(end == 0);
   CHECK(told.size() == 7);
   CHECK(std::is_sorted(told.begin(), told.end()));
