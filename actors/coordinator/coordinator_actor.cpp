@@ -208,7 +208,7 @@ void coordinator_actor::host(hosted_region region) {
   if (known && known->settings.durable() && core_->joined())
     for (partition_id p = 0; p < known->partitions.size(); ++p)
       want_standby({known->id, p}, known->partitions[p]);
-  core_->announce(now(), std::move(settings), hosts);
+  core_->announce(std::move(settings), hosts);
 }
 
 void coordinator_actor::command(

@@ -82,6 +82,7 @@ region_plane& data_plane::region(const std::string& name,
   if (!found) {
     found = std::make_unique<region_plane>();
     found->name = name;
+    by_number_[slots_] = found.get();
     found->slots.grow(partitions, slots_);
     found->partitions = partitions;
     if (by_slot_.size() < first_made_.size())
@@ -128,6 +129,7 @@ void data_plane::spread(region_plane& plane, std::uint32_t partitions,
     std::unique_lock guard{regions_mutex_};
     if (if_deleted && !plane.deleted)
       return;
+    by_number_[slots_] = &plane;
     plane.slots.grow(partitions, slots_);
     if (plane.partitions.exchange(partitions) == partitions)
       return;
@@ -167,10 +169,9 @@ slot* data_plane::find_slot_numbered(std::uint32_t number) {
       return &region->slots[*p];
   }
   std::shared_lock guard{regions_mutex_};
-  for (auto* region : by_slot_)
-    if (auto p = region->slots.find(number))
-      return &region->slots[*p];
-  return nullptr;
+  auto& slots = std::prev(by_number_.upper_bound(number))->second->slots;
+  auto p = slots.find(number);
+  return p ? &slots[*p] : nullptr;
 }
 
 epoch data_plane::running(region_plane& in, partition_id p) {

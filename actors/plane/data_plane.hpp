@@ -440,6 +440,9 @@ private:
   std::map<std::string, std::unique_ptr<region_plane>, std::less<>> by_name_;
   std::map<std::uint32_t, region_plane*> by_id_;
   std::vector<region_plane*> by_slot_; // as they were made
+  // Who took the numbers of slots from there on, or was the last to ask for
+  // any.
+  std::map<std::uint32_t, region_plane*> by_number_;
   std::atomic<std::uint32_t> slots_{0};
 
   std::mutex mutex_; // guards what follows

@@ -122,10 +122,8 @@ bool coordinator::suspected(node_id id, boot_time now,
 }
 
 bool coordinator::is_settled(boot_time now) const {
-  return now >= nodes_changed_ + settings_.stabilisation
-         && std::all_of(work_.begin(), work_.end(), [&](auto& kv) {
-              return now >= kv.second.changed + settings_.stabilisation;
-            });
+  return now >= std::max(nodes_changed_, regions_changed_)
+                    + settings_.stabilisation;
 }
 
 // When the view of the region has been the same for long enough.
@@ -250,6 +248,8 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
     auto& work = work_[id];
     work.changed = now;
     work.unbalanced = work.orphaned = true;
+    if (map.region(id))
+      regions_changed_ = now;
   }
   if (!what.regions.empty()) {
     parking_.look_again();

@@ -158,10 +158,8 @@ const region_record* shard_map::region(region_id id) const {
 }
 
 const region_record* shard_map::region(std::string_view name) const {
-  for (auto& [id, record] : regions_)
-    if (record.settings.name == name)
-      return &record;
-  return nullptr;
+  auto i = region_ids_.find(name);
+  return i == region_ids_.end() ? nullptr : region(i->second);
 }
 
 const assignment* shard_map::find(partition_key key) const {
@@ -186,11 +184,10 @@ bool shard_map::can_host(const region_record& region, const node_record& node) {
                           roles.end());
 }
 
-std::size_t shard_map::partitions() const {
-  std::size_t out = 0;
+void shard_map::count_partitions() {
+  partitions_ = 0;
   for (auto& [id, region] : regions_)
-    out += region.partitions.size();
-  return out;
+    partitions_ += region.partitions.size();
 }
 
 std::size_t shard_map::keepers_min(const region_record& region) const {
@@ -268,6 +265,8 @@ void shard_map::publish(apply_context& ctx) {
   auto& regions = ctx.out.regions;
   std::sort(regions.begin(), regions.end());
   regions.erase(std::unique(regions.begin(), regions.end()), regions.end());
+  if (!regions.empty())
+    count_partitions();
   auto& lost = ctx.out.lost;
   std::sort(lost.begin(), lost.end());
   lost.erase(std::unique(lost.begin(), lost.end()), lost.end());

@@ -99,7 +99,7 @@ public:
   const region_record* region(std::string_view name) const;
   const assignment* find(partition_key key) const;
   /// Of all regions.
-  std::size_t partitions() const;
+  std::size_t partitions() const { return partitions_; }
   /// Not one that this map does not know yet.
   bool is_deleted(region_id id) const {
     return id.value < next_region_ && !regions_.contains(id);
@@ -163,6 +163,7 @@ private:
   proto::Event& emit(apply_context&, proto::EventKind kind,
                      const proto::PartitionRow& row, const assignment& a);
   void publish(apply_context&);
+  void count_partitions();
 
   std::size_t event_history_;
   std::string cluster_id_;
@@ -171,6 +172,8 @@ private:
   log_index version_;
   std::map<node_id, node_record> nodes_;
   std::map<region_id, region_record> regions_;
+  std::map<std::string, region_id, std::less<>> region_ids_; // by their names
+  std::size_t partitions_ = 0;
   std::uint32_t next_region_ = 1;
   std::uint64_t next_event_ = 1;
   std::deque<proto::Event> events_;

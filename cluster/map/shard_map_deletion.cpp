@@ -59,6 +59,7 @@ command_result shard_map::on(apply_context& ctx,
   }
   for (auto id : all) {
     auto gone = std::move(regions_.extract(id).mapped().settings);
+    region_ids_.erase(gone.name);
     for (partition_id p = 0; p < gone.partitions; ++p)
       ctx.out.partitions.push_back({id, p});
     ctx.out.regions.push_back(id);

@@ -93,11 +93,10 @@ command_result shard_map::on(apply_context& ctx,
     return too_early(", in which partitions cannot want anything");
   if (settings.level() > level_)
     return too_early(", which has no copies_min");
-  auto found = std::find_if(regions_.begin(), regions_.end(), [&](auto& kv) {
-    return kv.second.settings.name == settings.name;
-  });
+  auto id = region_ids_.try_emplace(settings.name, next_region_).first->second;
+  auto found = regions_.find(id);
   if (found == regions_.end()) {
-    auto id = region_id{next_region_++};
+    ++next_region_;
     region_record fresh;
     fresh.id = id;
     fresh.settings = settings;

@@ -190,9 +190,8 @@ bool region_record::options_agree(const region_settings& mine,
 // off ends with its state. Only a region that never ran takes that unforced.
 command_result shard_map::on(apply_context& ctx,
                              const proto::ConfigureRegion& cmd) {
-  auto found = std::find_if(regions_.begin(), regions_.end(), [&](auto& kv) {
-    return kv.second.settings.name == cmd.region();
-  });
+  auto* named = region(cmd.region());
+  auto found = named ? regions_.find(named->id) : regions_.end();
   if (found == regions_.end())
     return refuse(errc::unknown_region, "no region '" + cmd.region() + "'",
                   "list the regions with 'troupectl regions'");

@@ -64,8 +64,10 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
     if (region.partitions.size() != region.settings.partitions)
       return false;
     region.version = log_index{row.version()};
+    next.region_ids_.emplace(region.settings.name, region.id);
     next.regions_.emplace(region.id, std::move(region));
   }
+  next.count_partitions();
   next.next_region_ = from.next_region();
   next.next_event_ = from.next_event();
   next.events_.assign(from.events().begin(), from.events().end());

@@ -164,7 +164,7 @@ bool node_core::is_quiet(boot_time now) const {
   return joined() && leadership_.leader && now < lease_.end() && !departure_
          && !proposed_ && !saving_ && !installing_ && states_open_ == 0
          && commands_.empty() && farewells_.empty() && degraded_.empty()
-         && !host_.is_busy()
+         && announce_at_ != boot_time{0} && !host_.is_busy()
          && !(leads && (!missed_.empty() || coordinator_.is_busy()));
 }
 
@@ -366,8 +366,8 @@ void node_core::propose(boot_time now) {
     proposed_ = in_flight{std::move(*next), placed.term, placed.index};
 }
 
-// It looks at all nodes. Where there are many, a small part of the leader's
-// time is enough for that.
+// It looks at all nodes, and at what they host. Where there are many, a small
+// part of the leader's time is enough for that.
 void node_core::change_members(boot_time now) {
   if (leadership_.role != raft::role::leader || !leadership_.caught_up
       || now < next_members_)
@@ -392,7 +392,9 @@ void node_core::change_members(boot_time now) {
     (void)raft_.change({{*change}, raft::transition::automatic});
     return;
   }
-  next_members_ = now + map_.nodes().size() / 64 * std::chrono::milliseconds{1};
+  next_members_ = now
+                  + (map_.nodes().size() + map_.regions().size()) / 64
+                        * std::chrono::milliseconds{1};
   // Nothing is proposed while it tries: so seldom, and with all in reach.
   auto in_reach = [&](node_id id) {
     return id == config_.self || caught_up.contains(id);

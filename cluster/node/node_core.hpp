@@ -169,8 +169,8 @@ public:
   // -- users ------------------------------------------------------------------
 
   /// This node knows the region, and hosts it or only sends to it. Said to the
-  /// leader until the map has it.
-  void announce(boot_time now, region_settings settings, bool hosts);
+  /// leader from the next tick on, until the map has it.
+  void announce(region_settings settings, bool hosts);
   /// Those of its regions that the map lacks, or lacks this host of.
   std::vector<std::string> unannounced() const;
   /// Asks the leader; the answer is a `command_done` with this id.
@@ -390,6 +390,7 @@ private:
     region_id of = {};  // unless it hosts it: the region is not made again
   };
   std::map<std::string, announcement> announced_;
+  mutable bool all_announced_ = false; // until nodes or regions change
   boot_time announce_at_{0};
   boot_time level_refused_{0}; // since when durable regions wait for it
   std::set<node_id> heard_of_; // until it is up

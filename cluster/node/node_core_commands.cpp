@@ -175,28 +175,26 @@ void node_core::on(boot_time now, const proto::CommandReply& reply) {
 
 // -- announcements ------------------------------------------------------------
 
-void node_core::announce(boot_time now, region_settings settings, bool hosts) {
+void node_core::announce(region_settings settings, bool hosts) {
   auto name = settings.name;
   announced_[name] = {std::move(settings), hosts, false};
+  all_announced_ = false;
+  // With the next tick: a program names many in a row, and all are said.
   announce_at_ = boot_time{0};
-  announce_all(now);
-  pump(now);
 }
 
-// Asked with each tick, and the map finds a name by a walk through all regions.
 std::vector<std::string> node_core::unannounced() const {
-  std::vector<const announcement*> known;
-  for (auto& [id, region] : map_.regions())
-    if (auto one = announced_.find(region.settings.name);
-        one != announced_.end()
-        && (!one->second.hosts
-            || std::ranges::binary_search(region.hosts, config_.self)))
-      known.push_back(&one->second);
-  std::ranges::sort(known);
   std::vector<std::string> out;
+  if (all_announced_) // it is asked with each tick
+    return out;
   for (auto& [name, one] : announced_)
-    if (!one.refused && !std::ranges::binary_search(known, &one))
+    if (auto* region = map_.region(name);
+        !one.refused
+        && (!region
+            || (one.hosts
+                && !std::ranges::binary_search(region->hosts, config_.self))))
       out.push_back(name);
+  all_announced_ = out.empty();
   return out;
 }
 

@@ -82,6 +82,7 @@ void node_core::publish(boot_time now, troupe::applied what) {
     emit(region_changed{id});
   if (!what.regions.empty())
     forget_deleted(now);
+  all_announced_ = all_announced_ && !what.nodes && what.regions.empty();
   for (auto key : what.partitions) {
     auto* a = map_.find(key);
     if (!a) { // the region shrank, or was deleted
@@ -182,6 +183,7 @@ void node_core::publish_gone(
 }
 
 void node_core::publish_all(boot_time now, const std::vector<node_id>& lost) {
+  all_announced_ = false;
   std::map<region_id, std::size_t> known;
   for (auto& [id, region] : map_.regions()) {
     known[id] = region.partitions.size();

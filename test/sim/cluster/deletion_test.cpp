@@ -85,7 +85,7 @@ TEST_CASE("deletion: who runs and does not host the region does not make it "
   b.name = "b";
   auto& other = c.node(node_id{c.w.leader()->id().value % 5 + 1});
   bool sends = GENERATE(true, false); // else its program has lost the region
-  other.core().announce(other.now(), b, !sends);
+  other.core().announce(b, !sends);
   c.w.run_for(1s);
   REQUIRE(c.map().region("b") != nullptr);
   if (!sends) // what it says is on its way while the region is deleted
@@ -95,7 +95,7 @@ TEST_CASE("deletion: who runs and does not host the region does not make it "
   CHECK(c.map().region("b") == nullptr);
 
   b.partitions += 1;
-  c.w.leader()->core().announce(c.w.leader()->now(), b, true);
+  c.w.leader()->core().announce(b, true);
   c.w.run_for(2s);
   c.hold_promises();
   CHECK(other.alive());

@@ -56,7 +56,7 @@ void sim_node::start() {
   core_ = std::make_unique<node_core>(config, disk_.recover(), now());
   world_.net().started(process(), config.started);
   for (auto& region : world_.regions())
-    core_->announce(now(), region, true);
+    core_->announce(region, true);
   next_tick_ = boot_time::max();
   run([] {});
 }

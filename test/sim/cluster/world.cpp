@@ -94,7 +94,7 @@ void world::add_region(region_settings settings) {
   regions_.push_back(settings);
   for (auto* node : nodes())
     if (node->alive())
-      node->core().announce(node->now(), settings, true);
+      node->core().announce(settings, true);
 }
 
 void world::join(std::string name) {

@@ -277,7 +277,9 @@ TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
   left.add_commands()->mutable_node_left()->set_node(1);
   left.mutable_commands(0)->mutable_node_left()->set_incarnation(1);
   lab.apply(left);
+  CHECK(lab.map.partitions() == 6);
   auto done = remove(false);
+  CHECK(lab.map.partitions() == 3);
   CHECK(done.regions == std::vector{region_id{1}, region_id{2}});
   CHECK(done.partitions.size() == 3);
   CHECK(done.events.size() == 2);
@@ -285,6 +287,8 @@ TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "
   proto::MapSnapshot saved;
   lab.map.save(saved);
   REQUIRE(lab.map.restore(saved));
+  CHECK(lab.map.partitions() == 3);
+  CHECK(lab.map.region("r2.feed.S")->id == region_id{4});
   CHECK(lab.map.has_deleted());
   CHECK(lab.map.is_deleted(region_id{2}));
   CHECK_FALSE(lab.map.is_deleted(region_id{3}));

@@ -110,7 +110,7 @@ private:
       region_settings region;
       region.name = "r" + std::to_string(r);
       region.partitions = partitions_;
-      core.announce(now_, std::move(region), true);
+      core.announce(std::move(region), true);
     }
   }
 

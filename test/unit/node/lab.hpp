@@ -67,6 +67,16 @@ struct node_lab {
                   bytes.SerializeAsString());
     collect();
   }
+  /// The leader answers a heartbeat of then.
+  void echo(boot_time sent, std::uint64_t last_index,
+            std::uint64_t started = 1) {
+    proto::Echo bytes;
+    bytes.set_sent_ns(sent.count());
+    bytes.set_last_index(last_index);
+    bytes.set_incarnation(started);
+    core->receive(now, node_id{2}, frame_kind::echo, bytes.SerializeAsString());
+    collect();
+  }
   /// The leader sends one entry, and says that it is committed.
   void append(const proto::MapEntry& what) {
     raft::append_request out;

@@ -248,11 +248,12 @@ TEST_CASE("node: it says which regions it hosts until the map has it, and ends "
   l.running();
   auto* known = l.core->map().region("r");
   REQUIRE(known);
-  l.core->announce(l.now, known->settings, true);
-  l.collect();
+  l.core->announce(known->settings, true);
+  l.pass(1ms);
   CHECK(asked(l, proto::MapCommand::kAnnounceRegion) == 0); // it does
-  l.core->announce(l.now, known->settings, false);
-  l.collect();
+  l.core->announce(known->settings, false);
+  CHECK(l.core->rest(l.now) == cluster_settings{}.tick);
+  l.pass(1ms);
   CHECK(asked(l, proto::MapCommand::kAnnounceRegion) == 1);
   l.pass(1s);
   CHECK(asked(l, proto::MapCommand::kAnnounceRegion) == 2);

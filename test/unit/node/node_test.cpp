@@ -257,25 +257,15 @@ TEST_CASE("node: an echo counts once its index is applied, and only for this "
           "[unit][node]") {
   lab l;
   l.running();
-  proto::Echo echo;
-  echo.set_sent_ns((l.now - 10ms).count());
-  echo.set_incarnation(1);
-  auto arrive = [&] {
-    l.core->receive(l.now, node_id{2}, frame_kind::echo,
-                    echo.SerializeAsString());
-    l.collect();
-  };
   SECTION("of this start") {
-    echo.set_last_index(l.last + 1);
-    arrive();
+    l.echo(l.now - 10ms, l.last + 1);
     CHECK(l.count<lease_extended>() == 0);
     l.run({});
     CHECK(l.count<lease_extended>() == 1);
     CHECK(l.core->lease_end() == l.now - 10ms + cluster_settings{}.lease);
   }
   SECTION("of another") {
-    echo.set_incarnation(2);
-    arrive();
+    l.echo(l.now - 10ms, 0, 2);
     CHECK(l.count<lease_extended>() == 0);
   }
 }
@@ -447,13 +437,8 @@ TEST_CASE("node: a region that runs on without a lease says so, again as it "
   lab l;
   l.keep_running = GENERATE(true, false);
   l.running();
-  proto::Echo echo;
-  echo.set_incarnation(1);
   auto extend = [&] {
-    echo.set_sent_ns(l.now.count());
-    echo.set_last_index(l.last);
-    l.core->receive(l.now, node_id{2}, frame_kind::echo,
-                    echo.SerializeAsString());
+    l.echo(l.now, l.last);
     l.pass(1ms);
   };
   extend();
@@ -516,11 +501,7 @@ TEST_CASE("node: [R-8] a handler that does not return is an event, and ends "
   l.pass(1ms);
   auto pass_with_lease = [&](boot_time span) {
     for (; span > 0s; span -= 500ms) {
-      proto::Echo echo;
-      echo.set_incarnation(1);
-      echo.set_sent_ns(l.now.count());
-      l.core->receive(l.now, node_id{2}, frame_kind::echo,
-                      echo.SerializeAsString());
+      l.echo(l.now, l.last);
       l.pass(500ms);
     }
   };
@@ -567,9 +548,9 @@ TEST_CASE("node: it knows which of its regions the map does not have it for",
   node_lab l;
   region_settings region;
   region.name = "only sent to";
-  l.core->announce(l.now, region, false);
+  l.core->announce(region, false);
   region.name = "r";
-  l.core->announce(l.now, region, true);
+  l.core->announce(region, true);
   proto::MapEntry entry;
   l.up(entry, 2);
   l.run(entry);
@@ -578,4 +559,25 @@ TEST_CASE("node: it knows which of its regions the map does not have it for",
   l.up(entry, 1);
   l.run(entry);
   CHECK(l.core->unannounced() == names{"only sent to"});
+}
+
+TEST_CASE("node: so it does after the map had all of them", "[unit][node]") {
+  lab l;
+  l.running();
+  auto region = l.core->map().region("r")->settings;
+  l.core->announce(region, true);
+  REQUIRE(l.core->unannounced().empty());
+  SECTION("the program names another") {
+    region.name = "other";
+    l.core->announce(region, true);
+  }
+  SECTION("the map forgets that it hosts one") {
+    proto::MapEntry entry;
+    auto& cmd = *entry.add_commands()->mutable_announce_region();
+    cmd.set_node(1);
+    cmd.set_incarnation(1);
+    to_proto(region, *cmd.mutable_settings());
+    l.run(entry);
+  }
+  CHECK(l.core->unannounced() == std::vector{region.name});
 }
