@@ -233,7 +233,7 @@ class Cluster:
             out += f"\n{node.name}:\n{nodes}{node.last_words()}\n"
         return out
 
-    def wait(self, what, check, seconds=30):
+    def wait(self, what, check, seconds=30, pause=0.02):
         """Asks until `check` says something true, and returns that."""
         end = time.monotonic() + seconds
         while True:
@@ -252,7 +252,7 @@ class Cluster:
                                  f"load of this machine is "
                                  f"{os.getloadavg()[0]:.0f}\n"
                                  + self.condition())
-            time.sleep(0.02)
+            time.sleep(pause)
 
 
 def free_ports(count):

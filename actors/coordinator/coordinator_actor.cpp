@@ -78,9 +78,11 @@ caf::behavior coordinator_actor::make_behavior() {
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
         core_->loads(standbys_.loading());
-        core_->copies(plane_.events() && plane_.events()->copies_state());
-        core_->has_little_room(plane_.events()
-                               && !plane_.events()->has_room_to_spare());
+        if (auto* events = plane_.events()) {
+          core_->copies(events->copies_state());
+          core_->has_little_room(!events->has_room_to_spare());
+          core_->finds_slow(events->slow_disks());
+        }
         core_->tick(now(), clock_.wall_ms());
         wish_for_keepers();
         look_at_keys();

@@ -127,6 +127,7 @@ void coordinator_actor::offer_spare_copies() {
 
 // What the owners here know of those that keep their partitions.
 void coordinator_actor::wish_for_keepers() {
+  constexpr int wishes_at_once = 1024; // an entry takes a command whole
   auto* events = plane_.events();
   if (!events)
     return;
@@ -139,7 +140,8 @@ void coordinator_actor::wish_for_keepers() {
   if (found.empty())
     return;
   proto::CommandRequest request;
-  auto& wishes = *request.mutable_map()->mutable_keep();
+  auto wishes = [&] { return request.map().keep().rows_size(); };
+  auto ask = [&] { core_->ask(now(), std::exchange(request, {})); };
   for (auto& one : found) {
     if (core_->has_just_woken(now()))
       one.missed.clear();
@@ -179,14 +181,16 @@ void coordinator_actor::wish_for_keepers() {
         core_->waits_for_disk(now(), one.key, id);
     if (!next)
       continue;
-    auto& row = *wishes.add_rows();
+    auto& row = *request.mutable_map()->mutable_keep()->add_rows();
     row.set_region(one.key.region.value);
     row.set_partition(one.key.partition);
     row.set_epoch(a->epoch.value);
     to_proto(*next, *row.mutable_keepers());
+    if (wishes() == wishes_at_once)
+      ask();
   }
-  if (!wishes.rows().empty())
-    core_->ask(now(), std::move(request));
+  if (wishes() > 0)
+    ask();
 }
 
 } // namespace troupe

@@ -355,7 +355,7 @@ std::vector<finding> scribe::look(boot_time patience,
     copies_.add_piece(row, next().put(row));
   }
   auto out = copies_.look(in_.now(), in_.now() - patience, gone);
-  slow_ = copies_.is_slow(in_.self);
+  slow_disks_ = copies_.slow_disks();
   let_states_pass();
   go_on_elsewhere(std::move(guard));
   return out;

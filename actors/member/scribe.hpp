@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -61,8 +62,10 @@ public:
 
   bool is_full() const { return in_.disk.is_full(); }
   bool has_room_to_spare() const { return in_.disk.has_room_to_spare(); }
-  /// This node's disk is much slower than those of others: what it owns waits.
-  bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
+  /// Those that were much slower than others at the last `look`; on its thread.
+  const std::vector<node_id>& slow_disks() const { return slow_disks_; }
+  /// This node's is one of them: what it owns waits.
+  bool is_slow() const { return std::ranges::count(slow_disks_, in_.self) > 0; }
   /// A piece of a state that this node lacks has just come.
   bool copies_state() const { return in_.now() < copies_until_.load(); }
   std::size_t unkept_bytes_max() const { return in_.unkept_bytes_max; }
@@ -197,7 +200,7 @@ private:
 
   surroundings in_;
   std::atomic<bool> crowded_{false};
-  std::atomic<bool> slow_{false};
+  std::vector<node_id> slow_disks_; // of the thread that looks
   std::atomic<boot_time> copies_until_{};
   std::atomic<bool> busy_{false}; // the disk, until `done`
   std::atomic<bool> stopped_{false};

@@ -52,6 +52,7 @@ void coordinator::retire() {
   for (auto& [node, origin] : std::exchange(leaves_, {}))
     refuse(origin, "leadership was lost");
   leaving_.clear();
+  look_.reset();
   reports_ = {};
 }
 
@@ -72,6 +73,8 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
     heirs_.copies(now, from);
     levelling_.copies(now, from);
   }
+  for (auto id : facts.slow_disks())
+    slow_keepers_.is_said_slow(now, node_id{id});
   if (reports_.heard(from, applied, facts, map))
     drop_idle_times();
 }
@@ -104,7 +107,7 @@ void coordinator::took(boot_time time, std::size_t rows) {
 
 // -- what there is to do ------------------------------------------------------
 
-bool coordinator::is_busy() const {
+bool coordinator::has_work() const {
   auto any = [](const auto&... x) { return (!x.empty() || ...); };
   return resting_
          || any(queue_, starting_nodes_, leaves_, under_way_.moving(),
@@ -311,7 +314,9 @@ void coordinator::look_at_all(boot_time now, const shard_map& map) {
 
 void coordinator::look_at_nodes(boot_time now, const shard_map& map) {
   nodes_at_ = map.version();
-  next_overdue_ = next_restarts_ = boot_time{0};
+  if (look_)
+    look_->copies.reset();
+  next_overdue_ = next_restarts_ = next_leaves_ = boot_time{0};
   for (auto& [id, node] : map.nodes())
     away_.look(now, node);
   std::erase_if(damaged_, [&](auto& copy) { // its id may be given again

@@ -13,6 +13,7 @@
 #include <troupe/cluster/coordinator/failed_starts.hpp>
 #include <troupe/cluster/coordinator/failure_detector.hpp>
 #include <troupe/cluster/coordinator/heirs.hpp>
+#include <troupe/cluster/coordinator/keeper_look.hpp>
 #include <troupe/cluster/coordinator/levelling.hpp>
 #include <troupe/cluster/coordinator/move_traffic.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
@@ -28,8 +29,6 @@
 #include <troupe/proto/control.pb.h>
 
 namespace troupe {
-
-struct keeper_choice;
 
 /// Partitions of the node, or of any, have stopped, or are to stop, for its
 /// restart.
@@ -164,7 +163,7 @@ public:
   /// until it takes a twentieth of a lease at most.
   void took(boot_time time, std::size_t rows);
   /// Something is under way that time alone may take further.
-  bool is_busy() const;
+  bool is_busy() const { return look_ || has_work(); }
   /// Partitions that have had an owner and have none, and since when. On every
   /// node.
   const std::map<partition_key, boot_time>& ownerless() const {
@@ -187,7 +186,6 @@ private:
     region_id of = {};                   // as in CommandRequest
   };
   struct builder;
-  struct keeper_look;
   enum class way_out;
   // A plan while it is carried out: it holds until anything else than that
   // happens to the nodes or to the partitions of the region.
@@ -224,6 +222,7 @@ private:
   static void add_down(builder&, const node_record&, const char* cause,
                        command_origin asked_by = {});
   bool is_at_rest(const shard_map&) const;
+  bool has_work() const;
   void add_requests(builder&);
   void refuse_without_state(command_origin from, const proto::PartitionRow&,
                             const shard_map&);
@@ -232,8 +231,10 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
-  void add_keepers(builder&, const region_record&, std::size_t disks,
-                   keeper_look&, proto::Keep& to);
+  void add_keepers(builder&, keeper_look::range,
+                   std::optional<std::size_t> disks, keeper_look&,
+                   proto::Keep& to);
+  void add_heirs(builder&, keeper_look&, proto::Keep& to);
   std::optional<keeper_set> next_keepers(const builder&, const region_record&,
                                          partition_id, keeper_look&);
   node_id next_spreader(const builder&, const keeper_choice&);
@@ -348,6 +349,7 @@ private:
   region_id next_region_;             // to be looked at first
   boot_time next_overdue_{0};         // look at what is under way
   boot_time next_learners_{0};        // look for too few keepers
+  std::optional<keeper_look> look_;   // that is under way
   log_index keepers_fine_in_;         // the map in which it found none
   boot_time keepers_fine_until_{0};   // that holds, with many partitions
   boot_time next_zones_{0};           // when keepers are spread over them
@@ -356,6 +358,7 @@ private:
   slow_keepers slow_keepers_;
   std::set<std::pair<partition_key, node_id>> damaged_; // copies, as nodes said
   boot_time next_restarts_{0}; // look for partitions of who is to restart
+  boot_time next_leaves_{0};   // look at what keeps nodes from going
   boot_time next_stand_ins_{0};
   boot_time led_since_{0};
   boot_time nodes_changed_{0};               // last join or announced leave

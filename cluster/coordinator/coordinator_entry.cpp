@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
+#include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
 
@@ -27,6 +28,17 @@ void keep_leaves_in_order(proto::MapEntry& entry, const shard_map& map) {
   if (std::ssize(times) >= shard_map::left_nodes_max / 2
       && entry.time_us() < times[times.size() / 2])
     entry.set_time_us(times.back() + 1);
+}
+
+// Owners repeat their wishes until the map shows them.
+void drop_outdated(proto::Keep& wishes, const shard_map& map) {
+  auto is_outdated = [&](const auto& row) {
+    auto* a = map.find({region_id{row.region()}, row.partition()});
+    return !a || !a->keepers
+           || a->keepers->changed_at != from_proto(row.keepers()).changed_at;
+  };
+  auto& rows = *wishes.mutable_rows();
+  rows.erase(std::remove_if(rows.begin(), rows.end(), is_outdated), rows.end());
 }
 
 } // namespace
@@ -171,7 +183,9 @@ void coordinator::add_requests(builder& b) {
       lost = row.state_lost();
       return known;
     };
-    if (b.full() || !has_sources(one.command) || is_early(b, one)
+    // A keeper's end brings many wishes, and its partitions need room too.
+    bool is_crowded = one.command.has_keep() && 2 * b.unclaimed >= b.rows_max;
+    if (b.full() || is_crowded || !has_sources(one.command) || is_early(b, one)
         || (one.of && deletes)
         || (one.command.has_admit_node() && loses_nodes)) {
       queue_.push_back(std::move(one));
@@ -191,6 +205,8 @@ void coordinator::add_requests(builder& b) {
       refuse_without_state(one.from, one.command.assign().rows(0), b.map);
       continue;
     }
+    if (one.command.has_keep())
+      drop_outdated(*one.command.mutable_keep(), b.map);
     bool fits = true;
     auto claim = [&](const auto& rows, stage from) {
       for (auto& row : rows) {
@@ -204,7 +220,8 @@ void coordinator::add_requests(builder& b) {
     if (fits) {
       auto& region = one.command.announce_region().settings();
       if (one.command.has_announce_region() && !b.map.region(region.name()))
-        b.made += region.partitions();
+        b.unclaimed += region.partitions();
+      b.unclaimed += one.command.keep().rows_size();
       b.add(one.from) = one.command;
     } else
       answer(one.from, errc::conflict,
@@ -263,7 +280,7 @@ void coordinator::add_restarts(builder& b) {
     }
   }
   if (given.empty())
-    next_restarts_ = b.now + pause_after(seen);
+    next_restarts_ = b.now + 4 * pause_after(seen);
   stay.set_cause(resting_ ? "no majority stays" : "restart");
   go.set_cause(assignment::handed_over);
   for (auto* pause : {&stay, &go})
@@ -325,21 +342,22 @@ void coordinator::add_facts(builder& b) {
         confirm(key_of(row), *a, a->owner);
   // States that wait on the disk of a node that came back from a restart.
   // Of either there may be very many, and few of the other.
-  auto& awaiting = under_way_.awaiting();
   auto& holders = reports_.holders();
-  for (auto next = awaiting.begin(); next != awaiting.end() && !b.full();) {
-    auto held = holders.lower_bound(*next);
-    if (held == holders.end())
-      break;
-    auto key = held->first;
-    next = awaiting.upper_bound(key);
-    if (auto* a = b.map.find(key);
-        a && a->awaits_restart()
-        && reports_.holder_of(key, *a, a->owner) == a->owner)
-      if (auto* node = b.map.node(a->owner);
-          node && node->liveness == liveness::up
-          && node->incarnation != a->owner_incarnation)
-        confirm(key, *a, a->owner);
+  for (auto& [process, awaiting] : under_way_.awaiting()) {
+    auto* node = b.map.node(process.first);
+    if (!node || node->liveness != liveness::up
+        || node->incarnation == process.second)
+      continue;
+    for (auto next = awaiting.begin(); next != awaiting.end() && !b.full();) {
+      auto held = holders.lower_bound(*next);
+      if (held == holders.end())
+        break;
+      auto key = held->first;
+      next = awaiting.upper_bound(key);
+      if (auto* a = awaiting.contains(key) ? b.map.find(key) : nullptr;
+          a && reports_.holder_of(key, *a, node->id) == node->id)
+        confirm(key, *a, node->id);
+    }
   }
   if (!b.full()) // else what had no room has it in a later entry
     reports_.forget_facts();
@@ -452,7 +470,7 @@ void coordinator::add_overdue(builder& b) {
         work_[key.region].asked.clear();
     }
   }
-  next_overdue_ = b.full() ? b.now : b.now + pause_after(moving.size());
+  next_overdue_ = b.full() ? b.now : b.now + 6 * pause_after(moving.size());
   b.add_failures(std::move(failed), settings_.quarantine_after);
   auto add = [&](proto::Assign& rows, const char* cause) {
     if (rows.rows().empty())

@@ -63,16 +63,6 @@ bool coordinator::holds_place(const builder& b, const region_record& region,
              now.nodes, [&](node_id id) { return places.may_keep(id); });
 }
 
-// One look at all durable partitions.
-struct coordinator::keeper_look {
-  bool at_zones = false;
-  bool any_learns = false;
-  std::optional<copy_counts> copies = {}; // counted when somebody needs one
-  // Of the region whose turn it is.
-  bool spreads = false;
-  std::size_t keepers_min = 0;
-};
-
 // Two steps spread any keepers. An owner of an earlier release may drop the
 // wrong one each time: it is not to copy all the time.
 node_id coordinator::next_spreader(const builder& b,
@@ -122,23 +112,28 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   auto heir = heirs_.of(key);
   if (enough && a.keepers->places() == wanted && !look.spreads && !heir)
     return std::nullopt;
+  auto is_known = [&](node_id x) { return b.map.node(x) != nullptr; };
+  if (!a.keepers->learner && nodes.size() <= wanted
+      && !places.any_takes(*a.keepers) && std::ranges::all_of(nodes, is_known))
+    return std::nullopt;
 
-  if (!look.copies) {
+  if (!look.copies)
     look.copies = count_copies(b.map);
-    std::erase_if(*look.copies, [&](auto& one) {
-      return slow_keepers_.rests(b.now, one.first);
-    });
-  }
   auto& copies = *look.copies;
+  std::erase_if(
+      copies, [&](auto& one) { return slow_keepers_.rests(b.now, one.first); });
   keeper_choice choice{places, key, a, copies, outages};
-  auto stay = nodes;
-  std::erase_if(stay, std::not_fn(lasts));
+  auto stay = [&] {
+    auto out = nodes;
+    std::erase_if(out, std::not_fn(lasts));
+    return out;
+  };
   // Who is all that they have beyond one zone waits for its successor there.
   bool bridges = std::ranges::any_of(nodes, [&](node_id x) {
     if (!goes(x) || !b.map.is_up(x) || !places.is_alone_beyond(x, nodes))
       return false;
-    auto successor = choice.emptiest(stay);
-    return successor && places.neighbours(successor, stay) == 0;
+    auto successor = choice.emptiest(stay());
+    return successor && places.neighbours(successor, stay()) == 0;
   });
   auto next = *a.keepers;
   auto* learner = b.map.node(next.learner);
@@ -149,16 +144,32 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
     next.learner = {}; // its owner may wait for it
     if (!enough || bridges) {
       if (bridges || up < nodes.size() || !holds_place(b, region, *a.keepers))
-        next.learner = choice.emptiest(stay);
+        next.learner = choice.emptiest(stay());
     } else if (look.spreads && a.stage == stage::running && !heir
                && nodes.size() == wanted && up == wanted && last == wanted) {
       next.learner = next_spreader(b, choice);
     }
-    if (next.learner)
-      ++copies[next.learner];
   }
+  // A slow one holds the only place, and becomes no keeper while others
+  // suffice.
+  bool is_new = next.learner != a.keepers->learner;
+  if ((!enough || bridges) && next.learner != heir
+      && (is_new ? slow_keepers_.was_slow(b.now, next.learner)
+                 : slow_keepers_.is_slow(b.now, next.learner)
+                       && up >= look.keepers_min)) {
+    auto quick = copies;
+    std::erase_if(quick, [&](auto& one) {
+      return slow_keepers_.was_slow(b.now, one.first);
+    });
+    auto other = keeper_choice{places, key, a, quick, outages}.emptiest(stay());
+    if (other && (!bridges || places.neighbours(other, stay()) == 0))
+      next.learner = other;
+  }
+  if (next.learner && next.learner != a.keepers->learner
+      && next.learner != heir)
+    ++copies[next.learner];
   std::erase_if(next.nodes, [&](node_id x) {
-    return x != a.owner && (enough && !bridges ? goes(x) : !b.map.node(x));
+    return x != a.owner && (enough && !bridges ? goes(x) : !is_known(x));
   });
   // Who that is may be another once the partition has moved.
   if (next.nodes.size() > wanted && !bridges && !next.has(heir)
@@ -177,20 +188,22 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   return next;
 }
 
-// Of the region's partitions, those that are on so many disks.
-void coordinator::add_keepers(builder& b, const region_record& region,
-                              std::size_t disks, keeper_look& look,
-                              proto::Keep& to) {
+// Of some partitions, those that are on so many disks. None: on any number.
+void coordinator::add_keepers(builder& b, keeper_look::range some,
+                              std::optional<std::size_t> disks,
+                              keeper_look& look, proto::Keep& to) {
+  auto& region = *some.region;
   look.spreads =
       look.at_zones && keeper_places{b.map.nodes(), region}.has_zones();
   look.keepers_min = b.map.keepers_min(region);
-  for (partition_id p = 0; p < region.partitions.size() && !b.full(); ++p) {
+  for (auto p = some.begin; p < some.end && !b.full(); ++p) {
     auto& a = region.partitions[p];
     bool owned = a.stage == stage::running || a.stage == stage::starting;
     if (!owned || !a.keepers
-        || std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
-                                   region_settings::copies)
-               != disks)
+        || (disks
+            && std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
+                                       region_settings::copies)
+                   != disks))
       continue;
     look.any_learns = look.any_learns || a.keepers->learner;
     if (auto next = next_keepers(b, region, p, look);
@@ -199,48 +212,58 @@ void coordinator::add_keepers(builder& b, const region_record& region,
   }
 }
 
+// Else moves would go no faster than a look comes round.
+void coordinator::add_heirs(builder& b, keeper_look& look, proto::Keep& to) {
+  for (auto key : heirs_.without_copy())
+    if (b.map.find(key) && !b.touched.contains(key))
+      add_keepers(b,
+                  {b.map.region(key.region), key.partition, key.partition + 1},
+                  std::nullopt, look, to);
+}
+
 void coordinator::add_learners(builder& b) {
   constexpr boot_time pause = std::chrono::milliseconds{100};
-  if (b.now < next_learners_)
+  if (b.now < next_learners_ || b.full())
     return;
   next_learners_ = b.now + pause;
   heirs_.forget_old(b.now);
   call_off_levellers(b);
-  if (b.map.version() == keepers_fine_in_ && heirs_.empty()
-      && b.now < keepers_fine_until_)
-    return;
-  keeper_look look{.at_zones = b.now >= next_zones_};
-  if (look.at_zones)
-    next_zones_ = b.now + 10 * pause;
+  if (!look_) {
+    if (b.map.version() == keepers_fine_in_ && heirs_.empty()
+        && b.now < keepers_fine_until_)
+      return;
+    look_ = {.version = b.map.version(), .at_zones = b.now >= next_zones_};
+    if (look_->at_zones)
+      next_zones_ = b.now + 10 * pause;
+  }
   if (b.now - spread_cleared_ >= std::chrono::minutes{5}) {
     spread_.clear();
     spread_cleared_ = b.now;
   }
-  // A look at many is long, which makes entries small: it has room of its own.
-  auto rows_max = b.rows_max;
-  if (!b.full())
-    b.rows_max = std::clamp<std::size_t>(
-        b.map.partitions() / 64, rows_max,
-        std::max<std::size_t>(rows_max, settings_.entry_partitions_max));
+  auto& look = *look_;
   proto::Keep out;
-  std::size_t seen = 0;
+  auto piece = look.next_piece(b.map);
   // An entry may not have room for all.
   for (std::size_t disks = 1; disks <= region_settings::copies; ++disks)
-    for (auto& [id, region] : b.map.regions())
-      if (region.settings.durable()) {
-        seen += disks == 1 ? region.partitions.size() : 0;
-        add_keepers(b, region, disks, look, out);
-      }
-  if (look.at_zones && !look.any_learns && out.rows().empty())
-    add_levellers(b, seen, out);
-  if (!b.full())
-    next_learners_ = std::max(next_learners_, b.now + 2 * pause_after(seen));
-  b.rows_max = rows_max;
-  // Without a change of the map, only the passing of time brings more to do.
-  keepers_fine_in_ = out.rows().empty() ? b.map.version() : log_index{};
-  keepers_fine_until_ = b.now + 20 * pause_after(seen);
-  if (!out.rows().empty())
+    for (auto some : piece)
+      add_keepers(b, some, disks, look, out);
+  if (look.next)
+    add_heirs(b, look, out);
+  else if (look.at_zones && !look.any_learns && !look.any_changes
+           && out.rows().empty())
+    add_levellers(b, look.seen, out);
+  if (!out.rows().empty()) {
+    look.any_changes = true;
     *b.add().mutable_keep() = std::move(out);
+  }
+  if (look.next) {
+    next_learners_ = b.now + 2 * pause_after(keeper_look::piece_max);
+    return;
+  }
+  // Without a change of the map, only the passing of time brings more to do.
+  keepers_fine_in_ = look.any_changes ? log_index{} : look.version;
+  keepers_fine_until_ = b.now + 20 * pause_after(look.seen);
+  look_.reset();
 }
 
 // Copies go from full nodes to empty ones, `moves_max` at a time, when there is
@@ -248,7 +271,7 @@ void coordinator::add_learners(builder& b) {
 void coordinator::add_levellers(builder& b, std::size_t partitions,
                                 proto::Keep& to) {
   auto looks_max = std::max<std::size_t>(1024, partitions / 64);
-  if (partitions == 0 || is_busy() || !is_settled(b.now))
+  if (partitions == 0 || has_work() || !is_settled(b.now))
     return;
   auto copies = count_copies(b.map);
   std::set<node_id> willing;

@@ -90,6 +90,12 @@ void coordinator::add_down(builder& b, const node_record& node,
 // still ran would be caught without a lease, and lost with its process: so all
 // partitions are saved where they are first.
 void coordinator::add_leaves(builder& b) {
+  if (b.now < next_leaves_)
+    return;
+  constexpr boot_time pause_max = std::chrono::seconds{1}; // who asks gives up
+  if (!leaves_.empty() || b.map.rests())
+    next_leaves_ =
+        b.now + std::min(4 * pause_after(b.map.partitions()), pause_max);
   auto& voters = b.members.voters;
   auto serve = std::count_if(voters.begin(), voters.end(), [&](node_id id) {
     auto* node = b.map.node(id);
@@ -171,10 +177,14 @@ void coordinator::add_leaves(builder& b) {
     b.add().mutable_rest()->set_begins(false);
 }
 
-// No partition runs, and what each had is on its owner's disk.
+// No partition runs, and what each had is on its owner's disk. The last ones
+// get there last.
 bool coordinator::is_at_rest(const shard_map& map) const {
-  for (auto& [region, record] : map.regions())
-    for (partition_id p = 0; p < record.partitions.size(); ++p) {
+  auto& regions = map.regions();
+  for (auto i = regions.rbegin(); i != regions.rend(); ++i)
+    for (auto p = static_cast<partition_id>(i->second.partitions.size());
+         p-- > 0;) {
+      auto& [region, record] = *i;
       auto& a = record.partitions[p];
       auto* owner = map.node(a.owner);
       if (!owner || owner->liveness != liveness::up)

@@ -1,15 +1,9 @@
 #pragma once
 
 #include <troupe/cluster/coordinator/coordinator.hpp>
+#include <troupe/cluster/map/pause_after.hpp>
 
 namespace troupe {
-
-/// Until so many partitions are looked at again, so that this takes a small
-/// part of the leader's time.
-inline boot_time pause_after(std::size_t partitions) {
-  constexpr std::size_t some = 4096; // take less than a tenth of that
-  return partitions / some * std::chrono::milliseconds{4};
-}
 
 /// The cause of a start that takes the place of another keeper's.
 inline constexpr const char* more_events = "has more events";
@@ -21,12 +15,12 @@ struct coordinator::builder {
   const raft::configuration& members;
   proposal out;
   std::size_t rows_max;
-  std::set<partition_key> touched;        // by this entry
-  std::size_t made = 0;                   // partitions of regions that are new
+  std::set<partition_key> touched; // by this entry
+  std::size_t unclaimed = 0;       // of new regions, and in wishes of owners
   std::optional<move_traffic> moves = {}; // with those of this entry
   region_loads::by_node given = {};       // weight that it puts on nodes
 
-  bool full() const { return touched.size() + made >= rows_max; }
+  bool full() const { return touched.size() + unclaimed >= rows_max; }
 
   proto::MapCommand& add(command_origin origin = {}) {
     out.origins.push_back(origin);

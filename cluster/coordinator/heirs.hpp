@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <vector>
 
 #include <troupe/cluster/map/assignment.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -30,7 +31,8 @@ public:
     if (one.node != to)
       return true; // until that is forgotten
     one.wanted = now;
-    if (keepers.has(to))
+    one.keeps = keepers.has(to);
+    if (one.keeps)
       return loads
              && (now - one.since < patience_ || now - loaded_[to] < patience_);
     one.since = now;
@@ -50,6 +52,15 @@ public:
     auto one = all_.find(key);
     return one == all_.end() || one->second.given_up ? node_id{}
                                                      : one->second.node;
+  }
+
+  /// Partitions whose node has not begun to get its copy.
+  std::vector<partition_key> without_copy() const {
+    std::vector<partition_key> out;
+    for (auto& [key, one] : all_)
+      if (!one.learned && !one.keeps)
+        out.push_back(key);
+    return out;
   }
 
   /// The node has all of one more partition.
@@ -84,9 +95,10 @@ public:
 private:
   struct heir {
     node_id node;
-    boot_time since;       // it is a keeper
-    boot_time wanted;      // last
-    bool learned = false;  // the map has said so
+    boot_time since;      // it is a keeper
+    boot_time wanted;     // last
+    bool learned = false; // the map has said so
+    bool keeps = false;
     bool given_up = false; // by the owner, since then
   };
   struct lack {

@@ -47,7 +47,7 @@ public:
   }
   /// One that may, and is none of them yet.
   bool takes(node_id id, const keeper_set& now) const {
-    return may_keep(id) && !now.has(id);
+    return !now.has(id) && may_keep(id);
   }
   bool is_up(node_id id) const {
     auto i = nodes_.find(id);

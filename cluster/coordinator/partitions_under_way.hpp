@@ -31,7 +31,11 @@ public:
     node_id owner;
     node_id from = {}; // starting: where it was paused; none: it was not
     std::uint32_t failures = 0; // of starts before
+    incarnation started = {};   // of the owner
   };
+  /// By their owner, and the start of it that has saved them.
+  using by_process =
+      std::map<std::pair<node_id, incarnation>, std::set<partition_key>>;
   struct tally {
     std::size_t moving = 0;
     std::size_t starting = 0; // of them: what waits for a restart may be many
@@ -50,10 +54,12 @@ public:
       --counts_[key.region].moving;
       counts_[key.region].starting -= was.stage == stage::starting;
     }
+    if (auto of = awaiting_.find({was.owner, was.started});
+        of != awaiting_.end() && of->second.erase(key) > 0
+        && of->second.empty())
+      awaiting_.erase(of);
     if (a && a->awaits_restart())
-      awaiting_.insert(key);
-    else
-      awaiting_.erase(key);
+      awaiting_[{a->owner, a->owner_incarnation}].insert(key);
     auto from = was.stage == stage::pausing ? was.owner : was.from;
     if (auto way = closed_.find({from, a ? a->owner : node_id{}});
         way != closed_.end()) {
@@ -68,8 +74,9 @@ public:
     if (is(stage::pausing) || is(stage::starting)) {
       ++counts_[key.region].moving;
       counts_[key.region].starting += is(stage::starting);
-      moving_[key] = {a->stage, now, a->owner,
-                      is(stage::starting) ? from : node_id{}, a->failures};
+      moving_[key] = {a->stage,    now,
+                      a->owner,    is(stage::starting) ? from : node_id{},
+                      a->failures, a->owner_incarnation};
     } else if (is(stage::unassigned) && a->source_epoch) {
       stranded_[key] = now;
     }
@@ -91,7 +98,7 @@ public:
     return found == counts_.end() ? tally{} : found->second;
   }
   /// Of those that move, who waits for its owner's restart.
-  const std::set<partition_key>& awaiting() const { return awaiting_; }
+  const by_process& awaiting() const { return awaiting_; }
 
   const std::map<partition_key, boot_time>& stranded() const {
     return stranded_;
@@ -143,7 +150,7 @@ private:
   boot_time move_step_;
   std::map<partition_key, step> moving_;
   std::map<region_id, tally> counts_;
-  std::set<partition_key> awaiting_;
+  by_process awaiting_;
   boot_time owner_found_{0};
   std::map<partition_key, boot_time> stranded_;              // since
   std::map<std::pair<node_id, node_id>, closed_way> closed_; // by (from, to)

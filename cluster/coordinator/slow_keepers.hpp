@@ -25,6 +25,17 @@ public:
     one.doubted_until = now + one.doubt;
   }
 
+  /// An owner says that its disk is much slower than others, as it does with
+  /// each heartbeat for as long as that is so.
+  void is_said_slow(boot_time now, node_id who) { said_slow_[who] = now; }
+  bool is_slow(boot_time now, node_id who) const {
+    return is_said_within(now, who, std::chrono::seconds{1});
+  }
+  /// Nobody would know better before it has got copies again.
+  bool was_slow(boot_time now, node_id who) const {
+    return is_said_within(now, who, doubt_min);
+  }
+
   bool rests(boot_time now, node_id who) const {
     auto one = all_.find(who);
     return one != all_.end() && now < one->second.until;
@@ -33,10 +44,16 @@ public:
   /// It is to get only copies that are needed: it may soon lose them again.
   bool is_doubted(boot_time now, node_id who) const {
     auto one = all_.find(who);
-    return one != all_.end() && now < one->second.doubted_until;
+    return (one != all_.end() && now < one->second.doubted_until)
+           || was_slow(now, who);
   }
 
 private:
+  bool is_said_within(boot_time now, node_id who, boot_time span) const {
+    auto last = said_slow_.find(who);
+    return last != said_slow_.end() && now - last->second < span;
+  }
+
   static constexpr boot_time doubt_min = std::chrono::minutes{10};
   static constexpr boot_time doubt_max = std::chrono::hours{24};
   static constexpr boot_time shortest = std::chrono::seconds{1};
@@ -49,6 +66,7 @@ private:
     boot_time doubted_until{0};
   };
   std::map<node_id, rest> all_;
+  std::map<node_id, boot_time> said_slow_; // last
 };
 
 } // namespace troupe

@@ -104,7 +104,7 @@ public:
             const std::vector<misfit>& misfits);
   /// As in `disk_paces`: this node's disk, or that of another.
   void wrote(node_id node, boot_time took) { paces_.wrote(node, took); }
-  bool is_slow(node_id node) const { return paces_.is_slow(node); }
+  std::vector<node_id> slow_disks() const { return paces_.slow(); }
   /// What the gap lacked, in parts. None: it cannot be read. Much of it leaves
   /// as the node takes it, so that new rows of others do not wait behind it.
   void fill(const gap& what, std::optional<std::vector<std::string>> rows);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -55,6 +56,13 @@ public:
   bool is_slow(node_id node) const {
     auto found = all_.find(node);
     return found != all_.end() && found->second.slow;
+  }
+  std::vector<node_id> slow() const {
+    std::vector<node_id> out;
+    for (auto& [node, one] : all_)
+      if (one.slow)
+        out.push_back(node);
+    return out;
   }
   void forget(node_id node) { all_.erase(node); }
 

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/map/pause_after.hpp>
 #include <troupe/cluster/node/node_core.hpp>
 
 namespace troupe {
@@ -121,26 +122,6 @@ std::uint32_t owned(const node_core& core, const region_record& region,
       }));
 }
 
-// Those of others that would start without their state if this node was gone.
-std::uint32_t needed(const node_core& core, const region_record& region) {
-  auto self = core.config().self;
-  return static_cast<std::uint32_t>(std::count_if(
-      region.partitions.begin(), region.partitions.end(), [&](auto& a) {
-        return a.source == self && a.owner != self && !a.quarantined;
-      }));
-}
-
-// Those of others that are on this disk, as long as another one could have
-// them.
-std::uint32_t kept(const node_core& core, const region_record& region) {
-  if (!region.settings.durable())
-    return 0;
-  keeper_places places{core.map().nodes(), region};
-  return static_cast<std::uint32_t>(std::count_if(
-      region.partitions.begin(), region.partitions.end(),
-      [&](auto& a) { return places.is_to_hand_on(core.config().self, a); }));
-}
-
 std::uint32_t last_copies(const node_core& core) {
   std::uint32_t out = 0;
   for (auto& [id, region] : core.map().regions())
@@ -149,40 +130,34 @@ std::uint32_t last_copies(const node_core& core) {
   return out;
 }
 
-// Of those that it owns, what no other node may take, now or when it is back.
-std::uint32_t stranded(const node_core& core, const region_record& region,
-                       bool saved) {
-  if (region.settings.spill != never_spills)
-    return 0;
+// The first partition here that another node could take, now or when it is
+// back, or its copy; until it runs it.
+std::optional<partition_id> first_movable(const node_core& core,
+                                          const region_record& region,
+                                          partition_id from, bool saved) {
   auto& map = core.map();
   auto self = core.config().self;
-  std::uint32_t out = 0;
-  for (partition_id p = 0; p < region.partitions.size(); ++p) {
+  keeper_places places{map.nodes(), region};
+  bool has_host =
+      map.has_host_beside(self, region)
+      || any_returns(core, [&](auto& x) { return map.can_host(region, x); });
+  auto has_taker = [&](partition_id p) {
+    return region.settings.spill != never_spills
+           || map.has_taker_beside(self, region, p)
+           || any_returns(core,
+                          [&](auto& x) { return map.can_take(region, p, x); });
+  };
+  for (auto p = from; p < region.partitions.size(); ++p) {
     auto& a = region.partitions[p];
-    out += a.owner == self && !(saved && a.awaits_restart())
-           && !map.has_taker_beside(self, region, p)
-           && !any_returns(core,
-                           [&](auto& x) { return map.can_take(region, p, x); });
+    // Another's would start without its state if this node was gone.
+    bool is_here = a.owner == self
+                       ? !(saved && a.awaits_restart()) && has_taker(p)
+                       : a.source == self && !a.quarantined;
+    if ((has_host && is_here)
+        || (region.settings.durable() && places.is_to_hand_on(self, a)))
+      return p;
   }
-  return out;
-}
-
-// Partitions here that another node could take, now or when it is back; until
-// it runs them.
-std::uint32_t movable(const node_core& core) {
-  auto& map = core.map();
-  bool saved = is_saved(core);
-  std::uint32_t out = 0;
-  for (auto& [id, region] : map.regions()) {
-    out += kept(core, region);
-    if (map.has_host_beside(core.config().self, region)
-        || any_returns(core, [&, &region = region](auto& x) {
-             return map.can_host(region, x);
-           }))
-      out += owned(core, region, saved) - stranded(core, region, saved)
-             + needed(core, region);
-  }
-  return out;
+  return std::nullopt;
 }
 
 // The map would not refuse the wish to leave: there is something to give away,
@@ -221,6 +196,9 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   // no answer.
   if (!again_at_)
     again_at_ = now + (reply_ && is(*reply_, errc::none) ? 1s : 50ms);
+  if (now < look_at_)
+    return std::nullopt;
+  look_at_ = now + pause_after(core.map().partitions());
   switch (stage_) {
   case stage::saying:
     return say(now, core);
@@ -248,6 +226,21 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   return std::nullopt;
 }
 
+// They go in order, so the search goes on where the last one has found one.
+bool departure::any_movable(const node_core& core) {
+  bool saved = is_saved(core);
+  auto& regions = core.map().regions();
+  for (auto from : {movable_, partition_key{}})
+    for (auto i = regions.lower_bound(from.region); i != regions.end(); ++i)
+      if (auto p = first_movable(core, i->second,
+                                 i->first == from.region ? from.partition : 0,
+                                 saved)) {
+        movable_ = {i->first, *p};
+        return true;
+      }
+  return false;
+}
+
 void departure::stood_still(boot_time now, boot_time span) {
   woke_at_ = now;
   busy_at_ = std::min(now, busy_at_ + span);
@@ -259,7 +252,7 @@ void departure::stood_still(boot_time now, boot_time span) {
 void departure::begin(stage next, boot_time now, boot_time limit) {
   stage_ = next;
   until_ = now + limit;
-  again_at_ = now;
+  again_at_ = look_at_ = now;
   reply_.reset();
 }
 
@@ -414,7 +407,7 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
   }
   // Who comes back from a restart needs its vote.
   bool needed = is_alone(core) && !is_last(core);
-  complete_ = shows_intent(core) && movable(core) == 0 && !needed;
+  complete_ = shows_intent(core) && !any_movable(core) && !needed;
   if (!complete_ && !cut_off(now, core) && now < until_)
     return std::nullopt;
   // What clients asked through this node is answered while it is a member.
@@ -458,7 +451,7 @@ std::optional<departing> departure::hand_over(boot_time now, node_core& core) {
   // Somebody took the intent back meanwhile, and partitions came.
   bool wished = shows_intent(core);
   bool still =
-      goal_ == goal::restart ? wished && is_saved(core) : movable(core) == 0;
+      goal_ == goal::restart ? wished && is_saved(core) : !any_movable(core);
   if (complete_ && !still && times_undone_ < undone_max) {
     ++times_undone_;
     begin_emptying(now, core);
@@ -517,7 +510,7 @@ std::optional<departing> departure::ask(boot_time now, node_core& core) {
     return end(core, true);
   // The majority has gone: it has nothing left, and is let go when it is back.
   if (cut_off(now, core)) {
-    auto out = end(core, movable(core) == 0);
+    auto out = end(core, !any_movable(core));
     out.votes = true;
     return out;
   }

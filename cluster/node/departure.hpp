@@ -97,6 +97,7 @@ private:
   departing end_as_last(const node_core& core);
   bool save_as_last(boot_time now, const node_core& core);
 
+  bool any_movable(const node_core& core);
   bool shows_intent(const node_core& core) const;
   bool cut_off(boot_time now, const node_core& core) const;
 
@@ -105,6 +106,7 @@ private:
   std::optional<boot_time> until_;      // the stage's end at the latest
   std::optional<boot_time> stay_until_; // the same of `staying`, in all
   boot_time busy_at_{0};                // staying: others had something to give
+  boot_time look_at_{0};                // all partitions, next
   boot_time woke_at_{0};                // from its last pause
   int times_undone_ = 0;                // what was given away came back
   std::uint64_t command_ = 0;           // under way; 0: none
@@ -114,6 +116,7 @@ private:
   bool clients_gone_ = false;
   bool complete_ = false; // all was given away, or saved
   bool last_ = false;     // nobody is there to give anything to
+  partition_key movable_; // found last
   std::uint32_t kept_ = 0;
   std::string refused_;
   log_index refused_at_;

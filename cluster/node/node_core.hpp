@@ -103,17 +103,19 @@ public:
   void copies(bool does) { copies_ = does; }
   /// On its disk: it gets only copies that are needed.
   void has_little_room(bool has) { little_room_ = has; }
+  /// Disks that are much slower than others, of those that keep its partitions.
+  void finds_slow(const std::vector<node_id>& disks) { slow_disks_ = disks; }
   /// Durable partitions that have had no owner for so long, and of which no
   /// keeper is up, or this one lacks the last epoch; `heartbeat_facts_max` at
   /// most.
   std::vector<partition_key> stranded(boot_time now, boot_time since) const;
-  /// As in `coordinator`.
-  bool starts_many(boot_time now) const {
-    return coordinator_.starts_many(now);
-  }
   /// What this node's disk has of those, for the leader.
   void has_remnants(std::vector<proto::Remnant> all) {
     remnants_ = std::move(all);
+  }
+  /// As in `coordinator`.
+  bool starts_many(boot_time now) const {
+    return coordinator_.starts_many(now);
   }
   /// Nodes whose programs name others, as the leader last said.
   const named_keys::others& other_keys() const { return other_keys_; }
@@ -353,6 +355,7 @@ private:
   std::vector<partition_key> loading_;
   bool copies_ = false;
   bool little_room_ = false;
+  std::vector<node_id> slow_disks_;
   named_keys::fingerprints keys_;
   boot_time handlers_watched_{0}; // last
   named_keys::others other_keys_;

@@ -191,6 +191,8 @@ void node_core::heartbeat(boot_time now) {
     name(*beat.mutable_facts()->add_loading(), key);
   beat.mutable_facts()->set_copies(copies_);
   beat.mutable_facts()->set_little_room(little_room_);
+  for (auto id : slow_disks_)
+    beat.mutable_facts()->add_slow_disks(id.value);
   for (auto& one : remnants_)
     *beat.mutable_facts()->add_remnants() = one;
   to_proto(own_outages(now), *beat.mutable_facts()->mutable_outages());

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/cluster/map/pause_after.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
@@ -79,8 +80,11 @@ void node::impl::tell_of(const node_core& core, boot_time now) {
     lines.push_back(std::move(*line));
   disk_hangs_ = disk_watch_->hangs_since();
   slow_disk_ = member_->has_slow_disk();
-  if (auto line = tell_of_drain(core))
-    lines.push_back(std::move(*line));
+  if (now >= look_at_drain_) {
+    look_at_drain_ = now + pause_after(core.map().partitions());
+    if (auto line = tell_of_drain(core))
+      lines.push_back(std::move(*line));
+  }
   log_all(lines);
 }
 

@@ -214,6 +214,7 @@ private:
   std::optional<job_batch> arrivals_; // of this burst; transport's thread
   quorum_watch quorum_;               // coordinator's thread
   boot_time awake_since_{0};          // too: it had stood still before
+  boot_time look_at_drain_{0};        // the same
   bool drained_ = false;              // the same; it was told
   bool warned_founder_ = false;       // the same
 };

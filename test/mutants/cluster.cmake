@@ -570,13 +570,11 @@ mutant(restart_starts_empty_unheard unit_coordinator
   "*restarted partition starts empty*")
 mutant(restart_goes_on_in_the_process_that_ends unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
-  [==[node->liveness == liveness::up
-          && node->incarnation != a->owner_incarnation)]==]
-  "node->liveness == liveness::up)"
+  "|| node->incarnation == process.second" ""
   "*by the process that is about to end*")
 mutant(anybody_holds_what_waits_for_a_restart unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
-  "reports_.holder_of(key, *a, a->owner) == a->owner"
+  "reports_.holder_of(key, *a, node->id) == node->id"
   "reports_.holder_of(key, *a)"
   "*only who is to start again*")
 mutant(restart_is_given_up_while_it_runs_on unit_coordinator
@@ -653,7 +651,7 @@ mutant(anybody_may_assign unit_coordinator
 # Regions of very many partitions.
 mutant(entry_is_never_full unit_coordinator
   cluster/coordinator/entry_builder.hpp
-  "return touched.size() + made >= rows_max;" "return false;"
+  "return touched.size() + unclaimed >= rows_max;" "return false;"
   cluster/coordinator/coordinator*.cpp "*names no more partitions*")
 mutant(all_start_at_once unit_coordinator
   cluster/coordinator/coordinator_placement.cpp
@@ -690,7 +688,7 @@ mutant(the_same_facts_are_told_each_time unit_handoff
   "*each is told in its turn*")
 mutant(request_without_room_is_refused unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
-  "b.full() || !has_sources(one.command)" "!has_sources(one.command)"
+  "b.full() || is_crowded" "is_crowded"
   "*request waits when the entry is full*")
 mutant(plan_outlives_the_nodes_that_it_is_for unit_coordinator
   cluster/coordinator/coordinator.cpp
@@ -744,7 +742,7 @@ mutant(older_releases_get_what_they_cannot_read unit_coordinator
   "entry.command.mutable_node_up()->clear_reserved();" ";"
   "*wishes wait for the end of the upgrade*")
 mutant(who_leaves_waits_for_what_nobody_takes sim_cluster
-  cluster/node/departure.cpp "- stranded(core, region, saved)" ""
+  cluster/node/departure.cpp "&& has_taker(p)" "&& (has_taker(p) || true)"
   "*though nobody may take*")
 
 # States and actors of a host.
@@ -1114,9 +1112,9 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
   "if (!anew && was_thought_to_restart(node))" "if (false)"
   "*is not asked for another*")
 mutant(who_leaves_takes_copies_along actor_durable cluster/node/departure.cpp
-  "out += kept(core, region);" "" "*keeps what others own*")
+  "&& places.is_to_hand_on(self, a)" "&& false" "*keeps what others own*")
 mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
-  "+ needed(core, region)" ""
+  ": a.source == self &&" ": false &&"
   "*who leaves stays until*")
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (asked_in_ == stage_)" "if (true)"
@@ -1240,8 +1238,8 @@ mutant(moves_of_before_end_a_plan unit_coordinator
   cluster/coordinator/coordinator_placement.cpp "if (is_idle || !to ||"
   "if (true || !to ||" "*made among moves*")
 mutant(most_disks_get_learners_first unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "region, disks, look,"
-  "region, 4 - disks, look," "*fewest disks*")
+  cluster/coordinator/coordinator_keepers.cpp "some, disks, look,"
+  "some, 4 - disks, look," "*fewest disks*")
 mutant(plan_ignores_keepers actor_durable
   cluster/coordinator/coordinator_placement.cpp "row.keepers = a.keepers->nodes;"
   "row.keepers = {};" "*move twice*")
@@ -1258,3 +1256,11 @@ mutant(plan_among_starts_is_made_again unit_coordinator
   "*made among starts*")
 mutant(time_without_lease_is_overrun unit_node cluster/node/node_core_commands.cpp
   "if (closed < now)" "if (false && closed < now)" "*handler that does not return*")
+mutant(heirs_wait_for_their_piece unit_coordinator
+  cluster/coordinator/coordinator_keepers.cpp "add_heirs(b, look, out);" ""
+  "*in pieces*")
+mutant(slow_learner_holds_its_place actor_durable cluster/node/node_core_messages.cpp
+  "add_slow_disks(id.value)" "add_slow_disks(id.value * 0)" "*place of a slow learner*")
+mutant(forgotten_voter_goes_at_once unit_coordinator cluster/coordinator/voter_plan.cpp
+  "if (enough_without(id))" "if (!group.serves(id) || enough_without(id))"
+  "*may make the majority*")

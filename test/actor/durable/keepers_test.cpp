@@ -401,3 +401,41 @@ TEST_CASE("durable: a slow disk is waited for when another keeper is lost",
   CHECK(sum == had + 1);
   CHECK(std::ranges::count(bank.keepers(0), slow) == 1);
 }
+
+TEST_CASE("durable: a node that joins takes the place of a slow learner",
+          "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  auto slow = (owner + 1) % 3;
+  c.slow_disk(slow, 40ms);
+  auto write_for = [&](std::chrono::seconds span) {
+    for (auto end = c.now() + span; c.now() < end; c.run_for(50ms))
+      bank.ask<Total>(owner, "alice", add(1));
+  };
+  write_for(20s);
+  REQUIRE(bank.keepers(0).size() == 2);
+  auto fresh = c.add_node();
+  write_for(5s);
+  CHECK(bank.keepers(0).size() == 3);
+  CHECK(keeps_any(bank, fresh));
+  CHECK_FALSE(keeps_any(bank, slow));
+}
+
+TEST_CASE("durable: answers find their way in each of many regions",
+          "[actor][durable]") {
+  cluster c{2};
+  std::vector<testing::region> banks;
+  for (std::uint32_t i = 0; i < 70; ++i)
+    banks.push_back(c.spawn_region(
+        "bank" + std::to_string(i), account,
+        {.partitions = 1 + i % 3, .durability = durability::replicated}));
+  c.settle();
+  for (auto& bank : banks) {
+    bank.ask<Total>(0, "alice", add(1));
+    CHECK(ask(bank, 1, "alice") == 1);
+  }
+}

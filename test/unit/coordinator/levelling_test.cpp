@@ -57,3 +57,28 @@ TEST_CASE("levelling: no keeper is dropped in place of an owner that goes",
     CHECK(a.keepers->nodes.size() == (a.owner == node_id{1} ? 4 : 3));
   }
 }
+
+TEST_CASE("levelling: a slow learner gives way, but not to one that was slow",
+          "[unit][coordinator]") {
+  coordinator_lab l{4, 1, {}, {}, "balanced", {}, durability::replicated};
+  l.run();
+  l.keep([&](partition_id) {
+    return std::vector{l.row(0).owner, node_id{l.row(0).owner.value % 4 + 1}};
+  });
+  l.run_for(200ms);
+  auto after_it_was_slow = [&] {
+    proto::Facts facts;
+    facts.add_slow_disks(l.row(0).keepers->learner.value);
+    l.hear(l.row(0).owner, facts);
+    l.run_for(200ms);
+    return l.row(0).keepers->learner;
+  };
+  auto first = l.row(0).keepers->learner;
+  REQUIRE(first);
+  auto second = after_it_was_slow();
+  CHECK(second);
+  CHECK(second != first);
+  CHECK(after_it_was_slow() == second);
+  l.run_for(10min);
+  CHECK(after_it_was_slow() == first);
+}

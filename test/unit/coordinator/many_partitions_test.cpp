@@ -395,4 +395,50 @@ TEST_CASE(
   CHECK(count_of(l, stage::pausing) == 0);
 }
 
+TEST_CASE("coordinator: the keepers of very many partitions are looked at in "
+          "pieces, and those that are to move ahead of their turn",
+          "[unit][coordinator]") {
+  constexpr std::uint32_t piece = keeper_look::piece_max;
+  cluster_settings wide;
+  wide.entry_partitions_max = 4 * piece;
+  lab l{3, 3 * piece + 1, wide, {}, "balanced", {}, durability::replicated};
+  while (count_of(l, stage::running) < static_cast<int>(l.rows().size())) {
+    all(l);
+    report(l);
+  }
+  auto learners = [&] {
+    return std::count_if(l.rows().begin(), l.rows().end(),
+                         [](auto& a) { return bool{a.keepers->learner}; });
+  };
+  REQUIRE(learners() == 0);
+  REQUIRE(l.leader.is_busy()); // the first piece had its turn before they ran
+  auto heir = l.row(0).owner.value % 3 + 1;
+  l.move(0, heir);
+  for (auto so_far : {piece + 1, 2 * piece + 1, 2 * piece + 2, 3 * piece + 1}) {
+    l.pass(100ms);
+    all(l);
+    CHECK(learners() == so_far);
+    CHECK(l.row(0).keepers->learner == node_id{heir});
+  }
+}
+
+TEST_CASE("coordinator: owners' wishes for other keepers fill half an entry, "
+          "and those that are repeated nothing",
+          "[unit][coordinator]") {
+  lab l{3, many, narrow(), {}, "balanced", {}, durability::replicated};
+  l.run();
+  for (std::uint32_t i = 0; i < 18; ++i) {
+    proto::CommandRequest what;
+    auto& row = *what.mutable_map()->mutable_keep()->add_rows();
+    auto& a = l.row(i % 6);
+    row.set_region(1);
+    row.set_partition(i % 6);
+    row.set_epoch(a.epoch.value);
+    to_proto(*a.keepers, *row.mutable_keepers());
+    l.leader.request(l.now, {node_id{1}, 100 + i}, what, l.map);
+  }
+  for (int commands : {3, 3, 12})
+    CHECK(lab::count(l.step(), proto::MapCommand::kKeep) == commands);
+}
+
 } // namespace troupe
