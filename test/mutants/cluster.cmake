@@ -1257,7 +1257,7 @@ mutant(plan_among_starts_is_made_again unit_coordinator
 mutant(time_without_lease_is_overrun unit_node cluster/node/node_core_commands.cpp
   "if (closed < now)" "if (false && closed < now)" "*handler that does not return*")
 mutant(heirs_wait_for_their_piece unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "add_heirs(b, look, out);" ""
+  cluster/coordinator/coordinator_keepers.cpp "add_heirs(b, look, out);" "{}"
   "*in pieces*")
 mutant(slow_learner_holds_its_place actor_durable cluster/node/node_core_messages.cpp
   "add_slow_disks(id.value)" "add_slow_disks(id.value * 0)" "*place of a slow learner*")
