@@ -61,12 +61,15 @@ private:
 /// What became of some moves.
 struct tally {
   std::size_t done = 0;
+  std::size_t cut_off = 0; // their region has fewer partitions now
   std::size_t elsewhere = 0;
   std::size_t astray = 0;          // of those, but for durable ones
   std::vector<std::string> failed; // too often: nobody starts them any more
   std::set<std::string> from;      // nodes that have yet to give
 
-  std::size_t ended() const { return done + elsewhere + failed.size(); }
+  std::size_t ended() const {
+    return done + cut_off + elsewhere + failed.size();
+  }
 };
 
 void check_failed(const tally& now) {
@@ -92,7 +95,11 @@ tally count_moves(session& with, const json& moves, const epoch_table& before) {
     auto number = number_of(move, "partition");
     auto old = before.find({region, number});
     auto& all = regions[region]; // by their numbers
-    auto p = number < all.size() ? all[number] : json::object();
+    if (number >= all.size()) {
+      ++out.cut_off;
+      continue;
+    }
+    auto& p = all[number];
     bool stuck = p.value("quarantined", false);
     if ((text_of(p, "stage") != "running" && !stuck)
         || (old != before.end() && number_of(p, "epoch") <= old->second))
@@ -340,7 +347,8 @@ void wait_for_restart(session& with, const std::string& node,
     auto state = text_of(row, "status");
     if (state == "down")
       throw failure{exit_code::refused, node + " did not come back in time",
-                    "its partitions start on other nodes, without their state"};
+                    "its partitions start on other nodes; those that are not "
+                    "durable, without their state"};
     if (life_of(row) == before.life) {
       began = began || state == "restarting";
       if (state == "up" && (began || clock::now() - start > known_everywhere))

@@ -38,6 +38,30 @@ TEST_CASE("troupectl: undrain waits for the node's share if asked to",
   CHECK(backend.looks == 0);
 }
 
+TEST_CASE("troupectl: nobody waits for a partition that its region has lost",
+          "[unit][ctl]") {
+  struct shrinking : http::fake_backend {
+    std::optional<http::region_view> region(std::string_view name) override {
+      auto out = fake_backend::region(name);
+      if (has_shrunk)
+        out->partitions.resize(1);
+      return out;
+    }
+    std::atomic<bool> has_shrunk = false;
+  } backend;
+  backend.delay_moves(1'000'000);
+  http::http_server server({}, backend, backend.metrics);
+  REQUIRE(server.start());
+  auto shrink = [&](const std::string& out) {
+    backend.has_shrunk = contains(out, "0 of 1 moved");
+  };
+  auto x = ctl::run({"move", "counter", "1", "--to", "n3", "--wait", "--addr",
+                     server.address()},
+                    {{}, false, shrink});
+  CHECK(x.code == 0);
+  CHECK(backend.has_shrunk);
+}
+
 TEST_CASE("troupectl: restart waits until the node runs its partitions again "
           "if asked to",
           "[unit][ctl]") {
