@@ -61,8 +61,8 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       bool saved = pausing && a.target() == a.owner();
       if (saved && a.owner() == survivor.value)
         waits = true;
-      else if (durable && a.stage() == proto::STAGE_STARTING)
-        take_from(a, a.source_epoch() == 0); // no disk may have its new epoch
+      else if (a.stage() == proto::STAGE_STARTING) // no disk may have its epoch
+        take_from(a, durable && a.source_epoch() == 0);
       else if (a.stage() != proto::STAGE_UNASSIGNED)
         take_from(a, pausing || durable || a.source() != 0);
       // What a dropped keeper has may be of the last epoch, but not all of it.

@@ -8,8 +8,16 @@
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 #include <troupe/runtime/log/overlay_file_system.hpp>
+#include <troupe/runtime/log/partition_state_files.hpp>
 
 namespace troupe::ctl {
+
+/// The epoch of the saved state that the partition is to go on from, if any.
+inline epoch awaited_state(const assignment& a) {
+  return a.stage == stage::pausing   ? a.epoch
+         : a.stage == stage::running ? epoch{}
+                                     : a.source_epoch;
+}
 
 /// The data directory of a node that does not run, as a start would find it.
 /// Nothing in it is changed.
@@ -26,6 +34,11 @@ public:
   /// Returns how many those are. If it fails, it may be called again. `map`
   /// knows which regions were deleted.
   std::size_t give_newer(disk::event_log& to, const shard_map& map) const;
+
+  /// The same for what partitions that are not durable have saved here, if the
+  /// map has them wait for just that.
+  std::size_t give_saved(disk::partition_state_files& to,
+                         const shard_map& map) const;
 
 private:
   disk::result<disk::directory_lock> unused_; // none if it cannot be written

@@ -71,13 +71,52 @@ struct new_directory {
   std::unique_ptr<disk::raft_store> log;
 };
 
-template <class Pred>
-std::size_t count_partitions(const shard_map& map, Pred pred) {
-  std::size_t out = 0;
-  for (auto& [id, region] : map.regions())
-    out += static_cast<std::size_t>(std::count_if(
-        region.partitions.begin(), region.partitions.end(), pred));
+// Partitions that are not durable, by where they have saved their states.
+struct saved_states {
+  std::size_t here = 0;
+  std::size_t elsewhere = 0;
+  std::set<std::string> nodes; // of the latter, whose disks were not given
+};
+
+// `was`: the map that `next` comes from.
+saved_states count_saved(const shard_map& was, const shard_map& next,
+                         const disk::partition_state_files& files,
+                         const std::set<node_id>& given) {
+  saved_states out;
+  for (auto& [id, region] : next.regions())
+    for (partition_id p = 0;
+         !region.settings.durable() && p < region.partitions.size(); ++p) {
+      auto at = awaited_state(region.partitions[p]);
+      auto& a = *was.find({id, p});
+      auto on = a.stage == stage::pausing ? a.owner : a.source;
+      if (at && files.has(region.settings.name, p, at)) {
+        ++out.here;
+      } else if (awaited_state(a)) {
+        ++out.elsewhere;
+        if (on && !given.contains(on))
+          out.nodes.insert(was.name_of(on));
+      }
+    }
   return out;
+}
+
+std::string warning_of(const saved_states& saved) {
+  if (saved.elsewhere == 0)
+    return {};
+  auto out = std::to_string(saved.elsewhere)
+             + " partitions that are not durable had stopped, and begin empty: "
+               "their states are not here.";
+  if (!saved.nodes.empty())
+    out += " If the disk of "
+           + list_of({saved.nodes.begin(), saved.nodes.end()})
+           + " is left, start no node: run this again with --with "
+             "ITS_DIRECTORY.";
+  return out + "\n";
+}
+
+bool is_disk_of(const other_disk& disk, const node_record& node) {
+  auto& uuid = disk.who().node_uuid;
+  return node.uuid == std::string{uuid.begin(), uuid.end()};
 }
 
 // The node whose copies the directory has. None: another has that id by now, or
@@ -85,8 +124,7 @@ std::size_t count_partitions(const shard_map& map, Pred pred) {
 node_id keeper_of(const other_disk& disk, const shard_map& map) {
   auto& who = disk.who();
   auto* node = map.node(who.node);
-  if (!node
-      || node->uuid != std::string{who.node_uuid.begin(), who.node_uuid.end()})
+  if (!node || !is_disk_of(disk, *node))
     return {};
   if (who.self >= node->incarnation)
     return node->id;
@@ -112,7 +150,7 @@ stock take_stock(const shard_map& was, const shard_map& next,
   auto look_at = [&](partition_key key) {
     auto& a = *next.find(key);
     auto has = events.last(key).epoch;
-    bool is_whole = has >= (a.awaits_restart() ? a.epoch : a.source_epoch);
+    bool is_whole = has >= awaited_state(a);
     if (has && a.source_epoch && (is_whole || accept_loss))
       out.kept.insert(key);
     if (is_whole) {
@@ -138,9 +176,10 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
   auto behind = std::to_string(found.behind);
   std::string out;
   if (accept_loss && found.behind > 0)
-    out = behind
-          + " durable partitions go on from an earlier copy: later events are "
-            "lost.\n";
+    out =
+        behind
+        + " durable partitions go on from an earlier copy: if there were later "
+          "events, these are lost.\n";
   auto wait = found.missing + (accept_loss ? 0 : found.behind);
   if (wait == 0)
     return out;
@@ -202,11 +241,18 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   auto events = take(disk::event_log::open(lock, who, false));
   auto newest = newest_map(last);
   auto& disks = out.disks;
+  auto files = take(disk::partition_state_files::open(lock));
+  std::set<node_id> given; // if only by a backup
   for (auto& one : others) {
+    auto more = one.give_newer(*events, newest);
+    more += one.give_saved(files, newest);
     std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
-                one.give_newer(*events, newest));
+                more);
     if (auto id = keeper_of(one, newest))
       disks.insert(id);
+    if (auto* node = newest.node(one.who().node);
+        node && is_disk_of(one, *node))
+      given.insert(node->id);
   }
   disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
@@ -224,10 +270,10 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                            {{next.node}, {}, {}, {}}};
   check(disk::install_first_snapshot(*new_directory{aside, next}.log, meta,
                                      snapshot.SerializeAsString()));
-  auto saved =
-      count_partitions(map, [](auto& a) { return a.awaits_restart(); });
+  given.insert(disks.begin(), disks.end());
+  auto saved = count_saved(newest, map, files, given);
   out.has = "from the map at " + std::to_string(newest.version().value)
-            + ", with the saved states of " + std::to_string(saved)
+            + ", with the saved states of " + std::to_string(saved.here)
             + " partitions and the events of " + std::to_string(found.whole);
   if (auto* self = newest.node(next.node);
       self && self->liveness == liveness::left)
@@ -237,9 +283,9 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   for (auto id : found.keepers)
     if (!disks.contains(id))
       keepers.insert(newest.name_of(id));
-  out.lacks += warning_of(found, keepers, wish.accept_loss);
+  out.lacks += warning_of(saved) + warning_of(found, keepers, wish.accept_loss);
   if (found.whole > 0)
-    out.lacks += warning_of_later(newest, disks, keepers);
+    out.lacks += warning_of_later(newest, given, keepers);
   if (found.whole > 0 && !others.empty())
     out.lacks += "Each directory counts as its node has left it. Of a snapshot "
                  "that was made while the node ran, later events are lost.\n";

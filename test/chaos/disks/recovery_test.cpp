@@ -302,6 +302,33 @@ TEST_CASE("a recovery names nodes that were down, as they may have come back",
   CHECK_THAT(said.substr(said.find("had ended: ")), has_text(c[1].name));
 }
 
+TEST_CASE(
+    "a recovery takes what partitions in memory have saved on other disks",
+    "[chaos][durable]") {
+  cluster c{{3, 12, {}}};
+  c[0].flags.insert(c[0].flags.end(), {"--weight", "0"}); // it outlives them
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(500));
+  l.stop();
+  for (std::size_t i : {2, 1}) {
+    REQUIRE(c[i].post("/v1/nodes/" + c[i].name + "/restart").good());
+    REQUIRE(c[i].child.wait(seconds{60}) == 0);
+  }
+  c[0].child.kill();
+  CHECK_THAT(recover(c[0].data, {c[1].data}),
+             has_text("6 partitions that are not durable had stopped")
+                 && has_text("If the disk of " + c[2].name + " is left"));
+  CHECK_THAT(recover(c[0].data, {c[2].data}),
+             has_text("saved states of 12 partitions")
+                 && !has_text("begin empty"));
+  c[0].flags.resize(c[0].flags.size() - 2);
+  start_recovered(c, c[0]);
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
 TEST_CASE("backups of five nodes, one after the other, are restored",
           "[chaos][durable]") {
   namespace fs = std::filesystem;
@@ -333,7 +360,8 @@ TEST_CASE("backups of five nodes, one after the other, are restored",
     return;
   }
   CHECK_THAT(recover(c[4].data, backups, "--accept-loss"),
-             has_text("goes on alone") && !has_text("other disks"));
+             has_text("goes on alone") && !has_text("other disks")
+                 && !has_text("run this again"));
   start_recovered(c, c[4]);
   l.verify(c[4].http);
   INFO(l.summary());

@@ -249,6 +249,10 @@ TEST_CASE("map: one node goes on with regions, weights and what it saved; "
   last.set_source_epoch(2);
   REQUIRE(map.restore(kept));
   CHECK(sought({node_id{3}}) == 2);
+  // One that is not durable has saved that state on a disk.
+  kept.mutable_regions(0)->mutable_settings()->set_durability(0);
+  REQUIRE(map.restore(kept));
+  CHECK(sought({}) == 2);
 }
 
 TEST_CASE("map: below level 6 no node is reserved", "[unit][map]") {
