@@ -506,8 +506,23 @@ void coordinator_actor::read(const read_from_disk& x) {
     disk_.perform(x, region_name(x.key.region));
 }
 
+// The events of messages before a failure stay. What those have said would be
+// dropped once the map knows of it, so that waits for their disks.
+bool coordinator_actor::puts_off(partition_report& failure, partition& of) {
+  constexpr auto longest = std::chrono::seconds{1};
+  constexpr auto step = std::chrono::milliseconds{2};
+  if (!of.region_->durable || of.killed_ || failure.put_off == longest / step
+      || !of.aside_->events->has_more_to_say())
+    return false;
+  ++failure.put_off;
+  ++put_off_;
+  delayed_send(this, step, std::move(failure));
+  return true;
+}
+
 void coordinator_actor::on_report(partition_report& report) {
   using kind = partition_report::kind;
+  put_off_ -= report.put_off > 0 ? 1 : 0;
   // A standby may have been told to take over when it had ended already.
   if (auto here = actors_.get(report.key); here && here.id() == report.actor)
     report.epoch = as_partition(here).epoch();
@@ -532,6 +547,9 @@ void coordinator_actor::on_report(partition_report& report) {
   } else if (report.what == kind::behind) {
     actors_.take(report.key);
     core_->state_unready(now(), report.key, report.epoch);
+  } else if (report.what == kind::failed
+             && puts_off(report, as_partition(actor))) {
+    return;
   } else {
     actors_.take(report.key);
     if (report.what == kind::failed && as_partition(actor).region_->durable) {

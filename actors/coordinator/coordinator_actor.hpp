@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -67,6 +68,8 @@ public:
   std::vector<caf::actor> shut_down();
   /// How many partitions' there are.
   std::size_t actors() const;
+  /// Some have failed, which the leader is not told yet. Any thread.
+  bool has_failures_to_tell() const { return put_off_ > 0; }
   /// A node listens elsewhere than the map says. `relink` dials it there.
   void listens(const node_record& node, std::string address) {
     neighbours_.listens(node, std::move(address));
@@ -114,6 +117,7 @@ private:
   void let_speak(partition_key key);
   void let_silent_speak();
   void want_standby(partition_key key, const assignment& now);
+  bool puts_off(partition_report& failure, partition& of);
   void abandon_failed(partition_key key);
   void wish_for_keepers();
   void look_at_remnants();
@@ -152,6 +156,7 @@ private:
   std::vector<caf::actor> dismissed_; // of those; they may still read the disk
   std::map<partition_key, caf::actor>
       failed_;                     // durable; the map has not said it
+  std::atomic<int> put_off_{0};    // reports of failures
   std::set<partition_key> silent_; // run here, with too few copies yet
   std::map<std::uint64_t, std::function<void(const proto::CommandReply&)>>
       waiting_;

@@ -54,7 +54,14 @@ public:
 
   /// As scribe::is_slow. On the coordinator's thread.
   bool has_slow_disk() const { return events_->is_slow(); }
-  bool has_unkept() { return events_ && events_->has_unkept(); }
+  bool has_unkept() {
+    if (events_ && events_->has_unkept())
+      return true;
+    std::lock_guard guard{mutex_};
+    return coordinator_
+           && caf::actor_cast<coordinator_actor*>(coordinator_)
+                  ->has_failures_to_tell();
+  }
 
   // What is said to the coordinator before it is there, or later, is dropped.
 

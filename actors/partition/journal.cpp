@@ -236,6 +236,8 @@ void journal::commit(const stream_place* place) {
   }
   write(events_);
   events_.clear();
+  if (events_.capacity() > 64u << 10) // there may be very many partitions
+    events_.shrink_to_fit();
 }
 
 bool journal::undo(const caf::actor_control_block* source,
@@ -291,7 +293,7 @@ void journal::write(std::string_view events) {
   row row{row::kind::events, owner_.key(), owner_.epoch(), ++number_};
   row.before = last_;
   row.body = events;
-  last_ = owner_.epoch();
+  last_ = row.epoch;
   auto steps = [this] { return (state_bytes_ + rows_bytes_) >> 28; };
   auto before = steps();
   rows_bytes_ += events.size();

@@ -102,6 +102,7 @@ public:
   /// on from what is there.
   void follow(std::string rows);
   bool is_ahead() const { return ahead_; }
+  bool is_loaded() const { return loaded_; }
   /// Now the partition is this node's. False: it lacks something.
   bool take_over();
   /// The start is over: the partition hears when all of it is on the disk.
@@ -118,6 +119,9 @@ public:
   void ends();
   /// All is on the disk and said. Otherwise the partition hears when it is.
   bool settled();
+  /// When the actor has ended, any thread: something waits for rows that may
+  /// still be kept.
+  bool has_more_to_say();
 
   // -- any thread -------------------------------------------------------------
 

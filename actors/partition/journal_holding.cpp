@@ -18,6 +18,13 @@ bool journal::settled() {
   return !tell_settled_;
 }
 
+bool journal::has_more_to_say() {
+  std::lock_guard guard{mutex_};
+  return owns_
+         && (releases_ || !before_.empty()
+             || (left_ < held_.size() && held_[left_].number <= number_));
+}
+
 bool journal::is_crowded() const {
   return held_count_.load(std::memory_order_relaxed) >= held_max
          || pauses_for_.load(std::memory_order_relaxed)
@@ -86,8 +93,11 @@ void journal::release(std::unique_lock<small_mutex> guard,
     return;
   releases_ = true;
   for (;;) {
-    bool early = !before_.empty() && before_.front().number <= free_.load();
-    if (!early && (left_ == held_.size() || held_[left_].number > free_.load()))
+    constexpr auto never = ~std::uint64_t{0};
+    auto first = left_ < held_.size() ? held_[left_].number : never;
+    bool early = !before_.empty() && before_.front().number < first;
+    if (early ? before_.front().number > free_.load()
+              : left_ == held_.size() || first > free_.load())
       break;
     auto next =
         early ? before_.pop_front().what : std::move(held_[left_++].what);

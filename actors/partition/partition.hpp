@@ -58,7 +58,8 @@ public:
   partition_id number() const { return key_.partition; }
   partition_key key() const { return key_; }
   /// The fencing token of this ownership: greater than that of every earlier
-  /// owner. Hand it to whatever this actor writes to.
+  /// owner. Hand it to whatever this actor writes to. A standby has none before
+  /// `on_start`.
   troupe::epoch epoch() const { return epoch_.load(std::memory_order_relaxed); }
 
   /// Where the message stands that is being handled, if a stream from outside
@@ -453,6 +454,7 @@ private:
   bool is_in_start() const {
     return phase_ == phase::starting || (aside_ && aside_->start_awaits);
   }
+  bool is_unsaved() const { return unsaved_ != unsaved::no; }
   bool gives_turn();
   // CAF takes a handler out while it runs, and an exception leaves it out.
   template <class Result, class Arg>
@@ -480,6 +482,7 @@ private:
                      bool is_second_step = false);
   bool ends_by_policy() const;
   void hook_has_thrown(const char* hook);
+  void answer_when_kept(const ledger::request& to, const caf::error& why);
   void answer_broken(const caf::error& why,
                      const caf::actor_control_block* source,
                      caf::message_id mid);
@@ -521,7 +524,9 @@ private:
   phase phase_ = phase::fresh;
   std::atomic<bool> killed_{false};
   std::atomic<bool> gone_{false};
-  std::atomic<bool> unsaved_{false}; // could not save, and waits
+  // It could not save, and waits; or has not heard yet that it is to go on.
+  enum class unsaved : std::uint8_t { no, waits, goes_on };
+  std::atomic<unsaved> unsaved_{unsaved::no};
   std::atomic<bool> has_places_{false};
   bool stalled_ = false; // something was skipped until the gate opens
   bool saved_ = false;   // its own state

@@ -225,6 +225,8 @@ void partition::commit() {
   if (!region_->durable)
     return;
   auto& events = *aside_->events;
+  if (!events.is_loaded()) // an exit has come: its events wait for the start
+    return;
   events.commit(aside_->place);
   if (!aside_->save || !events.wants_state())
     return;

@@ -105,8 +105,18 @@ void partition::answer_broken(const caf::error& why,
   for (auto& one : told) { // a refusal would say that nothing was done
     bool is_earlier = one.source.get() != source || one.mid != mid;
     bool refuses = is_earlier && code_of(why) != errc::handler_failed;
-    answer({one}, refuses ? for_open(one, why) : why);
+    answer_when_kept(one, refuses ? for_open(one, why) : why);
   }
+}
+
+// The error may tell of events. [INV-KEEP-1]
+void partition::answer_when_kept(const ledger::request& to,
+                                 const caf::error& why) {
+  if (to.source && holds() && !aside_->events->is_undone())
+    say(keep::held_answer{
+        caf::make_mailbox_element(to.source, to.mid, {}, why)});
+  else
+    answer({to}, why);
 }
 
 // For a request whose handler has returned: what that recorded stays. A
@@ -201,20 +211,23 @@ void partition::start_again() {
 // leader has given up to move the partition.
 void partition::could_not_save(const char* hook) {
   hook_has_thrown(hook);
-  unsaved_ = true;
+  unsaved_ = unsaved::waits;
   plane().report({partition_report::kind::unsaved, key_, epoch_});
   delayed_send(this, pause,
                partition_control{partition_control::kind::save_again, {}});
 }
 
 void partition::on_save_again() {
-  if (unsaved_.exchange(false)) // else it goes on
+  if (auto was = unsaved::waits;
+      unsaved_.compare_exchange_strong(was, unsaved::no))
     finish_if_idle();
 }
 
-// Whoever takes `unsaved_` away decides what comes next.
+// Whoever ends the wait decides what comes next. No state is saved under the
+// next epoch before the actor has gone on: nobody would look for it.
 bool partition::go_on(troupe::epoch next) {
-  if (!unsaved_.exchange(false))
+  if (auto was = unsaved::waits;
+      !unsaved_.compare_exchange_strong(was, unsaved::goes_on))
     return false;
   take_tallies(); // of an epoch that nobody asks for any more
   epoch_ = next;
@@ -223,6 +236,7 @@ bool partition::go_on(troupe::epoch next) {
 }
 
 void partition::on_go_on() {
+  unsaved_ = unsaved::no;
   if (phase_ != phase::closing)
     return;
   phase_ = phase::running;
@@ -237,7 +251,6 @@ void partition::on_go_on() {
     aside_->keys->told = false;
   start_again();
   plane().report({partition_report::kind::started, key_, epoch_});
-  look_at_keys();
 }
 
 } // namespace troupe

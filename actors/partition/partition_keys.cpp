@@ -17,7 +17,8 @@ void partition::on_keys(std::function<void(const key_changes&)> hook) {
 }
 
 void partition::look_at_keys() {
-  if (phase_ != phase::running || !aside_ || !aside_->keys)
+  if (phase_ != phase::running || !aside_ || !aside_->keys || aside_->unstarted
+      || aside_->start_awaits)
     return;
   auto& mine = *aside_->keys;
   auto* in = plane().find(region());

@@ -140,8 +140,9 @@ void partition::on_begin() {
 // What on_start awaits belongs to the start: until that is there, no message
 // begins, and the state that it started from is still the newest.
 void partition::begun_if_answered() {
-  if (aside_ && awaited_responses_.empty())
-    aside_->start_awaits = false;
+  if (aside_ && awaited_responses_.empty()
+      && std::exchange(aside_->start_awaits, false))
+    look_at_keys(); // if it goes on after a move that was rolled back
   if (phase_ != phase::starting || !awaited_responses_.empty()
       || (aside_ && aside_->unstarted))
     return;
@@ -175,7 +176,7 @@ boot_time partition::time_left() const {
 }
 
 bool partition::has_no_time_for_turns() const {
-  return phase_ == phase::closing && !unsaved_ && begins_no_more()
+  return phase_ == phase::closing && !is_unsaved() && begins_no_more()
          && time_left() + plane().cfg().settings.move_step / 2 <= boot_time{0};
 }
 
@@ -211,6 +212,14 @@ static constexpr int turns_max = 16; // of what its handlers send to itself
 void partition::on_marker(int turns) {
   if (phase_ == phase::starting) {
     awaited_responses_.clear();
+    if (turns < turns_max && !is_kept()) { // what it has said is to leave
+      aside_->unstarted = true;
+      return when_kept([this, turns] {
+        enqueue(
+            to_element({partition_control::kind::marker, {}, {}, turns + 1}),
+            nullptr);
+      });
+    }
     saved_ = true;
     give_back_rest();
   }
@@ -240,7 +249,7 @@ void partition::on_marker(int turns) {
 }
 
 void partition::grow_impatient() {
-  if (region_->durable && phase_ == phase::closing && !unsaved_)
+  if (region_->durable && phase_ == phase::closing && !is_unsaved())
     delayed_send(this, std::chrono::milliseconds{100},
                  partition_control{partition_control::kind::impatient, {}});
 }
@@ -275,7 +284,7 @@ bool partition::awaits_answer() const {
 }
 
 bool partition::only_settles() const {
-  return phase_ == phase::closing && region_->durable && !unsaved_
+  return phase_ == phase::closing && region_->durable && !is_unsaved()
          && (aside_->overdue || (owed_.open() == 0 && !awaits_answer()));
 }
 
@@ -284,7 +293,7 @@ void partition::finish_if_idle() {
   if (phase_ != phase::closing || getf(is_shutting_down_flag))
     return; // of one that has quit nothing is saved
   bool is_late = aside_ && aside_->overdue;
-  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || unsaved_
+  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || is_unsaved()
       || !is_kept())
     return;
   if (!gate_open())
@@ -318,7 +327,7 @@ void partition::on_deadline() {
     return;
   answer(owed_.take_open(), moved_first());
   aside_.own().overdue = true;
-  if (!unsaved_ && is_kept())
+  if (!is_unsaved() && is_kept())
     finish();
 }
 
@@ -484,7 +493,8 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   for (auto& one : owed_.take_open())
     answer({one}, for_open(one, why));
   if (aside_)
-    answer(std::exchange(aside_->broken, {}), why);
+    for (auto& one : std::exchange(aside_->broken, {}))
+      answer_when_kept(one, why);
   bool stopped = std::exchange(phase_, phase::done) == phase::returning;
   auto result = super::cleanup(std::move(reason), host);
   plane.stopped(key_, epoch_, std::exchange(aside_.own().left, {}));

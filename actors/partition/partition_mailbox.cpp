@@ -221,7 +221,7 @@ caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
       quit(why);
     else if (aside_ && aside_->traps_exits)
       exits = false; // a message like others
-    else if (from && aside_ && (aside_->stopped || unsaved_))
+    else if (from && aside_ && (aside_->stopped || is_unsaved()))
       return invoke_message_result::consumed; // `before_stop` may have ended it
   }
   if (!exits && waits_to_begin())

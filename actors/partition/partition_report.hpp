@@ -26,6 +26,7 @@ struct partition_report {
   std::optional<partition_state> state = {};
   std::string why = {};    // behind: only if it has thrown
   std::uint64_t actor = 0; // behind, failed: its id; a standby has no epoch
+  int put_off = 0;         // failed: so often, by who gets it
 };
 
 } // namespace troupe

@@ -406,7 +406,9 @@ TEST_CASE("durable: answers that waited in an actor that has failed come to an "
           "end",
           "[actor][durable]") {
   cluster c{3};
-  auto bank = c.spawn_region("bank", account, durable);
+  auto options = durable;
+  options.copies_min = GENERATE(2, 3);
+  auto bank = c.spawn_region("bank", account, options);
   c.settle();
   c.run_for(1s);
   auto owner = *bank.owner("alice");
@@ -414,9 +416,36 @@ TEST_CASE("durable: answers that waited in an actor that has failed come to an "
   c.pause(slow);
   auto good = bank.request(owner, std::string{"alice"}, add(5));
   auto bad = bank.request(owner, std::string{"alice"}, add(-6));
-  c.run_until([&] { return good.ready() && bad.ready(); }, 1s);
-  CHECK(good.code() == errc::outcome_unknown);
+  c.run_until([&] { return good.ready() && bad.ready(); }, 2s);
+  CHECK(good.code()
+        == (options.copies_min == 2 ? errc::none : errc::outcome_unknown));
   CHECK_FALSE(bad.ok());
+}
+
+TEST_CASE("durable: the error for a broken promise waits like any answer",
+          "[actor][durable]") {
+  cluster c{1};
+  auto options = durable;
+  if (GENERATE(false, true))
+    options.on_exception = exception_policy::restart;
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        auto plain = account(self);
+        return caf::behavior{
+            caf::message_handler{[=](const std::string&, bool) {
+              auto promise = self->make_response_promise();
+              throw std::runtime_error{"she has paid already"};
+            }}.or_else(plain)};
+      },
+      options);
+  c.settle();
+  c.slow_disk(0, 200ms);
+  bank.tell(0, "alice", add(5));
+  auto second = bank.request(0, std::string{"alice"}, true);
+  c.run_for(100ms);
+  CHECK_FALSE(second.ready());
+  CHECK(second.code() == errc::handler_failed);
 }
 
 TEST_CASE("durable: a cluster is not settled before what was recorded is kept",

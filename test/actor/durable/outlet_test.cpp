@@ -247,8 +247,37 @@ TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
   CHECK(ask(b.bank, 0, "alice") == 5);
 }
 
-TEST_CASE("outlet: so does what a timer sends, or another actor hands on",
+TEST_CASE("outlet: what a stream's message causes overtakes nothing",
+          "[actor][durable][places]") {
+  writing_bank b;
+  auto owner = *b.bank.owner(0);
+  b.all.slow_disk(owner, 300ms);
+  b.bank.tell(owner, std::string{"alice"}, add(5));
+  b.pay(1, 7);
+  b.all.run_for(1s);
+  std::vector<bool> caused;
+  for (auto& one : b.mail->on_their_way)
+    caused.push_back(!one.cause.empty());
+  CHECK(caused == std::vector{false, false, true, true});
+}
+
+TEST_CASE("outlet: a handler that throws takes nothing of earlier ones along",
           "[actor][durable][outlet]") {
+  writing_bank b;
+  b.all.run_for(2s);
+  auto owner = *b.bank.owner(0);
+  auto next = (owner + 1) % 3;
+  b.all.slow_disk(next == b.all.leader() ? (owner + 2) % 3 : next, 200ms);
+  b.bank.tell(owner, std::string{"alice"}, add(5));
+  b.bank.tell(owner, std::string{"alice"}, add(-1));
+  b.all.run_for(3s);
+  CHECK(ask(b.bank, owner, "alice") == 5);
+  CHECK(b.mail->on_their_way.size() == 2);
+}
+
+TEST_CASE(
+    "outlet: what a timer sends waits too, and what another actor hands on",
+    "[actor][durable][outlet]") {
   writing_bank b;
   auto owner = *b.bank.owner(0);
   b.all.slow_disk(owner, 300ms);

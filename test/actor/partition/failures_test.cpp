@@ -345,6 +345,32 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
 
+TEST_CASE("partition: nothing is saved between a rollback and its news",
+          "[actor][partition]") {
+  world w;
+  bool full = true;
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([&] {
+      if (full)
+        throw std::runtime_error("no room");
+      return std::string{"all"};
+    });
+    return {[&](bool) { full = false; }};
+  });
+  w.pause(1, epoch{5});
+  w.run();
+  w.pass(20s); // it gives no turns any more
+  w.run();
+  auto self = w.on(1).actors[epoch{5}];
+  caf::anon_send(caf::actor_cast<caf::actor>(self), true);
+  w.route(stage::starting, 1, epoch{7});
+  REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
+  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+  w.on(1).actors[epoch{7}] = self;
+  w.run();
+  CHECK(w.on(1).reports.back() == "started 7");
+}
+
 TEST_CASE("partition: who waits for a request that has failed is told",
           "[actor][partition]") {
   world w{2};
