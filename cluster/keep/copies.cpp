@@ -235,6 +235,8 @@ void copies::update(partition_key key, part& of) {
 
 void copies::kept(boot_time now, node_id by, std::uint64_t number,
                   const std::vector<misfit>& misfits) {
+  if (number >= streams_[by].next)
+    return; // an answer to this node's last start
   auto copy_of = [&](partition_key key) -> std::pair<part*, copy*> {
     auto* found = parts_.find(key);
     if (!found)

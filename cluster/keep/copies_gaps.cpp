@@ -71,13 +71,14 @@ bool copies::may_pour(const stream& to) {
 // The copy lacks rows until the last ones have left. If it refuses some before,
 // it refuses those too.
 void copies::pour(stream& to) {
+  // Also while the node takes nothing: they may be many.
+  while (!to.read.empty() && !who_lacks(to.read.front().what))
+    to.read.pop_front();
   if (!may_pour(to))
     return;
   auto& from = to.read.front();
   auto& what = from.what;
   auto* copy = who_lacks(what);
-  if (!copy)
-    return to.read.pop_front();
   if (from.bytes <= before_gap_bytes || from.next + 1 == from.parts.size()) {
     end_fill(from, *parts_.find(what.key), *copy);
     return to.read.pop_front();

@@ -65,10 +65,13 @@ bool copies::is_flooded(const stream& to) const {
 void copies::spare(boot_time now, partition_key key, part& of) {
   for (auto& copy : of.copies) {
     bool needed = copy.counts || of.too_few;
-    if (needed && copy.now != copy::stage::behind)
+    // Nobody else can take its place, and the log may be read by now.
+    bool again = copy.now == copy::stage::unread && of.too_few
+                 && now - copy.away > std::chrono::seconds{5};
+    if (needed && copy.now != copy::stage::behind && !again)
       continue;
     auto& to = streams_.at(copy.node);
-    if (copy.now == copy::stage::behind) {
+    if (copy.now == copy::stage::behind || again) {
       if (!copy.counts && to.sent_bytes >= spared_max_ / 4)
         continue;
       copy.since = begin_shipment(to);

@@ -347,6 +347,10 @@ std::span<const char> segment_log::to_sectors(const record_buffer& records) {
   if (sectors_room_ < sectors_bytes_) {
     sectors_room_ = round_up(sectors_bytes_ + begun_bytes_max, page);
     sectors_.reset(static_cast<char*>(std::aligned_alloc(page, sectors_room_)));
+    if (!sectors_) {
+      sectors_room_ = 0;
+      throw std::bad_alloc{};
+    }
   }
   auto& bytes = records.bytes();
   std::memcpy(sectors_.get(), bytes.data(), bytes.size());

@@ -23,6 +23,8 @@ struct counting_links final : test::quiet_links {
   std::atomic<int> astray{0};
 
   link::send_result send(node_id, const link::outgoing_frame& what) override {
+    if (what.kind != static_cast<std::uint8_t>(frame_kind::rows))
+      return link::send_result::accepted;
     std::uint64_t number = 0;
     std::memcpy(&number, what.payload[0].data(), sizeof number);
     // So that somebody may overtake it.
@@ -75,7 +77,7 @@ struct noting_disk final : test::no_rows {
 /// Node 1.
 struct bench {
   noting_disk disk;
-  test::quiet_links links;
+  counting_links links;
   boot_time now{1};
   std::uint64_t busy_rows = 0;
   keep::scribe scribe{
@@ -288,7 +290,7 @@ TEST_CASE("scribe: a large state leaves as fast as keepers take it, and others "
   CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
   for (int i = 0; i < 7; ++i) {
     proto::Kept all;
-    all.set_shipment(~std::uint64_t{0});
+    all.set_shipment(b.links.last);
     b.scribe.receive(node_id{2}, frame_kind::kept, all.SerializeAsString());
     b.write_all();
   }

@@ -577,6 +577,31 @@ static gap begin_copy(copies& all, node_id learner) {
   return all.take_gaps().at(0);
 }
 
+TEST_CASE("copies: a keeper that is needed is asked again after a failed read",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  node_id keeper{2};
+  copies all;
+  all.connected(keeper);
+  all.assign(0s, key, {{node_id{1}, keeper}, {}, {}}, node_id{1}, true,
+             {.least = 2});
+  record(all, 9);
+  all.written(key, {epoch{5}, 9});
+  auto sent = all.take_shipments(1s).at(0).number;
+  SECTION("an answer to what was never sent is none") {
+    all.kept(1s, keeper, sent + 1, {});
+    CHECK(all.take_kept().empty());
+  }
+  all.kept(1s, keeper, sent, {{key, {}}});
+  all.fill(all.take_gaps().at(0), std::nullopt);
+  auto shipments_at = [&](boot_time now) {
+    all.look(now, now - 300ms, [](node_id) { return false; });
+    return all.take_shipments(now).size();
+  };
+  CHECK(shipments_at(3s) == 0);
+  CHECK(shipments_at(7s) == 1);
+}
+
 TEST_CASE("copies: a learner's long copy does not make its owner crowded",
           "[unit][keep]") {
   using namespace std::chrono_literals;
