@@ -234,8 +234,7 @@ void group_core::manage_members(boot_time now) {
   if (leadership_.role != role::leader || !leadership_.caught_up
       || raft_.conf().joint())
     return;
-  if (auto next = next_change(now))
-    (void)raft_.change({{*next}, transition::automatic});
+  raft_.pursue(next_change(now));
   if (managing_ != 0)
     return;
   proto::GroupMemberCommand own;

@@ -264,6 +264,17 @@ std::optional<std::uint64_t> core::start_round() {
   return impl_->start_round(impl::audience::voters);
 }
 
+std::optional<std::uint64_t> core::start_round_of_all() {
+  if (impl_->role_ != role::leader)
+    return std::nullopt;
+  return impl_->start_round(impl::audience::all);
+}
+
+bool core::has_answered(member_id who, std::uint64_t round) const {
+  auto* member = impl_->members_.find(who);
+  return who == impl_->cfg_.self || (member && member->acked_round >= round);
+}
+
 answer core::transfer(member_id to) {
   return impl_->transfer(to);
 }

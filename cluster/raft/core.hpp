@@ -57,6 +57,10 @@ public:
   /// Leader: starts a heartbeat round now, of those whose answers count, and
   /// returns its number. None: not leader.
   std::optional<std::uint64_t> start_round();
+  /// The same, of all members.
+  std::optional<std::uint64_t> start_round_of_all();
+  /// Leader: whether the member has answered this round, or a later one.
+  bool has_answered(member_id who, std::uint64_t round) const;
 
   /// Leader: hands leadership to a voter. Given up after election_ticks.
   answer transfer(member_id to);

@@ -62,4 +62,32 @@ bool driver::give(const entry& what) {
   return true;
 }
 
+// Who died a moment ago is not suspected yet, and a group that needs its vote
+// can change nothing any more.
+void driver::pursue(std::optional<member_change> due) {
+  if (!due)
+    return pursued_.reset();
+  auto voters = conf().voters;
+  bool gives = due->op == change_op::add_voter;
+  if (gives)
+    voters.push_back(due->member);
+  if (gives || std::erase(voters, due->member) > 0) {
+    if (!pursues() || pursued_->change != *due) {
+      auto round = start_round_of_all();
+      if (!round)
+        return;
+      pursued_ = {*due, current().term, *round};
+    }
+    auto lives = [&](member_id id) {
+      return has_answered(id, pursued_->round);
+    };
+    if ((gives && !lives(due->member))
+        || 2 * std::ranges::count_if(voters, lives) <= std::ssize(voters))
+      return;
+  } else {
+    pursued_.reset();
+  }
+  (void)change({{*due}, transition::automatic});
+}
+
 } // namespace troupe::raft

@@ -14,7 +14,7 @@ namespace troupe::raft {
 /// A core, with what everybody who drives one remembers for it: messages and a
 /// snapshot that wait for the disk, and what the state machine was given.
 ///
-/// Invariants: [INV-RAFT-8], [INV-GROUP-4].
+/// Invariants: [INV-RAFT-8], [INV-RAFT-17], [INV-GROUP-4].
 /// Threads:    none of its own.
 class driver : public core {
 public:
@@ -39,6 +39,13 @@ public:
   /// True: it is a change of the configuration.
   bool give(const entry& what);
 
+  /// Leader, again and again: the change that is due, if any. One of the voters
+  /// is made once a round that began after its first mention is answered by
+  /// most who vote then, and by who gets a vote.
+  void pursue(std::optional<member_change> due);
+  /// A change waits for such answers, or to take effect.
+  bool pursues() const { return pursued_ && pursued_->term == current().term; }
+
   /// What a snapshot holds that is taken once all this is applied.
   const snapshot_meta& given() const { return given_; }
   /// Terms grow along a log, and a leader has all that was committed: unless
@@ -56,6 +63,12 @@ public:
   }
 
 private:
+  struct pursuit {
+    member_change change;
+    raft::term term;
+    std::uint64_t round;
+  };
+
   bool may_release() const;
 
   snapshot_meta given_;
@@ -63,6 +76,7 @@ private:
   std::uint64_t written_ = 0; // newest batch on the disk
   std::optional<std::pair<std::uint64_t, snapshot_meta>> installing_;
   bool restoring_ = false;
+  std::optional<pursuit> pursued_;
 };
 
 } // namespace troupe::raft
