@@ -77,9 +77,8 @@ std::vector<untaken_frame> outbox::untaken() const {
 send_result outbox::judge(frame_class how, std::size_t size) const {
   if (!is_open())
     return send_result::unknown_peer;
-  // What goes back may be as large as what its sender was allowed.
-  if (size > (how == frame_class::reserved ? settings_->received_frame_bytes_max
-                                           : settings_->frame_bytes_max))
+  if (size > (is_users(how) ? settings_->frame_bytes_max
+                            : settings_->received_frame_bytes_max))
     return send_result::too_large;
   if (how == frame_class::control) {
     if (!connected_)

@@ -16,7 +16,7 @@ inline constexpr std::size_t frame_bytes_limit = 256 << 20;
 /// Limits and times of all links of a node. The defaults suit a LAN.
 struct settings {
   // Sizes, in bytes.
-  std::size_t frame_bytes_max = 16 << 20;          // payload of one it sends
+  std::size_t frame_bytes_max = 16 << 20;          // payload; see is_users
   std::size_t unacknowledged_bytes_max = 64 << 20; // data lane, one link
   std::size_t control_bytes_max = 32 << 20;        // control lane, one link
   std::size_t chunk_bytes = 128 << 10;             // unit of memory

@@ -34,6 +34,12 @@ enum class frame_order : std::uint64_t {};
 /// and messages that a router has held.
 enum class frame_class : std::uint8_t { control, data, answer, reserved };
 
+/// Only these are bounded by the sender's `frame_bytes_max`. What goes back, or
+/// is passed on from a log, may be as large as another node was allowed.
+constexpr bool is_users(frame_class how) {
+  return how == frame_class::data || how == frame_class::answer;
+}
+
 /// What a sender hands to a link: one frame, in parts.
 struct outgoing_frame {
   using parts = std::span<const std::string_view>;

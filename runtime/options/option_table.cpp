@@ -225,7 +225,7 @@ const option_row rows[] = {
                               "kept in the map"),
     row_of<&c::frame_bytes_max>("frame_bytes_max", "bytes", 2u << 20,
                                 link::frame_bytes_limit, here,
-                                "of one frame between nodes"),
+                                "of one message between nodes"),
     row_of<&c::key_bytes_max>("key_bytes_max", "bytes", 1, 1u << 20, here,
                               "of a key"),
     row_of<&c::state_piece_bytes>("state_piece_bytes", "bytes", 4096,

@@ -294,9 +294,8 @@ link::send_result memory_link::send(node_id to, const link::outgoing_frame& x) {
   auto i = sessions_.find(to);
   if (i == sessions_.end())
     return send_result::unknown_peer;
-  if (x.size > (x.how == link::frame_class::reserved
-                    ? link::frame_bytes_limit
-                    : net_.what_.frame_bytes_max))
+  if (x.size > (is_users(x.how) ? net_.what_.frame_bytes_max
+                                : link::frame_bytes_limit))
     return send_result::too_large;
   auto& with = i->second;
   if (x.how == link::frame_class::control) {

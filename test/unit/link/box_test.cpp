@@ -136,6 +136,7 @@ TEST_CASE("outbox: what goes back may be as large as what came",
   std::string frame(what.frame_bytes_max + 1, 'x');
   CHECK(put(box, frame_class::data, frame) == send_result::too_large);
   CHECK(put(box, frame_class::answer, frame) == send_result::too_large);
+  CHECK(put(box, frame_class::control, frame) != send_result::too_large);
   CHECK(put(box, frame_class::reserved, frame) == send_result::accepted);
 }
 
