@@ -45,7 +45,8 @@ void coordinator_actor::weigh_keys(const region_record& of) {
   request.set_asked_by(std::string{coordinator::by_keys});
   auto& what = *request.mutable_map()->mutable_configure_region();
   what.set_region(name);
-  for (partition_id p = 0; p < size; ++p) {
+  constexpr std::size_t at_once = 1 << 16; // others with the next look
+  for (partition_id p = 0; p < size && what.weights().size() < at_once; ++p) {
     auto is = of.partitions[p].weight;
     auto off = std::max(is, (*next)[p]) - std::min(is, (*next)[p]);
     if (10ull * off > is)

@@ -74,7 +74,13 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
     levelling_.copies(now, from);
   }
   for (auto id : facts.slow_disks())
-    slow_keepers_.is_said_slow(now, node_id{id});
+    slow_keepers_.said_slow(now, node_id{id});
+  if (facts.full() != reports_.of(from).full)
+    for (auto& [id, region] : map.regions())
+      if (region.settings.durable() && region.has_host(from)) {
+        work_[id].changed = now;
+        work_[id].plan_anew();
+      }
   if (reports_.heard(from, applied, facts, map))
     drop_idle_times();
 }
@@ -82,11 +88,8 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
 // Now it may have partitions of these.
 void coordinator::names_keys(node_id from, named_keys::fingerprints keys) {
   for (auto region : named_keys_.heard(from, std::move(keys)))
-    if (auto found = work_.find(region); found != work_.end()) {
-      found->second.unbalanced = true;
-      found->second.plan.reset();
-      found->second.idle_version = {};
-    }
+    if (auto found = work_.find(region); found != work_.end())
+      found->second.plan_anew();
 }
 
 void coordinator::told(node_id from, const proto::Facts& facts,

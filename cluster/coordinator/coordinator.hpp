@@ -76,7 +76,7 @@ struct region_trial {
 /// View:       one node; every node has one, the leader's is asked.
 /// In:         heartbeats with facts, requests, applied changes, time.
 /// Out:        proposals, one at a time; answers to requests.
-/// Invariants: [INV-COORD-1..11] in cluster/README.md.
+/// Invariants: [INV-COORD-1..12] in cluster/README.md.
 /// Errors:     refusals as answers.
 /// Threads:    none of its own.
 class coordinator {
@@ -110,6 +110,7 @@ public:
     return named_keys_.look(now, map);
   }
   outage_set outages() const { return reports_.outages(); }
+  std::vector<node_id> full_nodes() const { return reports_.full_nodes(); }
   /// The newest level of the map that the node's release reads.
   void reads(node_id node, std::uint32_t level) { reports_.reads(node, level); }
   /// A heartbeat of this node has come since this one leads.
@@ -153,10 +154,6 @@ public:
 
   /// Nodes that have given everything away and wait to be let go.
   const std::set<node_id>& leaving() const { return leaving_; }
-  /// The node lived when the last of them had asked for it.
-  bool spoke_since_wish(node_id id) const {
-    return detector_.last_heard(id) >= wished_at_;
-  }
   bool suspected(node_id id, boot_time now, const shard_map& map) const;
   /// The node was busy for so long with what it applied at a time, `rows`
   /// partitions. Others wait for their echoes meanwhile: entries become smaller
@@ -231,12 +228,14 @@ private:
   void add_overdue(builder&);
   void learn_who_is_slow(boot_time now, const proto::Keep&, const shard_map&);
   void add_learners(builder&);
-  void add_keepers(builder&, keeper_look::range,
-                   std::optional<std::size_t> disks, keeper_look&,
+  void add_keepers(builder&, const region_record&, partition_id, keeper_look&,
                    proto::Keep& to);
+  void add_piece(builder&, keeper_look&, proto::Keep& to);
   void add_heirs(builder&, keeper_look&, proto::Keep& to);
   std::optional<keeper_set> next_keepers(const builder&, const region_record&,
                                          partition_id, keeper_look&);
+  node_id quicker_learner(boot_time now, node_id than, const keeper_choice&,
+                          const std::vector<node_id>& stay, bool suffice) const;
   node_id next_spreader(const builder&, const keeper_choice&);
   bool holds_place(const builder&, const region_record&,
                    const keeper_set&) const;
@@ -277,6 +276,7 @@ private:
                           const shard_map&) const;
   static failure level_lacks(const shard_map&, std::uint32_t level,
                              const std::string& what);
+  static failure size_refusal(std::size_t bytes);
   failure region_refusal(const proto::ConfigureRegion&, const shard_map&) const;
   static void add_rows(proto::CommandReply& to, const region_record&,
                        const placement_plan&, const shard_map&);
@@ -284,6 +284,7 @@ private:
   failure replacement_refusal(const proto::MapCommand&, const shard_map&) const;
   failure level_refusal(proto::RaiseLevel&, const shard_map&) const;
   std::set<node_id> keyless(const region_record&, const shard_map&) const;
+  std::set<node_id> without_room(const region_record&, const shard_map&) const;
   placement_input input_for(const region_record&, const shard_map&,
                             const region_loads::by_node& other) const;
   plan_result plan_for(const region_record&, const shard_map&,
@@ -335,6 +336,11 @@ private:
     std::optional<plan_under_way> plan;
 
     bool is_open() const { return orphaned || unbalanced || urgent; }
+    void plan_anew() {
+      unbalanced = true;
+      plan.reset();
+      idle_version = {};
+    }
     void is_balanced() {
       unbalanced = urgent = false;
       asked.clear();

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
-#include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
 
@@ -32,11 +31,7 @@ void keep_leaves_in_order(proto::MapEntry& entry, const shard_map& map) {
 
 // Owners repeat their wishes until the map shows them.
 void drop_outdated(proto::Keep& wishes, const shard_map& map) {
-  auto is_outdated = [&](const auto& row) {
-    auto* a = map.find({region_id{row.region()}, row.partition()});
-    return !a || !a->keepers
-           || a->keepers->changed_at != from_proto(row.keepers()).changed_at;
-  };
+  auto is_outdated = [&](auto& row) { return !map.subject_of(row); };
   auto& rows = *wishes.mutable_rows();
   rows.erase(std::remove_if(rows.begin(), rows.end(), is_outdated), rows.end());
 }
@@ -185,8 +180,10 @@ void coordinator::add_requests(builder& b) {
     };
     // A keeper's end brings many wishes, and its partitions need room too.
     bool is_crowded = one.command.has_keep() && 2 * b.unclaimed >= b.rows_max;
-    if (b.full() || is_crowded || !has_sources(one.command) || is_early(b, one)
-        || (one.of && deletes)
+    auto bytes = one.command.ByteSizeLong();
+    bool is_large = b.bytes > 0 && b.bytes + bytes > builder::bytes_max;
+    if (b.full() || is_crowded || is_large || !has_sources(one.command)
+        || is_early(b, one) || (one.of && deletes)
         || (one.command.has_admit_node() && loses_nodes)) {
       queue_.push_back(std::move(one));
       continue;
@@ -222,6 +219,7 @@ void coordinator::add_requests(builder& b) {
       if (one.command.has_announce_region() && !b.map.region(region.name()))
         b.unclaimed += region.partitions();
       b.unclaimed += one.command.keep().rows_size();
+      b.bytes += bytes;
       b.add(one.from) = one.command;
     } else
       answer(one.from, errc::conflict,
@@ -306,6 +304,7 @@ void coordinator::add_facts(builder& b) {
       bool others = a->keepers && a->keepers->nodes.size() > 1;
       if (others && damaged)
         damaged_.emplace(key_of(row), node_id{row.node()});
+      b.bytes += row.text().size();
       *(damaged && !others ? unreadable : failed).add_rows() = row;
     }
   };

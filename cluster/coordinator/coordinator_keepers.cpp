@@ -2,6 +2,7 @@
 // zone or on full nodes, or are about to move.
 #include <algorithm>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
@@ -25,10 +26,10 @@ static void add_row(proto::Keep& to, partition_key key, const assignment& a,
 void coordinator::learn_who_is_slow(boot_time now, const proto::Keep& wishes,
                                     const shard_map& map) {
   for (auto& row : wishes.rows()) {
-    auto* a = map.find({region_id{row.region()}, row.partition()});
-    auto next = from_proto(row.keepers());
-    if (!a || !a->keepers || a->keepers->changed_at != next.changed_at)
+    auto* a = map.subject_of(row);
+    if (!a)
       continue;
+    auto next = from_proto(row.keepers());
     auto look_at = [&](node_id id) {
       if (auto* node = map.node(id);
           node && node->available() && !next.has(id)
@@ -53,8 +54,7 @@ bool coordinator::holds_place(const builder& b, const region_record& region,
   auto returns = [&](auto& away) {
     auto& [id, since] = away;
     return b.now - since < settings_.restart_grace && !now.has(id)
-           && std::ranges::binary_search(region.hosts, id)
-           && !places.is_unsuited(id);
+           && region.has_host(id) && !places.is_unsuited(id);
   };
   return std::ranges::any_of(away_.restarting, returns)
          && now.nodes.size()
@@ -77,6 +77,24 @@ node_id coordinator::next_spreader(const builder& b,
   if (!better && steps > 0 && choice.copies.size() == b.map.nodes().size())
     spread_.set(choice.key, 0);
   return {};
+}
+
+// A slow one holds the only place, and becomes no keeper while others
+// `suffice`. None: it is not slow, or all are.
+node_id coordinator::quicker_learner(boot_time now, node_id than,
+                                     const keeper_choice& choice,
+                                     const std::vector<node_id>& stay,
+                                     bool suffice) const {
+  bool learns = than == choice.now.keepers->learner;
+  if (learns ? !suffice || !slow_keepers_.is_slow(now, than)
+             : !slow_keepers_.was_slow(now, than))
+    return {};
+  auto quick = choice.copies;
+  std::erase_if(
+      quick, [&](auto& one) { return slow_keepers_.was_slow(now, one.first); });
+  return keeper_choice{choice.places, choice.key, choice.now, quick,
+                       choice.outages}
+      .emptiest(stay);
 }
 
 // The owner copies what it has to the learner, and says when that is level. Who
@@ -117,23 +135,20 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
       && !places.any_takes(*a.keepers) && std::ranges::all_of(nodes, is_known))
     return std::nullopt;
 
-  if (!look.copies)
+  if (!look.copies) {
     look.copies = count_copies(b.map);
+    slow_keepers_.drop_resting(b.now, *look.copies);
+  }
   auto& copies = *look.copies;
-  std::erase_if(
-      copies, [&](auto& one) { return slow_keepers_.rests(b.now, one.first); });
   keeper_choice choice{places, key, a, copies, outages};
-  auto stay = [&] {
-    auto out = nodes;
-    std::erase_if(out, std::not_fn(lasts));
-    return out;
-  };
+  auto stay = nodes;
+  std::erase_if(stay, std::not_fn(lasts));
   // Who is all that they have beyond one zone waits for its successor there.
   bool bridges = std::ranges::any_of(nodes, [&](node_id x) {
     if (!goes(x) || !b.map.is_up(x) || !places.is_alone_beyond(x, nodes))
       return false;
-    auto successor = choice.emptiest(stay());
-    return successor && places.neighbours(successor, stay()) == 0;
+    auto successor = choice.emptiest(stay);
+    return successor && places.neighbours(successor, stay) == 0;
   });
   auto next = *a.keepers;
   auto* learner = b.map.node(next.learner);
@@ -144,27 +159,17 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
     next.learner = {}; // its owner may wait for it
     if (!enough || bridges) {
       if (bridges || up < nodes.size() || !holds_place(b, region, *a.keepers))
-        next.learner = choice.emptiest(stay());
+        next.learner = choice.emptiest(stay);
     } else if (look.spreads && a.stage == stage::running && !heir
                && nodes.size() == wanted && up == wanted && last == wanted) {
       next.learner = next_spreader(b, choice);
     }
   }
-  // A slow one holds the only place, and becomes no keeper while others
-  // suffice.
-  bool is_new = next.learner != a.keepers->learner;
-  if ((!enough || bridges) && next.learner != heir
-      && (is_new ? slow_keepers_.was_slow(b.now, next.learner)
-                 : slow_keepers_.is_slow(b.now, next.learner)
-                       && up >= look.keepers_min)) {
-    auto quick = copies;
-    std::erase_if(quick, [&](auto& one) {
-      return slow_keepers_.was_slow(b.now, one.first);
-    });
-    auto other = keeper_choice{places, key, a, quick, outages}.emptiest(stay());
-    if (other && (!bridges || places.neighbours(other, stay()) == 0))
+  if ((!enough || bridges) && next.learner != heir)
+    if (auto other = quicker_learner(b.now, next.learner, choice, stay,
+                                     up >= look.keepers_min);
+        other && (!bridges || places.neighbours(other, stay) == 0))
       next.learner = other;
-  }
   if (next.learner && next.learner != a.keepers->learner
       && next.learner != heir)
     ++copies[next.learner];
@@ -188,37 +193,41 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   return next;
 }
 
-// Of some partitions, those that are on so many disks. None: on any number.
-void coordinator::add_keepers(builder& b, keeper_look::range some,
-                              std::optional<std::size_t> disks,
-                              keeper_look& look, proto::Keep& to) {
-  auto& region = *some.region;
-  look.spreads =
-      look.at_zones && keeper_places{b.map.nodes(), region}.has_zones();
-  look.keepers_min = b.map.keepers_min(region);
-  for (auto p = some.begin; p < some.end && !b.full(); ++p) {
-    auto& a = region.partitions[p];
-    bool owned = a.stage == stage::running || a.stage == stage::starting;
-    if (!owned || !a.keepers
-        || (disks
-            && std::clamp<std::size_t>(a.keepers->nodes.size(), 1,
-                                       region_settings::copies)
-                   != disks))
-      continue;
-    look.any_learns = look.any_learns || a.keepers->learner;
-    if (auto next = next_keepers(b, region, p, look);
-        next && b.claim({region.id, p}))
-      add_row(to, {region.id, p}, a, *next);
-  }
+void coordinator::add_keepers(builder& b, const region_record& region,
+                              partition_id p, keeper_look& look,
+                              proto::Keep& to) {
+  auto& a = region.partitions[p];
+  if (!a.keepers || (a.stage != stage::running && a.stage != stage::starting))
+    return;
+  look.any_learns = look.any_learns || a.keepers->learner;
+  if (auto next = next_keepers(b, region, p, look);
+      next && b.claim({region.id, p}))
+    add_row(to, {region.id, p}, a, *next);
+}
+
+// An entry may not have room for all: those on the fewest disks go first.
+void coordinator::add_piece(builder& b, keeper_look& look, proto::Keep& to) {
+  constexpr std::size_t most = region_settings::copies;
+  auto piece = look.next_piece(b.map);
+  for (std::size_t disks = 1; disks <= most; ++disks)
+    for (auto [region, begin, end] : piece) {
+      look.turn_to(*region, b.map);
+      for (auto p = begin; p < end && !b.full(); ++p)
+        if (auto& keepers = region->partitions[p].keepers;
+            keepers
+            && std::clamp<std::size_t>(keepers->nodes.size(), 1, most) == disks)
+          add_keepers(b, *region, p, look, to);
+    }
 }
 
 // Else moves would go no faster than a look comes round.
 void coordinator::add_heirs(builder& b, keeper_look& look, proto::Keep& to) {
-  for (auto key : heirs_.without_copy())
-    if (b.map.find(key) && !b.touched.contains(key))
-      add_keepers(b,
-                  {b.map.region(key.region), key.partition, key.partition + 1},
-                  std::nullopt, look, to);
+  for (auto key : heirs_.without_copy(b.map))
+    if (!b.touched.contains(key) && !b.full()) {
+      auto& region = *b.map.region(key.region);
+      look.turn_to(region, b.map);
+      add_keepers(b, region, key.partition, look, to);
+    }
 }
 
 void coordinator::add_learners(builder& b) {
@@ -242,11 +251,9 @@ void coordinator::add_learners(builder& b) {
   }
   auto& look = *look_;
   proto::Keep out;
-  auto piece = look.next_piece(b.map);
-  // An entry may not have room for all.
-  for (std::size_t disks = 1; disks <= region_settings::copies; ++disks)
-    for (auto some : piece)
-      add_keepers(b, some, disks, look, out);
+  if (look.copies)
+    slow_keepers_.drop_resting(b.now, *look.copies);
+  add_piece(b, look, out);
   if (look.next)
     add_heirs(b, look, out);
   else if (look.at_zones && !look.any_learns && !look.any_changes
@@ -360,8 +367,8 @@ coordinator::stand_in(const builder& b, const region_record& region,
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {
     auto count = given.find(id);
-    return std::pair{!reports_.of(id).has_standby(key),
-                     count == given.end() ? 0 : count->second};
+    return std::tuple{reports_.of(id).full, !reports_.of(id).has_standby(key),
+                      count == given.end() ? 0 : count->second};
   });
   return best == others.end() ? node_id{} : *best;
 }

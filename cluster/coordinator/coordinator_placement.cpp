@@ -54,6 +54,30 @@ std::set<node_id> coordinator::keyless(const region_record& region,
   return out;
 }
 
+// Hosts whose disks are full, if others suit all partitions as well. They keep
+// what they have: that still answers questions.
+std::set<node_id> coordinator::without_room(const region_record& region,
+                                            const shard_map& map) const {
+  std::vector<const node_record*> full;
+  std::vector<const node_record*> others;
+  for (auto id : region.hosts)
+    if (auto* node = map.node(id); node && takes_more(region, *node, leaves_))
+      (reports_.lacks_room(id, region) ? full : others).push_back(node);
+  std::set<node_id> out;
+  for (auto* node : full) {
+    auto has_peer = [&](std::string_view wants) {
+      return std::ranges::any_of(others, [&](auto* other) {
+        return troupe::fit_of(*other, wants) <= troupe::fit_of(*node, wants);
+      });
+    };
+    if (has_peer({})
+        && std::ranges::all_of(region.settings.wants, has_peer,
+                               &partition_wish::label))
+      out.insert(node->id);
+  }
+  return out;
+}
+
 placement_input
 coordinator::input_for(const region_record& region, const shard_map& map,
                        const region_loads::by_node& other) const {
@@ -61,17 +85,19 @@ coordinator::input_for(const region_record& region, const shard_map& map,
   in.region = region.settings.name;
   in.roles = region.settings.roles;
   auto keyless = this->keyless(region, map);
-  std::set<node_id> restarting; // they keep what they have
+  auto full = without_room(region, map);
+  auto keeping = full; // what they have
   for (auto& [id, node] : map.nodes()) {
     if (node.intent == intent::restart)
-      restarting.insert(id);
+      keeping.insert(id);
     placement_node row;
     row.id = id;
     row.name = node.name;
     row.weight = node.weight;
     row.roles = node.roles;
     row.labels.assign(node.labels.begin(), node.labels.end());
-    row.eligible = takes_more(region, node, leaves_) && keyless.count(id) == 0;
+    row.eligible = takes_more(region, node, leaves_) && keyless.count(id) == 0
+                   && !full.contains(id);
     if (auto i = other.find(id); i != other.end())
       row.other_load = i->second;
     row.reserved = node.reserved;
@@ -86,7 +112,7 @@ coordinator::input_for(const region_record& region, const shard_map& map,
     row.since = a.epoch;
     bool free = a.stage == stage::unassigned && !a.quarantined;
     row.movable =
-        free || (a.stage == stage::running && restarting.count(a.owner) == 0);
+        free || (a.stage == stage::running && !keeping.contains(a.owner));
     row.wants = wanted_by(region.settings.wants, p);
     if (a.keepers)
       row.keepers = a.keepers->nodes;
@@ -129,9 +155,7 @@ bool coordinator::settled(const builder& b, const region_record& region) const {
     bool counts =
         node.liveness == liveness::up || node.liveness == liveness::joining;
     return !counts
-           || (node.liveness == liveness::up
-               && std::binary_search(region.hosts.begin(), region.hosts.end(),
-                                     node.id));
+           || (node.liveness == liveness::up && region.has_host(node.id));
   });
 }
 
@@ -356,6 +380,8 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
+    if (reports_.lacks_room(to, region) && !failed_at(owners[p]))
+      to = owners[p]; // rather than who holds its state
     if (auto other = reports_.missing_link(b.map, key, to)
                          ? reports_.linked_keeper(b.map, key)
                          : node_id{}) {

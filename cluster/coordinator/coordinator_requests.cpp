@@ -73,6 +73,8 @@ void coordinator::request(boot_time now, command_origin from,
       if (region && !entry.of
           && region->settings.durable() != from_proto(said).durable())
         refused = settings_refusal(said, map);
+      if (!refused)
+        refused = size_refusal(said.ByteSizeLong());
     } else if (what.map().has_raise_level()) {
       auto& raise = *entry.command.mutable_raise_level();
       refused = level_refusal(raise, map);
@@ -326,6 +328,10 @@ void coordinator::on_move(boot_time now, command_origin from,
                   "partition " + std::to_string(what.partition()) + " is "
                       + std::string{to_string(a.stage)} + " now",
                   "wait until it runs, then ask again");
+  if (a.stage == stage::running && reports_.lacks_room(target->id, *region))
+    return answer(from, errc::conflict,
+                  "'" + what.to() + "' has too little room on its disk",
+                  "choose another node, or make room there");
   if (a.stage == stage::running)
     if (auto other = reports_.missing_link(map, {region->id, what.partition()},
                                            target->id))

@@ -32,11 +32,23 @@ failure coordinator::level_lacks(const shard_map& map, std::uint32_t level,
           "finish the upgrade first: troupectl upgrade finish"};
 }
 
+// Raft takes no entry of more than 8 MiB, and the leader has things to add.
+failure coordinator::size_refusal(std::size_t bytes) {
+  constexpr std::size_t bytes_max = 7'800'000;
+  if (bytes <= bytes_max)
+    return {};
+  return {errc::conflict,
+          "the region's options or weights have " + std::to_string(bytes)
+              + " bytes, and " + std::to_string(bytes_max) + " is the most",
+          "give weights in several parts; pin ranges, not single partitions"};
+}
+
 // What the map would not refuse, and could not carry out.
 failure coordinator::region_refusal(const proto::ConfigureRegion& what,
                                     const shard_map& map) const {
-  failure early;
-  if (what.has_roles() || what.has_keep_running() || what.has_overrun())
+  auto early = size_refusal(what.ByteSizeLong());
+  if (!early
+      && (what.has_roles() || what.has_keep_running() || what.has_overrun()))
     early = level_lacks(map, 2,
                         "roles, keep_running and overrun cannot be changed");
   if (!early && (what.has_wants() || what.has_spill_ms()))

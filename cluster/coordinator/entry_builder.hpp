@@ -19,8 +19,14 @@ struct coordinator::builder {
   std::size_t unclaimed = 0;       // of new regions, and in wishes of owners
   std::optional<move_traffic> moves = {}; // with those of this entry
   region_loads::by_node given = {};       // weight that it puts on nodes
+  std::size_t bytes = 0; // of what has any size: requests, texts
 
-  bool full() const { return touched.size() + unclaimed >= rows_max; }
+  /// A request that is larger has an entry for itself.
+  static constexpr std::size_t bytes_max = 1 << 20;
+
+  bool full() const {
+    return touched.size() + unclaimed >= rows_max || bytes >= bytes_max;
+  }
 
   proto::MapCommand& add(command_origin origin = {}) {
     out.origins.push_back(origin);

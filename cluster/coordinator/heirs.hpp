@@ -5,9 +5,7 @@
 #include <map>
 #include <vector>
 
-#include <troupe/cluster/map/assignment.hpp>
-#include <troupe/cluster/map/settings.hpp>
-#include <troupe/cluster/map/types.hpp>
+#include <troupe/cluster/map/shard_map.hpp>
 
 namespace troupe {
 
@@ -31,8 +29,7 @@ public:
     if (one.node != to)
       return true; // until that is forgotten
     one.wanted = now;
-    one.keeps = keepers.has(to);
-    if (one.keeps)
+    if (keepers.has(to))
       return loads
              && (now - one.since < patience_ || now - loaded_[to] < patience_);
     one.since = now;
@@ -55,10 +52,11 @@ public:
   }
 
   /// Partitions whose node has not begun to get its copy.
-  std::vector<partition_key> without_copy() const {
+  std::vector<partition_key> without_copy(const shard_map& map) const {
     std::vector<partition_key> out;
     for (auto& [key, one] : all_)
-      if (!one.learned && !one.keeps)
+      if (auto* a = one.learned ? nullptr : map.find(key);
+          a && a->keepers && !a->keepers->has(one.node))
         out.push_back(key);
     return out;
   }
@@ -95,10 +93,9 @@ public:
 private:
   struct heir {
     node_id node;
-    boot_time since;      // it is a keeper
-    boot_time wanted;     // last
-    bool learned = false; // the map has said so
-    bool keeps = false;
+    boot_time since;       // it is a keeper
+    boot_time wanted;      // last
+    bool learned = false;  // the map has said so
     bool given_up = false; // by the owner, since then
   };
   struct lack {

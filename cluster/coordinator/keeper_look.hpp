@@ -34,6 +34,11 @@ struct keeper_look {
   bool spreads = false;
   std::size_t keepers_min = 0;
 
+  void turn_to(const region_record& region, const shard_map& map) {
+    spreads = at_zones && keeper_places{map.nodes(), region}.has_zones();
+    keepers_min = map.keepers_min(region);
+  }
+
   std::vector<range> next_piece(const shard_map& map) {
     std::vector<range> out;
     auto from = next.value_or(partition_key{});

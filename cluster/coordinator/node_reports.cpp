@@ -53,6 +53,7 @@ bool node_reports::heard(node_id from, log_index applied,
   for (auto& one : facts.remnants())
     last.remnants[{region_id{one.region()}, one.partition()}] = one;
   last.little_room = facts.little_room();
+  last.full = facts.full();
   last.outages = from_proto(facts.outages());
   std::map<node_id, std::uint32_t> lingering;
   for (auto& [to, partitions] : facts.lingering())
@@ -118,6 +119,14 @@ outage_set node_reports::outages() const {
     for (auto& one : said.outages)
       if (out.size() < outages_max)
         out.insert(one);
+  return out;
+}
+
+std::vector<node_id> node_reports::full_nodes() const {
+  std::vector<node_id> out;
+  for (auto& [node, said] : by_node_)
+    if (said.full)
+      out.push_back(node);
   return out;
 }
 

@@ -37,6 +37,7 @@ public:
     std::map<partition_key, proto::Remnant> remnants;
     outage_set outages;
     bool little_room = false; // for copies that are not needed
+    bool full = false;        // durable partitions record nothing there
 
     /// If it keeps the partition, an actor there is ready to go on with it.
     bool has_standby(partition_key key) const {
@@ -71,6 +72,10 @@ public:
   const report& of(node_id node) const;
   /// Some of what all say, as much as people would read.
   outage_set outages() const;
+  std::vector<node_id> full_nodes() const;
+  bool lacks_room(node_id node, const region_record& for_region) const {
+    return for_region.settings.durable() && of(node).full;
+  }
   /// One of the two has said that it has no link to the other.
   bool are_apart(node_id x, node_id y) const {
     return of(x).outages.contains({x, y}) || of(y).outages.contains({y, x});

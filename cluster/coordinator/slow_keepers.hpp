@@ -27,7 +27,7 @@ public:
 
   /// An owner says that its disk is much slower than others, as it does with
   /// each heartbeat for as long as that is so.
-  void is_said_slow(boot_time now, node_id who) { said_slow_[who] = now; }
+  void said_slow(boot_time now, node_id who) { said_slow_[who] = now; }
   bool is_slow(boot_time now, node_id who) const {
     return is_said_within(now, who, std::chrono::seconds{1});
   }
@@ -39,6 +39,11 @@ public:
   bool rests(boot_time now, node_id who) const {
     auto one = all_.find(who);
     return one != all_.end() && now < one->second.until;
+  }
+
+  template <class ByNode>
+  void drop_resting(boot_time now, ByNode& all) const {
+    std::erase_if(all, [&](const auto& one) { return rests(now, one.first); });
   }
 
   /// It is to get only copies that are needed: it may soon lose them again.

@@ -17,8 +17,8 @@ namespace troupe {
 ///
 /// In:   `caught_up`: members whose logs are near the leader's; `leaving`:
 ///       nodes that have given everything away and wait to be let go;
-///       `silent`: voters that have not spoken since the last of these asked.
-///       They may have died just now: nobody goes who would leave it to them.
+///       `silent`: voters that are suspected: nobody goes who would leave it
+///       to them.
 ///       `settled`: nodes have had the time to say what they host.
 /// Out:  nothing if the group is as it should be, or if the one change left
 ///       would remove the leader itself: it must hand over first.

@@ -169,12 +169,12 @@ void partition_host::failed(partition_key key, epoch at, std::string why,
   });
 }
 
-void partition_host::steps_down(partition_key key) {
+void partition_host::steps_down(partition_key key, lack why) {
   if (knows(key))
     update(key, [&](record& r) {
       if (r.actor == life::none || r.killed || !mine(r))
         return;
-      r.steps_down = true;
+      r.lacks = why;
       kill(key, r);
     });
 }
@@ -351,8 +351,11 @@ void partition_host::set_life(partition_key key, record& r, life next) {
   r.actor = next;
   if (next == life::none) {
     r.killed = false;
-    if (std::exchange(r.steps_down, false) && mine(r) && !r.has_failed())
-      give_up(r, "its node has links to fewer disks than copies_min");
+    if (auto why = std::exchange(r.lacks, lack::none);
+        why != lack::none && mine(r) && !r.has_failed())
+      give_up(r, why == lack::room
+                     ? "its node has too little room on its disk"
+                     : "its node has links to fewer disks than copies_min");
   }
   if (next != life::stopping)
     r.unsaved = false;

@@ -105,9 +105,10 @@ public:
   };
   void failed(partition_key key, epoch at, std::string why,
               end how = end::died);
+  enum class lack : std::uint8_t { none, links, room };
   /// A durable one cannot have anything kept from here: its actor is killed,
   /// and then it is said to have failed. [INV-HOST-9]
-  void steps_down(partition_key key);
+  void steps_down(partition_key key, lack why);
   /// A durable one is not to go on starting: that keeper has more of it.
   void gives_way(partition_key key, epoch at, node_id to, std::string why);
   /// The actor is to stop, and cannot save: its state is in it alone.
@@ -219,7 +220,7 @@ private:
     place now;
     life actor = life::none;
     bool killed = false;
-    bool steps_down = false;   // killed for that
+    lack lacks = lack::none;   // killed for that
     bool unsaved = false;      // it could not, and nothing came of that yet
     troupe::epoch epoch;       // of the actor
     troupe::epoch ready;       // to be started without its state

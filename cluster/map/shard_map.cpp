@@ -179,7 +179,7 @@ assignment* shard_map::find_row(const proto::PartitionRow& row) {
 
 bool shard_map::can_host(const region_record& region, const node_record& node) {
   auto& roles = region.settings.roles;
-  return std::binary_search(region.hosts.begin(), region.hosts.end(), node.id)
+  return region.has_host(node.id)
          && std::includes(node.roles.begin(), node.roles.end(), roles.begin(),
                           roles.end());
 }

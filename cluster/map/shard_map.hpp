@@ -97,6 +97,9 @@ public:
   const std::map<region_id, region_record>& regions() const { return regions_; }
   const region_record* region(region_id id) const;
   const region_record* region(std::string_view name) const;
+  /// The partition whose keepers the row is to change. Null: it has another
+  /// epoch or other keepers since the row was made.
+  const assignment* subject_of(const proto::KeepRow& row) const;
   const assignment* find(partition_key key) const;
   /// Of all regions.
   std::size_t partitions() const { return partitions_; }

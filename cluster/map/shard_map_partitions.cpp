@@ -230,14 +230,21 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
   return {};
 }
 
+const assignment* shard_map::subject_of(const proto::KeepRow& row) const {
+  auto* a = find({region_id{row.region()}, row.partition()});
+  return a && a->epoch.value == row.epoch() && a->keepers
+                 && a->keepers->changed_at.value == row.keepers().changed_at()
+             ? a
+             : nullptr;
+}
+
 command_result shard_map::on(apply_context& ctx, const proto::Keep& cmd) {
   for (auto& row : cmd.rows()) {
-    partition_key key{region_id{row.region()}, row.partition()};
-    auto* now = find(key);
-    auto next = from_proto(row.keepers());
-    if (!now || now->epoch.value != row.epoch() || !now->keepers
-        || now->keepers->changed_at != next.changed_at)
+    auto* now = subject_of(row);
+    if (!now)
       continue;
+    partition_key key{region_id{row.region()}, row.partition()};
+    auto next = from_proto(row.keepers());
     auto& region = regions_.at(key.region);
     std::sort(next.nodes.begin(), next.nodes.end());
     next.nodes.erase(std::unique(next.nodes.begin(), next.nodes.end()),

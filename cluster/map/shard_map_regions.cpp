@@ -191,11 +191,10 @@ bool region_record::options_agree(const region_settings& mine,
 command_result shard_map::on(apply_context& ctx,
                              const proto::ConfigureRegion& cmd) {
   auto* named = region(cmd.region());
-  auto found = named ? regions_.find(named->id) : regions_.end();
-  if (found == regions_.end())
+  if (!named)
     return refuse(errc::unknown_region, "no region '" + cmd.region() + "'",
                   "list the regions with 'troupectl regions'");
-  auto& region = found->second;
+  auto& region = regions_.at(named->id);
   auto next = region.settings;
   if (cmd.partitions() != 0)
     next.partitions = cmd.partitions();

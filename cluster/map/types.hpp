@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -179,6 +180,9 @@ struct region_record {
   partition_table partitions;
   log_index version; // raft index of the last change of its settings
 
+  bool has_host(node_id node) const {
+    return std::ranges::binary_search(hosts, node);
+  }
   /// Whether a node that says these settings may know the region, in a map of
   /// this level. An option that a command has changed is not the programs' to
   /// say any more: while one release of them replaces another, they differ.

@@ -230,7 +230,7 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
 bool departure::any_movable(const node_core& core) {
   bool saved = is_saved(core);
   auto& regions = core.map().regions();
-  for (auto from : {movable_, partition_key{}})
+  auto any_from = [&](partition_key from) {
     for (auto i = regions.lower_bound(from.region); i != regions.end(); ++i)
       if (auto p = first_movable(core, i->second,
                                  i->first == from.region ? from.partition : 0,
@@ -238,7 +238,10 @@ bool departure::any_movable(const node_core& core) {
         movable_ = {i->first, *p};
         return true;
       }
-  return false;
+    return false;
+  };
+  return any_from(movable_)
+         || (std::exchange(movable_, {}) != partition_key{} && any_from({}));
 }
 
 void departure::stood_still(boot_time now, boot_time span) {

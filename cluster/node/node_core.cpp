@@ -46,6 +46,7 @@ node_core::node_core(node_config config, node_recovered disk, boot_time now)
                              config_.settings.frame_bytes_max / 2),
                     config_.settings.state_window_bytes),
       started_at_(now),
+      unled_since_(now),
       counted_(now),
       next_tick_(now + config_.settings.tick),
       next_command_(config_.boot_id | 1),
@@ -79,6 +80,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   watch_handlers(now);
   watch_lease(now);
   watch_disks(now);
+  give_up_starts_without_room(now);
   watch_stranded(now);
   announce_all(now);
   if (departure_)
@@ -97,9 +99,11 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
     look_at_logs(now);
     other_keys_ = coordinator_.other_keys(now, map_);
     outages_ = coordinator_.outages();
+    full_nodes_ = coordinator_.full_nodes();
   }
   if (!leadership_.leader) { // then nobody says who is up
     outages_.clear();
+    full_nodes_.clear();
     unlinked_.clear();
   }
   if (leads || !leadership_.leader)
@@ -211,7 +215,7 @@ void node_core::pump(boot_time now, due what) {
 
 // -- raft ---------------------------------------------------------------------
 
-// True: the map or the leader is another one.
+// True: the map or the leader is another one, or a command has come.
 bool node_core::drain_raft(boot_time now) {
   bool changed = false;
   while (raft_.ready()) {
@@ -253,6 +257,8 @@ bool node_core::drain_raft(boot_time now) {
             other.set_region(region.value);
             other.set_node(id.value);
           }
+        for (auto id : full_nodes_)
+          reply.add_full(id.value);
         to_proto(outages_, *reply.mutable_outages());
         if (e.to == config_.self)
           on(now, reply);
@@ -260,6 +266,7 @@ bool node_core::drain_raft(boot_time now) {
           send(e.to, frame_kind::echo, reply);
       }
       echo();
+      changed = release_commands(now, *out.confirmed_round) || changed;
     }
   }
   return changed;
@@ -295,12 +302,15 @@ void node_core::lead(boot_time now, const raft::leadership& next) {
                * boot_time{config_.settings.tick};
     led_from_ = now > age ? now - age : boot_time{0};
   }
+  if (new_leader)
+    unled_since_ = now;
   leadership_ = next;
   if (led && !leads) {
     if (proposed_)
       coordinator_.failed(std::exchange(proposed_, std::nullopt)->what,
                           errc::outcome_unknown);
     coordinator_.retire();
+    release_commands(now, no_round); // which it refuses
     echoes_.clear();
     snapshot_sender_.clear();
   }
@@ -375,23 +385,19 @@ void node_core::change_members(boot_time now) {
   auto status = raft_.status();
   std::set<node_id> caught_up;
   for (auto& [id, match] : status.matches)
-    // One that has died with a voter would take the majority along.
     if (match.value + 100 >= status.commit.value
         && !coordinator_.suspected(id, now, map_))
       caught_up.insert(id);
   std::set<node_id> silent;
   for (auto id : members().voters)
-    if (id != config_.self
-        && (!coordinator_.spoke_since_wish(id) || !coordinator_.has_heard(id)
-            || coordinator_.suspected(id, now, map_)))
+    if (id != config_.self && coordinator_.suspected(id, now, map_))
       silent.insert(id);
   auto change = next_member_change(map_, members(), config_.self, caught_up,
                                    coordinator_.leaving(), silent,
                                    coordinator_.is_settled(now));
-  if (change) {
-    (void)raft_.change({{*change}, raft::transition::automatic});
+  raft_.pursue(change);
+  if (change)
     return;
-  }
   next_members_ = now
                   + (map_.nodes().size() + map_.regions().size()) / 64
                         * std::chrono::milliseconds{1};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -101,8 +102,12 @@ public:
   const std::vector<partition_key>& loading() const { return loading_; }
   /// Whether it is getting a state that it lacks: moves here wait for that.
   void copies(bool does) { copies_ = does; }
-  /// On its disk: it gets only copies that are needed.
-  void has_little_room(bool has) { little_room_ = has; }
+  /// On its disk: it gets only copies that are needed. `full`: its durable
+  /// partitions record nothing, so it gets no more of them.
+  void has_little_room(bool has, bool full) {
+    little_room_ = has;
+    full_ = full;
+  }
   /// Disks that are much slower than others, of those that keep its partitions.
   void finds_slow(const std::vector<node_id>& disks) { slow_disks_ = disks; }
   /// Durable partitions that have had no owner for so long, and of which no
@@ -121,6 +126,8 @@ public:
   const named_keys::others& other_keys() const { return other_keys_; }
   /// The same of nodes that get nothing through to others.
   const outage_set& outages() const { return outages_; }
+  /// The same of those whose disks are full.
+  const std::vector<node_id>& full_nodes() const { return full_nodes_; }
   const failed_starts& starts_that_failed() const {
     return coordinator_.starts_that_failed();
   }
@@ -238,10 +245,15 @@ private:
   struct waiting_command {
     proto::CommandRequest request;
     boot_time deadline;
-    boot_time sent_at{0};
     node_id sent_to;
     bool own = false; // an announcement: no reply, said again
   };
+  struct held_command { // until a majority has answered the round
+    command_origin from;
+    proto::CommandRequest request;
+    std::uint64_t round;
+  };
+  static constexpr auto no_round = ~std::uint64_t{0}; // later than any
   struct in_flight {
     proposal what;
     raft::term term;
@@ -280,6 +292,9 @@ private:
   void tell_leader(boot_time now);
   void propose(boot_time now);
   void change_members(boot_time now);
+  void take_command(boot_time now, command_origin from,
+                    const proto::CommandRequest& request);
+  bool release_commands(boot_time now, std::uint64_t round);
   void answer(const command_answer& one);
   void heartbeat(boot_time now);
   bool says_little() const;
@@ -300,6 +315,7 @@ private:
   void tell_degraded(boot_time now, region_id id, proto::EventKind kind,
                      const char* cause);
   void watch_disks(boot_time now);
+  void give_up_starts_without_room(boot_time now);
   outage_set own_outages(boot_time now);
   bool is_better_linked_elsewhere(partition_key key) const;
   void watch_stranded(boot_time now);
@@ -341,6 +357,7 @@ private:
   };
   std::map<std::pair<region_id, node_id>, blockage> blocked_;
   boot_time started_at_;
+  boot_time unled_since_;            // if it knows no leader
   std::optional<boot_time> woke_at_; // from its last long pause
   boot_time counted_;                // raft's ticks, up to here
   boot_time next_tick_;              // when it is due
@@ -355,6 +372,8 @@ private:
   std::vector<partition_key> loading_;
   bool copies_ = false;
   bool little_room_ = false;
+  bool full_ = false;
+  std::vector<node_id> full_nodes_;
   std::vector<node_id> slow_disks_;
   named_keys::fingerprints keys_;
   boot_time handlers_watched_{0}; // last
@@ -383,6 +402,7 @@ private:
   std::shared_ptr<const std::string> installing_;
   std::optional<in_flight> proposed_;
   std::map<std::uint64_t, waiting_command> commands_;
+  std::deque<held_command> held_;
   std::uint64_t next_command_;
   std::uint64_t knock_id_; // of all knocks
   struct announcement {

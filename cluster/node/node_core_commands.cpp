@@ -24,6 +24,14 @@ bool only_shows(const proto::CommandRequest& x) {
   return x.has_plan() && !x.plan().apply();
 }
 
+// What it does may not be made good again.
+bool is_grave(const proto::CommandRequest& x) {
+  auto& what = x.map();
+  return x.has_move() || x.has_forget() || what.has_assign()
+         || what.has_configure_region() || what.has_delete_region()
+         || what.has_raise_level();
+}
+
 } // namespace
 
 // -- commands -----------------------------------------------------------------
@@ -31,7 +39,7 @@ bool only_shows(const proto::CommandRequest& x) {
 std::uint64_t node_core::ask(boot_time now, proto::CommandRequest request) {
   auto id = next_command_++;
   request.set_id(id);
-  commands_[id] = {std::move(request), now + command_patience, {}, {}, false};
+  commands_[id] = {std::move(request), now + command_patience, {}, false};
   return id;
 }
 
@@ -55,9 +63,8 @@ void node_core::send_commands(boot_time now) {
     if (one.sent_to)
       continue;
     one.sent_to = leadership_.leader;
-    one.sent_at = now;
     if (here)
-      coordinator_.request(now, {config_.self, id}, one.request, map_);
+      take_command(now, {config_.self, id}, one.request);
     else
       send(leadership_.leader, frame_kind::command, one.request);
   }
@@ -72,6 +79,9 @@ void node_core::expire_commands(boot_time now) {
       one.sent_to = {};
     bool waits = shows || one.own || !leader_gone;
     auto end = shows ? std::min(one.deadline, lease_.end()) : one.deadline;
+    // Who comes back later brings what the asker did not know of.
+    if (!leadership_.leader && !one.own && is_grave(one.request))
+      end = std::min(end, unled_since_ + 3 * config_.settings.election_max);
     if (waits && now < end)
       continue;
     auto& reply = over.emplace_back();
@@ -102,7 +112,7 @@ void node_core::on(boot_time now, node_id from,
         && request.map().node_up().incarnation() == node->incarnation.value
         && still_.has(from, now))
       return;
-    coordinator_.request(now, {from, request.id()}, request, map_);
+    take_command(now, {from, request.id()}, request);
     return;
   }
   proto::CommandReply reply;
@@ -110,6 +120,25 @@ void node_core::on(boot_time now, node_id from,
   reply.set_code(static_cast<std::uint32_t>(errc::not_leader));
   reply.set_node(leadership_.leader.value); // whom to ask
   send(from, frame_kind::command_reply, reply);
+}
+
+// A leader learns late that it has lost its majority. What it has logged until
+// then may hold any time later, when all is otherwise. [INV-COORD-12]
+void node_core::take_command(boot_time now, command_origin from,
+                             const proto::CommandRequest& request) {
+  if (is_grave(request))
+    held_.push_back({from, request, raft_.start_round().value_or(no_round)});
+  else
+    coordinator_.request(now, from, request, map_);
+}
+
+bool node_core::release_commands(boot_time now, std::uint64_t round) {
+  bool any = false;
+  for (; !held_.empty() && held_.front().round <= round; any = true) {
+    coordinator_.request(now, held_.front().from, held_.front().request, map_);
+    held_.pop_front();
+  }
+  return any;
 }
 
 void node_core::answer(const command_answer& one) {
@@ -190,9 +219,7 @@ std::vector<std::string> node_core::unannounced() const {
   for (auto& [name, one] : announced_)
     if (auto* region = map_.region(name);
         !one.refused
-        && (!region
-            || (one.hosts
-                && !std::ranges::binary_search(region->hosts, config_.self))))
+        && (!region || (one.hosts && !region->has_host(config_.self))))
       out.push_back(name);
   all_announced_ = out.empty();
   return out;
@@ -257,7 +284,7 @@ void node_core::announce_all(boot_time now) {
   auto say = [&](proto::CommandRequest request) {
     auto id = next_command_++;
     request.set_id(id);
-    commands_[id] = {std::move(request), now + command_patience, {}, {}, true};
+    commands_[id] = {std::move(request), now + command_patience, {}, true};
   };
   auto* self = map_.node(config_.self);
   bool left = self && self->incarnation == config_.started
@@ -281,9 +308,7 @@ void node_core::announce_all(boot_time now) {
     auto needs = config_.reserved ? map_level_wishes : 1;
     for (auto& [name, one] : announced_) {
       auto* region = map_.region(name);
-      bool hosts = region
-                   && std::binary_search(region->hosts.begin(),
-                                         region->hosts.end(), config_.self);
+      bool hosts = region && region->has_host(config_.self);
       bool same = region && region->agrees(one.settings, map_.level());
       if (same && !one.hosts)
         one.of = region->id;

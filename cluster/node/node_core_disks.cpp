@@ -8,6 +8,12 @@
 
 namespace troupe {
 
+static bool is_as_good(const keeper_places& places, node_id who, node_id as,
+                       partition_id p) {
+  return places.may_own(who, p)
+         && places.fit_of(who, p) <= places.fit_of(as, p);
+}
+
 // This node reaches too few disks for the partition, and a keeper that suits it
 // as well reaches enough.
 bool node_core::is_better_linked_elsewhere(partition_key key) const {
@@ -19,10 +25,7 @@ bool node_core::is_better_linked_elsewhere(partition_key key) const {
   auto& region = *map_.region(key.region);
   keeper_places places{map_.nodes(), region};
   auto could_go_on = [&](node_id id) {
-    return places.may_own(id, key.partition)
-           && places.fit_of(id, key.partition)
-                  <= places.fit_of(config_.self, key.partition)
-           && !lacks(id);
+    return is_as_good(places, id, config_.self, key.partition) && !lacks(id);
   };
   auto& keepers = region.partitions[key.partition].keepers;
   return keepers && lacks(config_.self)
@@ -40,7 +43,7 @@ void node_core::waits_for_disk(boot_time now, partition_key key,
     if (now - since >= config_.settings.move_step
         && outages_.contains({config_.self, keeper})
         && is_better_linked_elsewhere(key))
-      host_.steps_down(key);
+      host_.steps_down(key, partition_host::lack::links);
     return;
   }
   since = now;
@@ -73,6 +76,25 @@ void node_core::watch_disks(boot_time now) {
     local_event(now, std::move(event));
     return true;
   });
+}
+
+// The first row of a start may wait for room without end, and the partition
+// answers nothing meanwhile.
+void node_core::give_up_starts_without_room(boot_time now) {
+  if (!full_)
+    return;
+  for (auto key : host_.hanging(now, config_.settings.move_step)) {
+    auto* a = map_.find(key);
+    if (!a || a->stage != stage::starting || !a->keepers)
+      continue;
+    keeper_places places{map_.nodes(), *map_.region(key.region)};
+    if (std::ranges::any_of(a->keepers->nodes, [&](node_id id) {
+          return is_as_good(places, id, config_.self, key.partition)
+                 && id != config_.self
+                 && std::ranges::count(full_nodes_, id) == 0;
+        }))
+      host_.steps_down(key, partition_host::lack::room);
+  }
 }
 
 // What has lasted: a node that has died is missed by the leader sooner, and a

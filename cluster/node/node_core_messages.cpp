@@ -73,7 +73,8 @@ void node_core::receive(boot_time now, node_id from, frame_kind kind,
         raft_.receive(std::move(*message));
       if (beat && lease_.due_with_beat(now))
         heartbeat(now);
-      next = due::raft;
+      if (!raft_.pursues())
+        next = due::raft;
     });
     break;
   case frame_kind::heartbeat:
@@ -191,6 +192,7 @@ void node_core::heartbeat(boot_time now) {
     name(*beat.mutable_facts()->add_loading(), key);
   beat.mutable_facts()->set_copies(copies_);
   beat.mutable_facts()->set_little_room(little_room_);
+  beat.mutable_facts()->set_full(full_);
   for (auto id : slow_disks_)
     beat.mutable_facts()->add_slow_disks(id.value);
   for (auto& one : remnants_)
@@ -277,6 +279,9 @@ void node_core::on(boot_time now, const proto::Echo& echo) {
     for (auto id : echo.suspected())
       missed_.push_back(node_id{id});
     outages_ = from_proto(echo.outages());
+    full_nodes_.clear();
+    for (auto id : echo.full())
+      full_nodes_.push_back(node_id{id});
     other_keys_.clear();
     for (auto& one : echo.other_keys())
       other_keys_[region_id{one.region()}].push_back(node_id{one.node()});

@@ -113,6 +113,7 @@ struct node_row {
   bool reserved = false;   // for partitions that want one of its labels
   bool is_to_vote = false; // a learner, and the voters are too few
   std::vector<failed_starts_row> failed_starts = {};
+  bool is_full = false; // its disk
 };
 
 struct region_settings {

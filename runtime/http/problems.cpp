@@ -1,28 +1,20 @@
 #include <troupe/runtime/http/problems.hpp>
 
 #include <troupe/cluster/feed/types.hpp>
-#include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/http/problem_rows.hpp>
+#include <troupe/runtime/http/problems_of_disks.hpp>
 #include <troupe/runtime/node/quorum_hint.hpp>
 
 #include <algorithm>
-#include <functional>
 #include <map>
-#include <set>
 #include <utility>
 #include <vector>
 
 namespace troupe::http {
 
 namespace {
-
-constexpr std::size_t copies = troupe::region_settings::copies;
-
-bool runs(node_state x) {
-  return x == node_state::up || x == node_state::draining
-         || x == node_state::drained;
-}
 
 std::string any_of_names(const std::vector<std::string>& names) {
   std::string out;
@@ -104,45 +96,6 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
            one.others_start});
   }
 }
-
-const node_row* find(const std::vector<node_row>& nodes,
-                     const std::string& name) {
-  auto found = std::ranges::find(nodes, name, &node_row::name);
-  return found == nodes.end() ? nullptr : &*found;
-}
-
-bool runs(const std::vector<node_row>& nodes, const std::string& name) {
-  auto* node = find(nodes, name);
-  return node != nullptr && runs(node->state);
-}
-
-bool has_roles(const node_row& node, const region_view& region) {
-  return std::ranges::all_of(region.settings.roles, [&](auto& role) {
-    return std::ranges::count(node.roles, role) > 0;
-  });
-}
-
-// Of the hosts that run.
-struct idle_hosts {
-  idle_hosts(const region_view& region, const std::vector<node_row>& nodes) {
-    for (auto& name : region.hosts) {
-      auto* node = find(nodes, name);
-      if (node == nullptr || !runs(node->state))
-        continue;
-      auto* why = node->state != node_state::up ? " is drained"
-                  : node->weight == 0           ? " has the weight 0"
-                  : !has_roles(*node, region)   ? " lacks a role"
-                                                : nullptr;
-      if (why == nullptr)
-        others.push_back(name);
-      else
-        text += (text.empty() ? "" : ", ") + name + why;
-    }
-  }
-
-  std::string text; // who gets neither partitions nor copies, and why
-  std::vector<std::string> others;
-};
 
 void add_quarantined(std::vector<problem>& to, const std::string& region,
                      const std::vector<const partition_row*>& all) {
@@ -294,10 +247,6 @@ void add_unmet(std::vector<problem>& to, const region_view& region) {
   }
 }
 
-bool awaits_restart(const partition_row& p) {
-  return p.stage == partition_stage::pausing && p.next == p.owner;
-}
-
 void add_returns(std::vector<problem>& to, const region_view& region,
                  const std::vector<node_row>& nodes) {
   std::map<std::string, std::size_t> saved; // partitions, by their owner
@@ -313,154 +262,6 @@ void add_returns(std::vector<problem>& to, const region_view& region,
                       + region.region + " wait for the return of " + node,
                   "start it; if it is gone for good, " + then
                       + " after: troupectl forget " + node});
-}
-
-// Those that have the disks that answers need, and are to get more.
-void add_copies(std::vector<problem>& to, const region_view& region,
-                const std::vector<std::string>& takers, std::size_t least) {
-  std::size_t partitions = 0;
-  std::set<std::string> learners;
-  for (auto& p : region.partitions) {
-    auto lacks_it = [&](auto& x) {
-      return std::ranges::count(p.keepers, x) == 0;
-    };
-    if (p.stage == partition_stage::unassigned || p.keepers.size() < least
-        || p.keepers.size() - p.keepers_left.size() >= copies
-        || std::ranges::none_of(takers, lacks_it))
-      continue;
-    ++partitions;
-    if (!p.learner.empty())
-      learners.insert(p.learner);
-  }
-  if (partitions > 0)
-    to.push_back(
-        {false,
-         std::to_string(partitions) + " partitions of region " + region.region
-             + " wait for another copy"
-             + (learners.empty()
-                    ? ""
-                    : ", on " + list_of({learners.begin(), learners.end()})),
-         "take no disk away until then; if this lasts though no node restarts, "
-         "a disk is slow or a "
-         "link is missing"});
-}
-
-// What a partition wants comes before zones, and so does a reservation.
-void add_zones(std::vector<problem>& to, const region_view& region,
-               const std::vector<node_row>& nodes,
-               const std::vector<std::string>& takers) {
-  std::map<std::string, std::string> zone_of;
-  std::set<std::string> zones;
-  for (auto& node : nodes) {
-    if (node.state == node_state::left)
-      continue;
-    auto label = node.labels.find("zone");
-    auto& zone = zone_of[node.name] =
-        label == node.labels.end() ? "" : label->second;
-    if (!node.reserved && std::ranges::count(takers, node.name) > 0)
-      zones.insert(zone);
-  }
-  if (zones.size() < 2)
-    return;
-  auto partitions = std::ranges::count_if(region.partitions, [&](auto& p) {
-    return p.stage == partition_stage::running && p.wants.empty()
-           && p.keepers_left.empty() && p.keepers.size() >= copies
-           && std::ranges::all_of(p.keepers, [&](auto& name) {
-                return zone_of[name] == zone_of[p.keepers.front()];
-              });
-  });
-  if (partitions > 0)
-    to.push_back({false,
-                  std::to_string(partitions) + " partitions of region "
-                      + region.region + " have all their copies in one zone",
-                  "take no zone away until they are spread; if this lasts, a "
-                  "disk is slow or a link is missing"});
-}
-
-// So many disks are never given up: answers wait for the one that is away.
-void add_keepers(std::vector<problem>& to, const region_view& region,
-                 const std::vector<node_row>& nodes, std::uint32_t level) {
-  auto serves = [&](const std::string& name) { return runs(nodes, name); };
-  std::map<std::string, std::size_t> waits;  // partitions, by who is away
-  std::map<std::string, std::size_t> needed; // though it is drained
-  auto least =
-      keepers_min(region.settings.copies_min, region.hosts.size(), level);
-  auto is_drained = [&](const std::string& name) {
-    auto* node = find(nodes, name);
-    return node != nullptr && node->state == node_state::drained;
-  };
-  for (auto& p : region.partitions) {
-    if (awaits_restart(p) || p.stage == partition_stage::unassigned)
-      continue;
-    auto spare = std::ssize(p.keepers) - static_cast<std::ptrdiff_t>(least);
-    auto away = std::ranges::count_if(p.keepers, std::not_fn(serves));
-    auto drained = std::ranges::count_if(p.keepers, is_drained);
-    for (auto& name : p.keepers) {
-      waits[name] += away > spare && !serves(name);
-      needed[name] += away + drained > spare && is_drained(name);
-    }
-  }
-  idle_hosts hosts{region, nodes};
-  auto& idle = hosts.text;
-  std::size_t stuck = 0;  // on too few disks, and no node gets a copy
-  std::size_t copied = 0; // on too few for now
-  for (auto& p : region.partitions) {
-    if (p.stage == partition_stage::unassigned || p.keepers.empty()
-        || p.keepers.size() >= least)
-      continue;
-    auto keeps = [&](auto& name) {
-      return std::ranges::count(p.keepers, name) > 0;
-    };
-    bool has_no_taker =
-        !idle.empty() || std::ranges::all_of(hosts.others, keeps);
-    ++(p.learner.empty() && has_no_taker ? stuck : copied);
-  }
-  auto on_too_few = [&](std::size_t partitions) {
-    return std::to_string(partitions) + " partitions of region " + region.region
-           + " are on fewer than " + std::to_string(least) + " disks";
-  };
-  if (stuck > 0 && idle.empty())
-    to.push_back({false, on_too_few(stuck) + ": no other host runs",
-                  "start one, and take no disk away until it has its copies"});
-  else if (stuck > 0)
-    to.push_back({false, on_too_few(stuck) + ": " + idle,
-                  "such nodes get no copies: change that, or start another"});
-  if (auto fresh = std::ranges::count_if(region.partitions, [](auto& p) {
-        return p.stage == partition_stage::starting && p.keepers.empty();
-      }))
-    to.push_back(
-        {false,
-         std::to_string(fresh) + " partitions of region " + region.region
-             + " begin, and are on no disk yet",
-         "wait; if this lasts, a handler of their start does not return"});
-  if (copied > 0)
-    to.push_back({false, on_too_few(copied),
-                  "wait for the copies, and take no disk away until then"});
-  add_copies(to, region, hosts.others, least);
-  add_zones(to, region, nodes, hosts.others);
-  // One disk is a step to be offered only where no third one is to be had.
-  auto or_fewer = least < (idle.empty() ? 3u : 2u)
-                      ? ""
-                      : (idle.empty() ? "" : " (" + idle + ")")
-                            + "; or go on with fewer disks: troupectl region "
-                            + region.region + " --copies-min "
-                            + std::to_string(region.settings.copies_min - 1);
-  for (auto& [node, partitions] : needed)
-    if (partitions > 0)
-      to.push_back({false,
-                    std::to_string(partitions) + " partitions of region "
-                        + region.region + " would record nothing without "
-                        + node,
-                    "before it is stopped, start another node that hosts "
-                        + region.region + or_fewer});
-  for (auto& [node, partitions] : waits)
-    if (partitions > 0)
-      to.push_back({true,
-                    std::to_string(partitions) + " partitions of region "
-                        + region.region + " record nothing until " + node
-                        + " is back, or another disk has them",
-                    "start " + node + ", or another node that hosts "
-                        + region.region + or_fewer});
 }
 
 // Each partition works on the keys that its own node names.
@@ -532,6 +333,11 @@ std::vector<problem> problems_of(api_backend& of) {
   auto nodes = of.nodes();
   add_quorum(out, now, status, nodes);
   add_nodes(out, nodes);
+  for (auto& node : nodes) // of its own disk each says more
+    if (node.is_full && node.name != status.name)
+      out.push_back({false, "little room is left on the disk of " + node.name,
+                     "make room there; until then it gets no durable "
+                     "partitions, and may lose its copies"});
   if (now.quorum)
     add_reserve(out, nodes);
   // What it knows of regions is of the time when it went.
@@ -550,7 +356,7 @@ std::vector<problem> problems_of(api_backend& of) {
       add_keys(out, *region);
       add_returns(out, *region, nodes);
       if (durable)
-        add_keepers(out, *region, nodes, status.map_level);
+        add_problems_of_disks(out, *region, nodes, status.map_level);
     }
   }
   for (auto& row : status.degraded)

@@ -179,6 +179,7 @@ std::vector<http::node_row> http_backend::nodes() {
     row.version = node.version;
     row.reserved = node.reserved;
     row.is_to_vote = among(now.awaited_voters);
+    row.is_full = among(now.full_nodes);
     for (auto& one : now.starts_that_failed)
       if (one.node == id)
         row.failed_starts.push_back({node_.map.name_of(one.region),

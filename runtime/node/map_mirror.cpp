@@ -25,6 +25,7 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.cluster_id = core.map().cluster_id();
   next.other_keys = core.other_keys();
   next.outages = core.outages();
+  next.full_nodes = core.full_nodes();
   next.starts_that_failed = core.starts_that_failed().recent(wall_ms() * 1000);
   next.unannounced = core.unannounced();
   // Only this thread writes `state_`.

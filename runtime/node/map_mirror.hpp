@@ -36,6 +36,7 @@ public:
     std::vector<std::string> unannounced; // regions of this node
     named_keys::others other_keys;
     outage_set outages;
+    std::vector<node_id> full_nodes;
     std::vector<failed_starts::row> starts_that_failed;
 
     /// Since when no majority of the voters is heard. Zero: one is, or a leader

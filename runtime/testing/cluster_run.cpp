@@ -132,9 +132,7 @@ std::string cluster::impl::unrest_of_regions(process& lead) {
     if (!region)
       return "region " + name + " is not in the map";
     for (auto& m : machines_)
-      if (m->running && !cut_off(*m->running, lead)
-          && !std::binary_search(region->hosts.begin(), region->hosts.end(),
-                                 m->id))
+      if (m->running && !cut_off(*m->running, lead) && !region->has_host(m->id))
         return m->name + " does not host " + name + " yet";
     for (partition_id p = 0; p < region->partitions.size(); ++p) {
       auto& a = region->partitions[p];

@@ -319,10 +319,10 @@ mutant(learner_has_all_at_once model_keep cluster/keep/copies_watch.cpp
   "level && copy.counts && copy.kept >= part.kept" "level")
 mutant(keepers_change_that_nobody_saw model_keep
   cluster/map/shard_map_partitions.cpp
-  "now->keepers->changed_at != next.changed_at" "false")
+  "a->keepers->changed_at.value == row.keepers().changed_at()" "true")
 mutant(replaced_owner_chooses_keepers model_keep
   cluster/map/shard_map_partitions.cpp
-  "now->epoch.value != row.epoch()" "false")
+  "a->epoch.value == row.epoch() && a->keepers" "a->keepers")
 mutant(event_counts_as_kept_at_once model_keep cluster/keep/outline.cpp
   "keep(what.kept);" "keep(what.number);")
 mutant(keeper_says_so_before_its_sync actor_durable actors/member/scribe.cpp
@@ -651,7 +651,7 @@ mutant(anybody_may_assign unit_coordinator
 # Regions of very many partitions.
 mutant(entry_is_never_full unit_coordinator
   cluster/coordinator/entry_builder.hpp
-  "return touched.size() + unclaimed >= rows_max;" "return false;"
+  "touched.size() + unclaimed >= rows_max" "false"
   cluster/coordinator/coordinator*.cpp "*names no more partitions*")
 mutant(all_start_at_once unit_coordinator
   cluster/coordinator/coordinator_placement.cpp
@@ -735,7 +735,7 @@ mutant(next_leader_lets_them_wait_anew unit_coordinator
   "*counts on from when*")
 mutant(what_restarts_is_planned_elsewhere sim_cluster
   cluster/coordinator/coordinator_placement.cpp
-  "restarting.count(a.owner) == 0" "true"
+  "!keeping.contains(a.owner)" "true"
   "*rolling restart moves and parks nothing*")
 mutant(older_releases_get_what_they_cannot_read unit_coordinator
   cluster/coordinator/coordinator_requests.cpp
@@ -1119,8 +1119,16 @@ mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (asked_in_ == stage_)" "if (true)"
   "*late answer to the intent*")
-mutant(vote_is_left_to_who_has_just_died sim_cluster cluster/node/node_core.cpp
-  "!coordinator_.spoke_since_wish(id)" "false" "*an idle one goes*")
+mutant(vote_is_left_to_who_has_just_died sim_cluster cluster/raft/driver.cpp
+  "has_answered(id, pursued_->round)" "has_answered(id, 0)" "*an idle one goes*")
+mutant(vote_is_given_to_who_has_just_died unit_raft cluster/raft/driver.cpp
+  "(gives && !lives(due->member))" "false" "*shown that they live*")
+mutant(grave_command_is_logged_at_once unit_node
+  cluster/node/node_core_commands.cpp "if (is_grave(request))"
+  "if (is_grave(request) && false)" "*grave command*")
+mutant(large_requests_share_an_entry unit_coordinator
+  cluster/coordinator/coordinator_entry.cpp "b.bytes += bytes;" ";"
+  "*larger than raft takes*")
 mutant(voters_are_exchanged_until_the_leader_is_up unit_coordinator
   cluster/coordinator/voter_plan.cpp
   "if (good <= target)" "if (false)"
@@ -1238,8 +1246,8 @@ mutant(moves_of_before_end_a_plan unit_coordinator
   cluster/coordinator/coordinator_placement.cpp "if (is_idle || !to ||"
   "if (true || !to ||" "*made among moves*")
 mutant(most_disks_get_learners_first unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "some, disks, look,"
-  "some, 4 - disks, look," "*fewest disks*")
+  cluster/coordinator/coordinator_keepers.cpp "1, most) == disks"
+  "1, most) == 4 - disks" "*fewest disks*")
 mutant(plan_ignores_keepers actor_durable
   cluster/coordinator/coordinator_placement.cpp "row.keepers = a.keepers->nodes;"
   "row.keepers = {};" "*move twice*")
@@ -1264,3 +1272,31 @@ mutant(slow_learner_holds_its_place actor_durable cluster/node/node_core_message
 mutant(forgotten_voter_goes_at_once unit_coordinator cluster/coordinator/voter_plan.cpp
   "if (enough_without(id))" "if (!group.serves(id) || enough_without(id))"
   "*may make the majority*")
+mutant(output_for_a_stream_overtakes actor_durable
+  actors/partition/journal_holding.cpp "before_.front().number < first"
+  "before_.front().number <= first" "*overtakes nothing*")
+mutant(failure_is_told_before_last_words actor_durable
+  actors/partition/journal_holding.cpp "return owns_" "return false && owns_"
+  "*nothing of earlier ones*")
+mutant(broken_promise_does_not_wait actor_durable
+  actors/partition/partition_failures.cpp "to.source && holds()" "false"
+  "*broken promise waits*")
+mutant(state_is_saved_under_the_next_epoch actor_partition
+  actors/partition/partition_failures.cpp "(was, unsaved::goes_on)"
+  "(was, unsaved::no)" "*a rollback and its news*")
+mutant(standby_commits actor_durable actors/partition/partition_events.cpp
+  "if (!events.is_loaded())" "if (false)" "*make a standby record*")
+mutant(start_ends_before_its_events_are_kept actor_durable
+  actors/partition/partition_life.cpp "turns < turns_max && !is_kept()" "false"
+  "*moves while it starts*")
+mutant(keys_come_before_the_start_is_over actor_durable
+  actors/partition/partition_failures.cpp "aside_->start_awaits = true;"
+  "look_at_keys();" "*on_keys waits for on_start after*")
+mutant(full_disk_gets_partitions actor_durable
+  cluster/coordinator/coordinator_placement.cpp "out.insert(node->id);" "{}"
+  "*full disk gets no partitions*")
+mutant(start_waits_for_room_for_ever unit_node cluster/node/node_core.cpp
+  "give_up_starts_without_room(now);" ";" "*finds no room*")
+mutant(failed_read_is_the_last unit_keep cluster/keep/copies_watch.cpp
+  "copy::stage::unread && of.too_few" "copy::stage::unread && false"
+  "*after a failed read*")

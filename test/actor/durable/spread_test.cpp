@@ -111,10 +111,48 @@ TEST_CASE(
   auto late = c.add_node();
   c.fill_disk(late);
   c.run_for(10s);
-  CHECK(copies_on(bank, late) <= 10); // what it owns
+  CHECK(copies_on(bank, late) == 0);
   c.fill_disk(late, false);
   c.run_for(10s);
   CHECK(copies_on(bank, late) > 25);
+}
+
+TEST_CASE(
+    "durable: a node with a full disk gets no partitions while others can "
+    "take them",
+    "[actor][durable][keepers]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 6, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto owned_by = [&](std::size_t node) {
+    int out = 0;
+    for (partition_id p = 0; p < 6; ++p)
+      out += bank.owner(p) == node && bank.stage(p) == stage::running;
+    return out;
+  };
+  SECTION("by balance") {
+    c.crash(0);
+    c.settle();
+    c.fill_disk(0);
+    c.start(0);
+    c.settle();
+    CHECK(owned_by(1) + owned_by(2) == 6);
+  }
+  SECTION("of a node that goes") {
+    c.fill_disk(0);
+    c.run_for(1s);
+    if (GENERATE(false, true))
+      c.crash(1);
+    else
+      c.stop(1);
+    c.settle();
+    CHECK(owned_by(2) == 4);
+  }
+  c.fill_disk(0, false);
+  c.run_for(20s);
+  CHECK(owned_by(0) == (c.running(1) ? 2 : 3));
 }
 
 TEST_CASE("durable: keepers spread over zones as far as their wishes allow",

@@ -441,4 +441,35 @@ TEST_CASE("coordinator: owners' wishes for other keepers fill half an entry, "
     CHECK(lab::count(l.step(), proto::MapCommand::kKeep) == commands);
 }
 
+TEST_CASE("coordinator: no entry is larger than raft takes",
+          "[unit][coordinator]") {
+  lab l{3, 6};
+  l.run();
+  auto announce = [&](const std::string& name, std::size_t bytes) {
+    proto::CommandRequest what;
+    auto& cmd = *what.mutable_map()->mutable_announce_region();
+    cmd.set_node(1);
+    cmd.set_incarnation(1);
+    region_settings region;
+    region.name = name;
+    region.partitions = 1;
+    region.strategy = "own";
+    region.strategy_options = {{"long", std::string(bytes, 'x')}};
+    to_proto(region, *cmd.mutable_settings());
+    l.leader.request(l.now, {node_id{1}, 100}, what, l.map);
+  };
+  announce("too large", 8 << 20);
+  auto answers = l.leader.take_answers();
+  REQUIRE(answers.size() == 1);
+  CHECK_THAT(answers[0].reply.detail(), Catch::Contains("is the most"));
+  announce("a", 900'000);
+  announce("b", 7'700'000);
+  announce("c", 900'000);
+  for (int i = 0; i < 3; ++i) {
+    auto entry = l.step();
+    CHECK(lab::count(entry, proto::MapCommand::kAnnounceRegion) == 1);
+  }
+  CHECK(l.map.regions().size() == 4);
+}
+
 } // namespace troupe

@@ -15,6 +15,7 @@ struct sick_backend : fake_backend {
       out.at(i).state = state;
     for (auto i : weightless)
       out.at(i).weight = 0;
+    out.at(1).is_full = second_is_full;
     if (fourth_is_east) {
       out.at(3) = out.at(0);
       out.at(3).name = "n4";
@@ -72,6 +73,7 @@ struct sick_backend : fake_backend {
   }
 
   std::map<std::size_t, node_state> states;
+  bool second_is_full = false;
   std::uint32_t unassigned = 0;
   std::string saved_on;
   bool starting = false;
@@ -428,6 +430,19 @@ TEST_CASE(
   auto all = problems_of(x);
   REQUIRE(all.size() == 1);
   CHECK(all[0].what.ends_with("are on no disk yet"));
+}
+
+TEST_CASE("problems: each node knows of another one's full disk",
+          "[unit][http]") {
+  sick_backend x;
+  x.keepers = {"n1", "n2", "n3"};
+  x.second_is_full = true;
+  auto all = problems_of(x);
+  REQUIRE(all.size() == 2);
+  CHECK(all[0].urgent);
+  CHECK(all[0].what.ends_with(
+      "take no events: the disk of n2 has too little room"));
+  CHECK(all[1].what == "little room is left on the disk of n2");
 }
 
 TEST_CASE("problems: a node that has left gives no advice about regions",

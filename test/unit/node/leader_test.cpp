@@ -391,6 +391,38 @@ TEST_CASE("node: who leads gives no echo before it knows all that its "
   CHECK(t.echoes(other) == 0);
 }
 
+TEST_CASE("node: a grave command does not wait in the log of a leader that had "
+          "lost its majority",
+          "[unit][node]") {
+  trio t;
+  region_settings region;
+  region.name = "r";
+  region.partitions = 2;
+  for (auto& [id, core] : t.cores)
+    core->announce(region, true);
+  t.pass(1s);
+  auto lead = t.leader();
+  auto& core = t.lead();
+  proto::CommandRequest what;
+  what.mutable_map()->mutable_configure_region()->set_region("r");
+  what.mutable_map()->mutable_configure_region()->set_partitions(1);
+  what.mutable_map()->mutable_configure_region()->set_force(true);
+  bool alone = GENERATE(false, true);
+  t.lost = [&](const trio::frame&) { return alone; };
+  auto last = core.raft().last();
+  core.command(t.now, what);
+  t.settle();
+  CHECK((core.raft().last() == last) == alone);
+  t.pass(3s);
+  REQUIRE(t.replies[lead].size() == 1);
+  CHECK(static_cast<errc>(t.replies[lead][0].code())
+        == (alone ? errc::no_quorum : errc::none));
+  t.lost = {};
+  t.pass(3s);
+  REQUIRE(t.leader() != 0);
+  CHECK(t.lead().map().region("r")->partitions.size() == (alone ? 2 : 1));
+}
+
 TEST_CASE("node: a leader that steps down says what became of what it was "
           "asked for",
           "[unit][node]") {

@@ -486,6 +486,39 @@ TEST_CASE("node: a region that runs on without a lease says so, again as it "
   CHECK(l.core->degraded_since() == boot_time{0});
 }
 
+TEST_CASE("node: a start that finds no room is left to a keeper that has some",
+          "[unit][node]") {
+  lab l;
+  l.running();
+  proto::MapSnapshot all;
+  l.core->map().save(all);
+  all.set_index(all.index() + 10);
+  auto& region = *all.mutable_regions(0);
+  region.mutable_settings()->set_durability(1);
+  auto& a = *region.mutable_partitions(0);
+  a.set_stage(proto::STAGE_STARTING);
+  a.set_owner(1);
+  a.set_epoch(all.index());
+  a.set_version(all.index());
+  bool full = GENERATE(false, true), is_alone = GENERATE(false, true);
+  a.mutable_keepers()->add_nodes(is_alone ? 1 : 3);
+  shard_map next;
+  REQUIRE(next.restore(all));
+  l.install(next);
+  REQUIRE(l.count<start_actor>() == 1);
+  l.core->has_little_room(full, full);
+  auto pass = [&](boot_time span) {
+    for (; span > 0s; span -= 500ms) {
+      l.echo(l.now, l.last);
+      l.pass(500ms);
+    }
+  };
+  pass(4s);
+  CHECK(l.count<kill_actor>() == 0);
+  pass(3s);
+  CHECK((l.count<kill_actor>() == 1) == (full && !is_alone));
+}
+
 TEST_CASE("node: [R-8] a handler that does not return is an event, and ends "
           "the node if its region says so",
           "[unit][node]") {

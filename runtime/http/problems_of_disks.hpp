@@ -1,0 +1,16 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include <troupe/runtime/http/api_types.hpp>
+
+namespace troupe::http {
+
+/// Of a durable region: too few copies, or in one zone, and disks that answers
+/// wait for. `level`: of the map.
+void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
+                           const std::vector<node_row>& nodes,
+                           std::uint32_t level);
+
+} // namespace troupe::http
