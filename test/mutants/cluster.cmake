@@ -1119,8 +1119,9 @@ mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (asked_in_ == stage_)" "if (true)"
   "*late answer to the intent*")
-mutant(vote_is_left_to_who_has_just_died sim_cluster cluster/raft/driver.cpp
-  "has_answered(id, pursued_->round)" "has_answered(id, 0)" "*an idle one goes*")
+mutant(vote_is_left_to_who_has_just_died unit_node cluster/raft/driver.cpp
+  "has_answered(id, pursued_->round)" "has_answered(id, 0)"
+  "*two of the five have died*")
 mutant(vote_is_given_to_who_has_just_died unit_raft cluster/raft/driver.cpp
   "(gives && !lives(due->member))" "false" "*shown that they live*")
 mutant(grave_command_is_logged_at_once unit_node

@@ -359,7 +359,7 @@ TEST_CASE("partition: nothing is saved between a rollback and its news",
   });
   w.pause(1, epoch{5});
   w.run();
-  w.pass(20s); // it gives no turns any more
+  w.pass(11s); // it gives no turns any more
   w.run();
   auto self = w.on(1).actors[epoch{5}];
   caf::anon_send(caf::actor_cast<caf::actor>(self), true);

@@ -16,6 +16,25 @@ TEST_CASE("node: a hundred nodes start, and lose one, without losing another",
   CHECK(c.lost().size() == 1);
 }
 
+TEST_CASE("node: a voter is not let go just when two of the five have died",
+          "[unit][node]") {
+  crowd c{5, 1, 1};
+  REQUIRE(c.reach(10s, [&] { return c.all_run(); }));
+  auto& map = c.leader()->map();
+  std::vector<std::uint64_t> idle;
+  for (auto& [id, node] : map.nodes())
+    if (id != c.leader()->config().self
+        && id != map.regions().begin()->second.partitions[0].owner)
+      idle.push_back(id.value);
+  c.kill(idle[0]);
+  c.kill(idle[1]);
+  auto& goes = c.node(idle[2]);
+  proto::CommandRequest what;
+  what.mutable_leave()->set_incarnation(goes.config().started.value);
+  goes.command(c.now(), what);
+  CHECK(c.reach(10s, [&] { return c.lost().size() >= 2 && c.all_run(); }));
+}
+
 TEST_CASE("node: all hear whose program names other keys than most",
           "[unit][node]") {
   crowd c{3, 2, 4};
