@@ -284,7 +284,8 @@ private:
   failure replacement_refusal(const proto::MapCommand&, const shard_map&) const;
   failure level_refusal(proto::RaiseLevel&, const shard_map&) const;
   std::set<node_id> keyless(const region_record&, const shard_map&) const;
-  std::set<node_id> without_room(const region_record&, const shard_map&) const;
+  std::set<node_id> without_room(const region_record&, const shard_map&,
+                                 const std::set<node_id>& keyless) const;
   placement_input input_for(const region_record&, const shard_map&,
                             const region_loads::by_node& other) const;
   plan_result plan_for(const region_record&, const shard_map&,

@@ -56,12 +56,14 @@ std::set<node_id> coordinator::keyless(const region_record& region,
 
 // Hosts whose disks are full, if others suit all partitions as well. They keep
 // what they have: that still answers questions.
-std::set<node_id> coordinator::without_room(const region_record& region,
-                                            const shard_map& map) const {
+std::set<node_id>
+coordinator::without_room(const region_record& region, const shard_map& map,
+                          const std::set<node_id>& keyless) const {
   std::vector<const node_record*> full;
   std::vector<const node_record*> others;
   for (auto id : region.hosts)
-    if (auto* node = map.node(id); node && takes_more(region, *node, leaves_))
+    if (auto* node = map.node(id);
+        node && takes_more(region, *node, leaves_) && !keyless.contains(id))
       (reports_.lacks_room(id, region) ? full : others).push_back(node);
   std::set<node_id> out;
   for (auto* node : full) {
@@ -85,7 +87,7 @@ coordinator::input_for(const region_record& region, const shard_map& map,
   in.region = region.settings.name;
   in.roles = region.settings.roles;
   auto keyless = this->keyless(region, map);
-  auto full = without_room(region, map);
+  auto full = without_room(region, map, keyless);
   auto keeping = full; // what they have
   for (auto& [id, node] : map.nodes()) {
     if (node.intent == intent::restart)
@@ -217,7 +219,8 @@ bool coordinator::add_source(builder& b, proto::PartitionRow& row,
 // Where a partition goes if not to a node where it came to nothing: to who
 // holds its state, for whom no way is needed, else as planned, else to the node
 // with the least of those that are not closed to it. None of them may suit it
-// less than the planned one, or lack its keys, unless that is all there is.
+// less than the planned one, or lack its keys or room, unless that is all there
+// is.
 node_id
 coordinator::elsewhere(const builder& b, const region_record& region,
                        const plan_under_way& plan, partition_key key,
@@ -231,12 +234,13 @@ coordinator::elsewhere(const builder& b, const region_record& region,
            && (named_keys_.names(node.id, region.id)
                || !named_keys_.names(planned, region.id));
   };
+  auto is_full = [&](node_id id) { return reports_.lacks_room(id, region); };
   node_id worse;
   if (holder && !closed(holder))
     if (auto* node = b.map.node(holder);
         node && node->liveness == liveness::up
         && b.map.can_take(region, key.partition, *node)) {
-      if (suits(*node))
+      if (suits(*node) && (!is_full(holder) || is_full(planned)))
         return node->id; // though it may be about to leave: it gives it on
       worse = node->id;
     }
@@ -245,7 +249,10 @@ coordinator::elsewhere(const builder& b, const region_record& region,
     for (auto& load : plan.loads)
       if (auto* node = b.map.node(load.node);
           node && takes_more(region, *node, leaves_) && !closed(node->id)
-          && suits(*node) && (!least || load.weight < least->weight))
+          && suits(*node) && !(worse && is_full(node->id))
+          && (!least
+              || std::pair{is_full(node->id), load.weight}
+                     < std::pair{is_full(least->node), least->weight}))
         least = &load;
   return least ? least->node : worse && closed(planned) ? worse : planned;
 }
@@ -380,8 +387,6 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
-    if (reports_.lacks_room(to, region) && !failed_at(owners[p]))
-      to = owners[p]; // rather than who holds its state
     if (auto other = reports_.missing_link(b.map, key, to)
                          ? reports_.linked_keeper(b.map, key)
                          : node_id{}) {

@@ -102,12 +102,11 @@ public:
   const std::vector<partition_key>& loading() const { return loading_; }
   /// Whether it is getting a state that it lacks: moves here wait for that.
   void copies(bool does) { copies_ = does; }
-  /// On its disk: it gets only copies that are needed. `full`: its durable
-  /// partitions record nothing, so it gets no more of them.
-  void has_little_room(bool has, bool full) {
-    little_room_ = has;
-    full_ = full;
-  }
+  /// On its disk: it gets only copies that are needed.
+  void has_little_room(bool has) { little_room_ = has; }
+  /// Its durable partitions record nothing, so others are to get further ones.
+  /// That holds for a while: a disk at its limit is full every other moment.
+  void is_full(boot_time now) { full_until_ = now + std::chrono::seconds{5}; }
   /// Disks that are much slower than others, of those that keep its partitions.
   void finds_slow(const std::vector<node_id>& disks) { slow_disks_ = disks; }
   /// Durable partitions that have had no owner for so long, and of which no
@@ -372,7 +371,7 @@ private:
   std::vector<partition_key> loading_;
   bool copies_ = false;
   bool little_room_ = false;
-  bool full_ = false;
+  boot_time full_until_{0};
   std::vector<node_id> full_nodes_;
   std::vector<node_id> slow_disks_;
   named_keys::fingerprints keys_;

@@ -79,7 +79,7 @@ void node_core::expire_commands(boot_time now) {
       one.sent_to = {};
     bool waits = shows || one.own || !leader_gone;
     auto end = shows ? std::min(one.deadline, lease_.end()) : one.deadline;
-    // Who comes back later brings what the asker did not know of.
+    // A later leader may come with nodes that the asker took for lost.
     if (!leadership_.leader && !one.own && is_grave(one.request))
       end = std::min(end, unled_since_ + 3 * config_.settings.election_max);
     if (waits && now < end)

@@ -81,7 +81,7 @@ void node_core::watch_disks(boot_time now) {
 // The first row of a start may wait for room without end, and the partition
 // answers nothing meanwhile.
 void node_core::give_up_starts_without_room(boot_time now) {
-  if (!full_)
+  if (now >= full_until_ || !leadership_.leader) // who says where room is
     return;
   for (auto key : host_.hanging(now, config_.settings.move_step)) {
     auto* a = map_.find(key);

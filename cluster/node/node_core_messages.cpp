@@ -192,7 +192,7 @@ void node_core::heartbeat(boot_time now) {
     name(*beat.mutable_facts()->add_loading(), key);
   beat.mutable_facts()->set_copies(copies_);
   beat.mutable_facts()->set_little_room(little_room_);
-  beat.mutable_facts()->set_full(full_);
+  beat.mutable_facts()->set_full(now < full_until_);
   for (auto id : slow_disks_)
     beat.mutable_facts()->add_slow_disks(id.value);
   for (auto& one : remnants_)

@@ -39,9 +39,9 @@ public:
   /// True: it is a change of the configuration.
   bool give(const entry& what);
 
-  /// Leader, again and again: the change that is due, if any. One of the voters
-  /// is made once a round that began after its first mention is answered by
-  /// most who vote then, and by who gets a vote.
+  /// Leader, again and again: the change that is due, if any. A change of the
+  /// voters is made once a round that began after its first mention is answered
+  /// by a majority of the new voters, and by who gets a vote.
   void pursue(std::optional<member_change> due);
   /// A change waits for such answers, or to take effect.
   bool pursues() const { return pursued_ && pursued_->term == current().term; }

@@ -336,8 +336,8 @@ std::vector<problem> problems_of(api_backend& of) {
   for (auto& node : nodes) // of its own disk each says more
     if (node.is_full && node.name != status.name)
       out.push_back({false, "little room is left on the disk of " + node.name,
-                     "make room there; until then it gets no durable "
-                     "partitions, and may lose its copies"});
+                     "make room there; until then durable partitions go to "
+                     "others, and it may lose its copies"});
   if (now.quorum)
     add_reserve(out, nodes);
   // What it knows of regions is of the time when it went.

@@ -113,7 +113,7 @@ TEST_CASE(
   c.run_for(10s);
   CHECK(copies_on(bank, late) == 0);
   c.fill_disk(late, false);
-  c.run_for(10s);
+  c.run_for(20s);
   CHECK(copies_on(bank, late) > 25);
 }
 

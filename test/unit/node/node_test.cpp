@@ -506,9 +506,11 @@ TEST_CASE("node: a start that finds no room is left to a keeper that has some",
   REQUIRE(next.restore(all));
   l.install(next);
   REQUIRE(l.count<start_actor>() == 1);
-  l.core->has_little_room(full, full);
   auto pass = [&](boot_time span) {
     for (; span > 0s; span -= 500ms) {
+      if (full)
+        l.core->is_full(l.now);
+      l.say(raft::heartbeat{});
       l.echo(l.now, l.last);
       l.pass(500ms);
     }
