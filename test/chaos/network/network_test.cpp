@@ -51,6 +51,11 @@ TEST_CASE("one way between two owners is cut while partitions move between "
   REQUIRE(leader);
   auto& a = c.other_than({leader});
   auto& b = c.other_than({leader, &a});
+  // Its first look at the balance must not come between the two moves.
+  REQUIRE(eventually(seconds{20}, [&] {
+    auto plan = leader->post("/v1/plan");
+    return plan.good() && plan.body()["waiting_for"].is_null();
+  }));
   load l{c.fronts(), busy(false)};
   REQUIRE(l.flows(200));
   for (auto [from, to] : {std::pair{&a, &b}, std::pair{&b, &a}}) {
