@@ -181,6 +181,7 @@ private:
     proto::MapCommand command;
     std::optional<boot_time> since = {}; // a move that waits for a copy
     region_id of = {};                   // as in CommandRequest
+    std::size_t bytes = 0; // of the command, once its turn has come
   };
   struct builder;
   enum class way_out;
@@ -283,6 +284,7 @@ private:
   failure start_refusal(const proto::CommandRequest&, const shard_map&) const;
   failure replacement_refusal(const proto::MapCommand&, const shard_map&) const;
   failure level_refusal(proto::RaiseLevel&, const shard_map&) const;
+  bool takes_more(const region_record&, const node_record&) const;
   std::set<node_id> keyless(const region_record&, const shard_map&) const;
   std::set<node_id> without_room(const region_record&, const shard_map&,
                                  const std::set<node_id>& keyless) const;

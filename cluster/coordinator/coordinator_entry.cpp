@@ -180,7 +180,9 @@ void coordinator::add_requests(builder& b) {
     };
     // A keeper's end brings many wishes, and its partitions need room too.
     bool is_crowded = one.command.has_keep() && 2 * b.unclaimed >= b.rows_max;
-    auto bytes = one.command.ByteSizeLong();
+    if (one.bytes == 0)
+      one.bytes = one.command.ByteSizeLong();
+    auto bytes = one.bytes;
     bool is_large = b.bytes > 0 && b.bytes + bytes > builder::bytes_max;
     if (b.full() || is_crowded || is_large || !has_sources(one.command)
         || is_early(b, one) || (one.of && deletes)

@@ -25,125 +25,7 @@ fit fit_of(const region_record& region, partition_id p,
   return node ? fit_of(*node, wanted_by(region.settings.wants, p)) : fit::last;
 }
 
-// May be given partitions of the region; not if it is about to leave.
-bool takes_more(const region_record& region, const node_record& node,
-                const std::map<node_id, command_origin>& leaves) {
-  return node.available() && leaves.count(node.id) == 0
-         && shard_map::can_host(region, node);
-}
-
 } // namespace
-
-// Hosts that have no partition yet, and whose programs name no keys though
-// others do: the keys of what they got would rest.
-std::set<node_id> coordinator::keyless(const region_record& region,
-                                       const shard_map& map) const {
-  auto names = [&](node_id id) { return named_keys_.names(id, region.id); };
-  bool any =
-      std::any_of(region.hosts.begin(), region.hosts.end(), [&](auto id) {
-        auto* node = map.node(id);
-        return names(id) && node && takes_more(region, *node, leaves_);
-      });
-  std::set<node_id> out;
-  for (auto id : region.hosts)
-    if (any && !names(id))
-      out.insert(id);
-  if (!out.empty())
-    for (auto& a : region.partitions)
-      out.erase(final_owner(a));
-  return out;
-}
-
-// Hosts whose disks are full, if others suit all partitions as well. They keep
-// what they have: that still answers questions.
-std::set<node_id>
-coordinator::without_room(const region_record& region, const shard_map& map,
-                          const std::set<node_id>& keyless) const {
-  std::vector<const node_record*> full;
-  std::vector<const node_record*> others;
-  for (auto id : region.hosts)
-    if (auto* node = map.node(id);
-        node && takes_more(region, *node, leaves_) && !keyless.contains(id))
-      (reports_.lacks_room(id, region) ? full : others).push_back(node);
-  std::set<node_id> out;
-  for (auto* node : full) {
-    auto has_peer = [&](std::string_view wants) {
-      return std::ranges::any_of(others, [&](auto* other) {
-        return troupe::fit_of(*other, wants) <= troupe::fit_of(*node, wants);
-      });
-    };
-    if (has_peer({})
-        && std::ranges::all_of(region.settings.wants, has_peer,
-                               &partition_wish::label))
-      out.insert(node->id);
-  }
-  return out;
-}
-
-placement_input
-coordinator::input_for(const region_record& region, const shard_map& map,
-                       const region_loads::by_node& other) const {
-  placement_input in;
-  in.region = region.settings.name;
-  in.roles = region.settings.roles;
-  auto keyless = this->keyless(region, map);
-  auto full = without_room(region, map, keyless);
-  auto keeping = full; // what they have
-  for (auto& [id, node] : map.nodes()) {
-    if (node.intent == intent::restart)
-      keeping.insert(id);
-    placement_node row;
-    row.id = id;
-    row.name = node.name;
-    row.weight = node.weight;
-    row.roles = node.roles;
-    row.labels.assign(node.labels.begin(), node.labels.end());
-    row.eligible = takes_more(region, node, leaves_) && keyless.count(id) == 0
-                   && !full.contains(id);
-    if (auto i = other.find(id); i != other.end())
-      row.other_load = i->second;
-    row.reserved = node.reserved;
-    in.nodes.push_back(std::move(row));
-  }
-  for (partition_id p = 0; p < region.partitions.size(); ++p) {
-    auto& a = region.partitions[p];
-    placement_partition row;
-    row.partition = p;
-    row.owner = final_owner(a);
-    row.weight = a.weight;
-    row.since = a.epoch;
-    bool free = a.stage == stage::unassigned && !a.quarantined;
-    row.movable =
-        free || (a.stage == stage::running && !keeping.contains(a.owner));
-    row.wants = wanted_by(region.settings.wants, p);
-    if (a.keepers)
-      row.keepers = a.keepers->nodes;
-    // A planned move loses nothing, so one that runs does not wait.
-    auto spill = region.settings.spill;
-    row.waits = free ? spill > spill.zero() && !parking_.is_over({region.id, p})
-                     : spill == never_spills;
-    in.partitions.push_back(row);
-  }
-  return in;
-}
-
-plan_result coordinator::plan_for(const region_record& region,
-                                  const shard_map& map,
-                                  const region_loads::by_node& other) const {
-  placement_strategy_ptr strategy;
-  if (auto i = strategies_.find(region.settings.strategy);
-      i != strategies_.end()) {
-    strategy = i->second;
-  } else {
-    auto& options = region.settings.strategy_options;
-    auto made = make_strategy(region.settings.strategy,
-                              {options.begin(), options.end()});
-    if (auto* refused = std::get_if<placement_refusal>(&made))
-      return *refused;
-    strategy = std::get<placement_strategy_ptr>(made);
-  }
-  return make_plan(input_for(region, map, other), *strategy);
-}
 
 // Whether a region may be given its first owners, or be balanced: at once when
 // every node hosts it, else when the view has been stable for a while.
@@ -244,17 +126,20 @@ coordinator::elsewhere(const builder& b, const region_record& region,
         return node->id; // though it may be about to leave: it gives it on
       worse = node->id;
     }
+  if (!closed(planned))
+    return planned;
+  auto rank = [&](const planned_load& x) {
+    return std::pair{is_full(x.node), x.weight};
+  };
   const planned_load* least = nullptr;
-  if (closed(planned))
-    for (auto& load : plan.loads)
-      if (auto* node = b.map.node(load.node);
-          node && takes_more(region, *node, leaves_) && !closed(node->id)
-          && suits(*node) && !(worse && is_full(node->id))
-          && (!least
-              || std::pair{is_full(node->id), load.weight}
-                     < std::pair{is_full(least->node), least->weight}))
-        least = &load;
-  return least ? least->node : worse && closed(planned) ? worse : planned;
+  for (auto& load : plan.loads)
+    if (auto* node = b.map.node(load.node);
+        node && takes_more(region, *node) && !closed(node->id) && suits(*node)
+        && (!least || rank(load) < rank(*least)))
+      least = &load;
+  if (worse && (!least || is_full(least->node)))
+    return worse;
+  return least ? least->node : planned;
 }
 
 // Whether what became of a partition is what its plan says, or leaves the plan
@@ -275,7 +160,7 @@ bool coordinator::follows(plan_under_way& run, partition_key key,
     owners[key.partition] = a->owner;
     run.diverted = true;
     auto* to = map.node(a->owner);
-    return to && takes_more(*map.region(key.region), *to, leaves_);
+    return to && takes_more(*map.region(key.region), *to);
   }
   if (a->stage != stage::unassigned)
     return !planned || final_owner(*a) == planned;
@@ -320,7 +205,7 @@ auto coordinator::current_plan(builder& b, const region_record& region)
     if (a.stage != stage::starting && a.stage != stage::pausing)
       continue;
     auto* to = b.map.node(final_owner(a));
-    if (is_idle || !to || !takes_more(region, *to, leaves_))
+    if (is_idle || !to || !takes_more(region, *to))
       run.owners[p] = {};
     else
       run.diverted = true;
@@ -407,8 +292,7 @@ coordinator::add_assignments(builder& b, const region_record& region,
     b.given[to] += a.weight;
     if (std::exchange(owners[p], to) != to)
       work.unbalanced = run.diverted = true;
-    if (auto* node = b.map.node(to);
-        node && !takes_more(region, *node, leaves_))
+    if (auto* node = b.map.node(to); node && !takes_more(region, *node))
       owners[p] = {}; // it is to go on as soon as it runs
     auto suits = [&] { return fit_of(region, p, b.map.node(to)) == fit::good; };
     auto* cause = a.parked   ? (suits() ? "wish" : "spill")

@@ -258,16 +258,10 @@ log_index core::applied_index() const {
   return impl_->applies_.applied();
 }
 
-std::optional<std::uint64_t> core::start_round() {
+std::optional<std::uint64_t> core::start_round(audience who) {
   if (impl_->role_ != role::leader)
     return std::nullopt;
-  return impl_->start_round(impl::audience::voters);
-}
-
-std::optional<std::uint64_t> core::start_round_of_all() {
-  if (impl_->role_ != role::leader)
-    return std::nullopt;
-  return impl_->start_round(impl::audience::all);
+  return impl_->start_round(who);
 }
 
 bool core::has_answered(member_id who, std::uint64_t round) const {

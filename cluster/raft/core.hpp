@@ -54,11 +54,10 @@ public:
   /// committed yet, or a transfer was started in this term.
   std::optional<log_index> lease_index() const;
 
-  /// Leader: starts a heartbeat round now, of those whose answers count, and
-  /// returns its number. None: not leader.
-  std::optional<std::uint64_t> start_round();
-  /// The same, of all members.
-  std::optional<std::uint64_t> start_round_of_all();
+  enum class audience { all, voters };
+  /// Leader: starts a heartbeat round now, and returns its number. None: not
+  /// leader.
+  std::optional<std::uint64_t> start_round(audience who = audience::voters);
   /// Leader: whether the member has answered this round, or a later one.
   bool has_answered(member_id who, std::uint64_t round) const;
 

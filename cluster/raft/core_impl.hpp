@@ -106,7 +106,6 @@ struct core::impl {
   void on(const message& msg, const append_refusal& x);
   void on(const message& msg, const heartbeat_reply& x);
   void tick_leader();
-  enum class audience { all, voters };
   std::uint64_t start_round(audience who);
   void check_rounds();
   void place(std::vector<entry> xs);

@@ -64,6 +64,20 @@ bool driver::give(const entry& what) {
 
 // Who died a moment ago is not suspected yet, and a group that needs its vote
 // can change nothing any more.
+bool driver::are_heard(const member_change& due,
+                       const std::vector<member_id>& voters) {
+  if (!pursues() || pursued_->change != due) {
+    auto round = start_round(audience::all);
+    if (!round)
+      return false;
+    pursued_ = {due, current().term, *round};
+  }
+  auto lives = [&](member_id id) { return has_answered(id, pursued_->round); };
+  if (due.op == change_op::add_voter && !lives(due.member))
+    return false;
+  return 2 * std::ranges::count_if(voters, lives) > std::ssize(voters);
+}
+
 void driver::pursue(std::optional<member_change> due) {
   if (!due)
     return pursued_.reset();
@@ -71,22 +85,10 @@ void driver::pursue(std::optional<member_change> due) {
   bool gives = due->op == change_op::add_voter;
   if (gives)
     voters.push_back(due->member);
-  if (gives || std::erase(voters, due->member) > 0) {
-    if (!pursues() || pursued_->change != *due) {
-      auto round = start_round_of_all();
-      if (!round)
-        return;
-      pursued_ = {*due, current().term, *round};
-    }
-    auto lives = [&](member_id id) {
-      return has_answered(id, pursued_->round);
-    };
-    if ((gives && !lives(due->member))
-        || 2 * std::ranges::count_if(voters, lives) <= std::ssize(voters))
-      return;
-  } else {
-    pursued_.reset();
-  }
+  if (!gives && std::erase(voters, due->member) == 0)
+    pursued_.reset(); // it is about a learner
+  else if (!are_heard(*due, voters))
+    return;
   (void)change({{*due}, transition::automatic});
 }
 

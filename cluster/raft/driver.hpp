@@ -70,6 +70,8 @@ private:
   };
 
   bool may_release() const;
+  bool are_heard(const member_change& due,
+                 const std::vector<member_id>& voters);
 
   snapshot_meta given_;
   std::deque<std::pair<std::uint64_t, std::vector<message>>> waiting_;

@@ -72,23 +72,20 @@ std::size_t other_disk::give_saved(disk::partition_state_files& to,
                                    const shard_map& map) const {
   auto from = take(disk::partition_state_files::open(lock_));
   std::size_t out = 0;
-  for (auto& [id, region] : map.regions()) {
+  each_in_memory(map, [&](auto& region, partition_id p, epoch at) {
     auto& name = region.settings.name;
-    for (partition_id p = 0;
-         !region.settings.durable() && p < region.partitions.size(); ++p) {
-      auto at = awaited_state(region.partitions[p]);
-      if (!at || !from.has(name, p, at))
-        continue;
-      if (auto own = to.load(name, p); own && *own && (*own)->epoch == at)
-        continue;
-      if (auto state = from.load(name, p); !state) {
-        std::printf("%s.\n", state.error().what.c_str());
-      } else if (*state && (*state)->epoch == at) {
-        check(to.save(name, p, at, (*state)->bytes));
-        ++out;
-      }
+    if (!at || !from.has(name, p, at))
+      return;
+    // All of it is read: the other disk may mend one that is damaged.
+    if (auto own = to.load(name, p); own && *own && (*own)->epoch == at)
+      return;
+    if (auto state = from.load(name, p); !state) {
+      std::printf("%s.\n", state.error().what.c_str());
+    } else if (*state && (*state)->epoch == at) {
+      check(to.save(name, p, at, (*state)->bytes));
+      ++out;
     }
-  }
+  });
   check(to.sync());
   return out;
 }

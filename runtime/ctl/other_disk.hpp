@@ -19,6 +19,16 @@ inline epoch awaited_state(const assignment& a) {
                                      : a.source_epoch;
 }
 
+/// Calls `f` with the region, number and `awaited_state` of each partition that
+/// is not durable.
+template <class F>
+void each_in_memory(const shard_map& map, F f) {
+  for (const auto& [id, region] : map.regions())
+    if (!region.settings.durable())
+      for (partition_id p = 0; p < region.partitions.size(); ++p)
+        f(region, p, awaited_state(region.partitions[p]));
+}
+
 /// The data directory of a node that does not run, as a start would find it.
 /// Nothing in it is changed.
 ///

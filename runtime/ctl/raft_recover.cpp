@@ -83,20 +83,17 @@ saved_states count_saved(const shard_map& was, const shard_map& next,
                          const disk::partition_state_files& files,
                          const std::set<node_id>& given) {
   saved_states out;
-  for (auto& [id, region] : next.regions())
-    for (partition_id p = 0;
-         !region.settings.durable() && p < region.partitions.size(); ++p) {
-      auto at = awaited_state(region.partitions[p]);
-      auto& a = *was.find({id, p});
-      auto on = a.stage == stage::pausing ? a.owner : a.source;
-      if (at && files.has(region.settings.name, p, at)) {
-        ++out.here;
-      } else if (awaited_state(a)) {
-        ++out.elsewhere;
-        if (on && !given.contains(on))
-          out.nodes.insert(was.name_of(on));
-      }
+  each_in_memory(next, [&](auto& region, partition_id p, epoch at) {
+    auto& a = *was.find({region.id, p});
+    auto on = a.stage == stage::pausing ? a.owner : a.source;
+    if (at && files.has(region.settings.name, p, at)) {
+      ++out.here;
+    } else if (awaited_state(a)) {
+      ++out.elsewhere;
+      if (on && !given.contains(on))
+        out.nodes.insert(was.name_of(on));
     }
+  });
   return out;
 }
 
@@ -114,23 +111,12 @@ std::string warning_of(const saved_states& saved) {
   return out + "\n";
 }
 
-bool is_disk_of(const other_disk& disk, const node_record& node) {
+// Null: another has its id by now.
+const node_record* node_of(const other_disk& disk, const shard_map& map) {
   auto& uuid = disk.who().node_uuid;
-  return node.uuid == std::string{uuid.begin(), uuid.end()};
-}
-
-// The node whose copies the directory has. None: another has that id by now, or
-// it has run since on a later state of the directory.
-node_id keeper_of(const other_disk& disk, const shard_map& map) {
-  auto& who = disk.who();
-  auto* node = map.node(who.node);
-  if (!node || !is_disk_of(disk, *node))
-    return {};
-  if (who.self >= node->incarnation)
-    return node->id;
-  std::printf("%s is from before the last start of %s: it may lack events.\n",
-              disk.lock().directory().c_str(), node->name.c_str());
-  return {};
+  auto* node = map.node(disk.who().node);
+  return node && node->uuid == std::string{uuid.begin(), uuid.end()} ? node
+                                                                     : nullptr;
 }
 
 // Durable partitions, by what the log of events has of them.
@@ -248,11 +234,16 @@ recovered_disk recover_node(const disk::directory_lock& lock,
     more += one.give_saved(files, newest);
     std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
                 more);
-    if (auto id = keeper_of(one, newest))
-      disks.insert(id);
-    if (auto* node = newest.node(one.who().node);
-        node && is_disk_of(one, *node))
-      given.insert(node->id);
+    auto* node = node_of(one, newest);
+    if (!node)
+      continue;
+    given.insert(node->id);
+    if (one.who().self >= node->incarnation)
+      disks.insert(node->id);
+    else
+      std::printf(
+          "%s is from before the last start of %s: it may lack events.\n",
+          one.lock().directory().c_str(), node->name.c_str());
   }
   disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);

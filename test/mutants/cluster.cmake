@@ -723,7 +723,7 @@ mutant(wishes_are_planned_from_the_last_round unit_placement
   "before_.empty() ? all_[i] : before_[i]" "all_[i]"
   "*others share the rest*")
 mutant(parked_partitions_never_spill unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp
+  cluster/coordinator/coordinator_input.cpp
   "&& !parking_.is_over({region.id, p})" ""
   "*then any takes them*")
 mutant(next_leader_lets_them_wait_anew unit_coordinator
@@ -734,7 +734,7 @@ mutant(next_leader_lets_them_wait_anew unit_coordinator
   restored(now, map);]==]
   "*counts on from when*")
 mutant(what_restarts_is_planned_elsewhere sim_cluster
-  cluster/coordinator/coordinator_placement.cpp
+  cluster/coordinator/coordinator_input.cpp
   "!keeping.contains(a.owner)" "true"
   "*rolling restart moves and parks nothing*")
 mutant(older_releases_get_what_they_cannot_read unit_coordinator
@@ -1123,7 +1123,7 @@ mutant(vote_is_left_to_who_has_just_died unit_node cluster/raft/driver.cpp
   "has_answered(id, pursued_->round)" "has_answered(id, 0)"
   "*two of the five have died*")
 mutant(vote_is_given_to_who_has_just_died unit_raft cluster/raft/driver.cpp
-  "(gives && !lives(due->member))" "false" "*shown that they live*")
+  "!lives(due.member)" "false" "*shown that they live*")
 mutant(grave_command_is_logged_at_once unit_node
   cluster/node/node_core_commands.cpp "if (is_grave(request))"
   "if (is_grave(request) && false)" "*grave command*")
@@ -1250,7 +1250,7 @@ mutant(most_disks_get_learners_first unit_coordinator
   cluster/coordinator/coordinator_keepers.cpp "1, most) == disks"
   "1, most) == 4 - disks" "*fewest disks*")
 mutant(plan_ignores_keepers actor_durable
-  cluster/coordinator/coordinator_placement.cpp "row.keepers = a.keepers->nodes;"
+  cluster/coordinator/coordinator_input.cpp "row.keepers = a.keepers->nodes;"
   "row.keepers = {};" "*move twice*")
 mutant(drain_leaves_one_zone actor_durable
   cluster/coordinator/coordinator_keepers.cpp "return successor &&"
@@ -1294,7 +1294,7 @@ mutant(keys_come_before_the_start_is_over actor_durable
   actors/partition/partition_failures.cpp "aside_->start_awaits = true;"
   "look_at_keys();" "*on_keys waits for on_start after*")
 mutant(full_disk_gets_partitions actor_durable
-  cluster/coordinator/coordinator_placement.cpp "out.insert(node->id);" "{}"
+  cluster/coordinator/coordinator_input.cpp "out.insert(node->id);" "{}"
   "*full disk gets no partitions*")
 mutant(start_waits_for_room_for_ever unit_node cluster/node/node_core.cpp
   "give_up_starts_without_room(now);" ";" "*finds no room*")

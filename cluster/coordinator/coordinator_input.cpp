@@ -1,0 +1,130 @@
+// What a strategy is told of a region and its nodes, and the plan that it
+// makes.
+#include <algorithm>
+
+#include <troupe/cluster/coordinator/coordinator.hpp>
+#include <troupe/cluster/fit.hpp>
+
+namespace troupe {
+
+// May be given partitions of the region; not if it is about to leave.
+bool coordinator::takes_more(const region_record& region,
+                             const node_record& node) const {
+  return node.available() && !leaves_.contains(node.id)
+         && shard_map::can_host(region, node);
+}
+
+// Hosts that have no partition yet, and whose programs name no keys though
+// others do: the keys of what they got would rest.
+std::set<node_id> coordinator::keyless(const region_record& region,
+                                       const shard_map& map) const {
+  auto names = [&](node_id id) { return named_keys_.names(id, region.id); };
+  bool any =
+      std::any_of(region.hosts.begin(), region.hosts.end(), [&](auto id) {
+        auto* node = map.node(id);
+        return names(id) && node && takes_more(region, *node);
+      });
+  std::set<node_id> out;
+  for (auto id : region.hosts)
+    if (any && !names(id))
+      out.insert(id);
+  if (!out.empty())
+    for (auto& a : region.partitions)
+      out.erase(final_owner(a));
+  return out;
+}
+
+// Hosts whose disks are full, if others suit all partitions as well. They keep
+// what they have: that still answers questions.
+std::set<node_id>
+coordinator::without_room(const region_record& region, const shard_map& map,
+                          const std::set<node_id>& keyless) const {
+  if (!region.settings.durable())
+    return {};
+  std::vector<const node_record*> full;
+  std::vector<const node_record*> others;
+  for (auto id : region.hosts)
+    if (auto* node = map.node(id);
+        node && takes_more(region, *node) && !keyless.contains(id))
+      (reports_.of(id).full ? full : others).push_back(node);
+  std::set<node_id> out;
+  for (auto* node : full) {
+    auto has_peer = [&](std::string_view wants) {
+      return std::ranges::any_of(others, [&](auto* other) {
+        return fit_of(*other, wants) <= fit_of(*node, wants);
+      });
+    };
+    if (has_peer({})
+        && std::ranges::all_of(region.settings.wants, has_peer,
+                               &partition_wish::label))
+      out.insert(node->id);
+  }
+  return out;
+}
+
+placement_input
+coordinator::input_for(const region_record& region, const shard_map& map,
+                       const region_loads::by_node& other) const {
+  placement_input in;
+  in.region = region.settings.name;
+  in.roles = region.settings.roles;
+  auto keyless = this->keyless(region, map);
+  auto full = without_room(region, map, keyless);
+  auto keeping = full; // what they have
+  for (auto& [id, node] : map.nodes()) {
+    if (node.intent == intent::restart)
+      keeping.insert(id);
+    placement_node row;
+    row.id = id;
+    row.name = node.name;
+    row.weight = node.weight;
+    row.roles = node.roles;
+    row.labels.assign(node.labels.begin(), node.labels.end());
+    row.eligible =
+        takes_more(region, node) && !keyless.contains(id) && !full.contains(id);
+    if (auto i = other.find(id); i != other.end())
+      row.other_load = i->second;
+    row.reserved = node.reserved;
+    in.nodes.push_back(std::move(row));
+  }
+  for (partition_id p = 0; p < region.partitions.size(); ++p) {
+    auto& a = region.partitions[p];
+    placement_partition row;
+    row.partition = p;
+    row.owner = final_owner(a);
+    row.weight = a.weight;
+    row.since = a.epoch;
+    bool free = a.stage == stage::unassigned && !a.quarantined;
+    row.movable =
+        free || (a.stage == stage::running && !keeping.contains(a.owner));
+    row.wants = wanted_by(region.settings.wants, p);
+    if (a.keepers)
+      row.keepers = a.keepers->nodes;
+    // A planned move loses nothing, so one that runs does not wait.
+    auto spill = region.settings.spill;
+    row.waits = free ? spill > spill.zero() && !parking_.is_over({region.id, p})
+                     : spill == never_spills;
+    in.partitions.push_back(row);
+  }
+  return in;
+}
+
+plan_result coordinator::plan_for(const region_record& region,
+                                  const shard_map& map,
+                                  const region_loads::by_node& other) const {
+  placement_strategy_ptr strategy;
+  if (auto i = strategies_.find(region.settings.strategy);
+      i != strategies_.end()) {
+    strategy = i->second;
+  } else {
+    auto& options = region.settings.strategy_options;
+    auto made = make_strategy(region.settings.strategy,
+                              {options.begin(), options.end()});
+    if (auto* refused = std::get_if<placement_refusal>(&made))
+      return *refused;
+    strategy = std::get<placement_strategy_ptr>(made);
+  }
+  return make_plan(input_for(region, map, other), *strategy);
+}
+
+} // namespace troupe
