@@ -327,7 +327,7 @@ void publisher::lose(const std::string& subject, const std::string& why) {
 }
 
 void publisher::complain(const std::string& what, told& last) {
-  if (auto now = steady_clock::now(); now - last > 1min) {
+  if (auto now = steady_clock::now(); last == told{} || now - last > 1min) {
     last = now;
     logger().warn("outlet: {}", what);
   }

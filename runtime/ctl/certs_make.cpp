@@ -169,11 +169,17 @@ public:
                     "the CA's key is not in " + path_.string()
                         + ", and signs nothing for " + what.name,
                     "bring it back for as long as this takes"};
-    if (ca.cert.ends() < std::chrono::system_clock::now())
+    if (ca.cert.ends() < tls::date_now())
       throw failure{exit_code::refused,
                     "the CA " + ca.cert.name() + " ended on "
                         + tls::to_string(ca.cert.ends()),
                     "make another one, in another directory"};
+    if (ca.cert.begins() > tls::date_now())
+      throw failure{exit_code::refused,
+                    "the CA " + ca.cert.name() + " is valid from "
+                        + tls::to_string(ca.cert.begins()),
+                    "check this machine's clock, or make another CA, in "
+                    "another directory"};
     auto order =
         tls::valid_for(certificate_days, {what.name, what.hosts, what.what});
     order.ends = std::min(order.ends, ca.cert.ends());
@@ -206,10 +212,12 @@ private:
 
   std::string why_renewed(const tls::certificate& old,
                           const wanted_cert& what) const {
-    auto now = std::chrono::system_clock::now();
+    auto now = tls::date_now();
     auto key = file(what.name + ".key");
     if (old.ends() < now + renewed_before)
       return "renewed: it ended " + tls::to_string(old.ends());
+    if (old.begins() > now)
+      return "renewed: it was valid from " + tls::to_string(old.begins());
     auto has = old.hosts();
     for (auto& host : what.hosts)
       if (std::find(has.begin(), has.end(), host) == has.end())

@@ -20,8 +20,7 @@ T read_or_fail(tls::result<T> x) {
 }
 
 tls::date today() {
-  return std::chrono::floor<std::chrono::seconds>(
-      std::chrono::system_clock::now());
+  return tls::date_now();
 }
 
 json certificate_json(const tls::certificate& x) {

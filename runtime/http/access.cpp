@@ -121,7 +121,8 @@ result<caller> identify(std::shared_ptr<const guest_list> list,
                                            digest.size())
                                  == 0
                     : !x.token && has(certified, x.name);
-    if (is && x.ends && now >= *x.ends)
+    if (is && x.ends
+        && std::chrono::floor<std::chrono::seconds>(now) >= *x.ends)
       over = &x;
     else if (is)
       found.push_back(&x);

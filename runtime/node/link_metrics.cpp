@@ -70,8 +70,7 @@ link_metrics::link_metrics(metrics::registry& to, const link::transport& links,
                     auto end = keys.ends();
                     if (!end)
                       return std::numeric_limits<double>::infinity();
-                    std::chrono::duration<double> left =
-                        *end - std::chrono::system_clock::now();
+                    std::chrono::duration<double> left = *end - tls::date_now();
                     return left.count();
                   },
                   {{"use", "links"}}));

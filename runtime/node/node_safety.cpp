@@ -128,9 +128,7 @@ std::vector<http::problem> node::impl::own_problems() const {
                          + whose + ": " + why,
                      "correct the file, which counts within ten seconds"});
   if (auto end = keys_->ends())
-    if (auto x = problem_of_end(identity_.name, *end,
-                                std::chrono::floor<std::chrono::seconds>(
-                                    std::chrono::system_clock::now())))
+    if (auto x = problem_of_end(identity_.name, *end, tls::date_now()))
       out.push_back(std::move(*x));
   std::lock_guard guard{mutex_};
   for (auto& x : open_ports_)

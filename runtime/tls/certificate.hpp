@@ -14,6 +14,12 @@ namespace troupe::tls {
 /// Seconds, since certificates may end in the year 9999.
 using date = std::chrono::sys_seconds;
 
+/// The clock's own unit ends in 2262.
+inline date date_now() {
+  return std::chrono::floor<std::chrono::seconds>(
+      std::chrono::system_clock::now());
+}
+
 /// "2027-06-30 12:00:00 UTC"
 std::string to_string(date x);
 

@@ -75,8 +75,7 @@ result<credentials::pointer> credentials::read(const tls_options& from,
   auto cas = read_certificates(from.ca);
   if (!cas)
     return cas.error();
-  auto now = std::chrono::floor<std::chrono::seconds>(
-      std::chrono::system_clock::now());
+  auto now = date_now();
   auto wrong = objections({*chain, key->get(), *cas, host}, now);
   if (!wrong.empty())
     return wrong.front();

@@ -140,8 +140,7 @@ issued make_certificate(const issued& ca, const certificate_order& what,
 }
 
 certificate_order valid_for(std::chrono::days days, certificate_order what) {
-  auto now = std::chrono::floor<std::chrono::seconds>(
-      std::chrono::system_clock::now());
+  auto now = date_now();
   what.begins = now - std::chrono::hours{1};
   what.ends = now + days;
   return what;

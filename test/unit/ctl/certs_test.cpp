@@ -129,6 +129,29 @@ TEST_CASE("certs make: what is there stays, and hosts are added",
   CHECK(contains(x.err, "the CA's key is not in"));
 }
 
+TEST_CASE(
+    "certs make: a CA may end in 9999, and nothing is kept that has not begun",
+    "[unit][ctl]") {
+  using namespace std::chrono;
+  certs f;
+  REQUIRE(f.make({"--node", "n1"}).code == 0);
+  auto now = tls::date_now();
+  auto ca = tls::make_ca({.name = "old",
+                          .begins = now - days{1},
+                          .ends = sys_days{year{9999} / 12 / 31}});
+  auto early = tls::make_certificate(
+      ca,
+      {"n1", f.read("n1.pem").hosts(), {}, now + days{400}, now + days{800}});
+  std::ofstream{f.path("ca.pem")} << tls::to_pem(ca.cert);
+  std::ofstream{f.path("ca.key")} << tls::to_pem(*ca.key);
+  std::ofstream{f.path("n1.pem")} << tls::to_pem(early.cert);
+  std::ofstream{f.path("n1.key")} << tls::to_pem(*early.key);
+  auto x = f.make({"--node", "n1"});
+  INFO(x.err);
+  CHECK(contains(x.out, "n1.pem: renewed: it was valid from"));
+  CHECK(f.read("n1.pem").begins() < now);
+}
+
 TEST_CASE("certs make: two at once use one CA", "[unit][ctl]") {
   certs f;
   std::vector<outcome> done(4);

@@ -226,6 +226,8 @@ TEST_CASE("http: a token ends, and one that is gone from the rules too",
   CHECK(ask("old", day - 1ms) == "ci");
   CHECK(ask("old", day) == "what 'ci' shows was good until 2027-06-30");
   CHECK(ask("new", day) == "ci");
+  rules[1].ends = std::chrono::sys_days{std::chrono::year{9999} / 12 / 31};
+  CHECK(ask("new", day) == "ci");
   rules.erase(rules.begin());
   CHECK(ask("old", day - 1ms) == "nobody has this token");
 }

@@ -13,8 +13,7 @@ namespace troupe::tls {
 
 /// A CA, and what it signs, from `now` - 1 day to `now` + 100 days.
 struct test_ca {
-  date now = std::chrono::floor<std::chrono::seconds>(
-      std::chrono::system_clock::now());
+  date now = date_now();
   issued ca;
 
   explicit test_ca(const std::string& name = "test CA")
