@@ -46,7 +46,7 @@ std::optional<std::chrono::milliseconds> retry_after(errc code) {
 }
 
 std::string text_of(const caf::error& err) {
-  if (!err)
+  if (!err || err.context().empty())
     return {};
   auto& context = err.context();
   if (context.size() == 1 && context.match_element<std::string>(0))

@@ -372,10 +372,9 @@ bool partition::refuse(caf::mailbox_element& x, const message_extra& extra) {
   auto* asks = extra.expires != boot_time{0} && x.sender
                    ? exactly<ask_sink>(*x.sender->get())
                    : nullptr;
-  if (extra.expires != boot_time{0} && plane().now() >= extra.expires)
-    why = make_error(errc::expired);
-  else if (asks && !asks->begin()) // called off
-    why = make_error(errc::expired);
+  if ((extra.expires != boot_time{0} && plane().now() >= extra.expires)
+      || (asks && !asks->begin())) // called off
+    why = make_error(errc::expired, "its time was over before its turn came");
   else if (auto* wrong = wire ? wire->read() : nullptr)
     why = *wrong;
   else

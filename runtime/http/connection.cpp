@@ -8,7 +8,11 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/write.hpp>
 
+#include <poll.h>
+
+#include <algorithm>
 #include <sstream>
+#include <stdexcept>
 
 namespace troupe::http {
 
@@ -19,6 +23,12 @@ namespace beast_http = boost::beast::http;
 namespace {
 
 constexpr std::size_t read_bytes = 16 * 1024;
+constexpr std::chrono::milliseconds look_pause{250}; // at a client that waits
+
+bool has_hung_up(int socket) {
+  pollfd what{socket, POLLRDHUP, 0};
+  return ::poll(&what, 1, 0) > 0;
+}
 
 api_error stopping_error() {
   return {api_errc::stopping, "the node is stopping, and has not done this"};
@@ -215,10 +225,31 @@ void connection::read_header() {
       static_cast<std::uint32_t>(core_->settings().header_bytes_max));
   parser_->body_limit(core_->settings().body_bytes_max);
   stream_.expires_after(core_->settings().header_timeout);
-  beast_http::async_read_header(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](error_code ec, std::size_t) {
-        self->on_header(ec);
+  parse_header();
+}
+
+/// Not by `async_read_header`: nobody could catch what Beast throws there.
+void connection::parse_header() {
+  error_code ec;
+  try {
+    buffer_.consume(parser_->put(buffer_.data(), ec));
+  } catch (const std::length_error&) {
+    return refuse_and_close(
+        {api_errc::header_too_large, "a header is 64 KiB long, or longer"});
+  }
+  if (ec ? ec != beast_http::error::need_more : parser_->is_header_done())
+    return on_header(ec);
+  auto room = std::min(read_bytes, buffer_.max_size() - buffer_.size());
+  if (room == 0)
+    return on_header(beast_http::error::buffer_overflow);
+  stream_.async_read_some(
+      buffer_.prepare(room),
+      [self = shared_from_this()](error_code ec, std::size_t n) {
+        self->buffer_.commit(n);
+        if (ec)
+          self->on_read_error(ec);
+        else
+          self->parse_header();
       });
 }
 
@@ -402,12 +433,35 @@ void connection::answer() {
   request.is_spare = spare_;
   auto verdict = core_->api().handle(std::move(request), answerer());
   route_ = verdict.route;
-  // What holds the connection until the reply is the timer.
-  late_.expires_after(verdict.timeout + core_->settings().answer_grace);
-  late_.async_wait([self = shared_from_this(), n = request_](error_code ec) {
-    if (!ec)
-      self->on_late(n);
-  });
+  wait_until(std::chrono::steady_clock::now() + verdict.timeout
+             + core_->settings().answer_grace);
+}
+
+/// What holds the connection until the reply is the timer.
+void connection::wait_until(std::chrono::steady_clock::time_point end) {
+  late_.expires_at(
+      std::min(end, std::chrono::steady_clock::now() + look_pause));
+  late_.async_wait(
+      [self = shared_from_this(), n = request_, end](error_code ec) {
+        if (!ec && self->state_ == state::waiting && self->request_ == n)
+          self->look_at_wait(end);
+      });
+}
+
+/// A client that has gone cannot be told from one that only sends no more, so
+/// it keeps its place while there are enough.
+void connection::look_at_wait(std::chrono::steady_clock::time_point end) {
+  auto ends_with = [this](const char* why) {
+    on_reply(request_, to_answer({api_errc::outcome_unknown, why}));
+  };
+  if (std::chrono::steady_clock::now() >= end)
+    return ends_with("the node did not answer in time");
+  if (!core_->is_half_full() || !has_hung_up(stream_.socket().native_handle()))
+    return wait_until(end);
+  core_->count_closed("abandoned");
+  last_ = true;
+  ends_with(
+      "the client has closed its side, and the node is short of connections");
 }
 
 /// Held by the backend until it answers, which may be after the server's end.
@@ -427,11 +481,6 @@ respond connection::answerer() {
         self->on_reply(request, std::move(reply));
     });
   };
-}
-
-void connection::on_late(std::uint64_t request) {
-  on_reply(request, to_answer({api_errc::outcome_unknown,
-                               "the node did not answer in time"}));
 }
 
 void connection::on_reply(std::uint64_t request, api_reply reply) {

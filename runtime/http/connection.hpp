@@ -69,6 +69,7 @@ private:
   void read_first();
   void skip_line_ends();
   void read_header();
+  void parse_header();
   void on_header(error_code ec);
   void read_body();
   void read_more();
@@ -81,7 +82,8 @@ private:
   std::optional<api_error> reserve_body(std::size_t bytes);
   void answer();
   respond answerer();
-  void on_late(std::uint64_t request);
+  void wait_until(std::chrono::steady_clock::time_point end);
+  void look_at_wait(std::chrono::steady_clock::time_point end);
   void on_reply(std::uint64_t request, api_reply reply);
   void write(api_answer answer);
   void refuse_and_close(api_error error);

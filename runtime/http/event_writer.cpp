@@ -70,7 +70,9 @@ void event_writer::watch() {
   stream_->async_read_some(
       net::buffer(ignored_),
       [self = shared_from_this()](error_code ec, std::size_t) {
-        if (ec)
+        if (ec == net::error::eof) // it may still read what there is
+          self->finish();
+        else if (ec)
           self->end(false);
         else if (self->done_)
           self->watch();

@@ -28,6 +28,11 @@ void server_core::leave(std::uint64_t number) {
   left_.notify_all();
 }
 
+bool server_core::is_half_full() {
+  std::lock_guard guard(mutex_);
+  return 2 * connections_.size() > settings_.connections_max;
+}
+
 std::vector<std::shared_ptr<connection>> server_core::connections() {
   std::vector<std::shared_ptr<connection>> out;
   std::lock_guard guard(mutex_);

@@ -49,6 +49,8 @@ public:
 
   void leave(std::uint64_t number);
 
+  bool is_half_full();
+
   std::vector<std::shared_ptr<connection>> connections();
 
   /// Waits until all connections left; false when the time is over before.

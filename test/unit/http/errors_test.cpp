@@ -218,8 +218,8 @@ TEST_CASE("http: what is over a limit is refused and says which",
   }
   SECTION("headers") {
     raw_client client(f.port);
-    client.send("GET / HTTP/1.1\r\nHost: a\r\nX: " + std::string(300'000, 'x')
-                + "\r\n\r\n");
+    client.send("GET / HTTP/1.1\r\nHost: a\r\nX: "
+                + std::string(GENERATE(66'000, 300'000), 'x') + "\r\n\r\n");
     auto reply = client.read();
     CHECK(reply.status == 431);
     CHECK(error_of(reply) == "header_too_large");

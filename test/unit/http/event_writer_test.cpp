@@ -21,7 +21,7 @@ TEST_CASE("http: a write that is under way keeps the stream of a follower that "
       std::make_shared<server_core>(http_settings{}, backend, backend.metrics);
   auto& context = core->context();
   tcp::acceptor acceptor(context, {boost::asio::ip::address_v4::loopback(), 0});
-  raw_client client(acceptor.local_endpoint().port());
+  std::optional<raw_client> client{acceptor.local_endpoint().port()};
   auto stream = std::make_shared<troupe::http::stream>(acceptor.accept());
   std::weak_ptr<troupe::http::stream> seen = stream;
 
@@ -30,7 +30,8 @@ TEST_CASE("http: a write that is under way keeps the stream of a follower that "
       core, std::move(stream), event_stream{}, [] { return true; },
       [&](bool) { left = true; });
   writer->start(11, true);
-  client.finish();
+  context.poll();
+  client.reset(); // with bytes unread, so the connection is reset
   while (!left)
     context.run_one();
   writer.reset();

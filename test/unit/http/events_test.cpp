@@ -90,6 +90,19 @@ TEST_CASE("http: followers get each event as it comes", "[unit][http]") {
   }
 }
 
+TEST_CASE("http: a follower that sends no more gets the events that there are",
+          "[unit][http]") {
+  http_settings settings;
+  settings.events_per_write_max = 1;
+  server_fixture f(settings);
+  for (std::uint64_t i = 1; i <= 50; ++i)
+    f.backend.cluster_events.append(moved(i));
+  raw_client client(f.port);
+  client.send("GET /v1/events HTTP/1.1\r\nHost: a\r\n\r\n");
+  client.finish();
+  CHECK(std::ranges::count(client.read().body, '\n') == 50);
+}
+
 TEST_CASE("http: the local sequence is another one", "[unit][http]") {
   server_fixture f;
   f.backend.cluster_events.append(moved(1));

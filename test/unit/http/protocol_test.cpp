@@ -388,6 +388,25 @@ TEST_CASE("http: probes get through when all connections are taken",
   CHECK(error_of(refused) == "too_many_connections");
 }
 
+TEST_CASE("http: clients that have gone do not keep the last connections",
+          "[unit][http]") {
+  http_settings settings;
+  settings.connections_max = 4;
+  server_fixture f(settings);
+  f.backend.on_send = [](send_request, callback<send_reply>) {};
+  std::string body =
+      R"({"type":"google.protobuf.SourceContext","message":{},"timeout_ms":600000})";
+  std::vector<std::unique_ptr<raw_client>> all;
+  while (all.size() < 3)
+    all.emplace_back(std::make_unique<raw_client>(f.port))
+        ->send("POST /v1/regions/counter/send?key=k HTTP/1.1\r\nHost: "
+               "a\r\nContent-Length: "
+               + std::to_string(body.size()) + "\r\n\r\n" + body);
+  all[1]->finish();
+  CHECK(error_of(all[1]->read()) == "outcome_unknown");
+  CHECK(all[1]->closed());
+}
+
 TEST_CASE("http: the bodies of all requests together are bounded",
           "[unit][http]") {
   http_settings settings;
