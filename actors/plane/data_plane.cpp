@@ -7,6 +7,7 @@
 
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/data_plane_env.hpp>
+#include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/reply_gate.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/actor_timers.hpp>
@@ -395,6 +396,18 @@ data_plane::held_in_pauses(const caf::actor_control_block* asker) {
       if ((open ? open->source : x.element->sender).get() == asker
           && mid.is_request())
         out.push_back(mid);
+    });
+  });
+  return out;
+}
+
+bool data_plane::relays_answers() {
+  bool out = false;
+  each_slot([&](slot& at, env&) {
+    out = out || at.requests.any_of([](const open_request& one) {
+      auto* asker = remote_sender::of(one.source);
+      return one.owner && asker
+             && !asker->getf(caf::abstract_actor::is_cleaned_up_flag);
     });
   });
   return out;

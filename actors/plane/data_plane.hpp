@@ -203,6 +203,10 @@ public:
   std::vector<caf::message_id>
   held_in_pauses(const caf::actor_control_block* asker);
 
+  /// Partitions here have handed on requests of other nodes, whose answers will
+  /// come by way of this one. Looks at all partitions.
+  bool relays_answers();
+
   /// Of a message that there is no room for: its sender is told, and it is a
   /// dead letter; or nothing happens, as who sends it keeps it.
   enum class overload : std::uint8_t { is_told, is_kept };
@@ -411,6 +415,8 @@ private:
   void drop(dead_letter letter);
   bool may_wait_for(node_id node, std::size_t bytes);
   void drop_word(dead_letter letter);
+  void drop_orphan(const std::string& region, partition_id p,
+                   const caf::mailbox_element& what);
 
   caf::actor_system& sys_;
   plane_listener& listener_;

@@ -73,12 +73,16 @@ void data_plane::on_message(node_id from, incarnation started,
 
 void data_plane::on_give_back(node_id from, std::string_view frame) {
   auto back = read_give_back(sys_, frame, config_.now);
-  if (!back || !find_slot(back->what.key)) {
+  region_plane* region = nullptr;
+  if (!back || !find_slot(back->what.key, &region)) {
     ++malformed_;
     return;
   }
   if (back->asked_by == config_.started)
     came_back(from, std::move(back->what), back->known);
+  else
+    drop_orphan(region->name, back->what.key.partition,
+                *back->what.msg.element);
 }
 
 // A message of this node that `from` did not take.

@@ -167,7 +167,8 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
     return std::nullopt;
   }
   if (sent == link::send_result::unknown_peer) {
-    msg.element = wire_element::make(sys_, key_of(element), *payload);
+    auto copy = wire_element::make(sys_, key_of(element), *payload);
+    here.messages.push_back(std::exchange(msg.element, std::move(copy)));
     wait_for_owner(region, p, at, owner, msg);
     return std::move(msg);
   }
@@ -258,9 +259,11 @@ void data_plane::env::give_back(node_id origin, epoch e, const route& known,
                                 envelope&& msg) {
   proto::GiveBack out;
   write_give_back(out, key(), e, msg, known, plane.config_.now);
-  plane.send(origin, frame_kind::give_back, link::frame_class::reserved,
-             order_of(key()), out,
-             exactly<wire_element>(*msg.element)->payload());
+  auto sent = plane.send(origin, frame_kind::give_back,
+                         link::frame_class::reserved, order_of(key()), out,
+                         exactly<wire_element>(*msg.element)->payload());
+  if (sent != link::send_result::accepted)
+    plane.drop_orphan(region.name, p, *msg.element);
 }
 
 void data_plane::answer_fence(partition_key key, const fence& f) {

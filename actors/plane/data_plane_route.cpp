@@ -349,6 +349,13 @@ void data_plane::drop_word(dead_letter letter) {
   drop(std::move(letter));
 }
 
+// It was not begun, and the node that would send it again has ended since.
+void data_plane::drop_orphan(const std::string& region, partition_id p,
+                             const caf::mailbox_element& what) {
+  counters_.accepted.add(1);
+  dropped(region, p, what, errc::stopping);
+}
+
 void data_plane::fail_requests(
     env& here, const std::function<bool(const open_request&)>& which,
     errc why) {

@@ -13,6 +13,9 @@ void remote_sender::answer(caf::message_id asked, epoch at,
 
 void remote_sender::enqueue(caf::mailbox_element_ptr what,
                             caf::execution_unit* ctx) {
+  // It ends with its node alone: all here share it.
+  if (auto& content = what->content(); content.match_elements<caf::exit_msg>())
+    return unlink_from(content.get_as<caf::exit_msg>(0).source);
   if (handle_system_message(*what, ctx, false))
     return;
   if (what->sender && what->mid.is_request())

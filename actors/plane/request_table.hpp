@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -94,6 +95,13 @@ public:
     for (std::size_t i = 0; i < places.size(); ++i)
       if (places[i].number != 0 && which(places[i].what))
         f(take(places[i].number));
+  }
+
+  template <class Which>
+  bool any_of(Which which) const {
+    return size() > 0 && std::ranges::any_of(table_->places, [&](auto& one) {
+             return one.number != 0 && which(one.what);
+           });
   }
 
   std::size_t size() const { return table_ ? table_->count : 0; }

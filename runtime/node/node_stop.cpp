@@ -7,6 +7,7 @@
 
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/last_work.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
 
 namespace troupe {
@@ -60,34 +61,19 @@ void node::impl::goes_on_leaving(const departing& what) {
   changed_.notify_all();
 }
 
-// Alone, it has nobody to take what waits for a partition, or what handlers
-// send to those that stop with them. So that is done first, while it gets less.
 void node::impl::work_up_if_alone() {
-  using namespace std::chrono_literals;
   for (auto& [id, one] : mirror_.nodes())
     if (id != identity_.node && one.liveness == liveness::up)
       return;
-  auto& count = member_->plane().counters();
-  auto until = boot_now() + live_.now().settings.stop_deadline;
-  auto least = INT64_MAX;
-  int syncs = 16;            // so many are waited for, however slow the disk is
-  std::uint64_t awaited = 0; // messages that were put off before the last one
-  for (auto fell = boot_now(); boot_now() < std::min(until, fell + 1s);) {
-    // Before what has begun: a handler sends before it is done.
-    auto ended = count.settled() + count.unknown;
-    std::uint64_t taken_up = count.taken_up;
-    auto for_disk = static_cast<std::int64_t>(count.put_off - taken_up);
-    auto under_way =
-        static_cast<std::int64_t>(count.accepted - ended) + for_disk;
-    if (under_way <= 0)
-      return;
-    if (for_disk > 0 && taken_up >= awaited && syncs-- > 0)
-      awaited = count.put_off;
-    if (under_way < least || taken_up < awaited)
-      fell = boot_now();
-    least = std::min(least, under_way);
-    std::this_thread::sleep_for(2ms);
-  }
+  last_work work{boot_now(), live_.now().settings.stop_deadline};
+  while (work.goes_on(boot_now(), member_->plane().counters()))
+    std::this_thread::sleep_for(last_work::pause);
+}
+
+static void wait_for_relays(data_plane& plane, boot_time limit) {
+  for (auto until = boot_now() + limit;
+       plane.relays_answers() && boot_now() < until;)
+    std::this_thread::sleep_for(last_work::pause);
 }
 
 // Gives everything away, or saves it for the return. True: nobody waits for
@@ -116,8 +102,11 @@ bool node::impl::leave(stop_kind how) {
   if (!serves) {
     if (http_)
       http_->server().stop();
+    wait_for_relays(member_->plane(), times.stop_deadline);
     member_->post([](coordinator_actor& c) { c.core().clients_gone(); });
     wait_for(limit, [&] { return is(departing::stage::ended); });
+  } else {
+    wait_for_relays(member_->plane(), relays_before_restart);
   }
   std::lock_guard guard{mutex_};
   if (!is(departing::stage::ended)) {

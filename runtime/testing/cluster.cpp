@@ -61,7 +61,8 @@ std::size_t cluster::size() const {
 }
 
 bool cluster::running(std::size_t node) const {
-  return impl_->at(node).running != nullptr;
+  auto& one = impl_->at(node).running;
+  return one && !one->ended();
 }
 
 std::optional<std::size_t> cluster::leader() const {

@@ -145,7 +145,8 @@ public:
 
   /// RUNS until the cluster lets another node in. Returns its number.
   std::size_t add_node(node_traits traits = {});
-  /// As kill -9: memory is gone, what was written is kept.
+  /// As kill -9: memory is gone, what was written is kept. But destructors run,
+  /// when the node is no longer `running`.
   void crash(std::size_t node);
   /// Starts a node that does not run, with the disk that it had.
   void start(std::size_t node);

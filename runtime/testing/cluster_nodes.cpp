@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
 #include <troupe/runtime/version.hpp>
@@ -30,7 +31,9 @@ cluster::impl::impl(std::size_t nodes, cluster_options options)
     : options_(std::move(options)),
       time_(options_.seed),
       net_(time_, {options_.delay_min, options_.delay_max,
-                   options_.settings.frame_bytes_max}) {
+                   options_.settings.frame_bytes_max,
+                   link::for_frames_of(options_.settings.frame_bytes_max)
+                       .unacknowledged_bytes_max}) {
   if (nodes == 0)
     throw std::logic_error{"a cluster has at least one node"};
   node_options check_these;

@@ -117,9 +117,11 @@ void process::end(bool in_order) {
   backlog_.clear();
   core_ = nullptr;
   member_->end();
-  virtual_scheduler::of(*system_).end_actors();
+  auto& scheduler = virtual_scheduler::of(*system_);
+  scheduler.end_actors();
   plane().stop();
   plane().end();
+  scheduler.end_actors(); // those that have awaited an answer of a router
 }
 
 void process::resume() {
@@ -255,7 +257,7 @@ void process::stop_process(const failure& why) {
 
 void process::goes_on_leaving(const departing& what) {
   if (what.now == departing::stage::serves_nobody)
-    post([](coordinator_actor& c) { c.core().clients_gone(); });
+    serves_ = false;
   else if (what.now == departing::stage::ended)
     left_ = what;
 }

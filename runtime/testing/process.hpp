@@ -61,6 +61,8 @@ public:
   /// routers refuse.
   void end(bool in_order);
   bool ended() const { return ended_; }
+  /// False: it is to leave, and waits for `clients_gone`.
+  bool serves() const { return serves_; }
   /// How its end in order came out; none: it is not that far.
   const std::optional<departing>& left() const { return left_; }
   /// As SIGSTOP and SIGCONT: what comes meanwhile waits.
@@ -145,6 +147,7 @@ private:
   const node_core* core_ = nullptr; // the coordinator's
   std::vector<caf::actor> subscribers_;
   bool ended_ = false;
+  bool serves_ = true;
   std::optional<departing> left_;
   bool paused_ = false;
   std::deque<std::function<void()>> backlog_;

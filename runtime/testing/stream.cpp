@@ -13,6 +13,12 @@
 
 namespace troupe::testing {
 
+static void encode(caf::actor_system& sys, const caf::message& what,
+                   std::string& to) {
+  if (auto wrong = encode_payload(sys, what.content(), 0, to))
+    throw std::logic_error{"this cannot be in a stream: " + wrong->text};
+}
+
 class stream::content {
 public:
   class reading;
@@ -30,6 +36,7 @@ public:
   std::vector<message> all; // the first one has the number 1
   feed::stamp now = created;
   std::set<reading*> readings;
+  bool is_put_back = false; // and no reader has looked at it since
 };
 
 /// What one reader has of it.
@@ -39,6 +46,7 @@ public:
           std::uint64_t witness, std::shared_ptr<stream_listener> to)
       : from_(std::move(from)), sys_(sys), to_(std::move(to)) {
     from_->readings.insert(this);
+    from_->is_put_back = false;
     feed::found_stream found{created, 1, from_->all.size(), {}};
     if (witness > 0 && witness <= found.last)
       found.witness = from_->stored_at(witness);
@@ -64,8 +72,7 @@ public:
       auto& [key, what, stored] = from_->all[next_ - 1];
       feed::item one{next_, stored, 0, static_cast<std::uint32_t>(key.size()),
                      key};
-      if (auto wrong = encode_payload(sys_, what.content(), 0, one.bytes))
-        throw std::logic_error{"this cannot be in a stream: " + wrong->text};
+      encode(sys_, what, one.bytes);
       out.push_back(std::move(one));
     }
     if (!out.empty())
@@ -105,6 +112,11 @@ stream::stream(cluster& in, const std::string& name, const region& to,
 }
 
 std::uint64_t stream::add(std::string key, caf::message what) {
+  for (std::size_t node = 0; node < in_.size(); ++node)
+    if (std::string bytes; in_.running(node)) {
+      encode(in_.system(node), what, bytes); // the reader could tell nobody
+      break;
+    }
   content_->all.push_back(
       {std::move(key), std::move(what), content_->now += 1000});
   for (auto* one : content_->readings)
@@ -120,6 +132,7 @@ void stream::interrupt() {
 void stream::put_back(std::uint64_t last) {
   if (last < content_->all.size())
     content_->all.resize(last);
+  content_->is_put_back = true;
   interrupt();
 }
 
@@ -131,10 +144,11 @@ void stream::finish() {
     all.run_until([&] { return all.gate() != nullptr; }, {},
                   "the stream found no leader");
     auto by = all.index_of(all.gate()->core().config().self);
+    bool knows = !content_->is_put_back; // else its position is of the old one
     auto asked = reader_.request(by, std::string{}, proto::GetFeed{});
     auto now =
         asked.ok() ? asked.get<proto::FeedStatus>() : proto::FeedStatus{};
-    if (asked.ok() && now.position() == content_->all.size()
+    if (knows && asked.ok() && now.position() == content_->all.size()
         && now.behind() == 0)
       return;
     if (in_.now() >= until)

@@ -43,8 +43,27 @@ caf::actor_id virtual_scheduler::run_one(std::size_t which) {
   auto* job = *chosen;
   jobs.erase(chosen);
   jobs.push_front(job);
-  auto id = note(job);
+  return run_first();
+}
+
+// An actor is woken where the sender runs, also one of another node.
+caf::actor_id virtual_scheduler::run_first() {
+  auto id = note(jobs.front());
+  auto others = static_cast<std::ptrdiff_t>(jobs.size()) - 1;
   try_run_once();
+  for (auto job = jobs.begin() + std::min(others, std::ssize(jobs));
+       job != jobs.end();) {
+    auto* actor = dynamic_cast<caf::scheduled_actor*>(*job);
+    auto* home = actor ? dynamic_cast<virtual_scheduler*>(
+                     &actor->home_system().scheduler())
+                       : nullptr;
+    if (home && home != this && !home->ended_) {
+      home->jobs.push_back(*job);
+      job = jobs.erase(job);
+    } else {
+      ++job;
+    }
+  }
   return id;
 }
 
@@ -65,6 +84,7 @@ void virtual_scheduler::set_time(boot_time now) {
 
 // The exit message is urgent: each actor takes it before anything else.
 void virtual_scheduler::end_actors() {
+  ended_ = true;
   clock().cancel_all();
   std::set<caf::actor_id> told;
   for (bool more = true; more;) {
@@ -78,10 +98,8 @@ void virtual_scheduler::end_actors() {
             caf::exit_msg{{}, caf::exit_reason::kill});
         more = true;
       }
-    while (has_job()) {
-      more = note(jobs.front()) != 0 || more;
-      try_run_once();
-    }
+    while (has_job())
+      more = run_first() != 0 || more;
   }
   clock().cancel_all();
 }

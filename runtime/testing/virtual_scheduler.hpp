@@ -36,7 +36,8 @@ public:
   std::optional<boot_time> next_timeout();
   void set_time(boot_time now);
 
-  /// Ends all actors at once; nothing of theirs runs any more but destructors.
+  /// Kills all actors. What CAF does before that still runs: the function of
+  /// one that has not begun, and the handler of an answer that it awaits.
   void end_actors();
 
 protected:
@@ -45,10 +46,12 @@ protected:
   void stop() override;
 
 private:
+  caf::actor_id run_first();
   caf::actor_id note(caf::resumable* job);
 
   std::map<caf::actor_id, caf::weak_actor_ptr> actors_;
   std::size_t prune_at_ = 1024;
+  bool ended_ = false; // nobody drives it any more
 };
 
 } // namespace troupe::testing

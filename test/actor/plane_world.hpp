@@ -77,11 +77,14 @@ public:
     node_id self;
     std::map<node_id, link::send_result> refuse; // data frames to this node
     std::set<node_id> full;                      // for answers too
+    std::set<node_id> gone;
     std::size_t bytes_max = 1 << 20;
 
     link::send_result send(node_id to, const link::outgoing_frame& x) override {
       if (x.size > bytes_max)
         return link::send_result::too_large;
+      if (gone.contains(to))
+        return link::send_result::unknown_peer;
       if (x.how == link::frame_class::data)
         if (auto i = refuse.find(to); i != refuse.end())
           return i->second;

@@ -146,3 +146,27 @@ TEST_CASE(
   w.run_actors();
   CHECK(w.answers == lines{"1", "error outcome_unknown"});
 }
+
+TEST_CASE("sessions: what goes back to a node that has ended is a dead letter",
+          "[actor][session]") {
+  world w{2};
+  lines log;
+  w.place(1, epoch{5}, recorder(log));
+  w.tell(2, std::string{"k"}, 1);
+  w.run_actors(); // it is on the wire
+  w.pause(1, epoch{5});
+  w.run_actors();
+  auto& wire = w.wire[{node_id{2}, node_id{1}}];
+  auto sent = wire.front();
+  wire.clear();
+  auto has_returned = GENERATE(false, true);
+  if (!has_returned)
+    w.on(1).net.gone.insert(node_id{2});
+  w.on(1).plane->receive(node_id{2}, incarnation{7}, sent.kind, sent.bytes);
+  w.run();
+  CHECK(log.empty());
+  auto& letters = w.on(has_returned ? 2 : 1).letters;
+  REQUIRE(letters.size() == 1);
+  CHECK(letters[0].why == errc::stopping);
+  CHECK(letters[0].key == "k");
+}

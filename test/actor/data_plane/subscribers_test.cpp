@@ -164,3 +164,17 @@ TEST_CASE(
   other.run();
   CHECK(w.answers == lines{"guest: news"});
 }
+
+TEST_CASE("subscribers: one does not end with an actor that is linked to it",
+          "[actor][routing]") {
+  paper w;
+  w.subscribe();
+  w.in_partition([&](partition* self) {
+    self->monitor(w.senders.at(0));
+    self->spawn([&](caf::event_based_actor* child) {
+      child->link_to(w.senders.at(0));
+      child->quit(caf::sec::runtime_error);
+    });
+  });
+  CHECK(w.answers.empty());
+}

@@ -247,7 +247,7 @@ TEST_CASE("feed: a reader begins empty after its stream was put back "
   paid.finish();
   paid.put_back(2);
   paid.publish("alice", add(10));
-  c.run_for(2s);
+  paid.finish();
   REQUIRE(ask(bank, 0, "alice") == 13);
   for (auto node : paid.reader().keepers(0))
     c.crash(node);
@@ -280,4 +280,19 @@ TEST_CASE("feed: a stream is put back while a message fails, and its reader "
   paid.publish(other, add(1000));
   c.run_for(5s);
   CHECK(ask(bank, 0, other) == 1111);
+}
+
+TEST_CASE("feed: a stream of a test is not finished before its reader knows "
+          "that it was put back",
+          "[actor][durable][feed]") {
+  cluster c{1};
+  auto bank = c.spawn_region("bank", account);
+  testing::stream paid{c, "paid", bank};
+  CHECK_THROWS(paid.publish("alice", bank.router(0))); // it cannot travel
+  paid.publish("alice", add(1));
+  paid.finish();
+  paid.put_back(0);
+  paid.publish("alice", add(10));
+  paid.finish();
+  CHECK(ask(bank, 0, "alice") == 11);
 }

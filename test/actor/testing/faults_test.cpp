@@ -411,3 +411,104 @@ TEST_CASE("testing: an actor finds the router of its own node",
   cluster other{1};
   CHECK_THROWS_AS(logs.router(other.system(0)), std::logic_error);
 }
+
+TEST_CASE("testing: a node alone works up its messages, stops and goes on",
+          "[actor][testing]") {
+  cluster c{1};
+  std::optional<testing::region> r;
+  r = c.spawn_region(
+      "r",
+      [&](stateful_partition<std::string>* self) {
+        self->on_save([=] { return self->state; });
+        self->on_load([=](std::string_view saved) { self->state = saved; });
+        return caf::behavior{[&, self](const std::string& key, int left) {
+          if (left > 0)
+            self->send(r->router(self->system()), key, left - 1);
+          return self->state += key;
+        }};
+      },
+      {.partitions = 1});
+  c.settle();
+  r->tell(0, "a", 999);
+  c.stop(0);
+  c.start(0);
+  CHECK(r->ask<std::string>(0, "a", 0).size() == 1001);
+}
+
+TEST_CASE("testing: a crash ends the actors of its node, and no others",
+          "[actor][testing]") {
+  cluster c{3};
+  auto store = c.system(0).spawn(
+      [] { return caf::behavior{[](int x) { return x + 1; }}; });
+  std::vector<bool> ran; // its node, when an actor ended
+  auto r = c.spawn_region(
+      "r",
+      [&](partition* self) {
+        return caf::behavior{[&, self](const std::string&, int x) {
+          if (x == 1)
+            self->attach_functor([&] { ran.push_back(c.running(1)); });
+          return self->delegate(store, x);
+        }};
+      },
+      {.partitions = 1});
+  c.settle();
+  if (r.owner(0) != 1)
+    r.move(0, 1);
+  c.settle();
+  CHECK(r.ask<int>(1, "k", 1) == 2);
+  c.crash(1);
+  CHECK(ran == std::vector{false});
+  c.settle();
+  CHECK(r.ask<int>(2, "k", 2) == 3);
+}
+
+TEST_CASE("testing: nothing of a node runs after its crash",
+          "[actor][testing]") {
+  int errors = 0;
+  cluster c{3};
+  auto r = c.spawn_region("r", silent, {.partitions = 1});
+  c.settle();
+  auto far = (*r.owner(0) + 1) % 3;
+  c.system(far).spawn([&](caf::event_based_actor* self) {
+    self->request(r.router(far), caf::infinite, std::string{"k"}, 1)
+        .await([](int) {}, [&](const caf::error&) { ++errors; });
+  });
+  c.run_for(100ms);
+  c.crash(far);
+  CHECK(errors == 1); // not when the cluster ends, and what it uses is gone
+}
+
+TEST_CASE("testing: a node that stops passes on the answers to what its "
+          "partitions have handed on",
+          "[actor][testing]") {
+  cluster c{3};
+  auto slow = c.spawn_region(
+      "slow",
+      [](partition* self) {
+        auto owed = std::make_shared<caf::response_promise>();
+        return caf::behavior{[=](const std::string&, int) {
+                               self->delayed_send(self, 700ms, true);
+                               return *owed = self->make_response_promise();
+                             },
+                             [=](bool) { owed->deliver(7); }};
+      },
+      {.partitions = 1});
+  auto front = c.spawn_region(
+      "front",
+      [&](partition* self) {
+        return caf::behavior{[&, self](const std::string& key, int x) {
+          return self->delegate(slow.router(self->system()), key, x);
+        }};
+      },
+      {.partitions = 1});
+  c.settle();
+  auto far = *slow.owner(0);
+  auto between = (far + 1) % 3;
+  if (front.owner(0) != between)
+    front.move(0, between);
+  c.settle();
+  auto asked = front.request((far + 2) % 3, std::string{"k"}, 1);
+  c.run_for(50ms);
+  c.stop(between, GENERATE(node::stop_kind::drain, node::stop_kind::restart));
+  CHECK(asked.get<int>() == 7);
+}
