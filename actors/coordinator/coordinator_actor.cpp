@@ -82,7 +82,7 @@ caf::behavior coordinator_actor::make_behavior() {
           core_->copies(events->copies_state());
           core_->has_little_room(!events->has_room_to_spare());
           if (events->is_full())
-            core_->is_full(now());
+            core_->finds_no_room(now());
           core_->finds_slow(events->slow_disks());
         }
         core_->tick(now(), clock_.wall_ms());

@@ -132,12 +132,17 @@ void coordinator_actor::wish_for_keepers() {
   auto* events = plane_.events();
   if (!events)
     return;
-  auto found =
-      events->look(core_->config().settings.keeper_patience, [&](node_id id) {
-        auto* node = core_->map().node(id);
-        return !node || node->intent != intent::none
-               || node->liveness == liveness::left;
-      });
+  keep::room_of_nodes room{core_->full_nodes()};
+  if (!room.full.empty())
+    for (auto& [id, node] : core_->map().nodes())
+      if (node.available())
+        room.staying.push_back(id);
+  auto found = events->look(core_->config().settings.keeper_patience,
+                            std::move(room), [&](node_id id) {
+                              auto* node = core_->map().node(id);
+                              return !node || node->intent != intent::none
+                                     || node->liveness == liveness::left;
+                            });
   if (found.empty())
     return;
   proto::CommandRequest request;

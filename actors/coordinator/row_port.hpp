@@ -49,6 +49,8 @@ public:
 
   /// Little room is left on the disk: no new events are to be recorded here.
   virtual bool is_full() const { return false; }
+  /// None is left for the log's next file.
+  virtual bool is_starved() const { return false; }
   /// For copies that only relieve other disks.
   virtual bool has_room_to_spare() const { return !is_full(); }
 

@@ -11,7 +11,7 @@ const node_core& member::start(const surroundings& in, node_config config,
                                std::vector<link::peer_address> first) {
   events_.emplace(keep::scribe::surroundings{
       config.self, in.disk.rows(), in.links, in.clock.now,
-      config.settings.unkept_bytes_max, in.saves_at_once});
+      config.settings.unkept_bytes_max, in.saves_at_once, config.started});
   plane_->attach({config.self, config.settings, in.clock.now, config.started},
                  in.links, &*events_);
   self.node = config.self;

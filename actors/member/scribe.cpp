@@ -262,6 +262,7 @@ void scribe::ship() {
     auto one = std::move(leaving_.front());
     leaving_.pop_front();
     guard.unlock();
+    one.number += first_shipment();
     std::string_view number{reinterpret_cast<const char*>(&one.number),
                             sizeof one.number};
     std::string_view parts[] = {number, one.rows};
@@ -333,7 +334,14 @@ bool scribe::has_unkept() {
          || copies_.unkept_bytes() > 0;
 }
 
-std::vector<finding> scribe::look(boot_time patience,
+bool scribe::is_cramped(partition_key key) {
+  if (!any_cramped_.load(std::memory_order_relaxed))
+    return false;
+  std::lock_guard guard{mutex_};
+  return copies_.cramped().contains(key);
+}
+
+std::vector<finding> scribe::look(boot_time patience, room_of_nodes room,
                                   const std::function<bool(node_id)>& gone) {
   auto guard = free_turn(0);
   if (!guard && ++overlooked_ < 5)
@@ -354,10 +362,19 @@ std::vector<finding> scribe::look(boot_time patience,
     (void)taker_.record(in_.self, row);
     copies_.add_piece(row, next().put(row));
   }
+  if (std::ranges::binary_search(room.full, in_.self))
+    room.full.clear(); // nothing is recorded here: all keepers may stay
+  if (!std::ranges::binary_search(room.staying, in_.self))
+    room.staying.clear(); // a full one may have to go on in its place
+  copies_.lack_room(std::move(room));
+  any_cramped_ = !copies_.cramped().empty();
   auto out = copies_.look(in_.now(), in_.now() - patience, gone);
   slow_disks_ = copies_.slow_disks();
   let_states_pass();
+  bool has_room_again = open_ && !held_.empty() && !in_.disk.is_starved();
   go_on_elsewhere(std::move(guard));
+  if (has_room_again)
+    later([this] { take_held(); });
   return out;
 }
 
@@ -393,7 +410,7 @@ void scribe::session_ended(node_id peer) {
   at_once_or_later([this, peer] {
     copies_.lost(in_.now(), peer);
     ++ended_[peer];
-    std::erase_if(early_, [&](auto& one) { return one.from == peer; });
+    std::erase_if(held_, [&](auto& one) { return one.from == peer; });
   });
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,6 +42,7 @@ public:
     std::function<boot_time()> now;
     std::size_t unkept_bytes_max;
     bool saves_at_once = false; // as in testing::cluster_options
+    incarnation started = {};
   };
   explicit scribe(surroundings in);
 
@@ -61,6 +63,8 @@ public:
   }
 
   bool is_full() const { return in_.disk.is_full(); }
+  /// So is the disk of a keeper that the partition cannot do without.
+  bool is_cramped(partition_key key);
   bool has_room_to_spare() const { return in_.disk.has_room_to_spare(); }
   /// Those that were much slower than others at the last `look`; on its thread.
   const std::vector<node_id>& slow_disks() const { return slow_disks_; }
@@ -96,7 +100,7 @@ public:
   void drop(std::vector<partition_key> keys);
   /// What the owner of partitions here has to say of their keepers, as
   /// copies::look.
-  std::vector<finding> look(boot_time patience,
+  std::vector<finding> look(boot_time patience, room_of_nodes room,
                             const std::function<bool(node_id)>& gone);
 
   // -- the links' thread ------------------------------------------------------
@@ -193,13 +197,22 @@ private:
   void send(node_id to, frame_kind kind,
             std::span<const std::string_view> parts);
   void take_frame(node_id from, frame_kind kind, std::string_view bytes);
+  bool admits(std::size_t bytes);
+  void take_or_hold(node_id from, std::string_view bytes);
+  void take_held();
   void take(node_id from, std::string_view bytes);
+  std::optional<std::vector<misfit>> take_rows(node_id from,
+                                               std::string_view rows);
+  /// Added to numbers of shipments, so that an answer to an earlier start of
+  /// this node is to none of them.
+  std::uint64_t first_shipment() const { return in_.started.value << 40; }
   void fill(const gap& what);
   void feed(std::string_view rows);
   void give_up_slow_followers();
 
   surroundings in_;
   std::atomic<bool> crowded_{false};
+  std::atomic<bool> any_cramped_{false};
   std::vector<node_id> slow_disks_; // of the thread that looks
   std::atomic<boot_time> copies_until_{};
   std::atomic<bool> busy_{false}; // the disk, until `done`
@@ -233,7 +246,8 @@ private:
   taker taker_;
   bool opened_ = false; // the coordinator's thread
   bool open_ = false;
-  std::vector<arrived> early_;             // before that
+  std::vector<arrived> held_;     // before that, or while there is no room
+  std::size_t starved_bytes_ = 0; // taken since the log has had no next file
   std::map<node_id, std::uint64_t> ended_; // sessions, by peer
 };
 

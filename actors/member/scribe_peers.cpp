@@ -20,8 +20,7 @@ void scribe::open(const std::function<bool(partition_key)>& spare) {
     open_ = true;
     for (auto key : stale)
       erase(key);
-    for (auto& one : std::exchange(early_, {}))
-      take(one.from, one.bytes);
+    take_held();
   });
 }
 
@@ -62,27 +61,58 @@ void scribe::send(node_id to, frame_kind kind,
                 "rows for node {} do not fit into a frame", to.value);
 }
 
-void scribe::take(node_id from, std::string_view bytes) {
-  std::uint64_t number = 0;
-  if (bytes.size() < sizeof number)
+// Owners may hear too late that the disk is full. The end of the log's last
+// file is for what frees room, and for the partitions here.
+bool scribe::admits(std::size_t bytes) {
+  constexpr std::size_t half_a_file = 8u << 20;
+  starved_bytes_ = in_.disk.is_starved() ? starved_bytes_ + bytes : 0;
+  return starved_bytes_ <= half_a_file;
+}
+
+void scribe::take_or_hold(node_id from, std::string_view bytes) {
+  if (bytes.size() < sizeof(std::uint64_t))
     return;
-  std::memcpy(&number, bytes.data(), sizeof number);
-  bytes.remove_prefix(sizeof number);
-  proto::Kept answer;
-  answer.set_shipment(number);
+  if (open_ && held_.empty() && admits(bytes.size()))
+    return take(from, bytes);
+  held_.push_back({from, std::string{bytes}});
+  // What comes before a deletion does not matter, so that need not wait.
+  if (open_)
+    each_row(bytes.substr(sizeof(std::uint64_t)),
+             [&](const row& one, std::string_view whole) {
+               if (one.what == row::kind::gone)
+                 take_rows(from, whole);
+             });
+}
+
+void scribe::take_held() {
+  for (auto& one : std::exchange(held_, {}))
+    take_or_hold(one.from, one.bytes);
+}
+
+std::optional<std::vector<misfit>> scribe::take_rows(node_id from,
+                                                     std::string_view rows) {
   if (!behind_.empty())
-    each_row(bytes, [&](const row& one, auto) { end_first_state(one); });
+    each_row(rows, [&](const row& one, auto) { end_first_state(one); });
   auto& to = next();
   auto& end = to.end();
   auto begin = end.size();
   auto before = taker_.taken();
   auto lacked = taker_.lacked();
-  auto misfits = taker_.take(from, bytes, end);
+  auto misfits = taker_.take(from, rows, end);
   to.count += taker_.taken() - before;
   if (taker_.lacked() > lacked)
     copies_until_ = in_.now() + std::chrono::seconds{2};
   if (!followers_.empty())
     feed(std::string_view{end}.substr(begin));
+  return misfits;
+}
+
+void scribe::take(node_id from, std::string_view bytes) {
+  std::uint64_t number = 0;
+  std::memcpy(&number, bytes.data(), sizeof number);
+  proto::Kept answer;
+  answer.set_shipment(number);
+  auto misfits = take_rows(from, bytes.substr(sizeof number));
   if (!misfits)
     return; // of no writer: it will be missed
   for (auto& one : *misfits) {
@@ -97,8 +127,8 @@ void scribe::take(node_id from, std::string_view bytes) {
     }
   }
   // Whoever is there by then may count its shipments anew.
-  to.then.push_back([this, from, session = ended_[from],
-                     answer = std::move(answer)]() mutable {
+  next().then.push_back([this, from, session = ended_[from],
+                         answer = std::move(answer)]() mutable {
     auto guard = turn();
     if (ended_[from] != session)
       return;
@@ -160,12 +190,8 @@ void scribe::give_up_slow_followers() {
 }
 
 void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
-  if (kind == frame_kind::rows) {
-    if (open_)
-      return take(from, bytes);
-    early_.push_back({from, std::string{bytes}});
-    return;
-  }
+  if (kind == frame_kind::rows)
+    return take_or_hold(from, bytes);
   proto::Kept said;
   if (!said.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return;
@@ -183,7 +209,7 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
   }
   if (said.wrote_us() > 0)
     copies_.wrote(from, boot_time{said.wrote_us() * 1000});
-  copies_.kept(in_.now(), from, said.shipment(), misfits);
+  copies_.kept(in_.now(), from, said.shipment() - first_shipment(), misfits);
 }
 
 void scribe::fill(const gap& what) {

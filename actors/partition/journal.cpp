@@ -135,13 +135,21 @@ void journal::check_room(const std::string& key,
   // A start that fails for it would end in quarantine, and nobody could read. A
   // stop that does could never leave that disk.
   constexpr std::size_t reserved_for_hooks = 4u << 10;
+  bool in_hook =
+      owner_.phase_ < partition::phase::running || owner_.aside_->stops;
+  auto refuse = [](const std::string& whose) {
+    throw refusal_thrown{
+        errc::overloaded,
+        whose
+            + " the partition has too little room on its disk for new events"};
+  };
   if (to_->is_full()
-      && !((owner_.phase_ < partition::phase::running || owner_.aside_->stops)
+      && !(in_hook
            && events_.size() + key.size() + event.ByteSizeLong()
                   <= reserved_for_hooks))
-    throw refusal_thrown{errc::overloaded,
-                         "the node of the partition has too little room on "
-                         "its disk for new events"};
+    refuse("the node of");
+  if (!in_hook && to_->is_cramped(owner_.key()))
+    refuse("a node that keeps");
 }
 
 // All of it or nothing: who catches an exception may go on.

@@ -75,6 +75,8 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
   }
   for (auto id : facts.slow_disks())
     slow_keepers_.said_slow(now, node_id{id});
+  if (facts.full())
+    slow_keepers_.said_full(now, from);
   if (facts.full() != reports_.of(from).full)
     for (auto& [id, region] : map.regions())
       if (region.settings.durable() && region.has_host(from)) {

@@ -68,7 +68,8 @@ bool coordinator::holds_place(const builder& b, const region_record& region,
 node_id coordinator::next_spreader(const builder& b,
                                    const keeper_choice& choice) {
   constexpr std::uint8_t steps_max = 2;
-  auto better = choice.spreader();
+  auto better = choice.spreader(
+      [&](node_id x) { return slow_keepers_.was_full(b.now, x); });
   auto steps = spread_.get(choice.key);
   if (better && steps < steps_max && !b.touched.contains(choice.key)) {
     spread_.set(choice.key, steps + 1);
@@ -89,12 +90,9 @@ node_id coordinator::quicker_learner(boot_time now, node_id than,
   if (learns ? !suffice || !slow_keepers_.is_slow(now, than)
              : !slow_keepers_.was_slow(now, than))
     return {};
-  auto quick = choice.copies;
-  std::erase_if(
-      quick, [&](auto& one) { return slow_keepers_.was_slow(now, one.first); });
-  return keeper_choice{choice.places, choice.key, choice.now, quick,
-                       choice.outages}
-      .emptiest(stay);
+  return choice.emptiest(stay, [&](node_id id) {
+    return slow_keepers_.was_slow(now, id) || choice.places.is_full(id);
+  });
 }
 
 // The owner copies what it has to the learner, and says when that is level. Who
@@ -106,7 +104,7 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
                                                     keeper_look& look) {
   constexpr auto wanted = region_settings::copies;
   partition_key key{region.id, p};
-  keeper_places places{b.map.nodes(), region};
+  keeper_places places{b.map.nodes(), region, look.full, look.keepers_min};
   auto& a = region.partitions[p];
   auto& nodes = a.keepers->nodes;
   auto& outages = reports_.of(a.owner).outages;
@@ -128,10 +126,12 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   // Without so many that are up, also for the owner, answers wait.
   bool enough = last >= wanted && up >= look.keepers_min;
   auto heir = heirs_.of(key);
-  if (enough && a.keepers->places() == wanted && !look.spreads && !heir)
+  bool cramped = nodes.size() == wanted && places.is_cramped(a);
+  if (enough && a.keepers->places() == wanted && !look.spreads && !heir
+      && !cramped)
     return std::nullopt;
   auto is_known = [&](node_id x) { return b.map.node(x) != nullptr; };
-  if (!a.keepers->learner && nodes.size() <= wanted
+  if (!a.keepers->learner && nodes.size() <= wanted && !places.is_full(heir)
       && !places.any_takes(*a.keepers) && std::ranges::all_of(nodes, is_known))
     return std::nullopt;
 
@@ -150,16 +150,24 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
     auto successor = choice.emptiest(stay);
     return successor && places.neighbours(successor, stay) == 0;
   });
+  // Nearly full disks are not to trade copies for ever.
+  auto would_fill_again = [&](node_id x) {
+    return region.hosts.size() > wanted && last == nodes.size()
+           && up >= look.keepers_min && slow_keepers_.was_full(b.now, x);
+  };
   auto next = *a.keepers;
   auto* learner = b.map.node(next.learner);
-  if (copies.contains(heir) && places.takes(heir, next)
+  if (copies.contains(heir) && !next.has(heir) && places.may_keep(heir)
       && !outages.contains({a.owner, heir})) {
     next.learner = heir; // in place of any other, which may be slow
   } else if (!(learner && learner->available())) {
     next.learner = {}; // its owner may wait for it
     if (!enough || bridges) {
       if (bridges || up < nodes.size() || !holds_place(b, region, *a.keepers))
-        next.learner = choice.emptiest(stay);
+        next.learner = choice.emptiest(stay, would_fill_again);
+    } else if (cramped) {
+      next.learner = choice.emptiest(
+          stay, [&](node_id x) { return reports_.of(x).little_room; });
     } else if (look.spreads && a.stage == stage::running && !heir
                && nodes.size() == wanted && up == wanted && last == wanted) {
       next.learner = next_spreader(b, choice);
@@ -250,6 +258,7 @@ void coordinator::add_learners(builder& b) {
     spread_cleared_ = b.now;
   }
   auto& look = *look_;
+  look.full = reports_.full_nodes();
   proto::Keep out;
   if (look.copies)
     slow_keepers_.drop_resting(b.now, *look.copies);
@@ -283,7 +292,8 @@ void coordinator::add_levellers(builder& b, std::size_t partitions,
   auto copies = count_copies(b.map);
   std::set<node_id> willing;
   for (auto& [id, count] : copies)
-    if (!slow_keepers_.is_doubted(b.now, id) && !reports_.of(id).little_room)
+    if (!slow_keepers_.is_doubted(b.now, id) && !reports_.of(id).little_room
+        && !reports_.of(id).full)
       willing.insert(id);
   auto& regions = b.map.regions();
   auto& [at, p] = levelling_.next;
@@ -358,9 +368,7 @@ coordinator::stand_in(const builder& b, const region_record& region,
   partition_key key{region.id, p};
   keeper_places places{b.map.nodes(), region};
   std::erase_if(others, [&](node_id id) {
-    return unfit.contains(id)
-           || !shard_map::can_take(region, p, *b.map.node(id))
-           || places.fit_of(id, p) > places.fit_of(a.owner, p)
+    return unfit.contains(id) || !places.is_as_good(id, a.owner, p)
            || damaged_.contains({key, id})
            || reports_.missing_link(b.map, key, id)
            || under_way_.closed_until(a.owner, id) > b.now;

@@ -38,13 +38,15 @@ static double load_of(const keeper_choice& of, node_id id) {
                                   : of.places.load(id, count->second);
 }
 
-node_id keeper_choice::emptiest(const std::vector<node_id>& stay) const {
+node_id
+keeper_choice::emptiest(const std::vector<node_id>& stay,
+                        const std::function<bool(node_id)>& closed) const {
   node_id least;
-  std::tuple<fit, std::size_t, double> has{};
+  std::tuple<bool, fit, std::size_t, double> has{};
   for (const auto& [id, count] : copies) {
-    if (!may_get(*this, id))
+    if (!may_get(*this, id) || (closed && closed(id)))
       continue;
-    const std::tuple next{places.fit_of(id, key.partition),
+    const std::tuple next{places.is_full(id), places.fit_of(id, key.partition),
                           places.neighbours(id, stay),
                           places.load(id, count + 1)};
     if (!least || next < has) {
@@ -55,7 +57,8 @@ node_id keeper_choice::emptiest(const std::vector<node_id>& stay) const {
   return least;
 }
 
-node_id keeper_choice::spreader() const {
+node_id
+keeper_choice::spreader(const std::function<bool(node_id)>& closed) const {
   const auto& nodes = now.keepers->nodes;
   // Of those that share a zone, the one that `spare` would name.
   std::pair<fit, std::size_t> worst{};
@@ -65,13 +68,10 @@ node_id keeper_choice::spreader() const {
       worst = std::max(worst, {places.fit_of(id, key.partition), beside});
   if (worst.second == 0)
     return {};
-  auto better = copies;
-  std::erase_if(better, [&](const auto& one) {
-    return !places.takes(one.first, *now.keepers)
-           || places.fit_of(one.first, key.partition) > worst.first
-           || places.neighbours(one.first, nodes) >= worst.second;
+  return emptiest(nodes, [&](node_id id) {
+    return closed(id) || places.fit_of(id, key.partition) > worst.first
+           || places.neighbours(id, nodes) >= worst.second;
   });
-  return keeper_choice{places, key, now, better, outages}.emptiest(nodes);
 }
 
 node_id keeper_choice::spare(const std::vector<node_id>& nodes) const {
@@ -82,6 +82,7 @@ node_id keeper_choice::spare(const std::vector<node_id>& nodes) const {
                       !places.is_up(id),
                       is_out,
                       places.is_unsuited(id) || places.goes(id),
+                      places.is_full(id),
                       places.unfitness(id, key.partition, nodes),
                       load_of(*this, id)};
   });

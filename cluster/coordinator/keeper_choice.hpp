@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
@@ -24,19 +25,21 @@ struct keeper_choice {
   const copy_counts& copies;
   const outage_set& outages; // as its owner says
 
-  /// Of the nodes that may get a copy from its owner, those that suit the
-  /// partition best are its next owners: of them one in a zone with the fewest
-  /// that `stay`, and of those the one with the fewest copies. None: nobody.
-  node_id emptiest(const std::vector<node_id>& stay) const;
+  /// Of the nodes that may get a copy from its owner, and are not `closed`,
+  /// those with room that suit the partition best are its next owners: of them
+  /// one in a zone with the fewest that `stay`, and of those the one with the
+  /// fewest copies. None: nobody.
+  node_id emptiest(const std::vector<node_id>& stay,
+                   const std::function<bool(node_id)>& closed = {}) const;
 
   /// A node that spreads the keepers better over zones if it takes the place of
   /// one from the fullest, and suits the partition as well. None: there is
   /// none.
-  node_id spreader() const;
+  node_id spreader(const std::function<bool(node_id)>& closed) const;
 
   /// Of too many keepers: one that is not up, or not for the owner; else one
-  /// that goes, or suits the region or the partition least, is in the fullest
-  /// zone, and has the most copies.
+  /// that goes, or is full, or suits the region or the partition least, is in
+  /// the fullest zone, and has the most copies.
   node_id spare(const std::vector<node_id>& nodes) const;
 
   /// One of the `willing` with few copies, and the keeper that would be `spare`

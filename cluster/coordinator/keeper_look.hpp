@@ -28,6 +28,7 @@ struct keeper_look {
   bool any_learns = false;
   bool any_changes = false;
   std::optional<copy_counts> copies = {}; // counted when somebody needs one
+  std::vector<node_id> full = {};         // nodes whose disks are
   std::size_t seen = 0;                   // partitions, so far
   std::optional<partition_key> next = partition_key{}; // none: it has ended
   // Of the region whose turn it is.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include <troupe/cluster/fit.hpp>
@@ -14,8 +16,11 @@ class keeper_places {
 public:
   using node_map = std::map<node_id, node_record>;
 
-  keeper_places(const node_map& nodes, const region_record& region)
-      : nodes_(nodes), region_(region) {}
+  /// `full`: the nodes whose disks are; it has to outlive this. `least`: the
+  /// region's `keepers_min`, which matters only beside those.
+  keeper_places(const node_map& nodes, const region_record& region,
+                std::span<const node_id> full = {}, std::size_t least = 0)
+      : nodes_(nodes), region_(region), full_(full), least_(least) {}
 
   /// It goes, or has gone: others are to keep what it does.
   static bool goes(const node_map& nodes, node_id id) {
@@ -45,9 +50,26 @@ public:
   bool may_own(node_id id, partition_id p) const {
     return may_keep(id) && shard_map::can_take(region_, p, nodes_.at(id));
   }
-  /// One that may, and is none of them yet.
+  /// It may own the partition, and suits it no less than that one.
+  bool is_as_good(node_id id, node_id as, partition_id p) const {
+    return may_own(id, p) && fit_of(id, p) <= fit_of(as, p);
+  }
+  bool is_full(node_id id) const { return std::ranges::count(full_, id) > 0; }
+  /// One that may, and is none of them yet. A full one only if they would
+  /// answer nothing without it.
   bool takes(node_id id, const keeper_set& now) const {
-    return !now.has(id) && may_keep(id);
+    auto stays = [&](node_id x) { return is_up(x) && !goes(x); };
+    return !now.has(id) && may_keep(id)
+           && (!is_full(id)
+               || std::cmp_less(std::ranges::count_if(now.nodes, stays),
+                                least_));
+  }
+  /// The owner has room, but records nothing: it needs a keeper that has none.
+  bool is_cramped(const assignment& a) const {
+    auto& all = a.keepers->nodes;
+    auto with_room = static_cast<std::size_t>(
+        std::ranges::count_if(all, [&](node_id id) { return !is_full(id); }));
+    return !is_full(a.owner) && with_room < std::min(least_, all.size());
   }
   bool is_up(node_id id) const {
     auto i = nodes_.find(id);
@@ -116,6 +138,8 @@ public:
 private:
   const node_map& nodes_;
   const region_record& region_;
+  std::span<const node_id> full_;
+  std::size_t least_;
 };
 
 } // namespace troupe

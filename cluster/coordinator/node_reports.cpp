@@ -157,7 +157,8 @@ node_id node_reports::linked_keeper(const shard_map& map,
            || !(holds(id) || of(id).told.all() < a.version);
   });
   auto best = std::ranges::min_element(all, {}, [&](node_id id) {
-    return std::pair{places.fit_of(id, key.partition), !holds(id)};
+    return std::tuple{places.fit_of(id, key.partition), of(id).full,
+                      !holds(id)};
   });
   return best == all.end() ? node_id{} : *best;
 }

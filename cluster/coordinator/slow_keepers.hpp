@@ -29,11 +29,17 @@ public:
   /// each heartbeat for as long as that is so.
   void said_slow(boot_time now, node_id who) { said_slow_[who] = now; }
   bool is_slow(boot_time now, node_id who) const {
-    return is_said_within(now, who, std::chrono::seconds{1});
+    return is_within(said_slow_, now, who, std::chrono::seconds{1});
   }
   /// Nobody would know better before it has got copies again.
   bool was_slow(boot_time now, node_id who) const {
-    return is_said_within(now, who, doubt_min);
+    return is_within(said_slow_, now, who, doubt_min);
+  }
+
+  /// It may have room only because it has lost its copies.
+  void said_full(boot_time now, node_id who) { said_full_[who] = now; }
+  bool was_full(boot_time now, node_id who) const {
+    return is_within(said_full_, now, who, doubt_min);
   }
 
   bool rests(boot_time now, node_id who) const {
@@ -54,9 +60,12 @@ public:
   }
 
 private:
-  bool is_said_within(boot_time now, node_id who, boot_time span) const {
-    auto last = said_slow_.find(who);
-    return last != said_slow_.end() && now - last->second < span;
+  using last_said = std::map<node_id, boot_time>;
+
+  static bool is_within(const last_said& all, boot_time now, node_id who,
+                        boot_time span) {
+    auto last = all.find(who);
+    return last != all.end() && now - last->second < span;
   }
 
   static constexpr boot_time doubt_min = std::chrono::minutes{10};
@@ -71,7 +80,8 @@ private:
     boot_time doubted_until{0};
   };
   std::map<node_id, rest> all_;
-  std::map<node_id, boot_time> said_slow_; // last
+  last_said said_slow_;
+  last_said said_full_;
 };
 
 } // namespace troupe

@@ -69,6 +69,7 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
   part.complete = keepers.places() >= disks.wanted;
   part.extra = static_cast<std::int8_t>(keepers.nodes.size() - disks.least);
   part.too_few = part.extra < 0;
+  look_at_room(key, part);
   for (auto& one : before) {
     if (!one.node)
       continue;
@@ -109,6 +110,7 @@ void copies::tell_gone(partition_key key, part& of) {
 
 void copies::drop(partition_key key) {
   parts_.erase(key);
+  cramped_.erase(key);
 }
 
 // Whether it has the newest row, and if not, what.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -52,6 +53,12 @@ struct disk_counts {
   /// With so many others one that was dropped deletes its copy. Until then it
   /// may come back, and lack little.
   std::size_t wanted = region_settings::copies;
+};
+
+/// What the leader and the map say of nodes, each list in order.
+struct room_of_nodes {
+  std::vector<node_id> full = {};
+  std::vector<node_id> staying = {}; // up, and not about to go
 };
 
 /// How far the rows of the partitions that a node owns have come: on its disk,
@@ -105,6 +112,11 @@ public:
   /// As in `disk_paces`: this node's disk, or that of another.
   void wrote(node_id node, boot_time took) { paces_.wrote(node, took); }
   std::vector<node_id> slow_disks() const { return paces_.slow(); }
+  /// Full ones are given up while enough others stay; if none do, none are.
+  void lack_room(room_of_nodes now);
+  /// Partitions that are to record nothing: without those nodes they would have
+  /// too few keepers.
+  const std::set<partition_key>& cramped() const { return cramped_; }
   /// What the gap lacked, in parts. None: it cannot be read. Much of it leaves
   /// as the node takes it, so that new rows of others do not wait behind it.
   void fill(const gap& what, std::optional<std::vector<std::string>> rows);
@@ -131,9 +143,9 @@ public:
   }
   /// Partitions whose keepers should be others: nodes that have said nothing
   /// since before that time though it waits for them, or that have `gone`, or
-  /// whose disks are much slower than others; a learner that has all and is
-  /// waited for, or that is silent for ten times as long; an owner that is none
-  /// of them. Said again after a second.
+  /// whose disks are full or much slower than others; a learner that has all
+  /// and is waited for, or that is silent for ten times as long; an owner that
+  /// is none of them. Said again after a second.
   std::vector<finding> look(boot_time now, boot_time before,
                             const std::function<bool(node_id)>& gone);
 
@@ -216,6 +228,9 @@ private:
   void end_fill(filling& from, part& of, copy& whom);
   bool is_flooded(const stream& to) const;
   void spare(boot_time now, partition_key key, part& of);
+  bool is_full(node_id node) const;
+  std::ptrdiff_t full_keepers(const part& of) const;
+  void look_at_room(partition_key key, const part& of);
   void watch(partition_key key, part& of);
   template <class F>
   void each_watched(F f);
@@ -232,6 +247,8 @@ private:
   partition_map<part> parts_;
   std::map<node_id, stream> streams_;
   disk_paces paces_;
+  room_of_nodes room_;
+  std::set<partition_key> cramped_;
   // Those of which there may be something to say. Others cost no time.
   std::vector<partition_key> watched_;
   boot_time all_watched_at_{0}; // next, while a disk is slow

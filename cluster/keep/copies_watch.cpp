@@ -89,6 +89,31 @@ void copies::spare(boot_time now, partition_key key, part& of) {
   }
 }
 
+bool copies::is_full(node_id node) const {
+  return std::ranges::binary_search(room_.full, node);
+}
+
+std::ptrdiff_t copies::full_keepers(const part& of) const {
+  return std::ranges::count_if(of.copies, [&](auto& one) {
+    return one.node != of.learner && is_full(one.node);
+  });
+}
+
+void copies::look_at_room(partition_key key, const part& of) {
+  if (full_keepers(of) > std::max<std::ptrdiff_t>(of.extra, 0))
+    cramped_.insert(key);
+  else
+    cramped_.erase(key);
+}
+
+void copies::lack_room(room_of_nodes now) {
+  auto before = std::exchange(room_, std::move(now));
+  if (before.full == room_.full)
+    return;
+  for (auto& [key, part] : parts_)
+    look_at_room(key, part);
+}
+
 std::vector<finding> copies::look(boot_time now, boot_time before,
                                   const std::function<bool(node_id)>& gone) {
   constexpr boot_time again = std::chrono::seconds{1};
@@ -111,6 +136,17 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
                  ? one.away < long_ago
                  : is_silent(one.node, long_ago);
     return (spares_slow && paces_.is_slow(one.node)) || holds_up(of, one);
+  };
+  // It would take rows until its node finds no room for anything else.
+  auto is_to_be_relieved = [&](const part& of, const copy& one) {
+    auto is_unfit = [&](const copy& x) {
+      return x.node != of.learner
+             && (is_full(x.node) || x.now != copy::stage::level
+                 || !std::ranges::binary_search(room_.staying, x.node));
+    };
+    return is_full(one.node) && !room_.staying.empty()
+           && (one.node == of.learner || (of.runs && !of.said))
+           && std::ranges::count_if(of.copies, is_unfit) <= of.extra;
   };
   if (paces_.look(now) && now >= all_watched_at_) {
     all_watched_at_ = now + again;
@@ -138,6 +174,7 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     // An owner that starts from another's state may be its own learner.
     finding what{key, {}, part.learns && part.on_disk == part.last.number};
     what.of = part.last.epoch;
+    bool spares_slow = !part.too_few && stuck == 0 && full_keepers(part) == 0;
     for (auto& copy : part.copies) {
       bool level = copy.now == copy::stage::level;
       // It was not waited for while its disk was slow.
@@ -151,7 +188,8 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
         what.refuses = copy.node;
         what.ahead = copy.ahead;
       }
-      if (is_missed(part, copy, !part.too_few && stuck == 0))
+      if (is_missed(part, copy, spares_slow)
+          || (stuck == 0 && is_to_be_relieved(part, copy)))
         what.missed.push_back(copy.node);
     }
     if (part.listed && what.missed.empty() && !what.level && !what.refuses)

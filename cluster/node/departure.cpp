@@ -137,7 +137,8 @@ std::optional<partition_id> first_movable(const node_core& core,
                                           partition_id from, bool saved) {
   auto& map = core.map();
   auto self = core.config().self;
-  keeper_places places{map.nodes(), region};
+  keeper_places places{map.nodes(), region, core.full_nodes(),
+                       map.keepers_min(region)};
   bool has_host =
       map.has_host_beside(self, region)
       || any_returns(core, [&](auto& x) { return map.can_host(region, x); });

@@ -106,7 +106,9 @@ public:
   void has_little_room(bool has) { little_room_ = has; }
   /// Its durable partitions record nothing, so others are to get further ones.
   /// That holds for a while: a disk at its limit is full every other moment.
-  void is_full(boot_time now) { full_until_ = now + std::chrono::seconds{5}; }
+  void finds_no_room(boot_time now) {
+    full_until_ = now + std::chrono::seconds{5};
+  }
   /// Disks that are much slower than others, of those that keep its partitions.
   void finds_slow(const std::vector<node_id>& disks) { slow_disks_ = disks; }
   /// Durable partitions that have had no owner for so long, and of which no
@@ -125,7 +127,7 @@ public:
   const named_keys::others& other_keys() const { return other_keys_; }
   /// The same of nodes that get nothing through to others.
   const outage_set& outages() const { return outages_; }
-  /// The same of those whose disks are full.
+  /// The same of those whose disks are full, in order.
   const std::vector<node_id>& full_nodes() const { return full_nodes_; }
   const failed_starts& starts_that_failed() const {
     return coordinator_.starts_that_failed();

@@ -8,12 +8,6 @@
 
 namespace troupe {
 
-static bool is_as_good(const keeper_places& places, node_id who, node_id as,
-                       partition_id p) {
-  return places.may_own(who, p)
-         && places.fit_of(who, p) <= places.fit_of(as, p);
-}
-
 // This node reaches too few disks for the partition, and a keeper that suits it
 // as well reaches enough.
 bool node_core::is_better_linked_elsewhere(partition_key key) const {
@@ -25,7 +19,7 @@ bool node_core::is_better_linked_elsewhere(partition_key key) const {
   auto& region = *map_.region(key.region);
   keeper_places places{map_.nodes(), region};
   auto could_go_on = [&](node_id id) {
-    return is_as_good(places, id, config_.self, key.partition) && !lacks(id);
+    return places.is_as_good(id, config_.self, key.partition) && !lacks(id);
   };
   auto& keepers = region.partitions[key.partition].keepers;
   return keepers && lacks(config_.self)
@@ -87,11 +81,10 @@ void node_core::give_up_starts_without_room(boot_time now) {
     auto* a = map_.find(key);
     if (!a || a->stage != stage::starting || !a->keepers)
       continue;
-    keeper_places places{map_.nodes(), *map_.region(key.region)};
+    keeper_places places{map_.nodes(), *map_.region(key.region), full_nodes_};
     if (std::ranges::any_of(a->keepers->nodes, [&](node_id id) {
-          return is_as_good(places, id, config_.self, key.partition)
-                 && id != config_.self
-                 && std::ranges::count(full_nodes_, id) == 0;
+          return places.is_as_good(id, config_.self, key.partition)
+                 && id != config_.self && !places.is_full(id);
         }))
       host_.steps_down(key, partition_host::lack::room);
   }

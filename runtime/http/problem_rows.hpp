@@ -25,6 +25,12 @@ inline bool runs(const std::vector<node_row>& nodes, const std::string& name) {
   return node != nullptr && runs(node->state);
 }
 
+inline bool has_full_disk(const std::vector<node_row>& nodes,
+                          const std::string& name) {
+  auto* node = find(nodes, name);
+  return node != nullptr && node->is_full;
+}
+
 inline bool has_roles(const node_row& node, const region_view& region) {
   return std::ranges::all_of(region.settings.roles, [&](auto& role) {
     return std::ranges::count(node.roles, role) > 0;

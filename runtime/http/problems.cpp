@@ -335,9 +335,7 @@ std::vector<problem> problems_of(api_backend& of) {
   add_nodes(out, nodes);
   for (auto& node : nodes) // of its own disk each says more
     if (node.is_full && node.name != status.name)
-      out.push_back({false, "little room is left on the disk of " + node.name,
-                     "make room there; until then durable partitions go to "
-                     "others, and it may lose its copies"});
+      out.push_back(full_disk_of(node.name));
   if (now.quorum)
     add_reserve(out, nodes);
   // What it knows of regions is of the time when it went.

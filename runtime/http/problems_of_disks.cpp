@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/types.hpp>
@@ -42,8 +43,7 @@ void add_copies(std::vector<problem>& to, const region_view& region,
                     ? ""
                     : ", on " + list_of({learners.begin(), learners.end()})),
          "take no disk away until then; if this lasts though no node restarts, "
-         "a disk is slow or a "
-         "link is missing"});
+         "a disk is slow or full, or a link is missing"});
 }
 
 // What a partition wants comes before zones, and so does a reservation.
@@ -78,21 +78,45 @@ void add_zones(std::vector<problem>& to, const region_view& region,
                   "disk is slow or a link is missing"});
 }
 
+// An owner does without full keepers, as long as it has the `least`.
 void add_full(std::vector<problem>& to, const region_view& region,
-              const std::vector<node_row>& nodes) {
-  for (const auto& node : nodes)
-    if (auto owned = node.is_full ? std::ranges::count(
-                         region.partitions, node.name, &partition_row::owner)
-                                  : 0)
-      to.push_back({true,
-                    std::to_string(owned) + " partitions of region "
-                        + region.region + " take no events: the disk of "
-                        + node.name + " has too little room",
-                    "make room there, or: troupectl drain " + node.name
-                        + "; if no other node has room, start one more"});
+              const std::vector<node_row>& nodes, std::size_t least) {
+  if (std::ranges::none_of(nodes, &node_row::is_full))
+    return;
+  auto is_full = [&](const std::string& name) {
+    return has_full_disk(nodes, name);
+  };
+  std::map<std::string, std::size_t> refuse; // partitions, by whose disk it is
+  for (const auto& p : region.partitions) {
+    if (is_full(p.owner))
+      ++refuse[p.owner];
+    else if (!p.owner.empty()
+             && std::cmp_less(
+                 std::ranges::count_if(p.keepers, std::not_fn(is_full)), least))
+      for (const auto& name : p.keepers)
+        if (is_full(name))
+          ++refuse[name];
+  }
+  for (const auto& [name, partitions] : refuse) {
+    std::erase_if(to, [said = full_disk_of(name).what](const problem& one) {
+      return one.what == said;
+    });
+    to.push_back({true,
+                  std::to_string(partitions) + " partitions of region "
+                      + region.region + " take no events: the disk of " + name
+                      + " has too little room",
+                  "make room there, or: troupectl drain " + name
+                      + "; if no other node has room, start one more"});
+  }
 }
 
 } // namespace
+
+problem full_disk_of(const std::string& node) {
+  return {false, "little room is left on the disk of " + node,
+          "make room there; until then durable partitions go to others, and "
+          "those that are written to have a copy less"};
+}
 
 // So many disks are never given up: answers wait for the one that is away.
 void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
@@ -156,7 +180,7 @@ void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
                   "wait for the copies, and take no disk away until then"});
   add_copies(to, region, hosts.others, least);
   add_zones(to, region, nodes, hosts.others);
-  add_full(to, region, nodes);
+  add_full(to, region, nodes, least);
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""

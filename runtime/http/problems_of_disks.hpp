@@ -1,11 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include <troupe/runtime/http/api_types.hpp>
 
 namespace troupe::http {
+
+/// Left out where a region has more to say of that disk.
+problem full_disk_of(const std::string& node);
 
 /// Of a durable region: too few copies, or in one zone, and disks that answers
 /// wait for. `level`: of the map.

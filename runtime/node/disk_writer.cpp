@@ -134,7 +134,7 @@ void disk_writer::run() {
     }
     if (auto now = std::chrono::steady_clock::now(); now >= look_at_) {
       look_at_ = now + look_every;
-      calls_.look(store_->space_low() || rows_.starved());
+      calls_.look(store_->space_low() || rows_.is_starved());
       calls_.damage(rows_.damage());
     }
     disk::result<void> done;

@@ -262,8 +262,10 @@ map_mirror::region_that_needs(node_id id, std::uint32_t level) const {
 bool map_mirror::is_needed(node_id id) const {
   auto all = regions();
   auto nodes = this->nodes();
+  auto now = state();
   return std::any_of(all.begin(), all.end(), [&](auto& one) {
-    keeper_places places{nodes, one};
+    keeper_places places{nodes, one, now.full_nodes,
+                         keepers_min(one, nodes, now.level)};
     return std::any_of(
         one.partitions.begin(), one.partitions.end(), [&](const assignment& a) {
           return a.owner == id || (a.source == id && !a.quarantined)

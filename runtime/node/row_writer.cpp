@@ -76,7 +76,7 @@ void row_writer::look_for_room() {
   // A quota shows only by a try, which takes what is left of it for a moment.
   if (!events_->starved()) {
     try_pause_ = {};
-  } else if (!little && now >= try_at_) {
+  } else if (disk.free >= room_watch::enough_bytes / 2 && now >= try_at_) {
     try_pause_ = std::clamp<boot_time>(2 * try_pause_, 100ms, 30s);
     try_at_ = now + try_pause_;
     events_->ask_for_next_file();

@@ -40,8 +40,8 @@ public:
     return full_.load(std::memory_order_relaxed);
   }
   bool has_room_to_spare() const override { return !is_full() && !tight_; }
+  bool is_starved() const override { return events_->starved(); }
 
-  bool starved() const { return events_->starved(); }
   const write_clock& writes() const { return writes_; }
 
 private:

@@ -53,6 +53,7 @@ public:
   void write(std::vector<std::string> rows, done then) override;
   void beside(done f) override;
   bool is_full() const override { return full_; }
+  bool is_starved() const override { return full_; }
   void fill(bool full) { full_ = full; }
 
   void slow_down(boot_time more) { slowness_ = more; }

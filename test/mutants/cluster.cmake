@@ -1301,3 +1301,14 @@ mutant(start_waits_for_room_for_ever unit_node cluster/node/node_core.cpp
 mutant(failed_read_is_the_last unit_keep cluster/keep/copies_watch.cpp
   "copy::stage::unread && of.too_few" "copy::stage::unread && false"
   "*after a failed read*")
+mutant(full_keeper_stays actor_durable cluster/keep/copies_watch.cpp
+  "stuck == 0 && is_to_be_relieved" "false && is_to_be_relieved"
+  "*full keeper is dropped*")
+mutant(full_keeper_takes_all actor_durable cluster/keep/copies_watch.cpp
+  "cramped_.insert(key);" ";" "*keeper that is needed is full*")
+mutant(full_keepers_are_not_replaced actor_durable
+  cluster/coordinator/coordinator_keepers.cpp "places.is_cramped(a)" "false"
+  "*take the place of full keepers*")
+mutant(others_take_the_last_room actor_durable actors/member/scribe_peers.cpp
+  "starved_bytes_ <= half_a_file" "true || half_a_file"
+  "*last room of a log*" "*a full disk does not take*")

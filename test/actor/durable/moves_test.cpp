@@ -89,7 +89,10 @@ TEST_CASE("durable moves: no state travels, and a standby loads before the "
   bool standby = GENERATE(false, true);
   bool keeper = GENERATE(false, true);
   CAPTURE(standby, keeper);
-  cluster c{4, narrow_links()};
+  auto options = narrow_links();
+  // A commit that overtakes its entry is said again with the next heartbeat.
+  options.delay_min = options.delay_max;
+  cluster c{4, options};
   heavy_region r{c, 1, standby};
   auto to = r.other(0, keeper);
   r.bank.move(0, to);

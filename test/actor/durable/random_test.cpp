@@ -168,7 +168,7 @@ public:
     case 11:
       return pause(node);
     case 12:
-      return c_.fill_disk(node, any(3) == 0);
+      return fill(node, any(3) == 0);
     case 13:
       copied_.insert(node);
       return c_.copy_disk(node);
@@ -239,6 +239,10 @@ private:
   void start(std::size_t node) {
     if (!c_.running(node))
       c_.start(node);
+  }
+  void fill(std::size_t node, bool full) {
+    c_.fill_disk(node, full);
+    any_full_ = any_full_ || full;
   }
   void pause(std::size_t node) {
     if (!c_.running(node))
@@ -315,6 +319,8 @@ private:
       command([&] { c_.undrain(n); });
     }
     book_.set_copies_min(copies_min_);
+    if (std::exchange(any_full_, false))
+      c_.run_for(6s); // it counts as full for a while
     c_.settle();
     c_.run_for(2s);
     return true;
@@ -447,6 +453,7 @@ private:
   std::uint64_t notes_ = 0;
   std::set<std::size_t> copied_; // nodes that have a backup
   bool has_lost_one_ = false;
+  bool any_full_ = false; // since all were whole
 };
 
 } // namespace

@@ -54,6 +54,10 @@ struct noting_disk final : test::no_rows {
   keep::book book;
   std::function<void()> ends;
   mutable std::vector<row_name> read_at; // what it had then
+  bool starved = false;
+
+  bool is_starved() const override { return starved; }
+  row_name last(partition_key of) const override { return book.last(of); }
 
   void write(std::vector<std::string> parts,
              std::function<void()> done) override {
@@ -80,8 +84,8 @@ struct bench {
   counting_links links;
   boot_time now{1};
   std::uint64_t busy_rows = 0;
-  keep::scribe scribe{
-      {node_id{1}, disk, links, [this] { return now; }, 1u << 30}};
+  keep::scribe scribe{{node_id{1}, disk, links, [this] { return now; },
+                       1u << 30, false, incarnation{2}}};
 
   bench() {
     scribe.open([](partition_key) { return false; });
@@ -199,7 +203,7 @@ TEST_CASE("scribe: what a node lacks is not read while a large first state is "
   b.scribe.write(nullptr, {row::kind::events, key, epoch{2}, 8, epoch{1}});
   b.write_one(); // the row leaves for the keeper
   proto::Kept lacks;
-  lacks.set_shipment(1);
+  lacks.set_shipment(b.links.last);
   lacks.add_misfits()->set_region(1);
   b.scribe.receive(node_id{2}, frame_kind::kept, lacks.SerializeAsString());
   b.write_all();
@@ -288,6 +292,11 @@ TEST_CASE("scribe: a large state leaves as fast as keepers take it, and others "
   b.begin_with({epoch{1}, 7}, 10);
   b.write_all();
   CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
+  proto::Kept stale; // to the start before, which had come as far
+  stale.set_shipment(b.links.last % 1024);
+  b.scribe.receive(node_id{2}, frame_kind::kept, stale.SerializeAsString());
+  b.write_all();
+  CHECK(b.disk.book.used() / mib == 4);
   for (int i = 0; i < 7; ++i) {
     proto::Kept all;
     all.set_shipment(b.links.last);
@@ -319,8 +328,27 @@ TEST_CASE("scribe: a state that waits for a keeper holds up no other",
   for (int i = 0; i < 10; ++i) {
     b.write_all();
     b.now += std::chrono::milliseconds{50};
-    b.scribe.look(std::chrono::hours{1}, [](node_id) { return false; });
+    b.scribe.look(std::chrono::hours{1}, {}, [](node_id) { return false; });
   }
   CHECK(b.disk.book.find(large)->state.bytes == 0);
   CHECK(b.disk.book.find(key)->state.bytes == 10);
+}
+
+TEST_CASE("scribe: the last room of a log is left for deletions",
+          "[actor][durable]") {
+  bench b;
+  b.owner(2, epoch{3});
+  b.disk.starved = true;
+  std::string large(3u << 20, 'e');
+  for (std::uint64_t number = 1; number <= 4; ++number) {
+    row next{row::kind::events, key, epoch{3}, number};
+    next.before = number > 1 ? epoch{3} : epoch{};
+    next.body = large;
+    b.receive(next);
+    b.write_all();
+  }
+  CHECK(b.disk.book.last(key).number == 2);
+  b.receive({row::kind::gone, key, epoch{3}});
+  b.write_all();
+  CHECK(b.disk.book.used() == 0);
 }

@@ -206,6 +206,6 @@ TEST_CASE("row writer: under a quota it is full before a write is refused, and "
   std::string row;
   keep::write({keep::row::kind::events, {region_id{1}, 0}, epoch{1}, 1}, row);
   CHECK(is_soon(true, row, [] {}));
-  CHECK(writer.starved());
+  CHECK(writer.is_starved());
   CHECK(is_soon(false, {}, [&] { fs.set_capacity(0); }));
 }

@@ -437,12 +437,23 @@ TEST_CASE("problems: each node knows of another one's full disk",
   sick_backend x;
   x.keepers = {"n1", "n2", "n3"};
   x.second_is_full = true;
-  auto all = problems_of(x);
-  REQUIRE(all.size() == 2);
-  CHECK(all[0].urgent);
-  CHECK(all[0].what.ends_with(
-      "take no events: the disk of n2 has too little room"));
-  CHECK(all[1].what == "little room is left on the disk of n2");
+  auto said = [&] {
+    auto all = problems_of(x);
+    std::erase_if(
+        all, [](auto& one) { return one.what.find("room") == one.what.npos; });
+    REQUIRE(all.size() == 1);
+    return all[0].what;
+  };
+  auto refuse = [](const std::string& partitions) {
+    return partitions
+           + " partitions of region counter take no events: the disk of n2 has "
+             "too little room";
+  };
+  CHECK(said() == refuse("1")); // it owns that
+  x.keepers = {"n1", "n2"};
+  CHECK(said() == refuse("4"));
+  x.keepers = {};
+  CHECK(said() == "little room is left on the disk of n2");
 }
 
 TEST_CASE("problems: a node that has left gives no advice about regions",
