@@ -153,7 +153,8 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   // Nearly full disks are not to trade copies for ever.
   auto would_fill_again = [&](node_id x) {
     return region.hosts.size() > wanted && last == nodes.size()
-           && up >= look.keepers_min && slow_keepers_.was_full(b.now, x);
+           && up >= look.keepers_min && slow_keepers_.was_full(b.now, x)
+           && (!places.is_cramped(a) || reports_.of(x).little_room);
   };
   auto next = *a.keepers;
   auto* learner = b.map.node(next.learner);

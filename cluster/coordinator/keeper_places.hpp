@@ -58,10 +58,10 @@ public:
   /// One that may, and is none of them yet. A full one only if they would
   /// answer nothing without it.
   bool takes(node_id id, const keeper_set& now) const {
-    auto stays = [&](node_id x) { return is_up(x) && !goes(x); };
+    auto runs = [&](node_id x) { return is_up(x); };
     return !now.has(id) && may_keep(id)
            && (!is_full(id)
-               || std::cmp_less(std::ranges::count_if(now.nodes, stays),
+               || std::cmp_less(std::ranges::count_if(now.nodes, runs),
                                 least_));
   }
   /// The owner has room, but records nothing: it needs a keeper that has none.

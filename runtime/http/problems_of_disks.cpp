@@ -43,7 +43,8 @@ void add_copies(std::vector<problem>& to, const region_view& region,
                     ? ""
                     : ", on " + list_of({learners.begin(), learners.end()})),
          "take no disk away until then; if this lasts though no node restarts, "
-         "a disk is slow or full, or a link is missing"});
+         "a disk is slow, or was full within ten minutes, or a link is "
+         "missing"});
 }
 
 // What a partition wants comes before zones, and so does a reservation.

@@ -140,6 +140,9 @@ TEST_CASE("room: a disk that has lost its copies for want of room does not get "
   REQUIRE(x.pay().ok());
   x.c.run_for(40s);
   CHECK(x.bank.keepers(0).size() == 2);
+  x.fill(x.others[1]); // but when events would be refused
+  x.c.run_for(5s);
+  CHECK(x.pay().ok());
 }
 
 TEST_CASE("room: a full host takes over from the only other one",
@@ -158,4 +161,15 @@ TEST_CASE("room: a full host takes over from the only other one",
   REQUIRE(bank.keepers(0).size() == 1);
   c.stop(owner);
   CHECK(ask(bank, 2, "alice") == 1);
+}
+
+TEST_CASE(
+    "room: a drained keeper stays if only a full host could take its place",
+    "[actor][durable][keepers]") {
+  small_bank x{4, 3};
+  const std::size_t fourth = 6 - x.owner - x.others[0] - x.others[1];
+  x.fill(fourth);
+  x.c.drain(x.others[0]);
+  x.c.run_for(5s);
+  CHECK(x.pay().ok());
 }
