@@ -369,13 +369,18 @@ void journal::apply_kept(proto::KeptEvents& message) {
     if (!to)
       throw unknown_event{"no on_event takes " + event.type()
                           + ", which this partition has kept"};
-    if (!parse_protobuf(event.data(), *to->scratch))
+    std::unique_ptr<google::protobuf::Message>
+        large; // the scratch would keep that memory
+    if (event.data().size() > 4096)
+      large.reset(to->scratch->New());
+    auto& parsed = large ? *large : *to->scratch;
+    if (!parse_protobuf(event.data(), parsed))
       throw std::runtime_error{"an event of type " + event.type()
                                + " cannot be read"};
     if (!misread_)
-      look_at_fields(*to->scratch);
+      look_at_fields(parsed);
     try {
-      apply_one(*to, event.key(), *to->scratch);
+      apply_one(*to, event.key(), parsed);
     } catch (const std::exception& why) {
       if (loaded_ || !durable()) // of the message that is at work
         throw;

@@ -1,6 +1,7 @@
 #include <troupe/actors/payload/reader.hpp>
 
 #include <bit>
+#include <cstdlib>
 #include <cstring>
 #include <sstream>
 
@@ -16,8 +17,9 @@ namespace {
 // Elements without bytes, which no length of input pays for.
 constexpr std::uint64_t free_elements_max = 4096;
 
-// A vector<bool> has eight elements a byte; nothing legitimate has more.
-constexpr std::uint64_t elements_per_byte_max = 8;
+// A vector<bool> has eight elements a byte, and CAF reads the bytes as a
+// sequence too; nothing legitimate has more.
+constexpr std::uint64_t elements_per_byte_max = 9;
 
 constexpr std::uintptr_t stack_bytes_max = 256 * 1024;
 
@@ -162,6 +164,10 @@ caf::error payload_reader::apply_impl(long double& x) {
   std::string text;
   if (auto err = apply_impl(text))
     return err;
+  if (text == "inf" || text == "-inf" || text == "nan" || text == "-nan") {
+    x = std::strtold(text.c_str(), nullptr); // streams do not read these
+    return caf::none;
+  }
   std::istringstream in{text};
   in.imbue(std::locale::classic());
   if (!(in >> x))

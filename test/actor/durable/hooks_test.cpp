@@ -552,3 +552,30 @@ TEST_CASE("hooks: an event that follows from another one is applied behind it",
   CHECK(bank.ask<Total>(0, "alice", add(3)).value() == 321);
   CHECK(bank.ask<Total>(0, "alice", add(2)).value() == 32121);
 }
+
+TEST_CASE(
+    "hooks: a large event leaves no memory behind when it is applied again",
+    "[actor][durable][hooks]") {
+  cluster c{1};
+  std::size_t room = 0;
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        auto out = account(self);
+        self->on_save(nullptr);
+        self->on_event([&](const std::string&, const Add& event) {
+          room = event.blob().capacity();
+        });
+        return out;
+      },
+      only_one());
+  auto large = add(1);
+  large.set_blob(std::string(100'000, 'x'));
+  bank.ask<Total>(0, "alice", large);
+  large.set_blob("x");
+  bank.ask<Total>(0, "alice", large);
+  room = 0;
+  crash_owner(c, bank);
+  CHECK(room > 0);
+  CHECK(room < 1000);
+}

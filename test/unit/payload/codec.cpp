@@ -83,6 +83,14 @@ TEST_CASE("elements of all kinds travel together", "[unit][payload]") {
 TEST_CASE("every kind of field keeps its value", "[unit][payload]") {
   fixture f;
   bag from;
+  SECTION("an ordinary one") {
+  }
+  SECTION("many bits") {
+    from.l.assign(400'000, true);
+  }
+  SECTION("infinity") {
+    from.g = -std::numeric_limits<long double>::infinity();
+  }
   auto msg = f.decode(f.encode(from));
   REQUIRE(msg.match_elements<bag>());
   const auto& to = msg.get_as<bag>(0);
