@@ -62,7 +62,7 @@ void partition::enqueue_routed(caf::mailbox_element_ptr element,
   ctx = threads(ctx);
   if (getf(is_detached_flag))
     private_thread_->resume();
-  else if (ctx)
+  else if (ctx && &ctx->system() == &home_system()) // another one may end
     ctx->exec_later(this);
   else
     home_system().scheduler().enqueue(this);

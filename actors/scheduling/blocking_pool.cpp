@@ -5,6 +5,8 @@
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <troupe/actors/scheduling/hooked_thread.hpp>
+
 namespace troupe {
 
 namespace {
@@ -56,6 +58,7 @@ caf::resumable* blocking_pool::take() {
 
 void blocking_pool::run() {
   CAF_SET_LOGGER_SYS(&system());
+  const hooked_thread hooks{system()};
   runner here{&system()};
   while (auto* job = take()) {
     if (job->resume(&here, 1) == caf::resumable::resume_later)

@@ -10,6 +10,7 @@
 #include <caf/scheduler/coordinator.hpp>
 
 #include <troupe/actors/scheduling/actor_timers.hpp>
+#include <troupe/actors/scheduling/hooked_thread.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
@@ -82,9 +83,8 @@ protected:
     thread_ = std::thread{[this] {
       caf::detail::set_thread_name("troupe.timers");
       run_soon(5);
-      system().thread_started();
+      const hooked_thread hooks{system()};
       timers_.run();
-      system().thread_terminates();
     }};
   }
   void stop() override {
@@ -139,6 +139,8 @@ actor_timers* actor_timers::of(caf::actor_system& sys) {
 void use_run_queue(caf::actor_system_config& config) {
   config.set("scheduler.max-threads",
              std::max<std::size_t>(2, usable_processors()));
+  // With so few, actors whose mailboxes are never empty would have them all.
+  config.set("scheduler.max-throughput", 256);
   config.module_factories.push_back(
       [](caf::actor_system& sys) { return run_queue_coordinator::make(sys); });
 }

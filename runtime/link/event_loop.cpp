@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include <sys/resource.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -114,7 +115,11 @@ std::uint64_t event_loop::let_go() {
 bool event_loop::perform(deferred_work& what) {
   try {
     if (!both_run_)
-      threads_[1] = std::thread{[this] { run(1, false); }};
+      threads_[1] = std::thread{[this, nice = ::getpriority(PRIO_PROCESS, 0)] {
+        ::setpriority(PRIO_PROCESS, 0,
+                      nice); // `run_soon` has it reset for this one
+        run(1, false);
+      }};
     both_run_ = true;
   } catch (const std::system_error&) { // none is to be had: perhaps next time
   }

@@ -1,6 +1,7 @@
 // What the links bring to a node, and whom they let in.
 #include <algorithm>
 
+#include <troupe/actors/scheduling/hooked_thread.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
@@ -51,6 +52,8 @@ void node::impl::on_frame(node_id peer, link::lane, std::uint8_t kind,
 }
 
 link::deferred_work* node::impl::on_pause() {
+  // The thread is this node's, and ends before its system.
+  static thread_local const hooked_thread hooks{*system_};
   return arrivals_->take();
 }
 

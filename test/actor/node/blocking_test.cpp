@@ -5,6 +5,7 @@
 #include <thread>
 
 #include <caf/scoped_actor.hpp>
+#include <caf/thread_hook.hpp>
 #include <test/catch.hpp>
 
 #include <troupe/troupe.hpp>
@@ -88,6 +89,101 @@ TEST_CASE("node: a partition that is never done lets others run",
       self->request(busy.router(), 20s, to_partition{p, "k"}, 1)
           .receive([](int) {},
                    [&](const caf::error& why) { FAIL(to_string(why)); });
+}
+
+TEST_CASE("node: so does another actor that is never done", "[actor][node]") {
+  node_options options;
+  options.configure_caf = [](caf::actor_system_config& cfg) {
+    cfg.set("scheduler.max-threads", 1);
+  };
+  std::atomic<bool> goes_on{true};
+  node n{options};
+  auto r = n.spawn_region("r",
+                          [](partition*) {
+                            return caf::behavior{
+                                [](const std::string&, int x) { return x; }};
+                          },
+                          {.partitions = 1});
+  REQUIRE_FALSE(n.start());
+  auto busy = n.system().spawn([&](caf::event_based_actor* self) {
+    self->send(self, 1);
+    return caf::behavior{[&, self](int x) {
+      if (goes_on)
+        self->send(self, x);
+    }};
+  });
+  bool answered = false;
+  caf::scoped_actor self{n.system()};
+  self->request(r.router(), 20s, std::string{"k"}, 1)
+      .receive([&](int) { answered = true; }, [](const caf::error&) {});
+  goes_on = false;
+  CHECK(answered);
+}
+
+namespace {
+
+thread_local bool is_hooked = false;
+
+struct marking_hook final : caf::thread_hook {
+  void init(caf::actor_system&) override {}
+  void thread_started() override { is_hooked = true; }
+  void thread_terminates() override { is_hooked = false; }
+};
+
+} // namespace
+
+TEST_CASE("node: handlers run in threads that the hooks have seen",
+          "[actor][node]") {
+  region_options how{.partitions = 1};
+  how.blocking_threads = GENERATE(0u, 1u);
+  node_options options;
+  options.listen = "127.0.0.1:0";
+  options.configure_caf = [](caf::actor_system_config& cfg) {
+    cfg.add_thread_hook<marking_hook>();
+  };
+  node owner{options};
+  owner.spawn_region(
+      "r",
+      [](partition*) {
+        return caf::behavior{[](const std::string&, int) { return is_hooked; }};
+      },
+      how);
+  REQUIRE_FALSE(owner.start());
+  options.join = {owner.address()};
+  node other{options};
+  auto r = other.proxy_region("r", how);
+  REQUIRE_FALSE(other.start());
+  caf::scoped_actor self{other.system()};
+  for (int i = 0; i < 20; ++i)
+    self->request(r.router(), 20s, std::string{"k"}, 1)
+        .receive([](bool was) { CHECK(was); },
+                 [](const caf::error& why) { FAIL(to_string(why)); });
+}
+
+TEST_CASE("node: a partition does not run in the system of who has sent to it",
+          "[actor][node]") {
+  node n;
+  auto r = n.spawn_region(
+      "r",
+      [](partition* self) {
+        return caf::behavior{[self](const std::string&, int) {
+          return &self->context()->system() == &self->home_system();
+        }};
+      },
+      {.partitions = 1});
+  REQUIRE_FALSE(n.start());
+  caf::actor_system_config config;
+  caf::actor_system guests{config};
+  for (int i = 0; i < 20; ++i) { // the first ones find it awake
+    std::promise<bool> at_home;
+    auto guest = guests.spawn([&](caf::event_based_actor* self) {
+      self->request(r.router(), 20s, std::string{"k"}, 1)
+          .then([&](bool is) { at_home.set_value(is); },
+                [&](const caf::error&) { at_home.set_value(false); });
+    });
+    CHECK(at_home.get_future().get());
+    guests.await_all_actors_done();
+  }
 }
 
 TEST_CASE("node: slow messages behind many fast ones let others run",
