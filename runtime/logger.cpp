@@ -92,7 +92,7 @@ struct the_logger {
 };
 
 the_logger& made_once() {
-  static the_logger it;
+  static auto& it = *new the_logger; // a node may run during `exit`
   return it;
 }
 

@@ -6,7 +6,7 @@
 namespace troupe {
 
 void warn_of_no_descriptors() {
-  static complaints said;
+  static auto& said = *new complaints; // a node may run during `exit`
   if (said.add("", "no descriptors"))
     logger().warn("no descriptors are left: what needs one waits; raise the "
                   "limit (ulimit -n), or look for who holds them");

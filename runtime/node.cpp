@@ -2,8 +2,10 @@
 #include <troupe/runtime/node.hpp>
 
 #include <algorithm>
+#include <utility>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/scheduler.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
@@ -70,6 +72,10 @@ std::string node::name() const {
 }
 
 void node::subscribe(const caf::actor& who) {
+  // A router would make a dead letter of each event, which is an event.
+  if (!who || dynamic_cast<router*>(caf::actor_cast<caf::abstract_actor*>(who)))
+    return logger().error("subscribe takes an actor, but no router: let one of "
+                          "yours hand the events on");
   impl_->events_.subscribe(*impl_->system_, who);
 }
 
@@ -120,12 +126,15 @@ node::impl::~impl() {
   stop(stop_kind::now);
   // Waits for the user's actors; they may still send to routers meanwhile. What
   // makes partitions may hold handles of theirs.
-  regions_.clear();
+  std::unique_lock guard{regions_mutex_};
+  auto regions = std::exchange(regions_, {});
+  guard.unlock();
+  regions.clear();
   events_.let_go();
   if (links_)
     links_->join();
-  // What the system does first, too.
-  if (!pools_.empty() && system_->await_actors_before_shutdown())
+  // What the system does first, too; but they could not reach it by then.
+  if (system_->await_actors_before_shutdown())
     system_->await_all_actors_done();
   pools_.clear();
   system_.reset();

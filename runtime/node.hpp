@@ -23,11 +23,11 @@ using event = proto::Event;
 /// One process of a cluster: its actor system, its links to other nodes, its
 /// member of the coordinator group, and the partitions it owns.
 ///
-/// Made, told its regions, started, and at the end stopped; once.
+/// Made, told its regions, started, and at the end stopped; once. Destroy it
+/// before `main` returns: CAF's actor system cannot end among statics.
 ///
-/// Errors:  `start` says what is wrong and what to do; afterwards `wait`
-/// returns
-///          when the node must not go on, and says why: then call `stop`.
+/// Errors:  `start` says what is wrong and what to do; afterwards `wait` says
+///          when the node must not go on, and why: then call `stop`.
 /// Threads: any, but `start`, `stop` and the destructor belong to one.
 class node {
 public:

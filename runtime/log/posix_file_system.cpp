@@ -209,7 +209,7 @@ void when_out_of_descriptors(void (*tell)()) {
 }
 
 file_system& posix_file_system() {
-  static posix instance;
+  static auto& instance = *new posix; // a node may run during `exit`
   return instance;
 }
 

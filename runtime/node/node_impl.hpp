@@ -188,6 +188,7 @@ private:
   failure open_http();
   failure wait_until_joined();
   void tell_of_waiting(boot_time so_far);
+  void say_goodbye();
   void stop_core();
   void tell_of(const node_core& core, boot_time now);
   void log_all(const std::vector<log_line>& lines) const;

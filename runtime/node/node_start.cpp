@@ -107,6 +107,9 @@ failure node::impl::open_directory() {
     temporary_ = true;
   }
   std::error_code ignored;
+  // The program may change its working directory.
+  if (auto whole = std::filesystem::absolute(data_, ignored); !whole.empty())
+    data_ = whole.string();
   std::filesystem::create_directories(
       std::filesystem::path{data_}.parent_path(), ignored);
   auto lock = disk::directory_lock::acquire(disk::posix_file_system(), data_);
@@ -311,8 +314,8 @@ failure node::impl::open_core() {
   config.settings = live_.now().settings; // perhaps read again meanwhile
   config.strategies = strategies_;
 
-  if (std::error_code ignored; !temporary_)
-    identity_path_ = std::filesystem::absolute(data_ + "/identity", ignored);
+  if (!temporary_)
+    identity_path_ = data_ + "/identity";
   room_.emplace(data_);
   disk_watch_.emplace(data_);
   disk_ = std::make_unique<disk_writer>(
@@ -429,7 +432,7 @@ void node::impl::tell_of_waiting(boot_time so_far) {
   logger().warn("{}: waits for its cluster, for {}: it takes a majority of the "
                 "voters, which are {} as far as it knows; {}",
                 identity_.name, seconds_of(so_far), list_of(voters, "unknown"),
-                entry_->way_out(std::filesystem::absolute(data_).string()));
+                entry_->way_out(data_));
 }
 
 failure node::impl::wait_until_joined() {

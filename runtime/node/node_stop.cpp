@@ -31,6 +31,7 @@ node::end node::impl::wait() {
     if (stop_asked_ >= 0 || broken_)
       break;
   }
+  stop_signal_.release(); // for the next one who waits
   end out;
   out.how = static_cast<stop_kind>(std::max(0, stop_asked_.load()));
   std::lock_guard guard{mutex_};
@@ -162,6 +163,19 @@ failure node::impl::left_behind() const {
           + identity_.name};
 }
 
+void node::impl::say_goodbye() {
+  constexpr std::chrono::seconds longest{1};
+  auto& unknown = member_->plane().counters().unknown;
+  std::uint64_t before = unknown;
+  auto began = boot_now();
+  links_->stop(longest);
+  // Else all were taken, though nobody has said yet that they were processed.
+  if (boot_now() - began >= longest && unknown > before)
+    logger().warn("{}: not all nodes have taken what it has sent: up to {} "
+                  "messages may be lost",
+                  identity_.name, unknown - before);
+}
+
 void node::impl::stop_core() {
   auto coordinator = member_->end();
   if (!coordinator)
@@ -172,8 +186,20 @@ void node::impl::stop_core() {
                    partitions = c.shut_down();
                  }});
   self->wait_for(coordinator);
-  for (auto& one : partitions)
-    self->wait_for(one);
+  auto patience = live_.now().settings.stop_deadline;
+  for (auto& one : partitions) {
+    auto& is = *caf::actor_cast<partition*>(one);
+    self->monitor(one);
+    for (bool ended = false; !ended;)
+      self->receive([&](const caf::down_msg&) { ended = true; },
+                    caf::after(patience) >>
+                        [&] {
+                          logger().error(
+                              "{}: its stop waits for a handler of partition "
+                              "{} of region {}, which does not return",
+                              identity_.name, is.number(), is.region());
+                        });
+  }
 }
 
 void node::impl::stop(stop_kind how) {
@@ -193,7 +219,7 @@ void node::impl::stop(stop_kind how) {
   member_->plane().stop();
   // A goodbye says that all that was taken has been seen to.
   if (links_ && in_order)
-    links_->stop(std::chrono::milliseconds{1000});
+    say_goodbye();
   else if (links_)
     links_->abandon();
   stop_core();
@@ -209,6 +235,7 @@ void node::impl::stop(stop_kind how) {
   }
   phase_ = phase::stopped;
   changed_.notify_all();
+  request_stop(how);
   logger().flush(); // the program may end now, in whatever way
 }
 

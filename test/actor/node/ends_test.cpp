@@ -2,6 +2,8 @@
 #include <test/catch.hpp>
 
 #include <atomic>
+#include <filesystem>
+#include <future>
 
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/wrappers.pb.h>
@@ -168,4 +170,72 @@ TEST_CASE("ends: a second spawn that is refused leaves the first one",
   n.spawn_region("r", mirror, {.partitions = 4});
   answers(n, r);
   CHECK(eventually([&] { return first == 2; }));
+}
+
+TEST_CASE("ends: a stop ends every wait", "[actor][node]") {
+  node n;
+  REQUIRE_FALSE(n.start());
+  auto waits = std::async(std::launch::async, [&] { return n.wait(); });
+  n.stop(node::stop_kind::now);
+  CHECK(waits.wait_for(20s) == std::future_status::ready);
+  n.request_stop(); // or a failure would hang
+  CHECK(waits.get().how == node::stop_kind::now);
+  CHECK_FALSE(n.wait().why);
+}
+
+TEST_CASE("ends: an actor finds the system while the node waits for it",
+          "[actor][node]") {
+  std::atomic<bool> found{false};
+  {
+    node n;
+    n.system().spawn([&](caf::event_based_actor* self) {
+      self->delayed_send(self, 300ms, 1);
+      return caf::behavior{[&, self](int) {
+        found = &n.system() == &self->system();
+        self->quit();
+      }};
+    });
+  }
+  CHECK(found);
+}
+
+TEST_CASE("ends: a router is no subscriber", "[actor][node]") {
+  node n;
+  auto r = n.spawn_region("r", mirror, {.partitions = 1});
+  n.subscribe(r.router());
+  n.subscribe({});
+  REQUIRE_FALSE(n.start());
+  CHECK(answers(n, r));
+}
+
+TEST_CASE("ends: states are saved though the working directory is another",
+          "[actor][node]") {
+  namespace fs = std::filesystem;
+  struct return_to {
+    fs::path before = fs::current_path();
+    ~return_to() { fs::current_path(before); }
+  };
+  directory dir;
+  return_to end;
+  fs::create_directories(dir / "elsewhere");
+  std::string loaded;
+  for (int start = 0; start < 2; ++start) {
+    fs::current_path(dir / ".");
+    node_options options;
+    options.data = "data";
+    node n{options};
+    auto r = n.spawn_region(
+        "r",
+        [&](partition* self) {
+          self->on_save([] { return std::string{"saved"}; });
+          self->on_load([&](std::string_view bytes) { loaded = bytes; });
+          return mirror(self);
+        },
+        {.partitions = 1});
+    REQUIRE_FALSE(n.start());
+    REQUIRE(answers(n, r));
+    fs::current_path("elsewhere");
+    n.stop();
+  }
+  CHECK(loaded == "saved");
 }
