@@ -1307,7 +1307,8 @@ mutant(full_keeper_stays actor_durable cluster/keep/copies_watch.cpp
 mutant(full_keeper_takes_all actor_durable cluster/keep/copies_watch.cpp
   "cramped_.insert(key);" ";" "*keeper that is needed is full*")
 mutant(full_keepers_are_not_replaced actor_durable
-  cluster/coordinator/coordinator_keepers.cpp "places.is_cramped(a)" "false"
+  cluster/coordinator/coordinator_keepers.cpp
+  "wanted && places.is_cramped(a)" "wanted && false"
   "*take the place of full keepers*")
 mutant(others_take_the_last_room actor_durable actors/member/scribe_peers.cpp
   "starved_bytes_ <= half_a_file" "true || half_a_file"

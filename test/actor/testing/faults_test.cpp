@@ -1,6 +1,8 @@
 // Moves, crashes, stops and cuts in a simulated cluster.
 #include "world.hpp"
 
+#include <google/protobuf/empty.pb.h>
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -421,18 +423,24 @@ TEST_CASE("testing: a node alone works up its messages, stops and goes on",
       [&](stateful_partition<std::string>* self) {
         self->on_save([=] { return self->state; });
         self->on_load([=](std::string_view saved) { self->state = saved; });
+        self->on_event(
+            [=](const std::string& key, const google::protobuf::Empty&) {
+              self->state += key;
+            });
         return caf::behavior{[&, self](const std::string& key, int left) {
+          self->persist(
+              key, google::protobuf::Empty{}); // so that each step takes time
           if (left > 0)
             self->send(r->router(self->system()), key, left - 1);
-          return self->state += key;
+          return self->state;
         }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .durability = durability::replicated});
   c.settle();
-  r->tell(0, "a", 999);
+  r->tell(0, "a", 1999);
   c.stop(0);
   c.start(0);
-  CHECK(r->ask<std::string>(0, "a", 0).size() == 1001);
+  CHECK(r->ask<std::string>(0, "a", 0).size() == 2001);
 }
 
 TEST_CASE("testing: a crash ends the actors of its node, and no others",
