@@ -90,7 +90,7 @@ TEST_CASE("durable: nodes that come take copies off the others, by weight",
   c.settle();
   c.run_for(15s);
   for (std::size_t node = 0; node < 7; ++node)
-    CHECK(copies_on(bank, node) == Approx(node < 6 ? 60 : 30).epsilon(0.15));
+    CHECK(std::abs(copies_on(bank, node) * (node < 6 ? 1 : 2) - 60) <= 9);
   CHECK(all_have_three(bank));
   auto before = all_keepers(bank);
   c.run_for(3500ms);
