@@ -116,8 +116,8 @@ bool event_loop::perform(deferred_work& what) {
   try {
     if (!both_run_)
       threads_[1] = std::thread{[this, nice = ::getpriority(PRIO_PROCESS, 0)] {
-        ::setpriority(PRIO_PROCESS, 0,
-                      nice); // `run_soon` has it reset for this one
+        // `run_soon` has the kernel reset it for new threads.
+        ::setpriority(PRIO_PROCESS, 0, nice);
         run(1, false);
       }};
     both_run_ = true;

@@ -233,10 +233,9 @@ failure node::impl::begin_as_founder(disk::raft_store& store,
   if (founding.first_index == 1
       && (founding.map_level > 1 || since_2025_ms() == 1))
     logger().warn("{}: the clock was not set at the start, so the epochs of "
-                  "this new cluster "
-                  "begin at 1: a store that has seen those of an earlier one "
-                  "refuses them; if you have one, set the clock and found the "
-                  "cluster anew",
+                  "this new cluster begin at 1: a store that has seen those of "
+                  "an earlier one refuses them; if you have one, set the clock "
+                  "and found the cluster anew",
                   identity_.name);
   std::vector<founder> founders;
   snapshot = {raft::log_index{founding.first_index}, raft::term{1}, {}};
