@@ -152,8 +152,11 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
   });
   // Nearly full disks are not to trade copies for ever.
   auto would_fill_again = [&](node_id x) {
-    return region.hosts.size() > wanted && last == nodes.size()
-           && up >= look.keepers_min && slow_keepers_.was_full(b.now, x)
+    auto may_keep = [&](node_id host) { return places.may_keep(host); };
+    return last == nodes.size() && up >= look.keepers_min
+           && slow_keepers_.was_full(b.now, x)
+           && std::cmp_greater(std::ranges::count_if(region.hosts, may_keep),
+                               wanted)
            && (!places.is_cramped(a) || reports_.of(x).little_room);
   };
   auto next = *a.keepers;

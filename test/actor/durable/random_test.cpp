@@ -376,7 +376,8 @@ private:
     if (in_.size() == 1 || !all_are_whole())
       return;
     // Of two, one whose disk has stalled stays out for a while.
-    if (book_.keepers(0).size() < 2 || book_.keepers(1).size() < 2)
+    auto disks = std::min(book_.keepers(0).size(), book_.keepers(1).size());
+    if (disks < 2)
       return;
     if (copied_.insert(node).second || any(2) == 0)
       c_.copy_disk(node);
@@ -389,7 +390,7 @@ private:
       if (all || n == node)
         crash(n);
     c_.restore_disk(node);
-    auto late = in_.size() > 2 ? any_node() : c_.size();
+    auto late = disks > 2 ? any_node() : c_.size();
     for (auto n : in_)
       if (n != late)
         start(n);

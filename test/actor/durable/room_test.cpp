@@ -44,6 +44,11 @@ TEST_CASE(
     "room: a full keeper is dropped with the next event, until it has room",
     "[actor][durable][keepers]") {
   small_bank x{3};
+  if (GENERATE(false, true)) { // a host that has left is none
+    auto fourth = x.c.add_node({.weight = 0});
+    x.c.settle();
+    x.c.stop(fourth);
+  }
   x.fill(x.others[0]);
   CHECK(all_have_three(x.bank));
   REQUIRE(x.pay().ok());
