@@ -129,7 +129,7 @@ void scribe::take(node_id from, std::string_view bytes) {
   // Whoever is there by then may count its shipments anew.
   auto& with_rows = waiting_.back();
   with_rows.then.push_back([this, from, session = ended_[from],
-                         answer = std::move(answer)]() mutable {
+                            answer = std::move(answer)]() mutable {
     auto guard = turn();
     if (ended_[from] != session)
       return;

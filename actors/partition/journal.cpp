@@ -135,8 +135,9 @@ void journal::check_room(const std::string& key,
   // A start that fails for it would end in quarantine, and nobody could read. A
   // stop that does could never leave that disk.
   constexpr std::size_t reserved_for_hooks = 4u << 10;
-  bool in_hook =
-      owner_.phase_ < partition::phase::running || owner_.aside_->stops;
+  auto in_hook = [this] {
+    return owner_.phase_ < partition::phase::running || owner_.aside_->stops;
+  };
   auto refuse = [](const std::string& whose) {
     throw refusal_thrown{
         errc::overloaded,
@@ -144,11 +145,11 @@ void journal::check_room(const std::string& key,
             + " the partition has too little room on its disk for new events"};
   };
   if (to_->is_full()
-      && !(in_hook
+      && !(in_hook()
            && events_.size() + key.size() + event.ByteSizeLong()
                   <= reserved_for_hooks))
     refuse("the node of");
-  if (!in_hook && to_->is_cramped(owner_.key()))
+  if (to_->is_cramped(owner_.key()) && !in_hook())
     refuse("a node that keeps");
 }
 
@@ -369,8 +370,8 @@ void journal::apply_kept(proto::KeptEvents& message) {
     if (!to)
       throw unknown_event{"no on_event takes " + event.type()
                           + ", which this partition has kept"};
-    std::unique_ptr<google::protobuf::Message>
-        large; // the scratch would keep that memory
+    // The scratch would keep the memory of a large one.
+    std::unique_ptr<google::protobuf::Message> large;
     if (event.data().size() > 4096)
       large.reset(to->scratch->New());
     auto& parsed = large ? *large : *to->scratch;

@@ -19,10 +19,6 @@ T read_or_fail(tls::result<T> x) {
   return std::move(*x);
 }
 
-tls::date today() {
-  return tls::date_now();
-}
-
 json certificate_json(const tls::certificate& x) {
   return {{"name", x.name()},
           {"subject", x.subject()},
@@ -38,7 +34,7 @@ std::string certificate_text(const tls::certificate& x) {
     name.resize(13, ' ');
     return name + printable(text) + '\n';
   };
-  auto days = std::chrono::floor<std::chrono::days>(x.ends() - today());
+  auto days = std::chrono::floor<std::chrono::days>(x.ends() - tls::date_now());
   auto hosts = x.is_ca() ? "" : list_of(x.hosts(), "-");
   return line("certificate", x.name())
          + (hosts.empty() ? "" : line("hosts", for_people(hosts, 2000)))
@@ -74,8 +70,8 @@ bool show_certs(const certs_asked& what, session& with) {
   own.key = key.get();
   // A file of CAs is no node's own.
   bool of_cas = own.chain.front().is_ca() && !key;
-  auto against =
-      of_cas ? std::vector<tls::refusal>{} : tls::objections(own, today());
+  auto against = of_cas ? std::vector<tls::refusal>{}
+                        : tls::objections(own, tls::date_now());
   if (with.as_json) {
     json out{{"certificates", json::array()}, {"objections", json::array()}};
     for (auto& x : own.chain)

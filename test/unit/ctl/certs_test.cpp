@@ -68,8 +68,7 @@ TEST_CASE("certs make: nodes would take what it makes", "[unit][ctl]") {
       REQUIRE(::stat(f.path(name).c_str(), &info) == 0);
       CHECK((info.st_mode & 0777) == 0600);
     }
-  auto now = std::chrono::floor<std::chrono::seconds>(
-      std::chrono::system_clock::now());
+  auto now = tls::date_now();
   for (auto& [name, host] :
        std::vector<std::pair<std::string, std::string>>{{"n1", "n1"},
                                                         {"n1", "localhost"},
