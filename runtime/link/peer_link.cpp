@@ -145,8 +145,12 @@ bool peer_link::leave_to_sender(std::size_t bytes) {
   return true;
 }
 
-// All that waits. False: the socket did not take it.
+// All that waits. False: the socket did not take it, or not all of the last
+// write. That may have been the transport's thread's, which has not come back
+// for the rest yet.
 bool peer_link::write_waiting() {
+  if (is_behind())
+    return false;
   left_bytes_ = 0;
   written_at_ = steady_clock::now();
   out_.collect(direct_batch_, {});

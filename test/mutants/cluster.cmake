@@ -1313,3 +1313,7 @@ mutant(full_keepers_are_not_replaced actor_durable
 mutant(others_take_the_last_room actor_durable actors/member/scribe_peers.cpp
   "starved_bytes_ <= half_a_file" "true || half_a_file"
   "*last room of a log*" "*a full disk does not take*")
+
+mutant(sender_writes_over_a_rest unit_link runtime/link/peer_link.cpp
+  "  if (is_behind())\n    return false;" ""
+  test/unit/link/short_write_test.cpp "*left over*")
