@@ -69,6 +69,7 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
 
 void member::on_connected(const link::identity& peer) {
   sessions_[peer.node] = peer.incarnation;
+  plane_->connected(peer.node, peer.incarnation);
   events_->connected(peer.node);
   {
     std::lock_guard guard{mutex_};

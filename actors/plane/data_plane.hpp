@@ -272,6 +272,8 @@ public:
                std::string_view frame, caf::execution_unit* ctx = nullptr);
   /// The session is over, before anything of the next one.
   void session_ended(const link::session_end& end);
+  /// A connection is there, of a new session or of one that goes on.
+  void connected(node_id peer, incarnation started);
 
   // -- partition actors -------------------------------------------------------
 
@@ -458,6 +460,7 @@ private:
   std::vector<caf::strong_actor_ptr> reports_; // who has something to report
   boot_time reported_at_{0};
   std::atomic<bool> report_due_{false};
+  std::set<node_id> between_sessions_;
   std::map<node_id, std::uint64_t> down_; // bytes for their actors since
   std::atomic<bool> any_down_{false};
   // Who sends while there is little room; whether it did since it was told.

@@ -231,6 +231,14 @@ void data_plane::session_ended(const link::session_end& end) {
   if (end.reason != link::end_reason::peer_forgot
       && end.reason != link::end_reason::stopped)
     senders_->end_stand_ins(end.peer, upto);
+  std::lock_guard guard{mutex_};
+  between_sessions_.insert(end.peer);
+}
+
+void data_plane::connected(node_id peer, incarnation started) {
+  if (std::lock_guard guard{mutex_}; between_sessions_.erase(peer) == 0)
+    return;
+  each_slot([&](slot& here, env& e) { here.core.resume(peer, started, e); });
 }
 
 void data_plane::owner_lost(node_id node, incarnation upto, log_index at) {

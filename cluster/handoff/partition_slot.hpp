@@ -70,6 +70,11 @@ public:
   }
 
   template <class Env>
+  void resume(node_id node, incarnation started, Env& env) {
+    run(env, [&](auto& port) { stream_.resume(node, started, port); });
+  }
+
+  template <class Env>
   void owner_left(Env& env) {
     run(env, [&](auto& port) { stream_.owner_left(port); });
   }

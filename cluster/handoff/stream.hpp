@@ -20,6 +20,7 @@ namespace troupe {
 /// that this pair is not the owner any more closes it: a fence follows what was
 /// sent, and messages are held until the fence came back and the map names an
 /// owner with a greater epoch. So nothing overtakes, is lost or runs twice.
+/// Only `resume` opens a second stream at one epoch.
 ///
 /// View:       cluster; one per node and partition.
 /// In:         messages, map changes, returns, answers to fences, ticks.
@@ -104,10 +105,29 @@ public:
   void give_up(incarnation upto, log_index at, Port& port) {
     if (state_ == state::waiting)
       return;
+    fence_owed_ = state_ == state::fencing && epoch_ == route_.epoch
+                  && names_start(owner_started_);
     make_void(port);
     if (route_.owner == owner_ && route_.owner_started <= upto
         && route_.epoch.value <= at.value)
       last_ = std::max(last_, route_.epoch);
+    try_open(port);
+  }
+
+  /// A session with that start of a node has begun after one was lost. If the
+  /// route still leads there, no other epoch is going to come. What the lost
+  /// stream has delivered is ahead in the same mailbox. What the owner says of
+  /// it cannot be told from news of this stream, which so ends only by a fence.
+  template <class Port>
+  void resume(node_id node, incarnation started, Port& port) {
+    bool leads_on = route_.open() || route_.stage == stage::starting;
+    if (state_ != state::waiting || !leads_on || route_.epoch != last_
+        || route_.owner != node || !names_start(started)
+        || (fence_owed_ && epoch_ == last_))
+      return;
+    --last_.value;
+    void_epoch_ = std::min(void_epoch_, last_);
+    unseen_ = route_.open();
     try_open(port);
   }
 
@@ -132,7 +152,7 @@ public:
       return;
     }
     if (state_ != state::waiting && at == epoch_)
-      done_with(1);
+      done_with(std::min<std::uint64_t>(1, under_way_));
     if (stops_) {
       port.drop(std::move(msg), errc::stopping);
       return;
@@ -239,6 +259,10 @@ public:
   incarnation started() const { return owner_started_; }
 
 private:
+  bool names_start(incarnation started) const {
+    return !route_.owner_started || route_.owner_started == started;
+  }
+
   // The only way into `fencing`.
   template <class Port>
   void close(Port& port) {
@@ -290,6 +314,7 @@ private:
     if (state_ != state::waiting || !route_.open() || route_.epoch <= last_)
       return;
     state_ = state::open;
+    fence_owed_ = false;
     owner_ = route_.owner;
     epoch_ = route_.epoch;
     owner_started_ = port.reach(owner_, route_.owner_started);
@@ -351,9 +376,10 @@ private:
   }
 
   state state_ = state::waiting;
-  bool unseen_ = false;      // sent more than is counted, to this node itself
-  bool taken_ = false;       // any of what was sent
-  bool stops_ = false;       // the node does
+  bool unseen_ = false;         // more may be under way than is counted
+  bool taken_ = false;          // any of what was sent
+  bool stops_ : 1 = false;      // the node does
+  bool fence_owed_ : 1 = false; // of a stream given up: it would end the next
   std::uint32_t behind_ = 0; // the last ones of `returned_`: came back at once
   route route_;
   node_id owner_;             // of the open or fencing stream

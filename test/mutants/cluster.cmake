@@ -809,13 +809,19 @@ mutant(actor_of_an_earlier_epoch_lives_on unit_handoff
 
 # Books and order of a stream.
 mutant(every_return_counts_for_the_stream unit_handoff cluster/handoff/stream.hpp
-  "if (state_ != state::waiting && at == epoch_)\n      done_with(1);"
-  "if (state_ != state::waiting)\n      done_with(1);"
+  "if (state_ != state::waiting && at == epoch_)\n      done_with("
+  "if (state_ != state::waiting)\n      done_with("
   test/unit/handoff/stream_test.cpp "*of its own epoch counts*")
 mutant(return_counts_for_the_next_stream unit_handoff cluster/handoff/stream.hpp
-  "if (state_ != state::waiting && at == epoch_)\n      done_with(1);"
-  "if (at == epoch_)\n      done_with(1);"
+  "if (state_ != state::waiting && at == epoch_)\n      done_with("
+  "if (at == epoch_)\n      done_with("
   test/unit/handoff/stream_test.cpp "*when it has ended*")
+mutant(resumed_stream_trusts_reports unit_handoff cluster/handoff/stream.hpp
+  "unseen_ = route_.open();" ";"
+  test/unit/handoff/stream_test.cpp "*in the next session*")
+mutant(stream_resumes_behind_its_fence unit_handoff cluster/handoff/stream.hpp
+  "(fence_owed_ && epoch_ == last_)" "false"
+  test/unit/handoff/stream_test.cpp "*may be answered*")
 mutant(back_at_once_goes_last unit_handoff cluster/handoff/stream.hpp
   "returned_.push_front(std::move(*back));"
   "returned_.push_back(std::move(*back));"

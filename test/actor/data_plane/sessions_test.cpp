@@ -170,3 +170,24 @@ TEST_CASE("sessions: what goes back to a node that has ended is a dead letter",
   CHECK(letters[0].why == errc::stopping);
   CHECK(letters[0].key == "k");
 }
+
+TEST_CASE("sessions: an owner that has only forgotten one is reached again",
+          "[actor][session]") {
+  world w{3};
+  lines log;
+  w.on(1).started = incarnation{1};
+  w.place(1, epoch{5}, recorder(log));
+  w.ask(3, std::string{"k"}, 1);
+  w.run_actors();
+  w.deliver_one(3, 1);
+  auto end = lost_session(1, incarnation{1});
+  end.reason = link::end_reason::peer_forgot;
+  w.on(3).plane->session_ended(end);
+  w.ask(3, std::string{"k"}, 2);
+  w.run();
+  CHECK(w.answers == lines{"error outcome_unknown"});
+  w.on(3).plane->connected(node_id{1}, incarnation{1});
+  w.run();
+  CHECK(log == lines{"5:1", "5:2"});
+  CHECK(w.answers == lines{"error outcome_unknown", "2"});
+}

@@ -146,3 +146,46 @@ TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
   original.start();
   c.wait_settled();
 }
+
+TEST_CASE("a copy that meets one node and ends leaves all partitions in reach",
+          "[chaos][start]") {
+  // Of five, so that the two are no majority; the lease outlasts the meeting.
+  cluster c{
+      {.nodes = 5, .flags = {"--set", "lease=60s", "--set", "margin=1s"}}};
+  c.start();
+  c.wait_balanced();
+  auto before = c[0].partitions();
+  auto& original = c[0];
+  auto& other = c[4];
+  auto all_answer = [&](counter_node& by) {
+    for (std::size_t p = 0; p < before.size(); ++p)
+      if (!by.post(region_path + "/send?partition=" + std::to_string(p),
+                   R"({"type": "counter.Get", "message": {}})")
+               .good())
+        return false;
+    return true;
+  };
+  REQUIRE(all_answer(other));
+  original.copy_disk();
+  for (std::size_t i = 0; i < 4; ++i)
+    c[i].child.signal(SIGSTOP);
+  auto links = [&] { return other.metric("troupe_links"); };
+  REQUIRE(eventually(seconds{30}, [&] { return links() == 0; }));
+  auto ports = free_ports(2);
+  counter_node copy;
+  copy.name = original.name;
+  copy.address = own_host() + ':' + ports[0];
+  copy.http = own_host() + ':' + ports[1];
+  copy.data = original.data + ".copy";
+  copy.log = copy.data + ".log";
+  copy.flags = original.flags;
+  copy.start();
+  REQUIRE(eventually(seconds{30}, [&] { return links() == 1; }));
+  copy.child.kill();
+  for (std::size_t i = 0; i < 4; ++i)
+    c[i].child.signal(SIGCONT);
+  c.wait_settled();
+  CHECK(eventually(seconds{30},
+                   [&] { return all_answer(other) && all_answer(original); }));
+  CHECK(c[0].partitions() == before);
+}

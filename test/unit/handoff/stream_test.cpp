@@ -455,3 +455,97 @@ TEST_CASE("stream: the loss of one owner is not that of the next",
   w.lose();
   CHECK(w.did() == "lost1 send2>3@8 ");
 }
+
+// -- a session that is lost while its owner runs ------------------------------
+
+namespace {
+
+// To the first start of node 2 at epoch 5, with one message sent.
+struct way_to_first_start : way {
+  way_to_first_start() {
+    s.learn({stage::running, false, node_id{2}, epoch{5}, log_index{5},
+             incarnation{1}},
+            *this);
+    accept(1);
+    did();
+  }
+  void meet(std::uint64_t node, std::uint64_t started) {
+    s.resume(node_id{node}, incarnation{started}, *this);
+  }
+};
+
+} // namespace
+
+TEST_CASE("stream: it goes on in the next session with the start in the map",
+          "[unit][move]") {
+  way_to_first_start w;
+  w.lose();
+  w.accept(2);
+  w.meet(3, 1);
+  w.meet(2, 2);
+  CHECK(w.did() == "lost1 ");
+  w.meet(2, 1);
+  w.meet(2, 1);
+  CHECK(w.did() == "send2>2@5 ");
+  SECTION("a report may be of the lost one, and spares no fence") {
+    w.s.processed(node_id{2}, epoch{5}, 1, w);
+    w.learn(stage::running, 3, 8, 8);
+    w.back(2, 5);
+    CHECK(w.s.under_way() == 0);
+    w.accept(3);
+    CHECK(w.did() == "settled1 fence>2@5 ");
+    w.s.fence_answered(epoch{5}, w);
+    CHECK(w.did() == "send2>3@8 send3>3@8 ");
+  }
+  SECTION("and once more") {
+    w.lose();
+    w.accept(3);
+    w.meet(2, 1);
+    CHECK(w.did() == "lost1 send3>2@5 ");
+  }
+}
+
+TEST_CASE(
+    "stream: it does not go on where a fence of its epoch may be answered",
+    "[unit][move]") {
+  way_to_first_start w;
+  w.accept(2);
+  w.back(1, 5);
+  w.lose();
+  w.meet(2, 1);
+  CHECK(w.did() == "send2>2@5 fence>2@5 lost1 ");
+}
+
+TEST_CASE("stream: it opens later if the owner starts the partition just then",
+          "[unit][move]") {
+  way_to_first_start w;
+  w.learn(stage::starting, 2, 8, 8);
+  w.lose();
+  w.meet(2, 1);
+  w.accept(2);
+  CHECK(w.did() == "fence>2@5 lost1 ");
+  w.learn(stage::running, 2, 8, 9);
+  CHECK(w.did() == "send2>2@8 ");
+}
+
+TEST_CASE(
+    "stream: what another start has given back goes to the one in the map",
+    "[unit][move]") {
+  way_to_first_start w;
+  w.lose();
+  w.there = incarnation{2};
+  w.s.learn({stage::running, false, node_id{2}, epoch{8}, log_index{8},
+             incarnation{1}},
+            w);
+  w.accept(2);
+  w.accept(3);
+  w.back(2, 8);
+  if (GENERATE(true, false))
+    w.s.fence_answered(epoch{8}, w);
+  else
+    w.lose();
+  w.did();
+  w.there = {};
+  w.meet(2, 1);
+  CHECK(w.did() == "send2>2@8 ");
+}
