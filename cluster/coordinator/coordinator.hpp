@@ -235,6 +235,11 @@ private:
   void add_heirs(builder&, keeper_look&, proto::Keep& to);
   std::optional<keeper_set> next_keepers(const builder&, const region_record&,
                                          partition_id, keeper_look&);
+  struct keeper_needs;
+  node_id next_learner(const builder&, const region_record&, const keeper_look&,
+                       const keeper_choice&, const keeper_needs&);
+  node_id new_learner(const builder&, const region_record&, const keeper_look&,
+                      const keeper_choice&, const keeper_needs&);
   node_id quicker_learner(boot_time now, node_id than, const keeper_choice&,
                           const std::vector<node_id>& stay, bool suffice) const;
   node_id next_spreader(const builder&, const keeper_choice&);

@@ -95,6 +95,70 @@ node_id coordinator::quicker_learner(boot_time now, node_id than,
   });
 }
 
+struct coordinator::keeper_needs {
+  std::vector<node_id> stay; // of the keepers
+  std::size_t up = 0;        // of them, also for the owner
+  bool enough = false;
+  bool cramped = false;
+  bool bridges = false; // one that goes is the last in its zone
+};
+
+// For a partition that has no learner, or one that is away.
+node_id coordinator::new_learner(const builder& b, const region_record& region,
+                                 const keeper_look& look,
+                                 const keeper_choice& choice,
+                                 const keeper_needs& needs) {
+  constexpr auto wanted = region_settings::copies;
+  auto& places = choice.places;
+  auto& a = choice.now;
+  auto keepers = a.keepers->nodes.size();
+  bool all_stay = needs.stay.size() == keepers;
+  // Nearly full disks are not to trade copies for ever.
+  auto would_fill_again = [&](node_id x) {
+    auto may_keep = [&](node_id host) { return places.may_keep(host); };
+    return all_stay && needs.up >= look.keepers_min
+           && slow_keepers_.was_full(b.now, x)
+           && std::cmp_greater(std::ranges::count_if(region.hosts, may_keep),
+                               wanted)
+           && (!places.is_cramped(a) || reports_.of(x).little_room);
+  };
+  if (!needs.enough || needs.bridges) {
+    bool waits = !needs.bridges && needs.up == keepers
+                 && holds_place(b, region, *a.keepers);
+    return waits ? node_id{} : choice.emptiest(needs.stay, would_fill_again);
+  }
+  if (needs.cramped)
+    return choice.emptiest(
+        needs.stay, [&](node_id x) { return reports_.of(x).little_room; });
+  if (look.spreads && a.stage == stage::running && !heirs_.of(choice.key)
+      && keepers == wanted && needs.up == wanted && all_stay)
+    return next_spreader(b, choice);
+  return {};
+}
+
+node_id coordinator::next_learner(const builder& b, const region_record& region,
+                                  const keeper_look& look,
+                                  const keeper_choice& choice,
+                                  const keeper_needs& needs) {
+  auto& a = choice.now;
+  auto heir = heirs_.of(choice.key);
+  if (choice.copies.contains(heir) && !a.keepers->has(heir)
+      && choice.places.may_keep(heir)
+      && !choice.outages.contains({a.owner, heir}))
+    return heir; // in place of any other, which may be slow
+  auto next = a.keepers->learner;
+  if (auto* node = b.map.node(next); !node || !node->available())
+    next = new_learner(b, region, look, choice, needs);
+  if ((needs.enough && !needs.bridges) || next == heir)
+    return next;
+  auto other = quicker_learner(b.now, next, choice, needs.stay,
+                               needs.up >= look.keepers_min);
+  bool suits =
+      other
+      && (!needs.bridges || choice.places.neighbours(other, needs.stay) == 0);
+  return suits ? other : next;
+}
+
 // The owner copies what it has to the learner, and says when that is level. Who
 // goes gives its place on. If nobody can take it, it stays a keeper: what it
 // has is good until something is written without it. None: it stays as it is.
@@ -150,38 +214,9 @@ std::optional<keeper_set> coordinator::next_keepers(const builder& b,
     auto successor = choice.emptiest(stay);
     return successor && places.neighbours(successor, stay) == 0;
   });
-  // Nearly full disks are not to trade copies for ever.
-  auto would_fill_again = [&](node_id x) {
-    auto may_keep = [&](node_id host) { return places.may_keep(host); };
-    return last == nodes.size() && up >= look.keepers_min
-           && slow_keepers_.was_full(b.now, x)
-           && std::cmp_greater(std::ranges::count_if(region.hosts, may_keep),
-                               wanted)
-           && (!places.is_cramped(a) || reports_.of(x).little_room);
-  };
   auto next = *a.keepers;
-  auto* learner = b.map.node(next.learner);
-  if (copies.contains(heir) && !next.has(heir) && places.may_keep(heir)
-      && !outages.contains({a.owner, heir})) {
-    next.learner = heir; // in place of any other, which may be slow
-  } else if (!(learner && learner->available())) {
-    next.learner = {}; // its owner may wait for it
-    if (!enough || bridges) {
-      if (bridges || up < nodes.size() || !holds_place(b, region, *a.keepers))
-        next.learner = choice.emptiest(stay, would_fill_again);
-    } else if (cramped) {
-      next.learner = choice.emptiest(
-          stay, [&](node_id x) { return reports_.of(x).little_room; });
-    } else if (look.spreads && a.stage == stage::running && !heir
-               && nodes.size() == wanted && up == wanted && last == wanted) {
-      next.learner = next_spreader(b, choice);
-    }
-  }
-  if ((!enough || bridges) && next.learner != heir)
-    if (auto other = quicker_learner(b.now, next.learner, choice, stay,
-                                     up >= look.keepers_min);
-        other && (!bridges || places.neighbours(other, stay) == 0))
-      next.learner = other;
+  next.learner = next_learner(b, region, look, choice,
+                              {std::move(stay), up, enough, cramped, bridges});
   if (next.learner && next.learner != a.keepers->learner
       && next.learner != heir)
     ++copies[next.learner];
