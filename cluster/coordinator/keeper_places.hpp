@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <troupe/cluster/fit.hpp>
+#include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
 
 namespace troupe {
@@ -66,10 +67,9 @@ public:
   }
   /// The owner has room, but records nothing: it needs a keeper that has none.
   bool is_cramped(const assignment& a) const {
-    auto& all = a.keepers->nodes;
-    auto with_room = static_cast<std::size_t>(
-        std::ranges::count_if(all, [&](node_id id) { return !is_full(id); }));
-    return !is_full(a.owner) && with_room < std::min(least_, all.size());
+    auto lacks_room = [&](node_id id) { return is_full(id); };
+    return !is_full(a.owner)
+           && needs_full_keeper(a.keepers->nodes, lacks_room, least_);
   }
   bool is_up(node_id id) const {
     auto i = nodes_.find(id);

@@ -29,4 +29,11 @@ inline std::size_t keepers_min(const region_record& region,
                      static_cast<std::size_t>(members), level);
 }
 
+/// Fewer than the `least` are left of the keepers without those that are full.
+template <class Keepers, class IsFull>
+bool needs_full_keeper(const Keepers& all, IsFull is_full, std::size_t least) {
+  auto full = static_cast<std::size_t>(std::ranges::count_if(all, is_full));
+  return full > 0 && all.size() - full < least;
+}
+
 } // namespace troupe

@@ -333,15 +333,13 @@ std::vector<problem> problems_of(api_backend& of) {
   auto nodes = of.nodes();
   add_quorum(out, now, status, nodes);
   add_nodes(out, nodes);
-  for (auto& node : nodes) // of its own disk each says more
-    if (node.is_full && node.name != status.name)
-      out.push_back(full_disk_of(node.name));
   if (now.quorum)
     add_reserve(out, nodes);
   // What it knows of regions is of the time when it went.
   auto* self = find(nodes, status.name);
   bool has_left =
       !now.quorum && self != nullptr && self->state == node_state::left;
+  std::set<std::string> told{status.name}; // of its own disk each says more
   for (auto& row : has_left ? std::vector<region_row>{} : of.regions()) {
     bool durable = row.settings.durability != "none";
     if (row.unassigned == 0 && row.pausing == 0 && row.unmet == 0 && !durable
@@ -354,9 +352,13 @@ std::vector<problem> problems_of(api_backend& of) {
       add_keys(out, *region);
       add_returns(out, *region, nodes);
       if (durable)
-        add_problems_of_disks(out, *region, nodes, status.map_level);
+        told.merge(
+            add_problems_of_disks(out, *region, nodes, status.map_level));
     }
   }
+  for (auto& node : nodes)
+    if (node.is_full && !told.contains(node.name))
+      out.push_back(full_disk_of(node.name));
   for (auto& row : status.degraded)
     out.push_back({true,
                    "region " + row.region + " runs on " + status.name

@@ -80,10 +80,12 @@ void add_zones(std::vector<problem>& to, const region_view& region,
 }
 
 // An owner does without full keepers, as long as it has the `least`.
-void add_full(std::vector<problem>& to, const region_view& region,
-              const std::vector<node_row>& nodes, std::size_t least) {
+std::set<std::string> add_full(std::vector<problem>& to,
+                               const region_view& region,
+                               const std::vector<node_row>& nodes,
+                               std::size_t least) {
   if (std::ranges::none_of(nodes, &node_row::is_full))
-    return;
+    return {};
   auto is_full = [&](const std::string& name) {
     return has_full_disk(nodes, name);
   };
@@ -91,17 +93,14 @@ void add_full(std::vector<problem>& to, const region_view& region,
   for (const auto& p : region.partitions) {
     if (is_full(p.owner))
       ++refuse[p.owner];
-    else if (!p.owner.empty()
-             && std::cmp_less(
-                 std::ranges::count_if(p.keepers, std::not_fn(is_full)), least))
+    else if (!p.owner.empty() && needs_full_keeper(p.keepers, is_full, least))
       for (const auto& name : p.keepers)
         if (is_full(name))
           ++refuse[name];
   }
+  std::set<std::string> named;
   for (const auto& [name, partitions] : refuse) {
-    std::erase_if(to, [said = full_disk_of(name).what](const problem& one) {
-      return one.what == said;
-    });
+    named.insert(name);
     to.push_back({true,
                   std::to_string(partitions) + " partitions of region "
                       + region.region + " take no events: the disk of " + name
@@ -109,6 +108,7 @@ void add_full(std::vector<problem>& to, const region_view& region,
                   "make room there, or: troupectl drain " + name
                       + "; if no other node has room, start one more"});
   }
+  return named;
 }
 
 } // namespace
@@ -120,9 +120,10 @@ problem full_disk_of(const std::string& node) {
 }
 
 // So many disks are never given up: answers wait for the one that is away.
-void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
-                           const std::vector<node_row>& nodes,
-                           std::uint32_t level) {
+std::set<std::string> add_problems_of_disks(std::vector<problem>& to,
+                                            const region_view& region,
+                                            const std::vector<node_row>& nodes,
+                                            std::uint32_t level) {
   auto serves = [&](const std::string& name) { return runs(nodes, name); };
   std::map<std::string, std::size_t> waits;  // partitions, by who is away
   std::map<std::string, std::size_t> needed; // though it is drained
@@ -181,7 +182,7 @@ void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
                   "wait for the copies, and take no disk away until then"});
   add_copies(to, region, hosts.others, least);
   add_zones(to, region, nodes, hosts.others);
-  add_full(to, region, nodes, least);
+  auto full = add_full(to, region, nodes, least);
   // One disk is a step to be offered only where no third one is to be had.
   auto or_fewer = least < (idle.empty() ? 3u : 2u)
                       ? ""
@@ -205,6 +206,7 @@ void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
                         + " is back, or another disk has them",
                     "start " + node + ", or another node that hosts "
                         + region.region + or_fewer});
+  return full;
 }
 
 } // namespace troupe::http

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -8,13 +9,13 @@
 
 namespace troupe::http {
 
-/// Left out where a region has more to say of that disk.
 problem full_disk_of(const std::string& node);
 
 /// Of a durable region: too few copies, or in one zone, and disks that answers
-/// wait for. `level`: of the map.
-void add_problems_of_disks(std::vector<problem>& to, const region_view& region,
-                           const std::vector<node_row>& nodes,
-                           std::uint32_t level);
+/// wait for. `level`: of the map. Returns whose full disks it has named.
+std::set<std::string> add_problems_of_disks(std::vector<problem>& to,
+                                            const region_view& region,
+                                            const std::vector<node_row>& nodes,
+                                            std::uint32_t level);
 
 } // namespace troupe::http
