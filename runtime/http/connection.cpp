@@ -1,6 +1,6 @@
 #include <troupe/runtime/http/connection.hpp>
 
-#include <troupe/runtime/http/host.hpp>
+#include <troupe/runtime/http/header_checks.hpp>
 #include <troupe/runtime/http/sender.hpp>
 
 #include <boost/asio/post.hpp>
@@ -265,50 +265,6 @@ std::optional<api_error> connection::check_protection() {
   return std::nullopt;
 }
 
-/// RFC 9112, 3.2: one Host, and a good one; of an absolute target that too.
-std::optional<api_error> connection::check_host() {
-  auto& head = parser_->get();
-  auto count = head.count(beast_http::field::host);
-  if (count == 0 && head.version() >= 11)
-    return api_error{api_errc::malformed, "the request has no Host header",
-                     "HTTP/1.1 takes one: Host: NAME:PORT"};
-  if (count > 1)
-    return api_error{api_errc::malformed,
-                     "the request has " + std::to_string(count)
-                         + " Host headers",
-                     "send one"};
-  std::string said(head[beast_http::field::host]);
-  std::string target(head.target());
-  auto meant = split_target(target);
-  bool nowhere = meant.absolute && meant.host.empty();
-  if (is_host(said) && is_host(meant.host) && !nowhere)
-    return std::nullopt;
-  return api_error{api_errc::malformed,
-                   "'" + (is_host(said) ? std::string(meant.host) : said)
-                       + "' is no host",
-                   "write NAME:PORT, or [ADDRESS]:PORT for IPv6"};
-}
-
-/// Commands are taken from pages of this node, by all names that they give it.
-std::optional<api_error> connection::check_origin() {
-  auto& head = parser_->get();
-  std::string origin(head[beast_http::field::origin]);
-  if (origin.empty() || head.method() == beast_http::verb::get)
-    return std::nullopt;
-  auto at = origin.find("://");
-  auto from = at == origin.npos ? origin : origin.substr(at + 3);
-  std::string target(head.target());
-  auto meant = split_target(target);
-  if (from == head[beast_http::field::host]
-      && (!meant.absolute || from == meant.host))
-    return std::nullopt;
-  return api_error{api_errc::cross_origin,
-                   "a page of " + origin
-                       + " may not give commands to this node",
-                   "give them from the node's own page, or with troupectl; a "
-                   "proxy in between has to pass the Host header on"};
-}
-
 /// Nobody may send a large body who may not do anything with it.
 std::optional<api_error> connection::check_caller() {
   auto refused = core_->api().refusal(with_head(from_, parser_->get()));
@@ -322,11 +278,11 @@ std::optional<api_error> connection::check_caller() {
 std::optional<api_error> connection::check_header() {
   if (auto error = check_protection())
     return error;
-  if (auto error = check_host())
-    return error;
-  if (auto error = check_origin())
-    return error;
   auto& head = parser_->get();
+  if (auto error = check_host(head))
+    return error;
+  if (auto error = check_origin(head))
+    return error;
   if (parser_->is_done())
     return std::nullopt;
   if (auto error = check_caller())

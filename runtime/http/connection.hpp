@@ -75,8 +75,6 @@ private:
   void read_more();
   void on_read_error(error_code ec);
   std::optional<api_error> check_protection();
-  std::optional<api_error> check_host();
-  std::optional<api_error> check_origin();
   std::optional<api_error> check_header();
   std::optional<api_error> check_caller();
   std::optional<api_error> reserve_body(std::size_t bytes);
