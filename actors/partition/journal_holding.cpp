@@ -96,8 +96,9 @@ void journal::release(std::unique_lock<small_mutex> guard,
     constexpr auto never = ~std::uint64_t{0};
     auto first = left_ < held_.size() ? held_[left_].number : never;
     bool early = !before_.empty() && before_.front().number < first;
-    if (early ? before_.front().number > free_.load()
-              : left_ == held_.size() || first > free_.load())
+    if (early)
+      first = before_.front().number;
+    if (first == never || first > free_.load())
       break;
     auto next =
         early ? before_.pop_front().what : std::move(held_[left_++].what);
