@@ -460,6 +460,8 @@ void journal::write_first() {
 
 void journal::begin_ahead(const std::function<void(std::string_view)>& load) {
   auto found = to_->read_rows(owner_.key());
+  if (!found.state && found.problem.empty()) // the map will say so
+    throw rows_missing{"the copy here has been deleted"};
   if (!found.state)
     throw std::runtime_error{found.problem};
   this->load(*found.state, load);
