@@ -10,6 +10,7 @@ set_source_files_properties(${each_message} PROPERTIES UNITY_GROUP each_message)
 set_source_files_properties(${others} PROPERTIES UNITY_GROUP others)
 target_link_libraries(troupe_actors PUBLIC troupe_options troupe_cluster troupe_keep
   troupe_payload CAF::core Threads::Threads)
+target_include_directories(troupe_actors SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 # As one unit it would be too large for GCC to inline what each message needs.
 target_compile_options(troupe_actors PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=200>)

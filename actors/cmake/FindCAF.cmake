@@ -10,10 +10,17 @@ if(CAF_INCLUDE_DIR)
   math(EXPR minor "${raw} / 100 % 100")
   math(EXPR patch "${raw} % 100")
   set(CAF_VERSION ${major}.${minor}.${patch})
+  if(major EQUAL 0 AND minor EQUAL 17)
+    set(CAF_0_17 TRUE)
+  else()
+    set(CAF_0_17 FALSE)
+  endif()
 endif()
 include(FindPackageHandleStandardArgs)
 find_package_handle_standard_args(CAF
-  REQUIRED_VARS CAF_CORE_LIBRARY CAF_INCLUDE_DIR VERSION_VAR CAF_VERSION)
+  REQUIRED_VARS CAF_CORE_LIBRARY CAF_INCLUDE_DIR CAF_0_17 VERSION_VAR CAF_VERSION
+  REASON_FAILURE_MESSAGE "troupe needs CAF 0.17, and no later one: install \
+libcaf-dev, or set CAF_INCLUDE_DIR and CAF_CORE_LIBRARY")
 if(CAF_FOUND AND NOT TARGET CAF::core)
   add_library(CAF::core UNKNOWN IMPORTED)
   set_target_properties(CAF::core PROPERTIES

@@ -2,7 +2,7 @@
 # a test of its own.
 cmake_minimum_required(VERSION 3.22)
 project(hello LANGUAGES CXX)
-find_package(troupe 0.1 REQUIRED)
+find_package(troupe 0.1 REQUIRED COMPONENTS testing)
 add_executable(hello main.cpp hello.proto)
 protobuf_generate(TARGET hello LANGUAGE cpp)
 target_include_directories(hello PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
