@@ -98,8 +98,8 @@ checked_options check_file(const std::string& path,
   auto argc = static_cast<int>(words.size());
   if (auto why = take_arguments(argc, argv.data(), from))
     out.problems.push_back(why);
-  out.doubts = from.doubts;
   auto options = combine(std::move(from), found.given);
+  out.doubts = options.sources->doubts;
   if (auto why = check(options))
     out.problems.push_back(why);
   else

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <optional>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/options/sources.hpp>
 
 namespace troupe {
@@ -52,8 +53,12 @@ public:
 private:
   failure read_one() {
     std::string value;
-    if (is("--config"))
+    if (is("--config")) {
+      if (!to_.file.empty())
+        to_.doubts.push_back(for_people(to_.file, 200)
+                             + " is not read: only the last --config counts");
       return take_value("--config", to_.file);
+    }
     if (is("--set")) {
       if (auto why = take_value("--set", value))
         return why;

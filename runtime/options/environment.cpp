@@ -85,6 +85,8 @@ failure take_environment(const char* const* variables, option_sources& to) {
       continue;
     std::string name{one.substr(0, equals)};
     std::string text{one.substr(equals + 1)};
+    // As a block of YAML ends, and a secret that was made of a file.
+    text.erase(text.find_last_not_of("\r\n") + 1);
     auto rows = option_rows();
     auto row = std::find_if(rows.begin(), rows.end(),
                             [&](auto& x) { return variable_of(x) == name; });

@@ -61,6 +61,7 @@ public:
 
   std::string out;
   bool has_comma = false; // within a part, where none can be
+  const config::toml_member* no_text = nullptr; // in a table
 
 private:
   bool add_part(const std::string& text) {
@@ -82,6 +83,8 @@ private:
     return members
            && std::all_of(members->begin(), members->end(), [&](auto& one) {
                 auto* text = one.value.template as<std::string>();
+                if (!text && !one.value.template as<toml_value::table>())
+                  no_text = &one;
                 return text ? add_part(before + one.name + '=' + *text)
                             : add_members(one.value, before + one.name + '.');
               });
@@ -128,7 +131,17 @@ private:
                       invalid_setting(std::string{row.name} + " is there twice",
                                       "see also " + before->place));
     text_maker text{row};
-    if (!text.add(value))
+    bool fits = text.add(value);
+    if (auto* one = text.no_text)
+      return complain(
+          one->value,
+          invalid_setting(
+              for_people(one->name, 100) + " in " + row.name + " is "
+                  + std::string{type_of(one->value)} + ", not a text",
+              find_option(one->name)
+                  ? "if the option is meant, write it above [labels]"
+                  : "write it in quotes"));
+    if (!fits)
       return complain(value, invalid_setting(std::string{row.name} + " is "
                                                  + std::string{type_of(value)}
                                                  + ", which it cannot be",

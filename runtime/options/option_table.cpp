@@ -159,7 +159,7 @@ const option_row rows[] = {
     row_of<&c::rest_grace>("rest_grace", "ms", 0, 86400000, at_once_everywhere,
                            "the same after a stop of the whole cluster"),
     row_of<&c::restart_hands_over>(
-        "restart_hands_over", "", 0, 0, at_once_everywhere,
+        "restart_hands_over", "true or false", 0, 0, at_once_everywhere,
         "durable partitions go to their keepers at a restart"),
     row_of<&c::forget_after>("forget_after", "ms", 0, 1ull << 40,
                              at_once_everywhere,

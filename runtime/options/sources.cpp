@@ -70,6 +70,9 @@ node_options combine(option_sources from,
     }
   for (auto& row : option_rows())
     from.values[row.name] = row.get(out);
+  for (auto& doubt : doubts_about(all, out))
+    if (std::ranges::count(from.doubts, doubt) == 0) // as after a reload
+      from.doubts.push_back(std::move(doubt));
   out.sources = std::make_shared<const option_sources>(std::move(from));
   return out;
 }

@@ -22,7 +22,7 @@ struct option_sources {
   std::string file;     // empty: none
   std::vector<given_option> environment;
   std::vector<given_option> command_line;
-  /// Sentences about variables that look like options and are none.
+  /// Sentences about what is hardly meant as it was given.
   std::vector<std::string> doubts;
 
   // What came of them, by the options' names.
@@ -43,6 +43,10 @@ failure take_arguments(int& argc, char** argv, option_sources& to);
 
 /// `variables` as `environ` has them.
 failure take_environment(const char* const* variables, option_sources& to);
+
+/// `all` that were given, in their order, and the `options` that came of them.
+std::vector<std::string> doubts_about(const std::vector<given_option>& all,
+                                      const node_options& options);
 
 /// All together: later ones win, the program's own values, a preset, the file,
 /// the environment, the command line. `file`: what is in `from.file`.

@@ -319,9 +319,11 @@ TEST_CASE("options: mistakes in a file are told with their lines",
   CHECK(complaint_of_file("roles = [1]\n")
         == ":1: roles is a list, which it cannot be; write a list of texts: "
            "roles = [\"...\", \"...\"]");
-  CHECK(complaint_of_file("[labels]\nrack = 12\n")
-            .starts_with(":1: labels is a table, which it cannot be; write a "
-                         "table of texts"));
+  CHECK(complaint_of_file("labels = 12\n")
+            .starts_with(
+                ":1: labels is a whole number, which it cannot be; write a "
+                "table of texts"));
+
   CHECK(complaint_of_file("http_listen = \"a:1\"\n[http]\nlisten = \"b:1\"\n")
             .starts_with(":3: http.listen is there twice; see also "));
   start x{"lease = 5\nleese = 1\nweight = -1\n"};
@@ -414,4 +416,69 @@ TEST_CASE("options: what a program prints for --help has all flags",
   for (auto flag : {"--name VALUE", "--http host:port", "--label name=value",
                     "--config FILE", "--set NAME=VALUE", "normal, fast, wan"})
     CHECK(help.find(flag) != std::string::npos);
+}
+
+TEST_CASE("options: what is allowed but hardly meant is doubted",
+          "[unit][options]") {
+  start x{"data = \"/var/lib/n1\"\n[labels]\nzone = \"a\"\n"};
+  auto doubts = [&](std::vector<std::string> more) {
+    more.insert(more.end(), {"--config", x.path});
+    REQUIRE_FALSE(x.read(more));
+    auto again = read_again(*x.options.sources);
+    REQUIRE(again);
+    CHECK(again->sources->doubts == x.options.sources->doubts);
+    std::string out;
+    for (auto& one : x.options.sources->doubts)
+      if (one.find("in the environment") == one.npos) // of who runs the tests
+        out += one;
+    return out;
+  };
+  SECTION("nothing") {
+    CHECK(doubts({"--join", "", "--data", "a~"}).empty());
+  }
+  SECTION("an empty value") {
+    CHECK(doubts({"--data", ""})
+          == "data is empty (command line), which takes back its value ("
+                 + x.path + ":1)");
+  }
+  SECTION("a path for a shell") {
+    std::string path = GENERATE("~/n1", "\"/data\"");
+    CHECK(doubts({"--data", path})
+          == "data is " + path + ", in the working directory: " + path.front()
+                 + " is part of the name");
+  }
+  SECTION("an option among the labels") {
+    std::ofstream{x.path, std::ios::app} << "tls.cert = \"n1.pem\"\n";
+    CHECK(doubts({}).starts_with("the label tls.cert has the name of an"));
+  }
+  SECTION("two files") {
+    CHECK(doubts({"--config", "tls.toml"})
+          == "tls.toml is not read: only the last --config counts");
+  }
+}
+
+TEST_CASE("options: a label that is no text is named, with its line",
+          "[unit][options]") {
+  CHECK(complaint_of_file("[labels]\nzone = \"a\"\nrack = 3\n")
+        == ":3: rack in labels is a whole number, not a text; write it in "
+           "quotes");
+  CHECK(complaint_of_file("[labels]\nexpect = 3\n")
+            .ends_with("write it above [labels]"));
+}
+
+TEST_CASE("options: a variable may end with the end of a line",
+          "[unit][options]") {
+  start x;
+  x.set("TROUPE_NAME", GENERATE("n1\n", "n1\r\n"));
+  REQUIRE_FALSE(x.read({}));
+  CHECK(x.options.name == "n1");
+}
+
+TEST_CASE("options: each that can be refused says what it takes",
+          "[unit][options]") {
+  for (auto& row : option_rows()) {
+    node_options options;
+    CAPTURE(row.name);
+    CHECK_FALSE(set_option(options, row, "yes").hint.ends_with(' '));
+  }
 }
