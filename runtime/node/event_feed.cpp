@@ -14,7 +14,8 @@ namespace troupe {
 event_feed::event_feed(metrics::registry& to, std::size_t history)
     : metrics_(to),
       moves_(to.distribution("troupe_move_seconds",
-                             "from the pause of a partition until it ran again",
+                             "from the pause of a partition, or its assignment "
+                             "if it had no owner, until it ran",
                              metrics::latency_bounds_s())),
       cluster_(std::max<std::size_t>(history, 4096)) {
 }
