@@ -11,20 +11,16 @@
 
 namespace troupe {
 
-static partition& as_partition(const caf::actor& x) {
-  return *static_cast<partition*>(caf::actor_cast<caf::abstract_actor*>(x));
-}
-
 caf::actor coordinator_actor::find(partition_key key, epoch at) const {
   auto actor = actors_.get(key);
-  return actor && as_partition(actor).epoch() == at ? actor : nullptr;
+  return actor && partition_of(actor).epoch() == at ? actor : nullptr;
 }
 
 coordinator_actor::coordinator_actor(caf::actor_config& cfg,
                                      std::unique_ptr<node_core> core,
                                      coordinator_ports& ports, disk_port& disk,
                                      data_plane& plane, link::transport& links,
-                                     coordinator_clock clock)
+                                     coordinator_clock clock, bool own_threads)
     : caf::event_based_actor(cfg),
       core_(std::move(core)),
       neighbours_(core_->config().self, core_->config().settings.farewell),
@@ -33,6 +29,7 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
       plane_(plane),
       links_(links),
       clock_(std::move(clock)),
+      maker_(system(), own_threads),
       standbys_(
           {[this](partition_key key) { return stand_by(key); },
            [this](partition_key key, const caf::actor& who) {
@@ -59,11 +56,17 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
 
 void coordinator_actor::on_exit() {
   plane_.report_to(nullptr);
+  maker_.end();
+  maker_.take();
+  ordered_.clear();
 }
 
 caf::behavior coordinator_actor::make_behavior() {
   plane_.report_to([me = caf::actor{this}](partition_report what) {
     caf::anon_send(me, std::move(what));
+  });
+  maker_.tell([me = caf::actor{this}] {
+    caf::anon_send(me, coordinator_task{&coordinator_actor::take_made});
   });
   perform();
   return {
@@ -92,7 +95,7 @@ caf::behavior coordinator_actor::make_behavior() {
         offer_spare_copies();
         standbys_.make_some(now());
         std::erase_if(dismissed_,
-                      [](auto& one) { return as_partition(one).gone(); });
+                      [](auto& one) { return partition_of(one).gone(); });
         perform();
         watch_handlers();
         let_go();
@@ -171,10 +174,14 @@ void coordinator_actor::watch_handlers() {
   if (now() < watch_at_)
     return;
   watch_at_ = now() + std::chrono::seconds{1};
-  auto found = handlers_at_work(core_->config().settings.stop_deadline);
+  auto limit = core_->config().settings.stop_deadline;
+  auto found = handlers_at_work(limit);
   auto lasted = [](const long_handler& x) {
     return std::chrono::steady_clock::now() - x.since;
   };
+  auto making = maker_.busy();
+  if (making && lasted({nullptr, making->since}) > limit)
+    found.push_back({nullptr, making->since});
   std::erase_if(hanging_, [&](told_handler& one) {
     if (std::find(found.begin(), found.end(), one.what) != found.end())
       return false;
@@ -188,8 +195,11 @@ void coordinator_actor::watch_handlers() {
                     [&](auto& one) { return one.what == what; }))
       continue;
     auto& one = hanging_.emplace_back(told_handler{what, {}});
+    if (!what.who)
+      one.told = {region_name(making->key.region), making->key.partition,
+                  lasted(what), true};
     actors_.each([&](partition_key key, const caf::actor& actor) {
-      if (&as_partition(actor) == what.who)
+      if (&partition_of(actor) == what.who)
         one.told = {region_name(key.region), key.partition, lasted(what)};
     });
     if (!one.told.region.empty())
@@ -206,6 +216,12 @@ void coordinator_actor::host(hosted_region region) {
       known ? known->settings.keep_running : settings.keep_running,
       core_->config().settings.stop_deadline, region.on_exception,
       region.threads, settings.durable(), region.standby);
+  if (region.make) // each order has a copy, but not of the user's arguments
+    region.make =
+        [make = std::make_shared<partition_factory>(std::move(region.make))](
+            caf::actor_system& sys, partition_context with) {
+          return (*make)(sys, std::move(with));
+        };
   if (settings.durable())
     plane_.has_durable();
   hosted_[settings.name] = std::move(region);
@@ -223,11 +239,17 @@ void coordinator_actor::command(
 }
 
 std::vector<caf::actor> coordinator_actor::shut_down() {
+  maker_.end();
+  for (auto& one : maker_.take())
+    if (one.actor && one.epoch)
+      actors_.set(one.key, std::move(one.actor));
+    else if (one.actor)
+      dismiss(one.actor);
   standbys_.clear();
   auto out = std::exchange(dismissed_, {});
   actors_.each([&](partition_key key, const caf::actor& actor) {
-    as_partition(actor).kill();
-    plane_.close(key, as_partition(actor).epoch());
+    partition_of(actor).kill();
+    plane_.close(key, partition_of(actor).epoch());
     out.push_back(actor);
   });
   actors_.clear();
@@ -317,26 +339,11 @@ void coordinator_actor::abandon_failed(partition_key key) {
   if (one == failed_.end())
     return;
   auto* a = core_->map().find(key);
-  auto& who = as_partition(one->second);
+  auto& who = partition_of(one->second);
   if (a && a->stage != stage::unassigned && a->epoch == who.epoch())
     return;
   who.abandon();
   failed_.erase(one);
-}
-
-caf::actor coordinator_actor::stand_by(partition_key key) {
-  if (has_forerunner(key))
-    return nullptr;
-  auto& region = hosted_.at(region_name(key.region));
-  caf::actor out;
-  try {
-    out = region.make(system(), {region.context, key, {}, {}});
-  } catch (...) { // the owner has the same, and is told more of it
-    return nullptr;
-  }
-  if (out)
-    plane_.events()->follow(key, caf::actor_cast<caf::strong_actor_ptr>(out));
-  return out;
 }
 
 void coordinator_actor::on(const region_changed& x) {
@@ -407,7 +414,7 @@ void coordinator_actor::on(const departing& x) {
 // -- partitions ---------------------------------------------------------------
 
 void coordinator_actor::dismiss(const caf::actor& standby) {
-  as_partition(standby).stand_down();
+  partition_of(standby).stand_down();
   dismissed_.push_back(standby);
 }
 
@@ -422,45 +429,8 @@ void coordinator_actor::on(const start_actor& x) {
   }
   if (!standby) // not any more
     return core_->state_unready(now(), x.key, x.epoch);
-  as_partition(standby).take_over(x.epoch);
+  partition_of(standby).take_over(x.epoch);
   actors_.set(x.key, std::move(standby));
-}
-
-void coordinator_actor::start(const start_actor& x) {
-  auto name = region_name(x.key.region);
-  auto i = hosted_.find(name);
-  if (i == hosted_.end() || !i->second.make)
-    return core_->actor_unknown(now(), x.key, x.epoch);
-  // Spawned after the start, it is refused when the node may have partitions.
-  if (i->second.context->durable
-      != core_->map().region(x.key.region)->settings.durable()) {
-    plane_.listener().handler_failed({name, x.key.partition, x.epoch,
-                                      "the start",
-                                      "this program spawns the region with "
-                                      "another durability than the cluster has",
-                                      true});
-    return core_->actor_unknown(now(), x.key, x.epoch);
-  }
-  if (has_forerunner(x.key))
-    return core_->actor_failed(
-        now(), x.key, x.epoch,
-        "an actor of the deleted region of this name has not ended");
-  caf::actor actor;
-  std::string why = "the region's factory made no actor";
-  try {
-    actor =
-        i->second.make(system(), {i->second.context, x.key, x.epoch, x.state});
-  } catch (...) {
-    why = text_of(error_of(std::current_exception()));
-  }
-  if (!actor) {
-    plane_.listener().handler_failed(
-        {name, x.key.partition, x.epoch, "the region's factory", why, true});
-    core_->actor_failed(now(), x.key, x.epoch, why);
-    return;
-  }
-  as_partition(actor).begin();
-  actors_.set(x.key, std::move(actor));
 }
 
 void coordinator_actor::on(const stop_actor& x) {
@@ -469,17 +439,21 @@ void coordinator_actor::on(const stop_actor& x) {
 
 void coordinator_actor::on(const continue_actor& x) {
   auto actor = find(x.key, x.from);
-  if (!actor || !as_partition(actor).go_on(x.epoch))
+  if (!actor || !partition_of(actor).go_on(x.epoch))
     return;                          // it is about to report
   plane_.stopped(x.key, x.from, {}); // what waited behind the marker goes back
   core_->actor_continues(now(), x.key, x.from, x.epoch);
 }
 
 void coordinator_actor::on(const kill_actor& x) {
+  if (auto open = ordered_.find(x.key); open != ordered_.end()) {
+    open->second.killed = x.epoch;
+    maker_.cancel(x.key, x.epoch);
+  }
   auto actor = find(x.key, x.epoch);
   if (!actor)
     return;
-  as_partition(actor).kill();
+  partition_of(actor).kill();
   plane_.close(x.key, x.epoch); // what still comes waits until it is gone
 }
 
@@ -524,10 +498,13 @@ bool coordinator_actor::puts_off(partition_report& failure, partition& of) {
 
 void coordinator_actor::on_report(partition_report& report) {
   using kind = partition_report::kind;
+  // An actor may fail before its maker has handed it over.
+  if (auto open = ordered_.find(report.key); open != ordered_.end())
+    return open->second.reports.push_back(std::move(report));
   put_off_ -= report.put_off > 0 ? 1 : 0;
   // A standby may have been told to take over when it had ended already.
   if (auto here = actors_.get(report.key); here && here.id() == report.actor)
-    report.epoch = as_partition(here).epoch();
+    report.epoch = partition_of(here).epoch();
   auto actor = find(report.key, report.epoch);
   if (report.what == kind::loaded)
     return standbys_.loaded(report.key);
@@ -550,11 +527,11 @@ void coordinator_actor::on_report(partition_report& report) {
     actors_.take(report.key);
     core_->state_unready(now(), report.key, report.epoch);
   } else if (report.what == kind::failed
-             && puts_off(report, as_partition(actor))) {
+             && puts_off(report, partition_of(actor))) {
     return;
   } else {
     actors_.take(report.key);
-    if (report.what == kind::failed && as_partition(actor).region_->durable) {
+    if (report.what == kind::failed && partition_of(actor).region_->durable) {
       failed_[report.key] = actor;
       abandon_failed(report.key);
     }

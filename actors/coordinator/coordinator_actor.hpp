@@ -10,12 +10,14 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include <troupe/actors/coordinator/actor_maker.hpp>
 #include <troupe/actors/coordinator/disk_port.hpp>
 #include <troupe/actors/coordinator/messages.hpp>
 #include <troupe/actors/coordinator/ports.hpp>
 #include <troupe/actors/coordinator/standbys.hpp>
 #include <troupe/actors/member/scribe.hpp>
 #include <troupe/actors/partition/handler_watch.hpp>
+#include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/node/node_core.hpp>
 #include <troupe/cluster/node/peers.hpp>
@@ -50,7 +52,7 @@ public:
   coordinator_actor(caf::actor_config& cfg, std::unique_ptr<node_core> core,
                     coordinator_ports& ports, disk_port& disk,
                     data_plane& plane, link::transport& links,
-                    coordinator_clock clock);
+                    coordinator_clock clock, bool own_threads = false);
 
   caf::behavior make_behavior() override;
   void on_exit() override;
@@ -84,6 +86,17 @@ public:
   void perform();
 
 private:
+  // Of a partition, with the maker.
+  struct open_orders {
+    caf::intrusive_ptr<const region_context> region;
+    int count = 0;
+    epoch killed;
+    std::vector<partition_report> reports; // that wait for them
+  };
+
+  static partition& partition_of(const caf::actor& x) {
+    return *caf::actor_cast<partition*>(x);
+  }
   boot_time begin() { return begun_ = now(); }
   void plan_tick();
   void let_go();
@@ -111,7 +124,12 @@ private:
   void read(const read_from_disk& x);
   void on_report(partition_report& report);
   void start(const start_actor& x);
-  caf::actor stand_by(partition_key key);
+  bool stand_by(partition_key key);
+  void order(const hosted_region& region, partition_key key, epoch at,
+             const partition_state& state);
+  void take_made();
+  void begin_actor(const actor_maker::made& x, const open_orders& open);
+  void begin_standby(const actor_maker::made& x);
   void dismiss(const caf::actor& standby);
   void keep_events(partition_key key, const assignment& now);
   void let_speak(partition_key key);
@@ -151,6 +169,8 @@ private:
   };
   std::vector<told_handler> hanging_;
   std::map<std::string, hosted_region> hosted_;
+  actor_maker maker_;
+  std::map<partition_key, open_orders> ordered_;
   by_partition<caf::actor> actors_;
   standbys standbys_;
   std::vector<caf::actor> dismissed_; // of those; they may still read the disk

@@ -47,12 +47,14 @@ void coordinator_actor::drop_deleted() {
 // of a node that was cut off may not have ended yet.
 bool coordinator_actor::has_forerunner(partition_key key) {
   auto& map = core_->map();
-  for (region_id id{1}; map.has_deleted() && id < key.region; ++id.value)
-    if (auto old = actors_.get({id, key.partition});
-        old
-        && as_partition(caf::actor_cast<caf::strong_actor_ptr>(old))->region()
-               == region_name(key.region))
+  for (region_id id{1}; map.has_deleted() && id < key.region; ++id.value) {
+    auto old = actors_.get({id, key.partition});
+    auto open = ordered_.find({id, key.partition});
+    if ((old && partition_of(old).region() == region_name(key.region))
+        || (open != ordered_.end()
+            && open->second.region->name == region_name(key.region)))
       return true;
+  }
   return false;
 }
 

@@ -18,7 +18,8 @@ struct departing;
 struct hanging_handler {
   std::string region;
   partition_id partition = 0;
-  boot_time lasted{0}; // so far
+  boot_time lasted{0};         // so far
+  bool is_constructor = false; // for which all starts here wait
 
   friend bool operator==(const hanging_handler&,
                          const hanging_handler&) = default;

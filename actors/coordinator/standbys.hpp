@@ -21,9 +21,10 @@ namespace troupe {
 /// Threads: the coordinator's.
 class standbys {
 public:
-  /// Makes one, and ends one; says whether one takes long to load.
+  /// Asks for one, which `made` is to bring; ends one; says whether one takes
+  /// long to load.
   struct calls {
-    std::function<caf::actor(partition_key)> make;
+    std::function<bool(partition_key)> make;
     std::function<void(partition_key, const caf::actor&)> end;
     std::function<bool(partition_key)> is_large;
   };
@@ -35,14 +36,14 @@ public:
     if (!wanted) {
       if (auto there = take(key))
         calls_.end(key, there);
-    } else if (!has(key) && !rests(key)) {
+    } else if (!has(key) && !asked_.contains(key) && !rests(key)) {
       miss(key);
     }
   }
 
   /// Some of those that are wanted, so that nothing else waits for long.
   void make_some(boot_time now) {
-    constexpr int at_once = 16;
+    constexpr std::size_t at_once = 16;
     if (now < next_ || (wanted_.empty() && failed_.empty()))
       return;
     next_ = now + pause;
@@ -55,23 +56,30 @@ public:
         && wanted_.size() + at_work_.size() == loading_.size())
       return; // all are large
     auto next = wanted_.begin();
-    for (int i = 0; i < at_once && next != wanted_.end();) {
+    for (auto i = asked_.size(); i < at_once && next != wanted_.end();) {
       auto key = *next++;
       bool large = loading_.contains(key);
       if (large && at_work_.size() >= workers_)
         continue;
       ++i;
       wanted_.erase(key);
-      auto made = calls_.make(key);
-      if (!made) {
-        loading_.erase(key);
-        rest(key, now);
-        continue;
-      }
-      all_.emplace(key, std::move(made));
+      asked_.insert(key);
       if (large)
         at_work_.insert(key);
+      if (!calls_.make(key))
+        made(key, nullptr, now);
     }
+  }
+
+  /// Null: there is none to be had. False: none is kept.
+  bool made(partition_key key, const caf::actor& one, boot_time now) {
+    if (asked_.erase(key) == 0)
+      return false;
+    if (one)
+      return all_.emplace(key, one).second;
+    loaded(key);
+    rest(key, now);
+    return false;
   }
 
   bool has(partition_key key) const { return all_.count(key) > 0; }
@@ -89,6 +97,7 @@ public:
   /// It goes on as the partition's own actor. None: there is none.
   caf::actor take(partition_key key) {
     wanted_.erase(key);
+    asked_.erase(key);
     failed_.erase(key);
     loaded(key);
     auto found = all_.extract(key);
@@ -117,7 +126,9 @@ public:
   void clear(region_id region) {
     auto is_its = [&](partition_key key) { return key.region == region; };
     std::erase_if(wanted_, is_its);
+    std::erase_if(asked_, is_its);
     std::erase_if(loading_, is_its);
+    std::erase_if(at_work_, is_its);
     std::erase_if(failed_, [&](auto& one) { return is_its(one.first); });
     for (auto i = all_.lower_bound({region, 0});
          i != all_.end() && is_its(i->first);)
@@ -127,6 +138,7 @@ public:
   /// Ends all of them.
   void clear() {
     wanted_.clear();
+    asked_.clear();
     failed_.clear();
     for (auto& [key, who] : std::exchange(all_, {}))
       calls_.end(key, who);
@@ -157,7 +169,8 @@ private:
   calls calls_;
   std::size_t workers_;
   std::map<partition_key, caf::actor> all_;
-  std::set<partition_key> wanted_; // and not there
+  std::set<partition_key> wanted_; // and not asked for
+  std::set<partition_key> asked_;  // and not there
   std::set<partition_key> loading_;
   std::set<partition_key> at_work_; // of those
   std::map<partition_key, failure> failed_;

@@ -29,8 +29,9 @@ const node_core& member::start(const surroundings& in, node_config config,
   for (auto id : linked_)
     core->reachable(id);
   auto spawn = [&](auto how) {
-    return system_.spawn<coordinator_actor, how()>(
-        std::move(core), in.process, in.disk, *plane_, in.links, in.clock);
+    return system_.spawn<coordinator_actor, how()>(std::move(core), in.process,
+                                                   in.disk, *plane_, in.links,
+                                                   in.clock, in.own_thread);
   };
   using caf::spawn_options;
   coordinator_ =

@@ -34,7 +34,7 @@ public:
     disk_port& disk;
     link::transport& links;
     coordinator_clock clock;
-    bool own_thread = true;     // for the coordinator
+    bool own_thread = true;     // for the coordinator, and for constructors
     bool saves_at_once = false; // as in testing::cluster_options
   };
   /// `self`: the cluster, and this node's uuid. `first`: whom to dial before

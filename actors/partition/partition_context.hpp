@@ -58,7 +58,7 @@ struct partition_context {
   partition_state state; // what the last owner saved
 };
 
-/// Makes a partition's actor. Called on the coordinator's thread.
+/// Makes a partition's actor. Called by a node's `actor_maker`.
 using partition_factory =
     std::function<caf::actor(caf::actor_system&, partition_context)>;
 

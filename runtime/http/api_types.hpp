@@ -193,6 +193,7 @@ struct hanging_row {
   std::string region;
   partition_id partition = 0;
   std::chrono::milliseconds lasted{0};
+  bool is_constructor = false;
 };
 
 struct health {

@@ -275,6 +275,20 @@ void add_keys(std::vector<problem>& to, const region_view& region) {
          "see that the program there names all keys, and is not older"});
 }
 
+problem problem_of(const hanging_row& one, const std::string& node) {
+  auto which = "partition " + std::to_string(one.partition) + " of region "
+               + one.region + " on " + node;
+  if (one.is_constructor)
+    return {true,
+            "a constructor of " + which + " is at work for "
+                + seconds_of(one.lasted) + ": no other starts there",
+            "wait in on_start, not in a constructor"};
+  return {true,
+          which + " is at work on one message for " + seconds_of(one.lasted)
+              + ": all others to it wait",
+          "look for a call in its handler that blocks"};
+}
+
 } // namespace
 
 std::vector<problem> problems_of(const feed_trouble& feed) {
@@ -365,12 +379,7 @@ std::vector<problem> problems_of(api_backend& of) {
                        + " without a lease: others may run it too",
                    "let the node reach a majority of the voters"});
   for (auto& one : now.hanging)
-    out.push_back({true,
-                   "partition " + std::to_string(one.partition) + " of region "
-                       + one.region + " on " + status.name
-                       + " is at work on one message for "
-                       + seconds_of(one.lasted) + ": all others to it wait",
-                   "look for a call in its handler that blocks"});
+    out.push_back(problem_of(one, status.name));
   if (now.quorum && !now.unannounced.empty())
     out.push_back({false,
                    "the map does not have these regions of " + status.name

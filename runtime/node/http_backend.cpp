@@ -341,7 +341,8 @@ http::health http_backend::health() {
   for (auto& one : node_.map.hanging(boot_now()))
     out.hanging.push_back(
         {one.region, one.partition,
-         std::chrono::duration_cast<std::chrono::milliseconds>(one.lasted)});
+         std::chrono::duration_cast<std::chrono::milliseconds>(one.lasted),
+         one.is_constructor});
   if (!now.joined) {
     auto why = node_.entry.waits_for();
     out.reason = "not yet a member of the cluster"

@@ -102,7 +102,7 @@ void map_mirror::handler_hangs(const hanging_handler& which, bool still,
   std::lock_guard guard{mutex_};
   std::pair key{which.region, which.partition};
   if (still)
-    hanging_[key] = now - which.lasted;
+    hanging_[key] = {now - which.lasted, which.is_constructor};
   else
     hanging_.erase(key);
 }
@@ -110,8 +110,8 @@ void map_mirror::handler_hangs(const hanging_handler& which, bool still,
 std::vector<hanging_handler> map_mirror::hanging(boot_time now) const {
   std::lock_guard guard{mutex_};
   std::vector<hanging_handler> out;
-  for (auto& [key, since] : hanging_)
-    out.push_back({key.first, key.second, now - since});
+  for (auto& [key, one] : hanging_)
+    out.push_back({key.first, key.second, now - one.since, one.is_constructor});
   return out;
 }
 

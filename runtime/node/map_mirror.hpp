@@ -104,7 +104,11 @@ private:
   std::set<std::pair<std::string, node_id>> blocked_;
   std::set<node_id> linked_;
   // By region; since when.
-  std::map<std::pair<std::string, partition_id>, boot_time> hanging_;
+  struct hang {
+    boot_time since{0};
+    bool is_constructor = false;
+  };
+  std::map<std::pair<std::string, partition_id>, hang> hanging_;
 };
 
 } // namespace troupe

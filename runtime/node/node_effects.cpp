@@ -179,14 +179,19 @@ void node::impl::handler_hangs(const hanging_handler& which, bool still) {
   mirror_.handler_hangs(which, still, boot_now());
   auto where = "region '" + for_people(which.region) + "', partition "
                + std::to_string(which.partition);
-  if (still)
+  if (still && which.is_constructor)
+    logger().warn("{}: {}: a constructor has not returned for {}, and no other "
+                  "partition starts here: wait in on_start instead",
+                  identity_.name, where, seconds_of(which.lasted));
+  else if (still)
     logger().warn("{}: {}: a handler has not returned for {}, and all that "
                   "comes to the partition waits: look for a call in it that "
                   "blocks",
                   identity_.name, where, seconds_of(which.lasted));
   else
-    logger().info("{}: {}: the handler has returned, after {}", identity_.name,
-                  where, seconds_of(which.lasted));
+    logger().info("{}: {}: the {} has returned, after {}", identity_.name,
+                  where, which.is_constructor ? "constructor" : "handler",
+                  seconds_of(which.lasted));
 }
 
 // As a foreign node it is told that its cluster knows a later start.

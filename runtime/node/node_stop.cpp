@@ -185,21 +185,26 @@ void node::impl::stop_core() {
   caf::anon_send(coordinator, coordinator_task{[&](coordinator_actor& c) {
                    partitions = c.shut_down();
                  }});
-  self->wait_for(coordinator);
   auto patience = live_.now().settings.stop_deadline;
-  for (auto& one : partitions) {
-    auto& is = *caf::actor_cast<partition*>(one);
-    self->monitor(one);
+  auto await_end = [&](const caf::actor& who, auto what_it_runs) {
+    self->monitor(who);
     for (bool ended = false; !ended;)
-      self->receive([&](const caf::down_msg&) { ended = true; },
-                    caf::after(patience) >>
-                        [&] {
-                          logger().error(
-                              "{}: its stop waits for a handler of partition "
-                              "{} of region {}, which does not return",
-                              identity_.name, is.number(), is.region());
-                        });
-  }
+      self->receive(
+          [&](const caf::down_msg&) { ended = true; },
+          caf::after(patience) >>
+              [&] {
+                logger().error(
+                    "{}: its stop waits for {}, which does not return",
+                    identity_.name, what_it_runs());
+              });
+  };
+  await_end(coordinator, [] { return "a constructor of a partition"; });
+  for (auto& one : partitions)
+    await_end(one, [&] {
+      auto& is = *caf::actor_cast<partition*>(one);
+      return "a handler of partition " + std::to_string(is.number())
+             + " of region " + is.region();
+    });
 }
 
 void node::impl::stop(stop_kind how) {

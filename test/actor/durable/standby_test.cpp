@@ -111,11 +111,10 @@ TEST_CASE("standby: one that is made as its partition arrives does not begin "
 TEST_CASE("standby: large ones leave workers to others, and small ones pass "
           "them",
           "[actor][durable][standby]") {
-  cluster c{1};
   std::vector<partition_id> made;
   standbys all{{[&](partition_key key) {
                   made.push_back(key.partition);
-                  return c.system(0).spawn([] {});
+                  return true;
                 },
                 [](partition_key, const caf::actor&) {},
                 [](partition_key key) { return key.partition < 3; }},
@@ -291,4 +290,29 @@ TEST_CASE("standby: one that has more to apply than to load is made anew",
   c.crash(owner);
   c.settle();
   CHECK(ask(bank, (owner + 1) % 3, "alice") == 6);
+}
+
+TEST_CASE("standby: few are asked for at a time, and kept only if still wanted",
+          "[actor][durable][standby]") {
+  cluster c{1};
+  int asked = 0;
+  standbys all{{[&](partition_key) { return ++asked > 0; },
+                [](partition_key, const caf::actor&) {},
+                [](partition_key) { return false; }},
+               1};
+  auto key = [](partition_id p) { return partition_key{region_id{1}, p}; };
+  for (partition_id p = 0; p < 100; ++p)
+    all.want(key(p), true);
+  all.make_some(1s);
+  all.want(key(0), true);
+  all.make_some(2s);
+  CHECK(asked == 16);
+  all.want(key(1), false);
+  auto actor = c.system(0).spawn([] {});
+  CHECK(all.made(key(0), actor, 2s));
+  CHECK_FALSE(all.made(key(1), actor, 2s));
+  CHECK(all.has(key(0)));
+  CHECK_FALSE(all.has(key(1)));
+  all.make_some(3s);
+  CHECK(asked == 18);
 }
