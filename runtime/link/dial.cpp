@@ -98,6 +98,11 @@ void dial::connect(std::vector<tcp::endpoint> to) {
 void dial::connect_next(error_code last) {
   if (!done_)
     return;
+  if (to_.empty()
+      && last == asio::error::no_descriptors) // not the peer's fault
+    return finish(refusal{refusal_code::timed_out,
+                          "no descriptor is left here to dial " + address_
+                              + "; raise the limit (ulimit -n)"});
   if (to_.empty())
     return give_up("cannot connect to " + address_ + ": " + last.message());
   // One that never answers leaves time for the others.

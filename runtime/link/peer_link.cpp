@@ -567,6 +567,8 @@ void peer_link::tick(steady_clock::time_point now) {
     retry_with_backoff();
   } else {
     std::unique_lock guard{mutex_};
+    if (!direct_) // there was no descriptor for it
+      direct_ = connection_->duplicate();
     auto written = std::max(connection_->sent(), written_at_);
     guard.unlock();
     ping_due_ = now - written >= in_.what.ping_interval;

@@ -4,6 +4,8 @@
 #include <future>
 #include <memory>
 
+#include <sys/resource.h>
+
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 
@@ -222,4 +224,22 @@ TEST_CASE("dial: a port that nobody listens on is not reached from itself, and "
   asio::basic_socket_acceptor<tcp, executor> listener{x.io.get_executor()};
   listener.open(tcp::v4());
   listener.bind(here);
+}
+
+TEST_CASE("dial: without a descriptor the peer is not called unreachable",
+          "[unit][link]") {
+  door open{8};
+  auto address = to_string(open.acceptor.local_endpoint());
+  dialler x{[](const host_port&) { return answer{}; }};
+  REQUIRE(connected(x.reach(address)));
+  x.io.restart();
+  rlimit limit{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &limit) == 0);
+  const rlimit none{0, limit.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
+  auto got = x.reach(address);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+  REQUIRE_FALSE(connected(got));
+  CHECK(std::get<refusal>(got).code != refusal_code::unreachable);
+  CHECK(std::get<refusal>(got).text.ends_with("(ulimit -n)"));
 }
