@@ -75,7 +75,9 @@ node::reloaded live_options::reload() {
     auto& row = now[i];
     bool waits = changed.count(row.name) != taken.count(row.name);
     if (waits) {
-      out.waiting.push_back(row.name);
+      auto is_its = [&](auto& part) { return covers(part.names, row.name); };
+      if (std::ranges::none_of(parts_, is_its)) // else it was refused
+        out.waiting.push_back(row.name);
       row.next = next[i].value;
       continue;
     }

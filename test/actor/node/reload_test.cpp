@@ -103,6 +103,16 @@ TEST_CASE("reload: a port is told of as open until it is closed",
   CHECK_THAT(x.health(), has_text("can join the cluster as a node"));
 }
 
+TEST_CASE("reload: what is refused does not wait for a restart",
+          "[actor][node]") {
+  configured x;
+  x.start(local_http());
+  auto done = x.reload(local_http() + line("http.access", "missing.toml")
+                       + "weight = 7\n");
+  CHECK_THAT(done.why.detail, has_text("missing.toml"));
+  CHECK(done.waiting == std::vector<std::string>{"weight"});
+}
+
 TEST_CASE("reload: links and HTTP take new keys together", "[actor][node]") {
   configured x;
   x.start(local_http());
