@@ -57,11 +57,18 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   bool outlived = !session_.live()
                   && x.from.incarnation < session_.peer().incarnation
                   && in_.handler.runs(x.from);
-  if (outlived)
-    session_.forget_peer();
+  // Other threads end sessions whenever the lock is free.
+  const refusal too_late{refusal_code::stale_hello,
+                         "this hello is out of date"};
   std::unique_lock guard{mutex_};
-  if (outlived)
+  if (out_.serial() != session_.serial()) {
+    guard.unlock();
+    return no(too_late);
+  }
+  if (outlived) {
+    session_.forget_peer();
     forget_starts();
+  }
   forget_other(x.from);
   auto verdict = session_.judge(x, *in_.self.load(), known_, gone_);
   if (auto* why = std::get_if<refusal>(&verdict)) {
@@ -76,18 +83,21 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   if (!plan.restart && x.resume.received < out_.acknowledged()) {
     // Said before a connection that is over by now, and brought it more.
     guard.unlock();
-    return no({refusal_code::stale_hello, "this hello is out of date"});
+    return no(too_late);
   }
   if (plan.restart)
     end_session(*plan.restart);
   known_ = x.from.incarnation;
   if (!out_.is_open())
     begin_session();
+  auto judged = out_.serial();
   guard.unlock();
   // The older connection goes first: what it brought is counted by now.
   if (session_.live())
     disconnect(close_reason::replaced);
   follow_session();
+  if (session_.serial() != judged)
+    return no(too_late);
   stop_dial();
   disconnect(close_reason::replaced);
   session_.accept(x);
@@ -296,6 +306,8 @@ void peer_link::on_welcome(const hello& x) {
   known_ = x.from.incarnation;
   guard.unlock();
   follow_session();
+  if (!connection_) // another thread has just ended the session
+    return settle();
   session_.welcomed(x);
   if (!go_live(x))
     return;
