@@ -77,8 +77,8 @@ void connection::pump() {
   }
   if (owner_->on_writable(*this, batch_))
     write(batch_.slices);
-  else if (seal_)
-    single_ = {}; // most links are idle
+  else if (seal_ && !writing_)   // the owner may have said goodbye
+    std::string{}.swap(single_); // most links are idle
 }
 
 // Behind what was sealed before.
