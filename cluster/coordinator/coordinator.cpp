@@ -324,10 +324,12 @@ void coordinator::look_at_nodes(boot_time now, const shard_map& map) {
   next_overdue_ = next_restarts_ = next_leaves_ = boot_time{0};
   for (auto& [id, node] : map.nodes())
     away_.look(now, node);
-  std::erase_if(damaged_, [&](auto& copy) { // its id may be given again
-    auto* node = map.node(copy.second);
+  auto is_gone = [&](node_id id) { // its id may be given again
+    auto* node = map.node(id);
     return !node || node->liveness == liveness::joining;
-  });
+  };
+  std::erase_if(damaged_, [&](auto& copy) { return is_gone(copy.second); });
+  slow_keepers_.forget(is_gone);
   // The entry that let it go may have given its id to a newcomer.
   for (auto i = leaves_.begin(); i != leaves_.end();) {
     auto id = i++->first;

@@ -20,9 +20,19 @@ public:
     bool again = now < one.until + 2 * one.pause;
     one.pause = again ? std::min(2 * one.pause, longest) : shortest;
     one.until = now + one.pause;
+    if (now >= one.doubted_until + doubt_max) // it has long been well
+      one.doubt = {};
     if (now >= one.doubted_until) // else it is for the same reason
       one.doubt = std::clamp(2 * one.doubt, doubt_min, doubt_max);
     one.doubted_until = now + one.doubt;
+  }
+
+  template <class IsGone>
+  void forget(IsGone is_gone) {
+    auto of_one = [&](const auto& one) { return is_gone(one.first); };
+    std::erase_if(all_, of_one);
+    std::erase_if(said_slow_, of_one);
+    std::erase_if(said_full_, of_one);
   }
 
   /// An owner says that its disk is much slower than others, as it does with

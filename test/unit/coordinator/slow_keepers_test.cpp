@@ -25,3 +25,21 @@ TEST_CASE("slow keepers: each pause is twice as long, until one was of use",
   now += 60s;
   CHECK(rested() == 1s);
 }
+
+TEST_CASE("slow keepers: doubt ends with a good day, and with the node",
+          "[unit][coordinator]") {
+  constexpr node_id who{3};
+  slow_keepers all;
+  all.left_out(1h, who);
+  all.left_out(2h, who);
+  CHECK(all.is_doubted(2h + 15min, who));
+  all.left_out(27h, who);
+  CHECK_FALSE(all.is_doubted(27h + 15min, who));
+  all.said_slow(27h, who);
+  all.said_full(27h, who);
+  all.forget([&](node_id id) { return id != who; });
+  CHECK(all.rests(27h, who));
+  all.forget([&](node_id id) { return id == who; });
+  CHECK_FALSE(all.is_doubted(27h, who));
+  CHECK_FALSE(all.was_full(27h, who));
+}
