@@ -24,7 +24,7 @@ spdlog::level::level_enum level_of(const link::refused_link& what,
     return what.dialled && peer && up && !starting ? warn : debug;
   case refusal_code::unreachable:
   case refusal_code::timed_out:
-    return !up ? debug : starting ? info : warn;
+    return !up ? debug : starting || !peer ? info : warn;
   default:
     return warn;
   }
