@@ -337,6 +337,9 @@ result<void> segment_log::settle(record_buffer& records) {
     mark_->write({oldest(), end_.next_batch});
   if (batch_.first)
     ask_for_next();
+  // Else it would come when this file is full, maybe days after its cause.
+  if (auto why = supply_.failure())
+    return *why;
   return {};
 }
 

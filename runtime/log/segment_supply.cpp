@@ -112,6 +112,11 @@ bool segment_supply::starved() const {
   return starved_;
 }
 
+std::optional<refusal> segment_supply::failure() const {
+  std::unique_lock lock{mutex_};
+  return failure_;
+}
+
 result<void> segment_supply::use_again(const std::string& path) {
   constexpr std::size_t old_max = 8;
   std::unique_lock lock{mutex_};

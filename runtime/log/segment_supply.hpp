@@ -51,6 +51,8 @@ public:
 
   /// The last one requested found no room.
   bool starved() const;
+  /// The error that is kept.
+  std::optional<refusal> failure() const;
 
 private:
   result<std::unique_ptr<file>> make(std::uint64_t seq);

@@ -184,6 +184,22 @@ TEST_CASE("raft_store: a failed sync ends all acknowledging", "[unit][log]") {
   }
 }
 
+TEST_CASE("raft_store: a failure with the next file is told by the next write",
+          "[unit][log]") {
+  for (std::uint64_t n = 1; n <= 60; ++n) {
+    INFO("call " << n);
+    sim_fs fs{1};
+    auto lock = directory_lock::acquire(fs, "/data");
+    auto opened = raft_store::open(*lock, small_segments());
+    fs.faults.sync_fails_at = fs.calls() + n;
+    std::uint64_t next = 1;
+    bool written = true;
+    for (; written && fs.faults.sync_fails_at != 0; ++next)
+      written = bool{write(*opened->store, entries(next, next, 400))};
+    CHECK_FALSE(write(*opened->store, entries(next, next)));
+  }
+}
+
 TEST_CASE("raft_store: any other failed call ends all acknowledging too",
           "[unit][log]") {
   for (std::uint64_t n = 1; n <= 300; ++n) {
