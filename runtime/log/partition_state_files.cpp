@@ -1,6 +1,7 @@
 #include <troupe/runtime/log/partition_state_files.hpp>
 
 #include <cctype>
+#include <cerrno>
 #include <set>
 
 #include <troupe/runtime/log/bytes.hpp>
@@ -132,7 +133,7 @@ bool partition_state_files::has(std::string_view region, partition_id partition,
                                 epoch which) const {
   auto file = path(region, partition);
   return is_of(file, which)
-         || fs_->open(aside_of(file, which), open_mode::read).error == 0;
+         || fs_->open(aside_of(file, which), open_mode::read).error != -ENOENT;
 }
 
 result<std::optional<partition_state>>

@@ -125,6 +125,9 @@ public:
   /// stop within a segment. Make room, take a snapshot, or hand leadership
   /// over.
   bool space_low() const;
+  /// Tries again to make the next segment.
+  void ask_for_next_file() { log_.ask_for_next(); }
+  const std::string& directory() const { return directory_; }
 
 private:
   raft_store(file_system& fs, std::string directory,

@@ -5,6 +5,8 @@
 
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
+#include <troupe/runtime/node/room_watch.hpp>
+#include <troupe/runtime/node/second_try.hpp>
 
 namespace troupe {
 
@@ -134,6 +136,7 @@ void disk_writer::run() {
     }
     if (auto now = std::chrono::steady_clock::now(); now >= look_at_) {
       look_at_ = now + look_every;
+      try_for_room(now);
       calls_.look(store_->space_low() || rows_.is_starved());
       calls_.damage(rows_.damage());
     }
@@ -152,6 +155,16 @@ void disk_writer::run() {
     if (!done)
       return fail(done.error());
   }
+}
+
+// A quota shows only by a try, which takes what is left of it for a moment.
+void disk_writer::try_for_room(std::chrono::steady_clock::time_point now) {
+  if (!store_->space_low() || now < try_at_)
+    return;
+  try_at_ = now + std::chrono::seconds{30};
+  if (auto disk = room_at(store_->directory());
+      !disk || disk->free >= room_watch::enough_bytes)
+    store_->ask_for_next_file();
 }
 
 void disk_writer::fail(const disk::refusal& why) {
@@ -256,7 +269,9 @@ disk::result<disk_done> disk_writer::keep(const state& what) {
 
 disk_done disk_writer::read(const state& what) {
   disk_done out{disk_done::kind::state_read, 0, what.key, what.epoch};
-  auto found = states_.find(what.region, what.key.partition, what.epoch);
+  auto found = with_second_try([&] {
+    return states_.find(what.region, what.key.partition, what.epoch);
+  });
   if (!found) {
     out.found.problem = found.error().what;
     calls_.state_unreadable(what.region, what.key.partition, found.error());

@@ -98,6 +98,7 @@ private:
   void give(job what);
   void give(state what);
   void run();
+  void try_for_room(std::chrono::steady_clock::time_point now);
   void fail(const disk::refusal& why);
   disk::result<void> write_batches(std::deque<job>& jobs);
   disk::result<void> write(const snapshot& what);
@@ -120,6 +121,7 @@ private:
   bool stopping_ = false;
   bool space_low_ = false; // told; the thread's own
   std::chrono::steady_clock::time_point look_at_{};
+  std::chrono::steady_clock::time_point try_at_{};
   std::thread thread_;
 };
 

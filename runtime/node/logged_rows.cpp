@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/second_try.hpp>
 
 namespace troupe {
 
@@ -57,7 +58,7 @@ void logged_rows::give_up_state(partition_key key) {
 state_on_disk logged_rows::read(partition_key key) const {
   if (!events_)
     return {};
-  auto found = events_->state(key);
+  auto found = with_second_try([&] { return events_->state(key); });
   if (!found)
     return {{}, found.error().what};
   if (!*found)

@@ -7,6 +7,7 @@
 #include <test/unit/log/small_settings.hpp>
 
 #include <troupe/runtime/node/disk_writer.hpp>
+#include <troupe/runtime/node/second_try.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -15,7 +16,9 @@ namespace {
 
 // On a disk in memory, with three entries. What came of it: after `stop`.
 struct lab {
-  lab() {
+  using preparation = std::function<void(sim_fs&, disk::raft_store&)>;
+
+  explicit lab(const preparation& before = {}) {
     auto opened = disk::raft_store::open(lock, small_segments());
     auto states = disk::partition_state_files::open(lock);
     REQUIRE(write(*opened->store, entries(1, 3)));
@@ -23,6 +26,8 @@ struct lab {
     late.begins_late = true;
     late.background = false;
     auto events = disk::event_log::open(fs, "/data/events", late);
+    if (before)
+      before(fs, *opened->store);
     writer = std::make_unique<disk_writer>(
         std::move(opened->store), std::move(*states), std::move(*events), 0,
         disk_writer::callbacks{
@@ -38,7 +43,8 @@ struct lab {
             [this](log_index at, const disk::refusal&) {
               unstored.push_back(at.value);
             },
-            [this] { ++warnings; }});
+            [this] { ++warnings; }, [](auto&&...) {}, [](auto) {},
+            [](auto, auto) {}, [this](bool starved) { is_starved = starved; }});
   }
 
   static std::shared_ptr<const std::string> map() {
@@ -55,6 +61,7 @@ struct lab {
   std::vector<disk::errc> refused;
   std::vector<std::uint64_t> unstored;
   int warnings = 0;
+  std::optional<bool> is_starved; // at the last look
   std::unique_ptr<disk_writer> writer;
 };
 
@@ -103,6 +110,34 @@ TEST_CASE("disk writer: a snapshot without room fails alone, and little room "
   CHECK(l.broken.empty());
   CHECK(l.refused == std::vector{disk::errc::no_space});
   CHECK(l.warnings == 1);
+}
+
+TEST_CASE("disk writer: a log that has met a quota looks whether that is over",
+          "[actor][node]") {
+  lab l{[](sim_fs& fs, disk::raft_store& store) {
+    fs.set_capacity(fs.used() + 1000);
+    for (std::uint64_t i = 4; !store.space_low(); ++i)
+      REQUIRE(write(store, entries(i, i, 400)));
+    fs.set_capacity(0);
+  }};
+  l.writer->perform(drop_from_disk{}, "r");
+  l.writer->stop();
+  CHECK(l.is_starved == false);
+}
+
+TEST_CASE("disk writer: one failed call makes no state unreadable",
+          "[actor][node]") {
+  const int failures = GENERATE(1, 2);
+  int calls = 0;
+  auto got = with_second_try([&]() -> disk::result<int> {
+    if (++calls <= failures)
+      return disk::failed_call("read", "file", -EIO);
+    return 7;
+  });
+  if (failures == 1)
+    CHECK(*got == 7);
+  else
+    CHECK(got.error().what == "file: read failed: Input/output error");
 }
 
 TEST_CASE("disk writer: a state is read as it was last kept", "[actor][node]") {
