@@ -103,8 +103,8 @@ TEST_CASE("threads: [R-10] senders on two nodes through moves: each message "
           "runs once, in order per sender",
           "[actor][threads]") {
   config cfg{true};
+  side sides[2]; // an actor that has stopped may still ask its plane the time
   caf::actor_system sys{cfg};
-  side sides[2];
   cluster_settings settings;
   settings.hold_messages_max = senders * per_sender + 1;
   for (auto& one : sides) {
