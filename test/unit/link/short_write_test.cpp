@@ -64,11 +64,14 @@ TEST_CASE("transport: a sender writes nothing ahead of what the transport's "
   a.send(b, "first");
   REQUIRE(b.wait([&] { return b.frames.size() == 1; }));
   const int processor = ::sched_getcpu();
-  REQUIRE(a.at_once([&] {
+  const bool gives_way = a.at_once([&] {
     const sched_param none{};
     return run_only_on(processor)
            && ::sched_setscheduler(0, SCHED_IDLE, &none) == 0;
-  }));
+  });
+  if (!gives_way)
+    WARN("this machine does not let a thread give way: the order is by chance");
+  bool was_short = true;
   const std::string text(20'000, 'x'); // too long to be written at once
   std::thread handler{[&] {
     run_only_on(processor);
@@ -79,10 +82,11 @@ TEST_CASE("transport: a sender writes nothing ahead of what the transport's "
     has_sent.release();
     // Encrypted links write in another way, and keep the rest themselves.
     if (!usual_protection().own)
-      next_step.acquire();
+      was_short = next_step.try_acquire_for(patience);
     after_messages::end();
   }};
   handler.join();
+  REQUIRE(was_short);
   a.send(b, "last");
   REQUIRE(b.wait([&] { return b.frames.size() == 3 || !b.closed.empty(); }));
   const std::lock_guard guard{b.mutex};
