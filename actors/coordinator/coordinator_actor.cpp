@@ -239,19 +239,22 @@ void coordinator_actor::command(
 }
 
 std::vector<caf::actor> coordinator_actor::shut_down() {
-  maker_.end();
-  for (auto& one : maker_.take())
-    if (one.actor && one.epoch)
-      actors_.set(one.key, std::move(one.actor));
-    else if (one.actor)
-      dismiss(one.actor);
   standbys_.clear();
   auto out = std::exchange(dismissed_, {});
-  actors_.each([&](partition_key key, const caf::actor& actor) {
+  auto kill = [&](partition_key key, const caf::actor& actor) {
     partition_of(actor).kill();
     plane_.close(key, partition_of(actor).epoch());
     out.push_back(actor);
-  });
+  };
+  actors_.each(kill);
+  maker_.end(); // may take long
+  for (auto& one : maker_.take())
+    if (one.actor && one.epoch) {
+      kill(one.key, one.actor);
+    } else if (one.actor) {
+      partition_of(one.actor).stand_down();
+      out.push_back(one.actor);
+    }
   actors_.clear();
   failed_.clear();
   quit();
@@ -329,8 +332,12 @@ void coordinator_actor::want_standby(partition_key key, const assignment& now) {
       || now.owner == core_->config().self)
     return;
   core_->stands_by(key.region);
-  if (now.stage == stage::running)
-    standbys_.want(key, now.keepers && now.keepers->has(core_->config().self));
+  if (now.stage != stage::running)
+    return;
+  bool keeps = now.keepers && now.keepers->has(core_->config().self);
+  standbys_.want(key, keeps);
+  if (!keeps && ordered_.contains(key))
+    maker_.cancel(key, {});
 }
 
 // Until then what it had recorded may still be kept, and be answered.

@@ -86,7 +86,7 @@ public:
   void perform();
 
 private:
-  // Of a partition, with the maker.
+  // What the maker still owes for one partition.
   struct open_orders {
     caf::intrusive_ptr<const region_context> region;
     int count = 0;

@@ -8,6 +8,9 @@ namespace troupe {
 
 void coordinator_actor::region_deleted(region_id id) {
   standbys_.clear(id);
+  for (auto& [key, open] : ordered_)
+    if (key.region == id)
+      maker_.cancel(key, {});
   std::vector<partition_key> waiting;
   for (auto& [key, actor] : failed_)
     if (key.region == id)

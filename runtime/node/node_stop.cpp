@@ -198,7 +198,8 @@ void node::impl::stop_core() {
                     identity_.name, what_it_runs());
               });
   };
-  await_end(coordinator, [] { return "a constructor of a partition"; });
+  await_end(coordinator,
+            [] { return "the coordinator, or a constructor of a partition"; });
   for (auto& one : partitions)
     await_end(one, [&] {
       auto& is = *caf::actor_cast<partition*>(one);
