@@ -37,8 +37,11 @@ struct refusal {
   std::string what;
   bool for_descriptors = false; // the process had none left: the disk is well
 
-  /// The call has failed: it says nothing of what the file holds.
-  bool may_pass() const { return code == errc::io || code == errc::no_space; }
+  /// A call has failed, which says nothing of what the file holds. For
+  /// descriptors it has waited already.
+  bool may_pass() const {
+    return (code == errc::io && !for_descriptors) || code == errc::no_space;
+  }
 };
 
 /// How such a sentence ends when files are beyond repair.

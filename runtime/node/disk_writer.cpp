@@ -157,13 +157,13 @@ void disk_writer::run() {
   }
 }
 
-// A quota shows only by a try, which takes what is left of it for a moment.
+// As `row_writer::look_for_room` does for the other log.
 void disk_writer::try_for_room(std::chrono::steady_clock::time_point now) {
   if (!store_->space_low() || now < try_at_)
     return;
   try_at_ = now + std::chrono::seconds{30};
   if (auto disk = room_at(store_->directory());
-      !disk || disk->free >= room_watch::enough_bytes)
+      !disk || disk->free >= room_watch::enough_bytes / 2)
     store_->ask_for_next_file();
 }
 
