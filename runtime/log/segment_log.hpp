@@ -68,7 +68,7 @@ public:
   result<void> recover(const visitor& visit);
 
   /// Writes the records as one batch and syncs. `last_index`: of the log, once
-  /// they hold. Empties the buffer.
+  /// they hold. Empties the buffer. After an error they may be there or not.
   result<void> append(record_buffer& records, std::uint64_t last_index);
 
   /// The last `append` failed for want of room. It may be tried again, or

@@ -23,8 +23,7 @@ make_zero_file(file_system& fs, const std::string& path, std::uint64_t bytes);
 /// longer than a commit may.
 ///
 /// Errors:  a segment that found no room, or no descriptor, is tried once more
-///          when it is taken. Any other error is kept, and answered by each
-///          `take`.
+///          when it is taken. Any other error is kept: see `failure`.
 /// Threads: one calls; with `background` a thread of its own fills.
 class segment_supply {
 public:
@@ -51,7 +50,7 @@ public:
 
   /// The last one requested found no room.
   bool starved() const;
-  /// The error that is kept.
+  /// The error that is kept, and that each `take` answers.
   std::optional<refusal> failure() const;
 
 private:
