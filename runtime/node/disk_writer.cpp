@@ -168,6 +168,14 @@ void disk_writer::try_for_room(std::chrono::steady_clock::time_point now) {
 }
 
 void disk_writer::fail(const disk::refusal& why) {
+  if (why.code == disk::errc::not_found) // what the node itself has made
+    return calls_.failed(
+        {errc::data_directory,
+         why.what + "; it seems that "
+             + disk::parent_directory(store_->directory())
+             + " was deleted, moved or emptied while the node ran",
+         "start it with the moved directory; or with an empty one, if other "
+         "nodes have its data"});
   calls_.failed({errc::data_directory, why.what,
                  "mend the disk, then start the node again"});
 }

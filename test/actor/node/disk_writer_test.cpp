@@ -125,6 +125,22 @@ TEST_CASE("disk writer: a log that has met a quota looks whether that is over",
   CHECK(l.is_starved == false);
 }
 
+TEST_CASE("disk writer: a file that is gone is not blamed on the disk",
+          "[actor][node]") {
+  lab l{[](sim_fs& fs, disk::raft_store& store) {
+    for (std::uint64_t i = 4; i <= 60; ++i)
+      REQUIRE(write(store, entries(i, i, 400)));
+    std::vector<std::string> names;
+    REQUIRE(fs.list("/data/raft", names) == 0);
+    for (auto& name : names)
+      REQUIRE(fs.unlink("/data/raft/" + name) == 0);
+  }};
+  l.writer->perform(save_snapshot{snapshot_at(60), l.map()}); // drops files
+  l.writer->perform(persist{entries(61, 61)});
+  l.writer->stop();
+  CHECK_THAT(l.broken, has_text("/data was deleted, moved or emptied"));
+}
+
 TEST_CASE("disk writer: one failed call makes no state unreadable",
           "[actor][node]") {
   const int failures = GENERATE(1, 2);
