@@ -4,9 +4,8 @@
 #include <atomic>
 #include <future>
 
-#include <caf/scoped_actor.hpp>
-
 #include "http_client.hpp"
+#include "mirror.hpp"
 
 using namespace troupe;
 using namespace troupe::test;
@@ -46,18 +45,6 @@ private:
   doorway* door_;
 };
 
-caf::behavior parrot(partition*) {
-  return {[](const std::string&, int x) { return x; }};
-}
-
-bool repeats(node& by, const region& to) {
-  const caf::scoped_actor self{by.system()};
-  bool out = false;
-  self->request(to.router(), 30s, std::string{"k"}, 1)
-      .receive([&](int) { out = true; }, [](const caf::error&) {});
-  return out;
-}
-
 } // namespace
 
 TEST_CASE("constructors: one that waits is named, and other partitions go on",
@@ -67,19 +54,19 @@ TEST_CASE("constructors: one that waits is named, and other partitions go on",
   REQUIRE_FALSE(set_setting(options, "preset=fast"));
   REQUIRE_FALSE(set_setting(options, "stop_deadline=1000")); // over a lease
   node n{options};
-  auto quick = n.spawn_region("quick", parrot, {.partitions = 1});
+  auto quick = n.spawn_region("quick", mirror, {.partitions = 1});
   REQUIRE_FALSE(n.start());
-  REQUIRE(repeats(n, quick));
+  REQUIRE(answers(n, quick));
   auto slow = n.spawn_region<hesitant>("slow", {.partitions = 2}, &door);
   auto is_named = [&] {
     return ask_http(n, "GET", "/v1/health").body.find("a constructor of ")
            != std::string::npos;
   };
   CHECK(eventually(is_named));
-  CHECK(repeats(n, quick));
+  CHECK(answers(n, quick));
   CHECK(door.entered == 1);
   door.open();
-  CHECK(repeats(n, slow));
+  CHECK(answers(n, slow));
   CHECK(eventually([&] { return !is_named(); }));
 }
 

@@ -10,6 +10,7 @@
 
 #include "directory.hpp"
 #include "http_client.hpp"
+#include "mirror.hpp"
 
 using namespace troupe;
 using namespace troupe::test;
@@ -19,18 +20,6 @@ namespace {
 
 caf::behavior helper() {
   return {[](int) {}};
-}
-
-caf::behavior mirror(partition*) {
-  return {[](const std::string&, int x) { return x; }};
-}
-
-bool answers(node& by, const region& to) {
-  caf::scoped_actor self{by.system()};
-  bool out = false;
-  self->request(to.router(), 30s, std::string{"k"}, 1)
-      .receive([&](int) { out = true; }, [](const caf::error&) {});
-  return out;
 }
 
 } // namespace
