@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/link/sums.hpp>
 #include <troupe/proto/link.pb.h>
 
 namespace troupe::link {
@@ -51,12 +52,15 @@ std::string encode(const hello& x) {
   resume.set_peer_boot(x.resume.peer_boot);
   resume.set_peer_session(x.resume.peer_session);
   resume.set_received(x.resume.received);
-  return out.SerializeAsString();
+  return with_sum(piece_type::hello, out.SerializeAsString());
 }
 
 std::optional<hello> decode_hello(std::string_view bytes) {
   proto::LinkHello in;
-  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+  auto rest = without_sum(piece_type::hello, bytes);
+  if (!rest || !in.ParseFromArray(rest->data(), static_cast<int>(rest->size()))
+      || (in.protocol_max() >= protocol_of_sums
+          && rest->size() == bytes.size()))
     return std::nullopt;
   hello x;
   x.protocol = {in.protocol_min(), in.protocol_max()};
@@ -90,12 +94,13 @@ std::string encode(const sent_refusal& x) {
   out.set_text(x.what.text.substr(0, text_bytes_max));
   out.set_owner_code(x.what.owner_code);
   out.set_incarnation(x.incarnation.value);
-  return out.SerializeAsString();
+  return with_sum(piece_type::refused, out.SerializeAsString());
 }
 
 std::optional<sent_refusal> decode_refusal(std::string_view bytes) {
   proto::LinkRefusal in;
-  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
+  auto rest = without_sum(piece_type::refused, bytes);
+  if (!rest || !in.ParseFromArray(rest->data(), static_cast<int>(rest->size()))
       || in.code() == 0 || !printable(in.text()))
     return std::nullopt;
   sent_refusal x;
@@ -107,6 +112,13 @@ std::optional<sent_refusal> decode_refusal(std::string_view bytes) {
   x.what.owner_code = known ? in.owner_code() : in.code();
   x.incarnation = troupe::incarnation{in.incarnation()};
   return x;
+}
+
+malformed_reason flaw_of_handshake(const piece& x) {
+  auto what =
+      x.header.type == piece_type::welcome ? piece_type::hello : x.header.type;
+  return without_sum(what, x.payload) ? malformed_reason::handshake
+                                      : malformed_reason::sum;
 }
 
 } // namespace troupe::link

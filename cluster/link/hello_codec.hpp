@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/link/types.hpp>
+#include <troupe/cluster/link/wire.hpp>
 
 /// The one place where handshakes meet their schema (link.proto). Decoding
 /// answers nothing for what no correct peer sends.
@@ -22,5 +22,8 @@ std::optional<hello> decode_hello(std::string_view bytes);
 
 std::string encode(const sent_refusal& x);
 std::optional<sent_refusal> decode_refusal(std::string_view bytes);
+
+/// Of one of them that does not decode.
+malformed_reason flaw_of_handshake(const piece& x);
 
 } // namespace troupe::link

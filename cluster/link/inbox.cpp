@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/in_place.hpp>
+
 namespace troupe::link {
 
 namespace {
@@ -11,7 +13,7 @@ constexpr std::size_t kept_bytes_max = 1 << 20;
 
 } // namespace
 
-assembler::outcome assembler::take(const piece& x) {
+TROUPE_IN_PLACE assembler::outcome assembler::take(const piece& x) {
   if (!open_ && bytes_.capacity() > kept_bytes_max)
     std::string{}.swap(bytes_);
   if (x.header.first() && !x.header.more()) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/cluster/in_place.hpp>
+
 namespace troupe::link {
 
 namespace {
@@ -11,13 +13,8 @@ namespace {
 // as all of them.
 constexpr std::size_t turn_bytes_max = 4 << 20;
 
-// Room comes back by whole runs.
-constexpr std::size_t run_bytes_max = 128 << 10;
-
 // Few frames wait behind a large one.
 constexpr std::size_t small_chunk_bytes = 8 << 10;
-
-constexpr std::size_t piece_bytes_max = header_bytes + piece_payload_max;
 
 /// What the next piece belongs to.
 enum class part : std::uint8_t { none, small_frame, large_frame, its_rest };
@@ -40,10 +37,10 @@ std::size_t move_piece(run_queue& from, run_queue& to, std::uint64_t number) {
     header.behind =
         static_cast<std::uint16_t>((x.in->size - 1) / piece_bytes_max);
   write_header(header, x.data());
-  if (to.empty() || to.back().in != x.in || to.back().end != x.begin
-      || to.back().size() >= run_bytes_max)
-    to.push_back({x.in, x.begin, x.begin});
   auto size = header_bytes + header.length;
+  if (to.empty() || to.back().in != x.in || to.back().end != x.begin
+      || !to.back().takes(size))
+    to.push_back({x.in, x.begin, x.begin});
   x.begin = to.back().end += size;
   to.back().last = number;
   if (x.begin == x.end)
@@ -69,7 +66,7 @@ void large_frames::add(frame_order order, chunk_ptr laid_out) {
   runs.push_back({std::move(laid_out), 0, end});
 }
 
-bool large_frames::add_behind(const outgoing_frame& x) {
+TROUPE_IN_PLACE bool large_frames::add_behind(const outgoing_frame& x) {
   auto i = waiting_.find(x.order);
   if (i == waiting_.end())
     return false;

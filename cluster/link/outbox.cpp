@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/in_place.hpp>
 #include <troupe/cluster/prefetch.hpp>
 
 namespace troupe::link {
@@ -119,7 +120,7 @@ send_result outbox::append(const outgoing_frame& x, chunk_ptr laid_out) {
   return send_result::accepted;
 }
 
-void outbox::append_to(run_queue& to, const outgoing_frame& x) {
+TROUPE_IN_PLACE void outbox::append_to(run_queue& to, const outgoing_frame& x) {
   piece_writer from{x};
   for (bool more = true; more;) {
     auto& end = room(to, from.size());
@@ -132,11 +133,11 @@ void outbox::append_to(run_queue& to, const outgoing_frame& x) {
 }
 
 // A run that can grow by so much.
-run& outbox::room(run_queue& in, std::size_t bytes) {
+TROUPE_IN_PLACE run& outbox::room(run_queue& in, std::size_t bytes) {
   if (!in.empty()) {
     auto& x = in.back();
     if (x.end == x.in->size && x.in->capacity - x.end >= bytes)
-      return x;
+      return x.takes(bytes) ? x : in.emplace_back(run{x.in, x.end, x.end});
   }
   if (spare_.empty()) {
     in.push_back({std::make_shared<chunk>(settings_->chunk_bytes)});
@@ -147,7 +148,7 @@ run& outbox::room(run_queue& in, std::size_t bytes) {
   return in.back();
 }
 
-bool outbox::connect(std::uint64_t peer_received) {
+bool outbox::connect(std::uint64_t peer_received, bool sums) {
   if (peer_received < acknowledged_ || peer_received > written_ever_)
     return false;
   disconnect();
@@ -163,6 +164,7 @@ bool outbox::connect(std::uint64_t peer_received) {
   written_ = peer_received;
   ack_sent_ = 0;
   connected_ = true;
+  sums_ = sums;
   return true;
 }
 
@@ -209,6 +211,8 @@ void outbox::collect(batch& out, const signals& what) {
     out.slices.front() = {out.head.data(), head};
   else
     out.slices.erase(out.slices.begin());
+  if (sums_)
+    make_blocks(out.slices, out.sums);
   counters_.writes += !out.empty();
 }
 

@@ -9,6 +9,7 @@
 #include <troupe/cluster/link/function_ref.hpp>
 #include <troupe/cluster/link/large_frames.hpp>
 #include <troupe/cluster/link/settings.hpp>
+#include <troupe/cluster/link/sums.hpp>
 
 namespace troupe::link {
 
@@ -24,7 +25,8 @@ struct batch {
   std::vector<std::string_view> slices;
   std::vector<chunk_ptr> chunks;
   std::array<char, 2 * header_bytes> head{}; // an ack, a ping
-  std::size_t bytes = 0;
+  std::vector<block_head> sums;
+  std::size_t bytes = 0; // of pieces
 };
 
 /// How much may wait for its peer in a link behind a frame of the data lane: so
@@ -70,8 +72,8 @@ public:
   send_result append(const outgoing_frame& x, chunk_ptr laid_out = nullptr);
 
   /// A connection is up, over which the peer says that it has taken all up to
-  /// `peer_received`. False: it cannot have.
-  bool connect(std::uint64_t peer_received);
+  /// `peer_received`. False: it cannot have. `sums`: batches are of blocks.
+  bool connect(std::uint64_t peer_received, bool sums = false);
   bool connected() const { return connected_; }
   /// The last number that the peer is known to have taken.
   std::uint64_t acknowledged() const { return acknowledged_; }
@@ -125,6 +127,7 @@ private:
   const settings* settings_;
   std::uint64_t serial_ = 0;
   bool connected_ = false;
+  bool sums_ = false;
 
   run_queue data_;     // numbered, from the first not acknowledged on
   run_queue control_;  // not yet written

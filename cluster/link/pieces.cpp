@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include <troupe/cluster/in_place.hpp>
+
 namespace troupe::link {
 
 std::size_t wire_size(std::size_t payload) {
@@ -30,7 +32,7 @@ void piece_writer::cut() {
     header_.flags |= flag_more;
 }
 
-bool piece_writer::write(chunk& to, std::uint64_t number) {
+TROUPE_IN_PLACE bool piece_writer::write(chunk& to, std::uint64_t number) {
   header_.number = number;
   char* at = to.bytes.get() + to.size;
   write_header(header_, at);
@@ -44,7 +46,12 @@ bool piece_writer::write(chunk& to, std::uint64_t number) {
 }
 
 // The parts are as one string.
-void piece_writer::copy(char* to, std::size_t count) {
+TROUPE_IN_PLACE void piece_writer::copy(char* to, std::size_t count) {
+  if (header_.first() && !header_.more()) { // nearly all frames
+    for (auto part : parts_)
+      to = std::ranges::copy(part, to).out;
+    return;
+  }
   while (count > 0) {
     auto& part = parts_.front();
     auto n = std::min(count, part.size() - offset_);

@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-#include <troupe/cluster/link/wire.hpp>
+#include <troupe/cluster/link/sums.hpp>
 
 namespace troupe::link {
 
@@ -24,7 +24,8 @@ struct chunk {
 
 using chunk_ptr = std::shared_ptr<chunk>;
 
-/// Pieces that lie behind one another in a chunk.
+/// Pieces that lie behind one another in a chunk. One that is to be written is
+/// no larger than a block.
 struct run {
   chunk_ptr in;
   std::size_t begin = 0;
@@ -32,6 +33,9 @@ struct run {
   std::uint64_t last = 0; // number of the last piece, 0: not numbered
 
   std::size_t size() const { return end - begin; }
+  bool takes(std::size_t bytes) const {
+    return size() + bytes <= block_bytes_max;
+  }
   char* data() const { return in->bytes.get() + begin; }
 };
 

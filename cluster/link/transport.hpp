@@ -137,6 +137,7 @@ public:
 
   /// Asks a node that need not be a peer, over a connection of its own.
   /// `done` is called once, on the transport's thread.
+  /// Request and answer are protobuf messages: see `with_sum`.
   virtual void introduce(const std::string& address, std::string request,
                          std::chrono::milliseconds timeout,
                          introduction_callback done) = 0;

@@ -107,8 +107,16 @@ std::string_view to_string(malformed_reason x) {
     return "tls";
   case malformed_reason::ssh:
     return "ssh";
+  case malformed_reason::sum:
+    return "sum";
   }
   return "?";
+}
+
+std::string words_for_damage(std::string_view from) {
+  return "bytes from " + std::string{from}
+         + " were damaged on their way, and were not used; check the network "
+           "between the two, and their memory";
 }
 
 std::string what_is_at(const std::string& address, malformed_reason why) {
@@ -119,6 +127,8 @@ std::string what_is_at(const std::string& address, malformed_reason why) {
     return address + " is a TLS port";
   case malformed_reason::ssh:
     return address + " is an SSH port";
+  case malformed_reason::sum:
+    return words_for_damage(address);
   default:
     return address + " does not answer as a node does (malformed "
            + std::string{to_string(why)} + ")";

@@ -90,10 +90,14 @@ struct identity {
   friend bool operator==(const identity&, const identity&) = default;
 };
 
+/// From this one on hellos have checksums, and so has all that follows them
+/// without TLS.
+inline constexpr std::uint32_t protocol_of_sums = 4;
+
 /// The wire protocols that a node speaks, both ends included.
 struct protocol_range {
   std::uint32_t min = 2;
-  std::uint32_t max = 2;
+  std::uint32_t max = protocol_of_sums;
 
   friend bool operator==(protocol_range, protocol_range) = default;
 };
@@ -170,11 +174,14 @@ enum class malformed_reason : std::uint8_t {
   http,      // as magic: somebody has mistaken the port
   tls,       // the same
   ssh,       // the same
+  sum,       // a checksum is wrong: damaged on its way
 };
 
-inline constexpr std::size_t malformed_reasons = 13;
+inline constexpr std::size_t malformed_reasons = 14;
 
 std::string_view to_string(malformed_reason x);
+
+std::string words_for_damage(std::string_view from);
 
 /// What was found at an address where a node should be, for people.
 std::string what_is_at(const std::string& address, malformed_reason why);

@@ -6,24 +6,12 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/link/little_endian.hpp>
+#include <troupe/cluster/link/sums.hpp>
 
 namespace troupe::link {
 
 namespace {
-
-template <class T>
-void put(char* to, T x) {
-  for (std::size_t i = 0; i < sizeof(T); ++i)
-    to[i] = static_cast<char>(x >> (8 * i));
-}
-
-template <class T>
-T get(const char* from) {
-  T result = 0;
-  for (std::size_t i = 0; i < sizeof(T); ++i)
-    result |= static_cast<T>(static_cast<unsigned char>(from[i])) << (8 * i);
-  return result;
-}
 
 /// Who speaks in place of a peer. Nothing: a few bytes more will tell.
 std::optional<malformed_reason> name_stranger(std::string_view bytes) {
@@ -89,22 +77,22 @@ std::optional<malformed_reason> check(const piece_header& x, char zero) {
 } // namespace
 
 void write_header(const piece_header& from, char* to) {
-  put<std::uint16_t>(to, from.length);
-  put<std::uint16_t>(to + 2, from.behind);
+  put_number<std::uint16_t>(to, from.length);
+  put_number<std::uint16_t>(to + 2, from.behind);
   to[4] = static_cast<char>(from.type);
   to[5] = static_cast<char>(from.kind);
   to[6] = static_cast<char>(from.flags);
   to[7] = 0;
-  put<std::uint64_t>(to + 8, from.number);
+  put_number<std::uint64_t>(to + 8, from.number);
 }
 
 piece_header read_header(const char* from) {
-  return {.length = get<std::uint16_t>(from),
-          .behind = get<std::uint16_t>(from + 2),
+  return {.length = get_number<std::uint16_t>(from),
+          .behind = get_number<std::uint16_t>(from + 2),
           .type = static_cast<piece_type>(from[4]),
           .kind = static_cast<std::uint8_t>(from[5]),
           .flags = static_cast<std::uint8_t>(from[6]),
-          .number = get<std::uint64_t>(from + 8)};
+          .number = get_number<std::uint64_t>(from + 8)};
 }
 
 void append_frame(std::string& to, piece_type type, std::string_view payload) {
@@ -127,8 +115,8 @@ void append_frame(std::string& to, piece_type type, std::string_view payload) {
 frame_reader::frame_reader(std::size_t capacity)
     : capacity_(capacity),
       bytes_(std::make_unique_for_overwrite<char[]>(capacity)) {
-  TROUPE_ASSERT(capacity >= 2 * (header_bytes + piece_payload_max),
-                "a read buffer of {} bytes", capacity);
+  TROUPE_ASSERT(capacity >= 2 * piece_bytes_max, "a read buffer of {} bytes",
+                capacity);
 }
 
 std::span<char> frame_reader::space() {
@@ -162,16 +150,43 @@ frame_reader::status frame_reader::next(piece& out) {
     begin_ += seen;
     greeted_ = true;
   }
+  if (block_left_ == 0)
+    if (auto begun = begin_block(); begun != status::piece)
+      return begun;
   const char* at = bytes_.get() + begin_;
-  if (end_ - begin_ < header_bytes)
-    return status::more;
+  auto there = block_left_.value_or(end_ - begin_);
+  auto too_few = [this] {
+    return block_left_ ? fail(malformed_reason::length) : status::more;
+  };
+  if (there < header_bytes)
+    return too_few();
   out.header = read_header(at);
   if (auto why = check(out.header, at[7]))
     return fail(*why);
-  if (end_ - begin_ < header_bytes + out.header.length)
-    return status::more;
+  auto size = header_bytes + out.header.length;
+  if (there < size)
+    return too_few();
   out.payload = {at + header_bytes, out.header.length};
-  begin_ += header_bytes + out.header.length;
+  begin_ += size;
+  if (block_left_)
+    *block_left_ -= size;
+  return status::piece;
+}
+
+// Nothing of a block is looked at before all of it is found sound.
+frame_reader::status frame_reader::begin_block() {
+  std::string_view there{bytes_.get() + begin_, end_ - begin_};
+  block_head head{};
+  if (there.size() < head.size())
+    return status::more;
+  there.remove_prefix(there.copy(head.data(), head.size()));
+  auto length = length_in(head);
+  if (length && there.size() < *length)
+    return status::more;
+  if (!length || head_of(there.substr(0, *length)) != head)
+    return fail(malformed_reason::sum);
+  begin_ += head.size();
+  block_left_ = length;
   return status::piece;
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,12 +20,14 @@
 /// last carry `more`. Between them come pieces of the other lane, and whole
 /// frames. The first may say how many are `behind` it, so that there is room
 /// for them. Pieces of the data lane are numbered from 1 in each session; `ack`
-/// and `goodbye` name the last number taken.
+/// and `goodbye` name the last number taken. Without TLS the pieces behind the
+/// handshake have checksums: see sums.hpp.
 namespace troupe::link {
 
 inline constexpr std::string_view preamble{"troupe\0\1", 8};
 inline constexpr std::size_t header_bytes = 16;
-inline constexpr std::size_t piece_payload_max = (64 << 10) - header_bytes;
+inline constexpr std::size_t piece_bytes_max = 64 << 10;
+inline constexpr std::size_t piece_payload_max = piece_bytes_max - header_bytes;
 
 enum class piece_type : std::uint8_t {
   hello = 1,
@@ -83,16 +86,21 @@ public:
   std::span<char> space();
   void commit(std::size_t count);
 
+  /// From the next piece on they come in blocks.
+  void expect_sums() { block_left_ = 0; }
+
   status next(piece& out);
   malformed_reason reason() const { return reason_; }
 
 private:
+  status begin_block();
   status fail(malformed_reason why);
 
   std::size_t capacity_;
   std::unique_ptr<char[]> bytes_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
+  std::optional<std::size_t> block_left_; // none: there are no blocks
   bool greeted_ = false;
   malformed_reason reason_{};
 };

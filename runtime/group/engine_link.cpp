@@ -90,7 +90,9 @@ void engine::on_refused(const link::refused_link& what) {
     end_by_itself({group_code::removed, what.what.text});
 }
 
-void engine::on_malformed(std::string_view, link::malformed_reason) {
+void engine::on_malformed(std::string_view remote, link::malformed_reason why) {
+  if (why == link::malformed_reason::sum)
+    warn(link::words_for_damage(remote));
 }
 
 void engine::on_introduction(std::string request, std::string,

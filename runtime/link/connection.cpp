@@ -62,6 +62,12 @@ void connection::turn_away(std::string answer) {
   finish(std::move(answer));
 }
 
+void connection::speak(std::uint32_t protocol) {
+  sums_ = !seal_ && protocol >= protocol_of_sums; // TLS has its own
+  if (sums_)
+    reader_.expect_sums();
+}
+
 void connection::pump() {
   if (writing_ || closed_)
     return;

@@ -64,6 +64,10 @@ public:
   /// The same for who knows no frames, nor the preamble. Nothing was sent yet.
   void turn_away(std::string answer);
 
+  /// The handshake has chosen it: what comes from now on may have checksums.
+  void speak(std::uint32_t protocol);
+  bool has_sums() const { return sums_; }
+
   /// Asks the owner for a batch unless a write is under way.
   void pump();
 
@@ -113,6 +117,7 @@ private:
   std::vector<asio::const_buffer> buffers_;
   steady_clock::time_point heard_;
   steady_clock::time_point sent_;
+  bool sums_ = false;
   bool writing_ = false;
   bool finishing_ = false;
   bool closed_ = false;

@@ -17,10 +17,12 @@ std::string dialled(node_id peer) {
 
 } // namespace
 
-void context::malformed(const connection& from, malformed_reason why) {
+void context::malformed(const connection& from, malformed_reason why,
+                        const std::string& name) {
   count(why);
-  if (told.add(host_of(from.remote()), to_string(why)))
-    handler.on_malformed(from.remote(), why);
+  if (told.add(name + host_of(from.remote()), to_string(why)))
+    handler.on_malformed(
+        name.empty() ? from.remote() : name + " (" + from.remote() + ")", why);
 }
 
 void context::refused(const refused_link& what) {

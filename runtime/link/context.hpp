@@ -47,7 +47,8 @@ struct context : std::enable_shared_from_this<context> {
 
   /// Counts bytes that no correct peer sends, and reports them unless the same
   /// has just been.
-  void malformed(const connection& from, malformed_reason why);
+  void malformed(const connection& from, malformed_reason why,
+                 const std::string& name = {});
   void count(malformed_reason why) {
     ++malformed_count[static_cast<std::size_t>(why)];
   }

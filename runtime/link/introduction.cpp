@@ -13,7 +13,7 @@ introduction::introduction(context& in, std::string request,
       request_(std::move(request)),
       done_(std::move(done)),
       timer_(in.io.get_executor()),
-      answer_(in.what.introduction_bytes_max) {
+      answer_(in.what.introduction_bytes_max + sum_field_bytes) {
 }
 
 void introduction::start(const std::string& address,
@@ -39,7 +39,8 @@ void introduction::start(const std::string& address,
     self->connection_ = std::make_shared<connection>(
         std::move(std::get<line>(x)), self->in_.what.read_buffer_bytes, to);
     std::string frames;
-    append_frame(frames, piece_type::introduce, self->request_);
+    append_frame(frames, piece_type::introduce,
+                 with_sum(piece_type::introduce, self->request_));
     self->connection_->send(std::move(frames));
     self->connection_->start();
   });
@@ -59,15 +60,18 @@ void introduction::on_piece(connection&, const piece& x) {
   if (x.header.type == piece_type::refused) {
     if (auto said = decode_refusal(x.payload))
       return finish(std::move(said->what));
-    return on_malformed(malformed_reason::handshake);
+    return on_malformed(flaw_of_handshake(x));
   }
   if (x.header.type != piece_type::introduced)
     return on_malformed(malformed_reason::order);
   auto [answer, wrong] = answer_.take(x);
   if (wrong)
     return on_malformed(*wrong);
-  if (answer)
-    finish(std::string{*answer});
+  if (!answer)
+    return;
+  if (auto sound = without_sum(piece_type::introduced, *answer))
+    return finish(std::string{*sound});
+  on_malformed(malformed_reason::sum);
 }
 
 void introduction::on_failed(connection&, std::optional<malformed_reason> why) {
@@ -79,8 +83,9 @@ void introduction::on_failed(connection&, std::optional<malformed_reason> why) {
 
 void introduction::on_malformed(malformed_reason why) {
   in_.count(why);
-  refusal no{refusal_code::malformed,
-             what_is_at(address_, why) + "; join the port for links"};
+  refusal no{refusal_code::malformed, what_is_at(address_, why)};
+  if (why != malformed_reason::sum)
+    no.text += "; join the port for links";
   in_.refused({{}, address_, no, false, true});
   finish(std::move(no));
 }

@@ -77,7 +77,7 @@ bool socket_copy::write(std::vector<std::string_view>& slices) {
     slices.clear();
     return seal_->write_to(fd_);
   }
-  std::array<iovec, 8> parts;
+  std::array<iovec, 32> parts;
   auto count = std::min(parts.size(), slices.size());
   for (std::size_t i = 0; i < count; ++i)
     parts[i] = {const_cast<char*>(slices[i].data()), slices[i].size()};

@@ -126,7 +126,8 @@ bool peer_link::go_live(const hello& x) {
     settle();
     return false;
   }
-  if (!out_.connect(x.resume.received)) {
+  connection_->speak(choose_protocol(x.protocol, in_.what.protocol));
+  if (!out_.connect(x.resume.received, connection_->has_sums())) {
     guard.unlock();
     fail(malformed_reason::handshake);
     return false;
@@ -257,12 +258,12 @@ void peer_link::on_answer(const piece& x) {
   if (x.header.type == piece_type::welcome) {
     if (auto answer = decode_hello(x.payload))
       return on_welcome(*answer);
-    return fail(malformed_reason::handshake);
+    return fail(flaw_of_handshake(x));
   }
   if (x.header.type == piece_type::refused) {
     if (auto answer = decode_refusal(x.payload))
       return on_refusal(*answer);
-    return fail(malformed_reason::handshake);
+    return fail(flaw_of_handshake(x));
   }
   fail(malformed_reason::order);
 }

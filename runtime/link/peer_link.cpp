@@ -503,6 +503,7 @@ bool peer_link::on_writable(connection&, batch& out) {
     out_.take_back(out);
     out.slices.swap(direct_batch_.slices);
     out.chunks.swap(direct_batch_.chunks);
+    out.sums.swap(direct_batch_.sums);
     writing_ = writing::now;
     return true;
   }
@@ -519,7 +520,7 @@ void peer_link::on_failed(connection& from,
                           std::optional<malformed_reason> why) {
   bool greeting = !session_.live();
   disconnect(why ? close_reason::malformed : close_reason::lost);
-  if (why && greeting) {
+  if (why && why != malformed_reason::sum && greeting) {
     in_.count(*why);
     report_refusal({refusal_code::malformed,
                     what_is_at(dialled_, *why) + "; see what listens there"},
@@ -528,7 +529,7 @@ void peer_link::on_failed(connection& from,
     return give_up();
   }
   if (why)
-    in_.malformed(from, *why);
+    in_.malformed(from, *why, session_.peer().name);
   if (stage_ == stage::leaving)
     return leave();
   retry_with_backoff();

@@ -46,12 +46,12 @@ void peer_link::give_up() {
 
 void peer_link::say_goodbye() {
   stage_ = stage::leaving;
-  char frame[header_bytes];
+  std::string frame(header_bytes, '\0');
   write_header({.type = piece_type::goodbye,
                 .flags = flag_first,
                 .number = inbox_.received()},
-               frame);
-  connection_->finish({frame, header_bytes});
+               frame.data());
+  connection_->finish(connection_->has_sums() ? block_of(frame) : frame);
 }
 
 // What the peer has not acknowledged by now it may never get: a goodbye would

@@ -110,13 +110,13 @@ void reception::on_accepted(tcp_socket socket) {
   }
   tune(socket);
   auto id = ++next_id_;
-  auto& x =
-      strangers_
-          .emplace(id, stranger{{},
-                                {},
-                                steady_clock::now(),
-                                assembler{in_.what.introduction_bytes_max}})
-          .first->second;
+  auto& x = strangers_
+                .emplace(id, stranger{{},
+                                      {},
+                                      steady_clock::now(),
+                                      assembler{in_.what.introduction_bytes_max
+                                                + sum_field_bytes}})
+                .first->second;
   if (in_.net.safety.takes_tls())
     secure(x, id, std::move(socket));
   else
@@ -174,7 +174,7 @@ void reception::on_piece(connection& from, const piece& x) {
     return wrong(from, malformed_reason::order);
   auto said = decode_hello(x.payload);
   if (!said)
-    return wrong(from, malformed_reason::handshake);
+    return wrong(from, flaw_of_handshake(x));
   auto link = i->second.link;
   on_hello_(link, *said);
   // Refused: it stays until its end has been read. Taken: it is ours no more.
@@ -195,6 +195,9 @@ void reception::on_introduce(stranger& from, const piece& x) {
     return wrong(*from.link, *why);
   if (!request)
     return;
+  request = without_sum(piece_type::introduce, *request);
+  if (!request)
+    return wrong(*from.link, malformed_reason::sum);
   if (introducing_ >= in_.what.introductions_max)
     return refuse(in_, *from.link,
                   {refusal_code::overloaded,
@@ -234,7 +237,8 @@ void reception::reply(std::uint64_t id, std::string answer) {
                        + std::to_string(in_.what.introduction_bytes_max)
                        + " bytes"});
   std::string frames;
-  append_frame(frames, piece_type::introduced, answer);
+  append_frame(frames, piece_type::introduced,
+               with_sum(piece_type::introduced, answer));
   to.finish(std::move(frames));
 }
 

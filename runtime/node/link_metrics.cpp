@@ -64,6 +64,13 @@ link_metrics::link_metrics(metrics::registry& to, const link::transport& links,
                                                       std::uint64_t{0}));
                                 }));
   gauges_.push_back(
+      to.computed("troupe_link_damaged_total",
+                  "of these, the ones with a wrong checksum", [&links] {
+                    constexpr auto sum =
+                        static_cast<std::size_t>(link::malformed_reason::sum);
+                    return static_cast<double>(links.metrics().malformed[sum]);
+                  }));
+  gauges_.push_back(
       to.computed("troupe_certificate_expires_seconds",
                   "until the node's certificate ends; none: infinite",
                   [&keys] {

@@ -163,8 +163,9 @@ public:
   // When a node of another cluster last dialled this one.
   std::atomic<boot_time> foreign_dialled_{};
   std::atomic<boot_time> twin_met_{}; // two processes that are one node, last
-  std::optional<http_guests> guests_; // of HTTP
-  std::vector<open_port> open_ports_; // guarded by mutex_
+  std::atomic<boot_time> got_damaged_{}; // bytes have come so, last
+  std::optional<http_guests> guests_;    // of HTTP
+  std::vector<open_port> open_ports_;    // guarded by mutex_
   std::unique_ptr<http_backend> http_;
   file_watch files_{std::chrono::seconds{5}}; // last: it looks at the others
 
@@ -220,8 +221,7 @@ private:
   bool warned_founder_ = false;       // the same
 };
 
-/// The links' frames are the same from 2 on. Who speaks 3 reads maps of level
-/// 2; who does not is let in only below that.
+/// Who speaks it reads maps of level 2; who does not is let in only below that.
 inline constexpr std::uint32_t protocol_of_level_2 = 3;
 
 } // namespace troupe

@@ -144,6 +144,8 @@ void node::impl::on_restored(const link::identity& peer) {
 void node::impl::on_malformed(std::string_view remote,
                               link::malformed_reason why) {
   using link::malformed_reason;
+  if (why == malformed_reason::sum)
+    got_damaged_ = boot_now();
   auto& where =
       options_.http_advertise.empty() ? options_.http : options_.http_advertise;
   const char* mistaken = why == malformed_reason::http  ? "HTTP"
@@ -154,6 +156,8 @@ void node::impl::on_malformed(std::string_view remote,
     logger().warn("{}: {} speaks {} to {}, the port for links between nodes{}",
                   identity_.name, remote, mistaken, address_,
                   where.empty() ? "" : "; HTTP is at " + where);
+  else if (why == malformed_reason::sum)
+    logger().warn("{}: {}", identity_.name, link::words_for_damage(remote));
   else
     logger().warn("{}: closed a connection with {}, which does not speak as a "
                   "node does (malformed {}); see what it is",

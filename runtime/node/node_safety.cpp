@@ -109,6 +109,13 @@ std::vector<http::problem> node::impl::own_problems() const {
                        + identity_.name,
                    "see in the log which it is: if both were one cluster, two "
                    "run now, and one has to be stopped"});
+  if (is_recent(got_damaged_))
+    out.push_back(
+        {false,
+         "bytes have come damaged to " + identity_.name
+             + " within the last 90 s, and were not used",
+         "see in its log from whom, and check the network between the two",
+         true});
   if (slow_disk_)
     out.push_back({false,
                    "the disk of " + identity_.name

@@ -144,7 +144,6 @@ failure node::impl::open_directory() {
 failure node::impl::open_links() {
   auto settings = link::for_frames_of(options_.settings.frame_bytes_max);
   settings.seed = boot_id_;
-  settings.protocol.max = protocol_of_level_2;
   links_ =
       std::make_unique<link::asio_transport>(settings, options_.listen, *this);
   entry_.emplace(cluster_entry::parts{

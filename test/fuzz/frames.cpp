@@ -7,6 +7,7 @@
 
 #include <troupe/cluster/link/hello_codec.hpp>
 #include <troupe/cluster/link/inbox.hpp>
+#include <troupe/cluster/link/sums.hpp>
 #include <troupe/cluster/link/wire.hpp>
 
 namespace troupe::fuzz {
@@ -46,11 +47,13 @@ void look_at(const piece& x) {
   }
 }
 
-heard hear(std::string_view bytes, std::size_t portion) {
+heard hear(std::string_view bytes, std::size_t portion, bool sums = false) {
   heard out;
   link::settings what;
   what.received_frame_bytes_max = 1 << 18;
   frame_reader reader{256 << 10};
+  if (sums)
+    reader.expect_sums();
   inbox in{what};
   auto fail = [&](malformed_reason why) {
     out.malformed = true;
@@ -98,6 +101,13 @@ void frames(std::string_view input) {
   input.remove_prefix(1);
   // In what portions it comes must not matter.
   must(hear(input, portion) == hear(input, input.size() + 1));
+  must(hear(input, portion, true) == hear(input, input.size() + 1, true));
+  // Nor does a block change what is in it.
+  if (input.starts_with(preamble) && input.size() <= block_bytes_max) {
+    auto block = block_of(input.substr(preamble.size()));
+    must(hear(std::string{preamble} + block, portion, true).frames
+         == hear(input, portion).frames);
+  }
 }
 
 } // namespace troupe::fuzz

@@ -34,6 +34,7 @@ std::string piece(link::piece_header x, std::string_view payload) {
 
 link::hello a_hello() {
   link::hello x;
+  x.protocol.max = link::protocol_of_sums - 1; // a fuzzer makes no blocks
   x.from.cluster.fill(1);
   x.from.node = node_id{9};
   x.from.incarnation = incarnation{1};

@@ -1019,9 +1019,9 @@ mutant(others_wait_for_the_end_of_the_work unit_link
   "*need not wait for the end*")
 mutant(others_write_into_what_is_half_written unit_link
   runtime/link/peer_link.cpp
-  [==[    out.chunks.swap(direct_batch_.chunks);
+  [==[    out.sums.swap(direct_batch_.sums);
     writing_ = writing::now;]==]
-  "    out.chunks.swap(direct_batch_.chunks);"
+  "    out.sums.swap(direct_batch_.sums);"
   "*left half written*")
 mutant(small_frames_overtake_what_has_their_order unit_link
   cluster/link/outbox.cpp "!large_.add_behind(x)" "true"

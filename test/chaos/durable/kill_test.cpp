@@ -128,6 +128,40 @@ TEST_CASE("all of five nodes are killed, and the last owner is back before "
   CHECK(l.problems().empty());
 }
 
+TEST_CASE("the network flips bits, then all nodes are killed: every count is "
+          "there",
+          "[chaos][durable][network]") {
+  cluster_options options{3, 12, {"--durable"}};
+  options.proxied = true;
+  cluster c{options};
+  c.start();
+  load l{c.fronts()};
+  REQUIRE(l.flows(1000));
+  for (auto* from : c.running())
+    for (auto* to : c.running())
+      c.net().damage(from->host(), to->host(), 30000);
+  CHECK(eventually(seconds{60},
+                   [&] { return c.net().seen().connections > 100; }));
+  c.net().heal();
+  c.wait_settled();
+  REQUIRE(l.flows(100));
+  l.stop();
+  if (c[0].metric("troupe_links_plain") > 0) {
+    CHECK(c[0].metric("troupe_link_damaged_total") > 0);
+    CHECK_THAT(c[0].get("/v1/health").text,
+               troupe::test::has_text("bytes have come damaged to n1"));
+  }
+  for (auto* one : c.running())
+    one->child.kill();
+  // Its partitions start from what it has sent to the others.
+  c[0].start();
+  c[1].start();
+  c.wait_settled();
+  l.verify(c[0].http);
+  INFO(l.summary());
+  CHECK(l.problems().empty());
+}
+
 TEST_CASE("a node stands still: standbys go on without waiting for it",
           "[chaos][durable]") {
   cluster c{

@@ -137,6 +137,11 @@ void proxy::delay(const std::string& from, const std::string& to,
   impl_->change(from, to, [by](way& x) { x.late = by; });
 }
 
+void proxy::damage(const std::string& from, const std::string& to,
+                   std::uint64_t one_in) {
+  impl_->change(from, to, [one_in](way& x) { x.damages_one_in = one_in; });
+}
+
 void proxy::break_now(const std::string& one, const std::string& other) {
   impl_->run([&] { impl_->break_now(one, other); });
 }

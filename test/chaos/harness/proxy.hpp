@@ -9,7 +9,7 @@
 namespace troupe::chaos {
 
 /// The network between processes: they dial each other through it, and what
-/// passes can be held up, lost, delayed and cut off.
+/// passes can be held up, lost, delayed, damaged and cut off.
 ///
 /// Each process has a host (127.x.y.z) of its own, listens on it and dials from
 /// it, so both ends of a connection are known by their hosts. What holds from
@@ -38,6 +38,10 @@ public:
 
   /// What comes from now on arrives so much later, in order; 0: at once.
   void delay(const std::string& from, const std::string& to, milliseconds by);
+
+  /// Flips a bit in one of so many bytes, until healed.
+  void damage(const std::string& from, const std::string& to,
+              std::uint64_t one_in);
 
   /// Resets the connections between the two, now.
   void break_now(const std::string& one, const std::string& other);

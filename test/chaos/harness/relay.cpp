@@ -134,6 +134,9 @@ void relay::write(flow& x, std::string what) {
     what.resize(*std::exchange(left, std::nullopt));
   else if (left)
     *left -= what.size();
+  if (auto one_in = x.now.damages_one_in)
+    if (auto at = in_.engine() % one_in; at < what.size())
+      what[at] = static_cast<char>(what[at] ^ (1 << in_.engine() % 8));
   in_.bytes += what.size();
   x.writing = true;
   auto bytes = std::make_shared<std::string>(std::move(what));

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,12 +25,14 @@ struct way {
   way::state state = state::open;
   milliseconds late{0};
   std::optional<std::uint64_t> left; // bytes until the connection is reset
+  std::uint64_t damages_one_in = 0;  // bytes; 0: none
   std::uint64_t dialled = 0;         // connections, from there
 
   void heal() {
     state = state::open;
     late = milliseconds{0};
     left.reset();
+    damages_one_in = 0;
   }
 };
 
@@ -43,6 +46,7 @@ struct network {
 
   boost::asio::io_context& io;
   std::map<std::pair<std::string, std::string>, way> ways;
+  std::mt19937_64 engine{std::random_device{}()};
   std::atomic<std::uint64_t> connections{0};
   std::atomic<std::uint64_t> resets{0};
   std::atomic<std::uint64_t> bytes{0};

@@ -114,6 +114,54 @@ TEST_CASE("fault: a link cut in the middle of frames, a thousand times under "
   CHECK(b.ended.empty());
 }
 
+TEST_CASE("fault: what is damaged on its way is sent again, and never given to "
+          "anybody",
+          "[unit][link]") {
+  auto what = quick();
+  what.handshake_timeout = 200ms; // its lengths are damaged too
+  test_node a{who(1), what}, b{who(2), what};
+  checker of_a{a}, of_b{b};
+  faulty_proxy to_b{b.address, 17};
+  to_b.damage_one_in(20000);
+  a.transport.set_peers({b.at(to_b.address())});
+  REQUIRE(b.wait([&] { return b.connections[a.self.node] > 0; }));
+  std::uint64_t sent = 0;
+  for (; to_b.damaged() < 300; ++sent) {
+    REQUIRE(send_numbered(a, b, sent, sent % 500));
+    REQUIRE(send_numbered(b, a, sent, sent % 300));
+    if (sent % 20 == 0)
+      REQUIRE(a.wait([&] { return of_b.taken + 20 > sent; }));
+  }
+  to_b.damage_one_in(0);
+  REQUIRE(b.wait([&] { return of_a.taken == sent && of_b.taken == sent; }));
+  CHECK(of_a.wrong == 0);
+  CHECK(of_b.wrong == 0);
+  std::scoped_lock guard{a.mutex, b.mutex};
+  CHECK(a.ended.empty());
+  CHECK(b.ended.empty());
+  if (!usual_protection().takes_tls())
+    CHECK(std::ranges::count(b.malformed, malformed_reason::sum) > 0);
+}
+
+TEST_CASE("fault: a peer that knows no checksums gets none, to its goodbye",
+          "[unit][link]") {
+  auto earlier = quick();
+  earlier.protocol.max = protocol_of_sums - 1;
+  test_node a{who(1)}, b{who(2), earlier};
+  auto [dials, other] =
+      GENERATE(true, false) ? std::pair{&a, &b} : std::pair{&b, &a};
+  dials->transport.set_peers({other->at()});
+  REQUIRE(other->wait_connected(*dials));
+  REQUIRE(a.send(b, "there") == send_result::accepted);
+  REQUIRE(b.send(a, "back") == send_result::accepted);
+  REQUIRE(a.wait([&] { return !a.frames.empty(); }));
+  a.transport.stop(patience);
+  REQUIRE(b.wait_ended());
+  CHECK(b.frames.at(0).payload == "there");
+  CHECK(b.ended[0].reason == end_reason::goodbye);
+  CHECK(a.malformed_sum() + b.malformed_sum() == 0);
+}
+
 TEST_CASE("fault: a blackholed connection is noticed, closed and replaced",
           "[unit][link]") {
   auto what = quick();

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <random>
 #include <set>
+#include <span>
 #include <string>
 #include <thread>
 
@@ -19,7 +20,8 @@
 namespace troupe::link::test {
 
 /// Stands between two nodes and cuts each connection after a random number of
-/// bytes, sometimes with a reset, or swallows all of them in silence.
+/// bytes, sometimes with a reset, or swallows all of them in silence, or
+/// damages some.
 ///
 /// Threads: one of its own; the functions from any.
 class faulty_proxy {
@@ -64,6 +66,10 @@ public:
   /// From now on nothing gets through, and nothing is closed.
   void swallow(bool yes) { swallow_ = yes; }
 
+  /// A bit is flipped in one of so many bytes; 0: in none.
+  void damage_one_in(std::uint64_t bytes) { damage_one_in_ = bytes; }
+
+  std::uint64_t damaged() const { return damaged_; }
   std::uint64_t cuts() const { return cuts_; }
   std::uint64_t accepted() const { return accepted_; }
 
@@ -119,6 +125,7 @@ private:
             return cut(x);
           if (swallow_)
             return read(x, from);
+          damage({x->bytes[from].data(), count});
           auto& left = x->left[from];
           bool last = left >= 0 && static_cast<std::int64_t>(count) >= left;
           if (last)
@@ -133,6 +140,15 @@ private:
                               read(x, from);
                             });
         });
+  }
+
+  void damage(std::span<char> bytes) {
+    auto one_in = damage_one_in_.load();
+    if (auto at = one_in > 0 ? engine_() % one_in : bytes.size();
+        at < bytes.size()) {
+      bytes[at] = static_cast<char>(bytes[at] ^ (1 << engine_() % 8));
+      ++damaged_;
+    }
   }
 
   void cut(const pipe_ptr& x) {
@@ -153,6 +169,8 @@ private:
   std::string address_;
   std::set<pipe_ptr> pipes_;
   std::atomic<std::uint64_t> bytes_max_{0};
+  std::atomic<std::uint64_t> damage_one_in_{0};
+  std::atomic<std::uint64_t> damaged_{0};
   std::atomic<std::uint64_t> cuts_{0};
   std::atomic<std::uint64_t> accepted_{0};
   std::atomic<bool> swallow_{false};

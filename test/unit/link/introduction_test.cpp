@@ -1,3 +1,4 @@
+#include <test/unit/link/faulty_proxy.hpp>
 #include <test/unit/link/transport_fixture.hpp>
 
 #include <atomic>
@@ -40,6 +41,19 @@ TEST_CASE("introduction: nodes without ids talk", "[unit][link]") {
   b.introduce = [](std::string, std::string, auto reply) { reply(""); };
   CHECK(std::get<std::string>(ask(a, b.address, "who?")).empty());
   CHECK(b.transport.metrics().introductions_served == 4);
+}
+
+TEST_CASE("introduction: what is damaged on its way is not believed",
+          "[unit][link]") {
+  test_node a{identity{}}, b{identity{}};
+  faulty_proxy to_b{b.address, 5};
+  to_b.damage_one_in(20000);
+  std::string question(5000, 'x');
+  while (to_b.damaged() < 30) {
+    auto result = ask(a, to_b.address(), question, 200ms);
+    if (auto* answer = std::get_if<std::string>(&result))
+      REQUIRE(*answer == "hello, " + question);
+  }
 }
 
 TEST_CASE("introduction: the answer may come later, from any thread, once",

@@ -60,9 +60,11 @@ struct end {
   }
 
   void connect(std::uint64_t peer_received) {
-    REQUIRE(out.connect(peer_received));
+    REQUIRE(out.connect(peer_received, sums));
     in.connect();
     reader = frame_reader{what.read_buffer_bytes};
+    if (sums)
+      reader.expect_sums();
     wire.assign(preamble);
   }
 
@@ -80,7 +82,8 @@ struct end {
       wire += slice;
   }
 
-  void take(std::string_view bytes) {
+  /// False: they were damaged.
+  bool take(std::string_view bytes) {
     while (!bytes.empty()) {
       auto space = reader.space();
       auto n = std::min(space.size(), bytes.size());
@@ -90,7 +93,10 @@ struct end {
       piece x;
       for (;;) {
         auto status = reader.next(x);
-        REQUIRE(status != frame_reader::status::malformed);
+        if (status == frame_reader::status::malformed) {
+          REQUIRE(reader.reason() == malformed_reason::sum);
+          return false;
+        }
         if (status == frame_reader::status::more)
           break;
         if (x.header.type == piece_type::ack) {
@@ -103,6 +109,7 @@ struct end {
             }));
       }
     }
+    return true;
   }
 
   settings what;
@@ -112,6 +119,7 @@ struct end {
   session ses;
   incarnation known;
   frame_reader reader;
+  bool sums = false;
   std::uint64_t counter = 0; // sessions and dials of this process
   std::string wire;          // written, not yet read by the other
   // By their order.
@@ -207,7 +215,7 @@ struct pair {
     if (!up)
       return;
     n = std::min(n, from.wire.size());
-    to.take(from.wire.substr(0, n));
+    REQUIRE(to.take(from.wire.substr(0, n)));
     from.wire.erase(0, n);
   }
 
@@ -261,6 +269,42 @@ TEST_CASE("model: a cut at every byte loses, doubles and reorders nothing "
   }
 }
 
+TEST_CASE("model: each bit that is flipped is found at once, and costs nothing "
+          "but the connection",
+          "[unit][link]") {
+  for (std::size_t bit = 0;; ++bit) {
+    CAPTURE(bit);
+    pair x;
+    x.a.sums = x.b.sums = true;
+    x.dial(x.a, x.b, pair::fate::done);
+    x.b.send("to be acknowledged");
+    x.b.flush(false);
+    x.deliver(x.b, x.a, 1000);
+    for (auto* word : {"one", "", "three"}) {
+      x.a.send(word);
+      x.a.send(word);
+      x.a.flush(true);
+    }
+    auto at = preamble.size() + bit / 8;
+    if (at == x.a.wire.size())
+      break;
+    x.a.wire[at] = static_cast<char>(x.a.wire[at] ^ (1 << bit % 8));
+    REQUIRE(!x.b.take(x.a.wire));
+    x.cut();
+    x.heal();
+  }
+}
+
+TEST_CASE("model: many small frames at once fill several blocks",
+          "[unit][link]") {
+  pair x{settings{}};
+  x.a.sums = x.b.sums = true;
+  x.dial(x.a, x.b, pair::fate::done);
+  for (int i = 0; i < 20000; ++i)
+    x.a.send(std::to_string(i));
+  x.heal();
+}
+
 TEST_CASE("model: random cuts, lost handshakes and restarts [R-20]",
           "[unit][link]") {
   auto seed = GENERATE(range(1, 151));
@@ -269,6 +313,7 @@ TEST_CASE("model: random cuts, lost handshakes and restarts [R-20]",
   auto one_in = [&](std::uint64_t n) { return engine() % n == 0; };
   bool restarts = one_in(3);
   pair x;
+  x.a.sums = x.b.sums = one_in(2);
   for (int step = 0; step < 300; ++step) {
     auto& from = one_in(2) ? x.a : x.b;
     auto& to = &from == &x.a ? x.b : x.a;

@@ -76,6 +76,7 @@ std::string header(piece_header x) {
 
 hello hello_to(const test_node& to, std::uint64_t attempt = 1) {
   hello x;
+  x.protocol.max = protocol_of_sums - 1; // pieces are said as they are
   x.from = who(9);
   x.to = to.self.node;
   x.resume.attempt = attempt;
@@ -365,7 +366,7 @@ TEST_CASE("stranger: another cluster and another protocol are refused with a "
     code = refusal_code::cluster;
   }
   SECTION("protocol") {
-    what.protocol = {3, 5};
+    what.protocol = {7, 9};
     code = refusal_code::protocol;
   }
   test_node b{self, what};

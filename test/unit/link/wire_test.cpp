@@ -7,6 +7,8 @@
 #include <test/catch.hpp>
 
 #include <troupe/cluster/link/hello_codec.hpp>
+#include <troupe/cluster/link/sums.hpp>
+#include <troupe/proto/link.pb.h>
 
 using namespace troupe;
 using namespace troupe::link;
@@ -121,6 +123,54 @@ TEST_CASE("wire: pieces come out whole however the bytes are cut",
     CHECK(out[i].header.number == i + 1);
     CHECK(out[i].header.kind == i + 1);
   }
+}
+
+TEST_CASE("wire: checksums are what other releases expect", "[unit][link]") {
+  auto hex = [](std::string_view bytes) {
+    bytes16 all{};
+    std::ranges::copy(bytes, all.begin());
+    return to_hex(all);
+  };
+  // XXH3 of "abc" is 0x78af5f94892f3950.
+  CHECK(hex({head_of("abc").data(), 16}) == "03000000fcffffff50392f89945faf78");
+  CHECK(hex(with_sum(piece_type{}, "abc"))
+        == "f9ffffff0f50392f89945faf78616263");
+  proto::LinkHello skips_it;
+  REQUIRE(skips_it.ParseFromString(encode(some_hello())));
+  CHECK(skips_it.node() == 3);
+}
+
+TEST_CASE("wire: a block holds whole pieces", "[unit][link]") {
+  auto whole = one(
+      {.length = 3, .type = piece_type::control, .flags = flag_first}, "abc");
+  std::pair<std::string, malformed_reason> wrong[] = {
+      {block_of(whole.substr(0, 18)), malformed_reason::length},
+      {block_of(whole + "x"), malformed_reason::length},
+      {block_of(""), malformed_reason::sum},
+      {block_of(std::string(block_bytes_max + 1, 'x')), malformed_reason::sum},
+      {whole, malformed_reason::sum}};
+  for (auto& [bytes, why] : wrong) {
+    frame_reader reader{capacity};
+    reader.expect_sums();
+    std::vector<seen> out;
+    CHECK(feed(reader, std::string{preamble} + bytes, 1, out) == why);
+  }
+}
+
+TEST_CASE("wire: no hello with a flipped bit is believed", "[unit][link]") {
+  auto x = some_hello();
+  x.protocol = {};
+  const auto sound = encode(x);
+  REQUIRE(decode_hello(sound) == x);
+  for (std::size_t bit = 0; bit < 8 * sound.size(); ++bit) {
+    auto bytes = sound;
+    bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << bit % 8));
+    REQUIRE(decode_hello(bytes).value_or(x) == x);
+    REQUIRE(!decode_hello(sound.substr(0, bit / 8)));
+  }
+  CHECK(!decode_refusal(sound));
+  x = some_hello(); // of a release without sums
+  CHECK(decode_hello(encode(x).substr(sum_field_bytes)) == x);
 }
 
 TEST_CASE("wire: each kind of malformed bytes has its reason [R-21]",
