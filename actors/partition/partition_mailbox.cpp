@@ -70,9 +70,12 @@ void partition::enqueue_routed(caf::mailbox_element_ptr element,
 
 // A message that must wait keeps its place: it is skipped until the lease is
 // extended, or the partition is killed. [INV-GATE-2]
-void partition::wait_for_gate() {
-  if (!std::exchange(stalled_, true))
-    plane().stalled(ctrl());
+[[gnu::cold]] void partition::wait_for_gate() {
+  if (std::exchange(stalled_, true))
+    return;
+  plane().stalled(ctrl());
+  if (lease_holds() && gate_open()) // extended since it has looked
+    gate_opened();
 }
 
 // The lease may be extended between two messages: what lies behind a skipped

@@ -32,6 +32,8 @@ using namespace std::chrono_literals;
 TROUPE_FIELD(partition_begin, partition, begin)
 TROUPE_FIELD(partition_go_on, partition, go_on)
 TROUPE_FIELD(partition_kill, partition, kill)
+// What it calls itself.
+TROUPE_FIELD(partition_wait_for_gate, partition, wait_for_gate)
 
 /// An answer or a message as one line.
 inline std::string show(const caf::message& x) {

@@ -195,6 +195,18 @@ TEST_CASE("moves: a fence that meets a closed gate is answered when it opens",
   CHECK(log == lines{"5:1", "60:2"});
 }
 
+TEST_CASE("moves: a lease that comes just before a partition waits for it is "
+          "not missed",
+          "[actor][move]") {
+  world w{1};
+  lines log;
+  w.place(1, epoch{5}, recorder(log));
+  call<partition_wait_for_gate>(w.actor(1, epoch{5}));
+  w.tell(1, std::string{"k"}, 1);
+  w.run();
+  CHECK(log == lines{"5:1"});
+}
+
 TEST_CASE("moves: a fence in the mailbox of a partition that dies is answered",
           "[actor][move]") {
   world w{2};
