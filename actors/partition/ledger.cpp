@@ -4,18 +4,20 @@
 #include <iterator>
 #include <utility>
 
+#include <troupe/cluster/in_place.hpp>
+
 namespace troupe {
 
-void ledger::begin(const caf::strong_actor_ptr& source, caf::message_id mid,
-                   std::uint32_t now) {
+TROUPE_IN_PLACE void ledger::begin(const caf::strong_actor_ptr& source,
+                                   caf::message_id mid, std::uint32_t now) {
   std::lock_guard guard{mutex_};
   requests_.push_back({source, mid, {}, now});
   open_.store(static_cast<std::uint32_t>(requests_.size()),
               std::memory_order_release);
 }
 
-auto ledger::end(const caf::actor_control_block* source, caf::message_id mid)
-    -> ended {
+TROUPE_IN_PLACE auto ledger::end(const caf::actor_control_block* source,
+                                 caf::message_id mid) -> ended {
   ended out;
   std::lock_guard guard{mutex_};
   // From the back: most requests are answered before the next one begins.
@@ -59,7 +61,8 @@ auto ledger::take_open(std::uint32_t before) -> list<request> {
   return out;
 }
 
-auto ledger::done(const node_start& router, std::uint64_t bytes) -> counted {
+TROUPE_IN_PLACE auto ledger::done(const node_start& router, std::uint64_t bytes)
+    -> counted {
   std::lock_guard guard{mutex_};
   bool first = tallies_.empty();
   auto i = std::find_if(tallies_.begin(), tallies_.end(),

@@ -9,6 +9,7 @@
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -66,7 +67,8 @@ void partition::on_load(std::function<void(std::string_view)> hook) {
 
 // -- from outside -------------------------------------------------------------
 
-void partition::deliver(envelope&& msg, caf::execution_unit* ctx) {
+TROUPE_IN_PLACE void partition::deliver(envelope&& msg,
+                                        caf::execution_unit* ctx) {
   auto element = std::move(msg.element);
   // What another node asked and a partition here handed on is ours.
   bool ours = msg.origin == plane().cfg().self;
@@ -76,15 +78,16 @@ void partition::deliver(envelope&& msg, caf::execution_unit* ctx) {
     msg.path.clear(); // goes without saying
   message_extra extra{std::move(msg.path), msg.expires, handed_on,
                       msg.acted,           0,           std::move(msg.place)};
-  if (auto* wire = exactly<wire_element>(*element)) {
-    wire->extra = std::move(extra);
-  } else {
+  auto* wire = exactly<wire_element>(*element);
+  if (!wire)
     extra.large = large_payload(*element);
-    if (extra.any())
-      element = caf::mailbox_element_ptr{
-          new extended_element{std::move(element), std::move(extra)}};
-  }
-  enqueue_counted(std::move(element), ours, ctx);
+  auto payload = wire ? wire->payload().size() : extra.large;
+  if (wire)
+    wire->extra = std::move(extra);
+  else if (extra.any())
+    element = caf::mailbox_element_ptr{
+        new extended_element{std::move(element), std::move(extra)}};
+  enqueue_counted(std::move(element), payload, ours, ctx);
 }
 
 void partition::enqueue_large(caf::mailbox_element_ptr element,
@@ -92,12 +95,13 @@ void partition::enqueue_large(caf::mailbox_element_ptr element,
   message_extra extra{{}, boot_time{0}, false, false, payload, {}};
   enqueue_counted(caf::mailbox_element_ptr{new extended_element{
                       std::move(element), std::move(extra)}},
-                  true, ctx);
+                  payload, true, ctx);
 }
 
-void partition::enqueue_counted(caf::mailbox_element_ptr element, bool ours,
-                                caf::execution_unit* ctx) {
-  auto payload = counted_payload(*element);
+TROUPE_IN_PLACE void
+partition::enqueue_counted(caf::mailbox_element_ptr element,
+                           std::size_t payload, bool ours,
+                           caf::execution_unit* ctx) {
   plane().counters().mailbox_payload.add(payload);
   if (ours)
     payload_here_.fetch_add(payload, std::memory_order_relaxed);
@@ -137,10 +141,10 @@ bool partition::may_speak() const {
   return !killed_ && (region_->keep_running || plane.now() < plane.lease_end());
 }
 
-bool partition::end_request(const caf::actor_control_block* source,
-                            caf::message_id mid,
-                            std::vector<std::uint64_t>* path,
-                            caf::strong_actor_ptr* asker) {
+TROUPE_IN_PLACE bool
+partition::end_request(const caf::actor_control_block* source,
+                       caf::message_id mid, std::vector<std::uint64_t>* path,
+                       caf::strong_actor_ptr* asker) {
   auto ended = owed_.end(source, mid);
   if (path)
     *path = std::move(ended.path);

@@ -374,8 +374,8 @@ private:
   }
   void warm_to_run();
   static bool routed(const caf::mailbox_element& x);
-  void enqueue_counted(caf::mailbox_element_ptr element, bool ours,
-                       caf::execution_unit* ctx);
+  void enqueue_counted(caf::mailbox_element_ptr element, std::size_t payload,
+                       bool ours, caf::execution_unit* ctx);
   void put_stages(caf::mailbox_element& x, bool acted);
   static void take_off_stages(caf::mailbox_element& x);
   caf::invoke_message_result control(const struct partition_control& what);

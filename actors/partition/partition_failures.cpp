@@ -36,7 +36,8 @@ std::string partition::words_for(const caf::mailbox_element& x) const {
          + for_people(content.get_as<std::string>(0), 100) + "'";
 }
 
-void partition::tell_failure(std::string where, const caf::error& why) const {
+[[gnu::cold]] void partition::tell_failure(std::string where,
+                                           const caf::error& why) const {
   plane().listener().handler_failed(
       {region(), number(), epoch(), std::move(where), words_for(why), false});
 }
@@ -52,9 +53,10 @@ caf::result<caf::message> partition::no_handler(caf::scheduled_actor* self,
 
 // Called where the exception was caught. A promise that it has broken had been
 // made to somebody too, perhaps by an earlier message. [INV-GATE-1]
-void partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
-                              const caf::actor_control_block* source,
-                              bool is_second_step) {
+[[gnu::cold]] void
+partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
+                         const caf::actor_control_block* source,
+                         bool is_second_step) {
   auto thrown = std::current_exception();
   caf::error why = call_handler(exception_handler_, this, thrown);
   tell_failure(words_for(x), why);

@@ -26,6 +26,7 @@
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/in_place.hpp>
 #include <troupe/proto/message.pb.h>
 
 namespace troupe {
@@ -49,8 +50,8 @@ bool partition::routed(const caf::mailbox_element& x) {
 // As CAF's, which counts one more reference to the sender in case the mailbox
 // is closed: most of the time that is one more count that their threads wait
 // for each other at. Here nothing comes any more when it is. [INV-INTAKE-2]
-void partition::enqueue_routed(caf::mailbox_element_ptr element,
-                               caf::execution_unit* ctx) {
+TROUPE_IN_PLACE void partition::enqueue_routed(caf::mailbox_element_ptr element,
+                                               caf::execution_unit* ctx) {
   using caf::intrusive::inbox_result;
   element->mid.mark_as_answered();
   auto put = mailbox().push_back(std::move(element));
@@ -80,7 +81,7 @@ void partition::enqueue_routed(caf::mailbox_element_ptr element,
 
 // The lease may be extended between two messages: what lies behind a skipped
 // one waits until that is tried again.
-bool partition::must_wait() {
+TROUPE_IN_PLACE bool partition::must_wait() {
   if (!stalled_ && gate_open())
     return false;
   wait_for_gate();
@@ -135,7 +136,7 @@ private:
 } // namespace
 
 // Of many partitions each is out of the cache when its next message comes.
-void partition::warm_to_run() {
+TROUPE_IN_PLACE void partition::warm_to_run() {
   if (region_->durable)
     prefetch(&aside_->save, &aside_->place);
   owed_.warm();
@@ -196,7 +197,8 @@ caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
   return result;
 }
 
-caf::invoke_message_result partition::consume_one(caf::mailbox_element& x) {
+TROUPE_IN_PLACE caf::invoke_message_result
+partition::consume_one(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   bool from_router = routed(x);
   if (auto* what = from_router ? nullptr : control_in(x)) {
@@ -269,7 +271,8 @@ partition::consume_unrouted(caf::mailbox_element& x) {
   return result;
 }
 
-caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
+TROUPE_IN_PLACE caf::invoke_message_result
+partition::consume_routed(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   if (ending()) {
     if (!get_normal_queue().cache().empty())
@@ -358,7 +361,7 @@ caf::invoke_message_result partition::consume_routed(caf::mailbox_element& x) {
 
 // A command that has taken effect gets the answer that it got. To a stream it
 // is done: after an error that one would bring it again, for ever.
-bool partition::answer_again(caf::mailbox_element& x) {
+TROUPE_IN_PLACE bool partition::answer_again(caf::mailbox_element& x) {
   if (!region_->durable)
     return false;
   auto known = aside_->events->known_answer(x);
@@ -369,7 +372,8 @@ bool partition::answer_again(caf::mailbox_element& x) {
 }
 
 // Whether it is not to be begun: looked at when its turn comes, not before.
-bool partition::refuse(caf::mailbox_element& x, const message_extra& extra) {
+TROUPE_IN_PLACE bool partition::refuse(caf::mailbox_element& x,
+                                       const message_extra& extra) {
   caf::error why;
   auto* wire = exactly<wire_element>(x);
   auto* asks = extra.expires != boot_time{0} && x.sender
@@ -390,7 +394,8 @@ bool partition::refuse(caf::mailbox_element& x, const message_extra& extra) {
 
 // What a router delivers is no message of CAF's own: where the actor is not in
 // a special state, its handlers come first.
-caf::invoke_message_result partition::handle(caf::mailbox_element& x) {
+TROUPE_IN_PLACE caf::invoke_message_result
+partition::handle(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   auto& content = x.content();
   if (is_ping(content)) {
@@ -414,7 +419,8 @@ caf::invoke_message_result partition::handle(caf::mailbox_element& x) {
 // A message is done with. For another node's router the first one since the
 // last report announces the next, and asks for it soon when there is much to
 // say.
-void partition::done_for(const node_start& router, std::size_t payload_bytes) {
+TROUPE_IN_PLACE void partition::done_for(const node_start& router,
+                                         std::size_t payload_bytes) {
   auto& plane = this->plane();
   if (payload_bytes > 0)
     plane.counters().mailbox_payload.add(0 - payload_bytes);
@@ -440,7 +446,8 @@ ledger::list<ledger::tally> partition::take_tallies() {
 
 // Answers pass a voucher of this actor and the gate. Most messages leave the
 // two where they are, for those that come after them in the same turn.
-void partition::put_stages(caf::mailbox_element& x, bool acted) {
+TROUPE_IN_PLACE void partition::put_stages(caf::mailbox_element& x,
+                                           bool acted) {
   bool none = x.stages.empty();
   if (none)
     x.stages.swap(spare_stages());

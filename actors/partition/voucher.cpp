@@ -7,6 +7,7 @@
 #include <caf/make_actor.hpp>
 
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -26,7 +27,7 @@ static caf::strong_actor_ptr make_voucher(caf::actor_system& sys) {
                                                          sys.node(), &sys, cfg);
 }
 
-caf::strong_actor_ptr voucher::issue(partition& by) {
+TROUPE_IN_PLACE caf::strong_actor_ptr voucher::issue(partition& by) {
   auto& spare = spare_voucher();
   auto out =
       spare ? std::exchange(spare, nullptr) : make_voucher(by.home_system());
@@ -49,7 +50,8 @@ bool voucher::any_in(const caf::mailbox_element& x, const partition& by) {
 }
 
 // Copies of a promise share it.
-caf::strong_actor_ptr voucher::redeem(caf::strong_actor_ptr stage) {
+TROUPE_IN_PLACE caf::strong_actor_ptr
+voucher::redeem(caf::strong_actor_ptr stage) {
   auto& self = of(stage);
   self.open_.store(false, std::memory_order_relaxed);
   if (stage->strong_refs.load(std::memory_order_acquire) > 1)

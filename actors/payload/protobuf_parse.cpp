@@ -10,6 +10,8 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <troupe/cluster/in_place.hpp>
+
 // Not in protobuf's headers: how else to see whether the program has set
 // another one?
 namespace google::protobuf::internal {
@@ -164,7 +166,7 @@ utf8_watch::~utf8_watch() {
   utf8_complaint = outer_;
 }
 
-bool parse_protobuf(std::string_view bytes, pb::Message& to) {
+TROUPE_IN_PLACE bool parse_protobuf(std::string_view bytes, pb::Message& to) {
   if (bytes.size() > INT_MAX)
     return false;
   bool is_first = utf8_complaint && utf8_complaint->empty();

@@ -11,6 +11,7 @@
 
 #include <troupe/actors/payload/values.hpp>
 #include <troupe/actors/payload/writer.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -101,8 +102,8 @@ static const pb::Message* look_for_protobuf(const caf::type_erased_tuple& xs,
 
 // Whether a type is one of protobuf's takes long to find out, and is
 // remembered.
-const pb::Message* as_protobuf(const caf::type_erased_tuple& xs,
-                               std::size_t pos) {
+TROUPE_IN_PLACE const pb::Message* as_protobuf(const caf::type_erased_tuple& xs,
+                                               std::size_t pos) {
   struct known {
     const std::type_info* type = nullptr;
     std::ptrdiff_t base = -1; // where its pb::Message begins; less: it is none

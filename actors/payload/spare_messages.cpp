@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -32,7 +33,7 @@ thread_local spares own_spares;
 
 } // namespace
 
-std::unique_ptr<google::protobuf::Message>
+TROUPE_IN_PLACE std::unique_ptr<google::protobuf::Message>
 take_message(std::string_view full_name) {
   using made = std::unique_ptr<google::protobuf::Message>;
   if (!spares_ended)

@@ -9,6 +9,7 @@
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values_tuple.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -96,7 +97,7 @@ payload_values::payload_values(payload_values&& other) noexcept
       others_(std::move(other.others_)) {
 }
 
-void payload_values::append(payload_value x) {
+TROUPE_IN_PLACE void payload_values::append(payload_value x) {
   type_token_ = caf::add_to_type_token(type_token_, x.type().first);
   if (size_ == (has_key_ ? 1U : 0U))
     first_ = std::move(x);

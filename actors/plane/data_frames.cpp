@@ -6,6 +6,7 @@
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/message_head.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -33,10 +34,9 @@ bool parse(google::protobuf::MessageLite& to, std::string_view bytes) {
   return to.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-std::optional<message_frame> take(caf::actor_system& sys,
-                                  const message_head& head,
-                                  std::string_view payload, std::size_t bytes,
-                                  const clock_function& now) {
+TROUPE_IN_PLACE std::optional<message_frame>
+take(caf::actor_system& sys, const message_head& head, std::string_view payload,
+     std::size_t bytes, const clock_function& now) {
   if (head.request >> (slot_bits + sequence_bits) != 0)
     return std::nullopt;
   std::optional<message_frame> out{std::in_place};
@@ -78,44 +78,28 @@ std::uint32_t left_until(boot_time expires, const clock_function& now) {
   return static_cast<std::uint32_t>(std::max<std::int64_t>(1, left.count()));
 }
 
-// Calls `f` to write the header, and puts its size in front of it.
-template <class F>
-void append_sized(std::string& out, F f) {
-  auto from = out.size();
-  out.append(4, '\0');
-  f();
-  auto size = static_cast<std::uint32_t>(out.size() - from - 4);
-  std::memcpy(out.data() + from, &size, sizeof size);
-}
-
 } // namespace
 
 void append_frame_head(std::string& out,
                        const google::protobuf::MessageLite& header) {
-  append_sized(out, [&] { header.AppendToString(&out); });
+  auto from = out.size();
+  out.append(4, '\0');
+  header.AppendToString(&out);
+  auto size = static_cast<std::uint32_t>(out.size() - from - 4);
+  std::memcpy(out.data() + from, &size, sizeof size);
 }
 
-void append_message_head(std::string& out, partition_key key, epoch at,
-                         const envelope& msg, const clock_function& now) {
-  if (!msg.path.empty() || msg.place) {
-    proto::Message header;
-    write_message(header, key, at, msg, now);
-    return append_frame_head(out, header);
-  }
-  message_head head{
-      key.region.value,    key.partition, at.value,
-      msg.request,         msg.sender,    left_until(msg.expires, now),
-      key_of(*msg.element)};
-  append_sized(out, [&] { head.append_to(out); });
+TROUPE_IN_PLACE message_head head_of(partition_key key, epoch at,
+                                     const envelope& msg,
+                                     const clock_function& now) {
+  return {key.region.value,    key.partition, at.value,
+          msg.request,         msg.sender,    left_until(msg.expires, now),
+          key_of(*msg.element)};
 }
 
-void append_answer_head(std::string& out, const answer_head& head) {
-  append_sized(out, [&] { head.append_to(out); });
-}
-
-std::optional<message_frame> read_message(caf::actor_system& sys,
-                                          std::string_view frame,
-                                          const clock_function& now) {
+TROUPE_IN_PLACE std::optional<message_frame>
+read_message(caf::actor_system& sys, std::string_view frame,
+             const clock_function& now) {
   auto parts = split(frame);
   if (!parts)
     return std::nullopt;
@@ -146,7 +130,7 @@ std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
                          incarnation{back.asked_by()}};
 }
 
-bool read_answer(std::string_view frame, answer_frame& to) {
+TROUPE_IN_PLACE bool read_answer(std::string_view frame, answer_frame& to) {
   auto parts = split(frame);
   if (!parts)
     return false;

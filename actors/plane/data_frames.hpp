@@ -23,9 +23,10 @@ using clock_function = std::function<boot_time()>;
 /// Appends the size and the header; the payload goes behind it.
 void append_frame_head(std::string& out,
                        const google::protobuf::MessageLite& header);
-/// The same for a message on its way to a partition.
-void append_message_head(std::string& out, partition_key key, epoch at,
-                         const envelope& msg, const clock_function& now);
+
+/// Of a message on its way to a partition: all but its path and place.
+message_head head_of(partition_key key, epoch at, const envelope& msg,
+                     const clock_function& now);
 
 /// What a frame of this kind holds. Nothing: no node of ours sent it.
 struct message_frame {
@@ -60,7 +61,5 @@ void write_message(proto::Message& out, partition_key key, epoch at,
 void write_give_back(proto::GiveBack& out, partition_key key, epoch at,
                      const envelope& msg, const route& known,
                      const clock_function& now);
-
-void append_answer_head(std::string& out, const answer_head& head);
 
 } // namespace troupe

@@ -11,6 +11,7 @@
 #include <troupe/actors/plane/reply_gate.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/actor_timers.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -144,8 +145,9 @@ void data_plane::spread(region_plane& plane, std::uint32_t partitions,
   }
 }
 
-slot* data_plane::find_slot(std::uint32_t region, std::uint32_t partition,
-                            region_plane** plane) {
+TROUPE_IN_PLACE slot* data_plane::find_slot(std::uint32_t region,
+                                            std::uint32_t partition,
+                                            region_plane** plane) {
   region_plane* found = nullptr;
   if (region < first_ids_.size()) {
     found = first_ids_[region].load(std::memory_order_acquire);

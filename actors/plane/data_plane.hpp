@@ -382,8 +382,8 @@ private:
                          const google::protobuf::MessageLite& header,
                          std::string_view payload = {});
   link::send_result send(node_id to, frame_kind kind, link::frame_class how,
-                         link::frame_order order, std::string_view head,
-                         std::string_view payload);
+                         link::frame_order order,
+                         link::outgoing_frame::parts bytes);
   void send_fence(node_id to, frame_kind kind, partition_key key,
                   const fence& f);
   void on_message(node_id from, incarnation started, std::string_view frame,

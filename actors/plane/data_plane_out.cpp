@@ -12,6 +12,7 @@
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -26,17 +27,16 @@ link::send_result data_plane::send(node_id to, frame_kind kind,
                                    std::string_view payload) {
   scratch_bytes<head_bytes> head;
   append_frame_head(head.bytes, header);
-  return send(to, kind, how, order, head.bytes, payload);
+  std::string_view parts[] = {head.bytes, payload};
+  return send(to, kind, how, order, parts);
 }
 
 link::send_result data_plane::send(node_id to, frame_kind kind,
                                    link::frame_class how,
                                    link::frame_order order,
-                                   std::string_view head,
-                                   std::string_view payload) {
-  std::string_view parts[] = {head, payload};
+                                   link::outgoing_frame::parts bytes) {
   return links_.load(std::memory_order_acquire)
-      ->send(to, {how, static_cast<std::uint8_t>(kind), order, parts});
+      ->send(to, {how, static_cast<std::uint8_t>(kind), order, bytes});
 }
 
 // -- the forms of a message ---------------------------------------------------
@@ -50,8 +50,8 @@ static errc why_not(const payload_error& error) {
 
 // Its bytes, in `room` if they are not there yet. None: it cannot travel, and
 // its sender knows.
-std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
-                                                       std::string& room) {
+TROUPE_IN_PLACE std::optional<std::string_view>
+data_plane::payload_of(env& here, envelope& msg, std::string& room) {
   if (auto* wire = exactly<wire_element>(*msg.element))
     return wire->payload();
   auto& element = *msg.element;
@@ -73,8 +73,9 @@ std::optional<std::string_view> data_plane::payload_of(env& here, envelope& msg,
 
 // Puts into the element who asks. False: somebody who has been answered, with
 // an error.
-bool data_plane::name_asker(envelope& msg, const region_plane& region,
-                            partition_id p, slot& at) {
+TROUPE_IN_PLACE bool data_plane::name_asker(envelope& msg,
+                                            const region_plane& region,
+                                            partition_id p, slot& at) {
   auto& element = *msg.element;
   if (msg.origin != config_.self) {
     element.sender = senders_->stand_in(
@@ -150,11 +151,17 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
   if (!msg.path.empty() && msg.path.back() != config_.self.value)
     msg.path.push_back(config_.self.value);
   auto key = here.key();
-  scratch_bytes<head_bytes> head;
-  append_message_head(head.bytes, key, e, msg, config_.now);
   auto send_as = [&](link::frame_class how) {
-    return send(owner, frame_kind::message, how, order_of(key), head.bytes,
-                *payload);
+    if (!msg.path.empty() || msg.place) {
+      proto::Message header;
+      write_message(header, key, e, msg, config_.now);
+      return send(owner, frame_kind::message, how, order_of(key), header,
+                  *payload);
+    }
+    auto head = head_of(key, e, msg, config_.now);
+    written_head written{head};
+    std::string_view parts[] = {written.bytes(), head.key, *payload};
+    return send(owner, frame_kind::message, how, order_of(key), parts);
   };
   auto sent = send_as(link::frame_class::data);
   // What has waited for a move comes all at once, and nobody sends it again.
@@ -342,13 +349,12 @@ void data_plane::send_word(const remote_sender& to, epoch at,
 
 bool data_plane::send_answer(const remote_sender& to, std::uint64_t request,
                              epoch at, std::string_view payload) {
-  scratch_bytes<head_bytes> head;
-  append_answer_head(
-      head.bytes, {request, to.sender(), at.value, to.origin().started.value});
+  written_head head{
+      answer_head{request, to.sender(), at.value, to.origin().started.value}};
   auto order = order_of_answers(to.sender() != 0 ? to.sender() : request);
   auto deliver = [&](link::frame_class how, std::string_view bytes) {
-    return send(to.origin().node, frame_kind::answer, how, order, head.bytes,
-                bytes);
+    std::string_view parts[] = {head.bytes(), bytes};
+    return send(to.origin().node, frame_kind::answer, how, order, parts);
   };
   // One that is no larger than an error takes no more room than that.
   constexpr std::size_t small = 256;

@@ -12,6 +12,7 @@
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -79,8 +80,9 @@ errc data_plane::accept_at(region_plane& to, partition_id p, stream_place from,
                        nullptr, std::move(from));
 }
 
-errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
-                            std::size_t bytes) {
+[[gnu::cold]] errc data_plane::refuse_key(caf::mailbox_element& what,
+                                          const region_plane& to,
+                                          std::size_t bytes) {
   return refuse(what, to, errc::key_too_long,
                 "the key has " + std::to_string(bytes) + " bytes, at most "
                     + std::to_string(config_.settings.key_bytes_max)
@@ -89,8 +91,8 @@ errc data_plane::refuse_key(caf::mailbox_element& what, const region_plane& to,
 
 // A partition that hands a message on to another one is done with it. Returns
 // the nodes that the message passed; `acted` is as in an envelope.
-std::vector<std::uint64_t> data_plane::take_over(caf::mailbox_element& what,
-                                                 bool& acted) {
+TROUPE_IN_PLACE std::vector<std::uint64_t>
+data_plane::take_over(caf::mailbox_element& what, bool& acted) {
   std::vector<std::uint64_t> path;
   // A direct one may lie on that of the partition that the request was for.
   for (bool direct = true; direct;) {
@@ -146,14 +148,14 @@ void data_plane::accept(keep::held_message&& what) {
                 overload::is_told, &what);
 }
 
-void data_plane::refuse(keep::held_message&& what) {
+[[gnu::cold]] void data_plane::refuse(keep::held_message&& what) {
   refuse(*what.what, *what.to, errc::not_owner,
          "the lease of the partition that sends it is over", what.acted);
 }
 
 // By the slot's door, if that is open, into the mailbox.
-bool data_plane::enter(slot& at, caf::mailbox_element_ptr& what,
-                       caf::execution_unit* ctx) {
+TROUPE_IN_PLACE bool data_plane::enter(slot& at, caf::mailbox_element_ptr& what,
+                                       caf::execution_unit* ctx) {
   if (!at.door.is_open())
     return false;
   auto payload = large_payload(*what);
@@ -258,8 +260,9 @@ constexpr std::size_t key_shown_max = 256;
 
 } // namespace
 
-void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
-                      caf::error why, bool acted) {
+[[gnu::cold]] void data_plane::tell(const caf::strong_actor_ptr& source,
+                                    caf::message_id mid, caf::error why,
+                                    bool acted) {
   if (!source || !mid.is_request())
     return; // who did not ask is told nothing
   if (acted && code_of(why) != errc::message_too_large)
@@ -270,8 +273,9 @@ void data_plane::tell(const caf::strong_actor_ptr& source, caf::message_id mid,
                   nullptr);
 }
 
-errc data_plane::refuse(caf::mailbox_element& what, const region_plane& region,
-                        errc code, std::string detail, bool acted) {
+[[gnu::cold]] errc data_plane::refuse(caf::mailbox_element& what,
+                                      const region_plane& region, errc code,
+                                      std::string detail, bool acted) {
   bool forwarded = !take_over(what, acted).empty();
   if (forwarded && code == errc::not_owner)
     code = errc::outcome_unknown; // its handler began
@@ -309,7 +313,7 @@ std::optional<open_request> data_plane::take_asker(const envelope& msg,
 }
 
 // A message that was accepted and is not going to be processed.
-void data_plane::refuse(env& here, envelope& msg, errc code) {
+[[gnu::cold]] void data_plane::refuse(env& here, envelope& msg, errc code) {
   auto where =
       "region '" + here.region.name + "', partition " + std::to_string(here.p);
   auto why = make_error(
@@ -330,15 +334,17 @@ void data_plane::refuse(env& here, envelope& msg, errc code) {
   dropped(here.region.name, here.p, *msg.element, code);
 }
 
-void data_plane::dropped(const std::string& region, partition_id p,
-                         const caf::mailbox_element& what, errc why) {
+[[gnu::cold]] void data_plane::dropped(const std::string& region,
+                                       partition_id p,
+                                       const caf::mailbox_element& what,
+                                       errc why) {
   drop({region, p, std::string{key_of(what).substr(0, key_shown_max)}, why,
         type_of(sys_, what)});
 }
 
 // The only place where a message ends that nobody processed: what is counted
 // is a dead letter too.
-void data_plane::drop(dead_letter letter) {
+[[gnu::cold]] void data_plane::drop(dead_letter letter) {
   counters_.drop(letter.why);
   listener_.lost_message(std::move(letter));
 }
@@ -410,7 +416,7 @@ void data_plane::env::settled(std::uint64_t messages) {
   plane.counters_.by_others.add(messages);
 }
 
-void data_plane::env::deliver(envelope&& msg, epoch) {
+TROUPE_IN_PLACE void data_plane::env::deliver(envelope&& msg, epoch) {
   auto* a = actor();
   TROUPE_ASSERT(a, "an open intake without an actor: partition {}", p);
   if (!plane.name_asker(msg, region, p, at))

@@ -1,8 +1,9 @@
 #include <troupe/actors/plane/message_head.hpp>
 
+#include <cstring>
 #include <limits>
 
-#include <troupe/cluster/varint.hpp>
+#include <troupe/cluster/in_place.hpp>
 #include <troupe/proto/message.pb.h>
 
 namespace troupe {
@@ -19,23 +20,12 @@ constexpr std::uint8_t text(int field) {
   return static_cast<std::uint8_t>(field << 3 | 2);
 }
 
-// Seven fields at most.
-class head_writer {
-public:
-  void put(std::uint8_t tag, std::uint64_t value) {
-    if (value == 0)
-      return; // as protobuf has it
-    bytes_[size_] = tag;
-    size_ += 1 + put_varint(value, bytes_ + size_ + 1);
-  }
-  std::string_view bytes() const {
-    return {reinterpret_cast<const char*>(bytes_), size_};
-  }
-
-private:
-  std::uint8_t bytes_[7 * (1 + varint_bytes_max)];
-  std::size_t size_ = 0;
-};
+void put(std::uint8_t*& to, std::uint8_t tag, std::uint64_t value) {
+  if (value == 0)
+    return; // as protobuf has it
+  *to++ = tag;
+  to += put_varint(value, to);
+}
 
 // Fields in the order in which they are written.
 class head_reader {
@@ -69,7 +59,7 @@ message_head message_head::of(const proto::Message& x) {
           x.sender(), x.deadline_ms(), x.key()};
 }
 
-bool message_head::read(std::string_view bytes) {
+TROUPE_IN_PLACE bool message_head::read(std::string_view bytes) {
   head_reader in{bytes};
   in.take(number(fields::kRegionFieldNumber), region);
   in.take(number(fields::kPartitionFieldNumber), partition);
@@ -83,23 +73,23 @@ bool message_head::read(std::string_view bytes) {
   return in.has_left(size);
 }
 
-void message_head::append_to(std::string& out) const {
-  head_writer to;
-  to.put(number(fields::kRegionFieldNumber), region);
-  to.put(number(fields::kPartitionFieldNumber), partition);
-  to.put(number(fields::kEpochFieldNumber), epoch);
-  to.put(number(fields::kRequestFieldNumber), request);
-  to.put(number(fields::kSenderFieldNumber), sender);
-  to.put(number(fields::kDeadlineMsFieldNumber), deadline_ms);
-  to.put(text(fields::kKeyFieldNumber), key.size());
-  out.append(to.bytes()).append(key);
+TROUPE_IN_PLACE written_head::written_head(const message_head& x) {
+  auto* to = bytes_.data() + size_bytes;
+  put(to, number(fields::kRegionFieldNumber), x.region);
+  put(to, number(fields::kPartitionFieldNumber), x.partition);
+  put(to, number(fields::kEpochFieldNumber), x.epoch);
+  put(to, number(fields::kRequestFieldNumber), x.request);
+  put(to, number(fields::kSenderFieldNumber), x.sender);
+  put(to, number(fields::kDeadlineMsFieldNumber), x.deadline_ms);
+  put(to, text(fields::kKeyFieldNumber), x.key.size());
+  end_at(to, x.key.size());
 }
 
 answer_head answer_head::of(const proto::Answer& x) {
   return {x.request(), x.sender(), x.epoch(), x.asked_by()};
 }
 
-bool answer_head::read(std::string_view bytes) {
+TROUPE_IN_PLACE bool answer_head::read(std::string_view bytes) {
   head_reader in{bytes};
   in.take(number(proto::Answer::kRequestFieldNumber), request);
   in.take(number(proto::Answer::kSenderFieldNumber), sender);
@@ -108,13 +98,19 @@ bool answer_head::read(std::string_view bytes) {
   return in.has_left(0);
 }
 
-void answer_head::append_to(std::string& out) const {
-  head_writer to;
-  to.put(number(proto::Answer::kRequestFieldNumber), request);
-  to.put(number(proto::Answer::kSenderFieldNumber), sender);
-  to.put(number(proto::Answer::kEpochFieldNumber), epoch);
-  to.put(number(proto::Answer::kAskedByFieldNumber), asked_by);
-  out.append(to.bytes());
+TROUPE_IN_PLACE written_head::written_head(const answer_head& x) {
+  auto* to = bytes_.data() + size_bytes;
+  put(to, number(proto::Answer::kRequestFieldNumber), x.request);
+  put(to, number(proto::Answer::kSenderFieldNumber), x.sender);
+  put(to, number(proto::Answer::kEpochFieldNumber), x.epoch);
+  put(to, number(proto::Answer::kAskedByFieldNumber), x.asked_by);
+  end_at(to, 0);
+}
+
+void written_head::end_at(const std::uint8_t* end, std::size_t key_bytes) {
+  size_ = static_cast<std::size_t>(end - bytes_.data());
+  auto size = static_cast<std::uint32_t>(size_ - size_bytes + key_bytes);
+  std::memcpy(bytes_.data(), &size, size_bytes);
 }
 
 } // namespace troupe

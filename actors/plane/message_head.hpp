@@ -1,8 +1,11 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
-#include <string>
 #include <string_view>
+
+#include <troupe/cluster/varint.hpp>
 
 namespace troupe {
 
@@ -26,7 +29,6 @@ struct message_head {
 
   /// False: there is more in it, or something odd; protobuf has to look.
   bool read(std::string_view bytes);
-  void append_to(std::string& out) const;
 };
 
 /// The same for a proto::Answer.
@@ -39,7 +41,26 @@ struct answer_head {
   static answer_head of(const proto::Answer& x);
 
   bool read(std::string_view bytes);
-  void append_to(std::string& out) const;
+};
+
+/// How a frame with such a header begins: its size in 4 bytes, and itself. The
+/// bytes of a key count, and are to be sent behind it.
+class written_head {
+public:
+  explicit written_head(const message_head& x);
+  explicit written_head(const answer_head& x);
+
+  std::string_view bytes() const {
+    return {reinterpret_cast<const char*>(bytes_.data()), size_};
+  }
+
+private:
+  void end_at(const std::uint8_t* end, std::size_t key_bytes);
+
+  static constexpr std::size_t size_bytes = 4, fields_max = 7;
+  std::array<std::uint8_t, size_bytes + fields_max*(1 + varint_bytes_max)>
+      bytes_;
+  std::size_t size_;
 };
 
 } // namespace troupe

@@ -11,6 +11,7 @@
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -42,10 +43,9 @@ void sender_table::part::take_out(std::vector<caf::strong_actor_ptr>& to,
 sender_table::sender_table() : serial_(next_serial()) {
 }
 
-caf::strong_actor_ptr sender_table::stand_in(caf::actor_system& sys,
-                                             data_plane& plane,
-                                             node_start origin,
-                                             std::uint64_t sender) {
+TROUPE_IN_PLACE caf::strong_actor_ptr
+sender_table::stand_in(caf::actor_system& sys, data_plane& plane,
+                       node_start origin, std::uint64_t sender) {
   auto& in = part_of(sender);
   std::vector<caf::strong_actor_ptr> unused;
   stand_in_key key{origin, sender};
@@ -76,8 +76,9 @@ void sender_table::end_stand_ins(node_id node, incarnation upto) {
         ->cleanup(caf::exit_reason::remote_link_unreachable, nullptr);
 }
 
-std::uint64_t sender_table::remember(const caf::actor_system& ours,
-                                     const caf::strong_actor_ptr& who) {
+TROUPE_IN_PLACE std::uint64_t
+sender_table::remember(const caf::actor_system& ours,
+                       const caf::strong_actor_ptr& who) {
   // Each actor system counts for itself.
   std::uint64_t id = who->id();
   if (who->home_system != &ours)

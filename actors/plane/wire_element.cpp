@@ -8,12 +8,13 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/scheduling/block_pool.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
-caf::mailbox_element_ptr wire_element::make(caf::actor_system& sys,
-                                            std::optional<std::string_view> key,
-                                            std::string_view payload) {
+TROUPE_IN_PLACE caf::mailbox_element_ptr
+wire_element::make(caf::actor_system& sys, std::optional<std::string_view> key,
+                   std::string_view payload) {
   tail more{payload.size() + (key ? key->size() : 0)};
   return caf::mailbox_element_ptr{new (more) wire_element{sys, key, payload}};
 }
@@ -54,8 +55,10 @@ void wire_element::operator delete(void* x) {
 }
 
 wire_element::tuple& wire_element::values() const {
-  if (read_)
-    return *read_;
+  return read_ ? *read_ : decode();
+}
+
+[[gnu::noinline]] wire_element::tuple& wire_element::decode() const {
   auto& found =
       has_key_ ? read_.emplace(key()) : read_.emplace(payload_values{});
   if (auto error = decode_payload(sys_, payload(), found.all())) {
@@ -76,7 +79,7 @@ wire_element::tuple& wire_element::values() const {
   return found;
 }
 
-const caf::error* wire_element::read() const {
+TROUPE_IN_PLACE const caf::error* wire_element::read() const {
   auto& found = values();
   return wrong_ ? &found.get_as<caf::error>(0) : nullptr;
 }

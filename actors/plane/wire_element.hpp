@@ -70,6 +70,7 @@ private:
                std::string_view payload);
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
   tuple& values() const;
+  tuple& decode() const;
 
   caf::actor_system& sys_;
   std::uint32_t key_size_;

@@ -9,6 +9,7 @@
 #include <new>
 #include <vector>
 
+#include <troupe/cluster/in_place.hpp>
 #include <troupe/cluster/prefetch.hpp>
 
 namespace troupe {
@@ -77,7 +78,7 @@ struct pool {
     list.push_back(x);
   }
 
-  void take_returned() {
+  [[gnu::noinline]] void take_returned() {
     auto* p = returned.exchange(nullptr, std::memory_order_acquire);
     returned_bytes.store(0, std::memory_order_relaxed);
     while (p) {
@@ -96,7 +97,7 @@ struct pool {
   }
 
   // The bound is kept roughly: others may give back at the same time.
-  void send(parcel*& p) {
+  [[gnu::noinline]] void send(parcel*& p) {
     if (!p)
       return;
     auto bytes = p->count * p->size;
@@ -176,17 +177,21 @@ struct membership {
   }
 };
 
-pool* own_pool() {
-  if (!mine && !ending) {
+[[gnu::noinline]] pool* first_pool() {
+  if (!ending) {
     mine = every_pool().enter();
     thread_local membership until_the_end_of_the_thread;
   }
   return mine;
 }
 
+pool* own_pool() {
+  return mine ? mine : first_pool();
+}
+
 } // namespace
 
-void* take_block(std::size_t bytes) {
+TROUPE_IN_PLACE void* take_block(std::size_t bytes) {
   auto size = bytes + sizeof(block);
   auto* p = blocks_are_pooled && size <= sizes.back() ? own_pool() : nullptr;
   if (p) {
@@ -209,7 +214,7 @@ void* take_block(std::size_t bytes) {
   return x + 1;
 }
 
-void give_block(void* bytes) noexcept {
+TROUPE_IN_PLACE void give_block(void* bytes) noexcept {
   auto* x = static_cast<block*>(bytes) - 1;
   pool* p = nullptr;
   try {

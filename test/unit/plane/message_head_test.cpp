@@ -1,5 +1,6 @@
 #include <troupe/actors/plane/message_head.hpp>
 
+#include <cstring>
 #include <random>
 #include <string>
 
@@ -12,10 +13,18 @@ using troupe::proto::Message;
 
 namespace {
 
+/// The header, if the size in front of it is right.
+template <class Head>
+std::string written(const Head& x, std::string_view key = {}) {
+  auto out = std::string{troupe::written_head{x}.bytes()}.append(key);
+  std::uint32_t size = 0;
+  std::memcpy(&size, out.data(), sizeof size);
+  REQUIRE(size == out.size() - sizeof size);
+  return out.substr(sizeof size);
+}
+
 std::string written(const message_head& x) {
-  std::string out;
-  x.append_to(out);
-  return out;
+  return written(x, x.key);
 }
 
 /// What protobuf reads from the same bytes, if they are a Message at all.
@@ -101,8 +110,7 @@ TEST_CASE("answer_head: the same bytes as protobuf's, however they are changed",
     x.set_sender(any());
     x.set_epoch(any());
     x.set_asked_by(any());
-    std::string bytes;
-    answer_head::of(x).append_to(bytes);
+    auto bytes = written(answer_head::of(x));
     REQUIRE(bytes == x.SerializeAsString());
     answer_head y;
     REQUIRE(y.read(bytes));
