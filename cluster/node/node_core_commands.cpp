@@ -90,7 +90,8 @@ void node_core::expire_commands(boot_time now) {
       reply.set_waiting_for("a quorum");
     } else if (one.sent_to) {
       reply.set_code(static_cast<std::uint32_t>(errc::outcome_unknown));
-      reply.set_detail("the leader was lost before it answered");
+      reply.set_detail(leader_gone ? "the leader was lost before it answered"
+                                   : "the leader's answer has not come");
       reply.set_hint(may_still_hold);
     } else {
       reply.set_code(static_cast<std::uint32_t>(errc::no_quorum));
@@ -447,6 +448,13 @@ void node_core::session_ended(boot_time now, node_id with) {
   farewells_.erase(with);
   host_.session_ended(with);
   raft_.restarted(with);
+  // Commands may be lost with it. Only what changes nothing is asked again; the
+  // answer to others comes soon, if at all.
+  for (auto& [id, one] : commands_)
+    if (one.sent_to == with && only_shows(one.request))
+      one.sent_to = {};
+    else if (one.sent_to == with && !one.own)
+      one.deadline = std::min(one.deadline, now + std::chrono::seconds{1});
   pump(now);
 }
 

@@ -251,6 +251,24 @@ TEST_CASE("node: a command goes to one leader once, and its answer comes back",
     CHECK(static_cast<errc>(t.replies[from][0].code())
           == errc::outcome_unknown);
   }
+  SECTION("to one whose answer is lost with a session") {
+    t.lost = [](const trio::frame& one) {
+      return one.what.kind == frame_kind::command_reply;
+    };
+    t.cores.at(from)->command(t.now, what);
+    what.mutable_plan();
+    t.cores.at(from)->command(t.now, what);
+    t.pass(50ms);
+    REQUIRE(t.replies[from].empty());
+    t.lost = [](const trio::frame&) { return false; };
+    t.cores.at(from)->session_ended(t.now, node_id{t.leader()});
+    t.pass(1100ms);
+    REQUIRE(t.replies[from].size() == 2);
+    CHECK(t.replies[from][0].code() == 0); // a plan is asked for again
+    CHECK(t.replies[from][0].waiting_for() != "a quorum");
+    CHECK(static_cast<errc>(t.replies[from][1].code())
+          == errc::outcome_unknown);
+  }
   auto sent = std::count_if(t.seen.begin(), t.seen.end(), [&](auto& one) {
     proto::CommandRequest request;
     return one.what.kind == frame_kind::command
