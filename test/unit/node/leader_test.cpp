@@ -278,6 +278,18 @@ TEST_CASE("node: a command goes to one leader once, and its answer comes back",
   CHECK(sent <= 1);
 }
 
+TEST_CASE("node: links that break in turn cause no election", "[unit][node]") {
+  trio t;
+  auto term = t.lead().leadership().term;
+  for (std::uint64_t round = 0; round < 300; ++round) {
+    t.lost = [sound = round % 3 + 1](const trio::frame& one) {
+      return one.from != sound && one.what.to != node_id{sound};
+    };
+    t.pass(std::chrono::milliseconds{50 + 10 * (round % 7)});
+  }
+  CHECK(t.lead().leadership().term == term);
+}
+
 TEST_CASE("node: who asks for a plan hears soon what it waits for",
           "[unit][node]") {
   trio t;
