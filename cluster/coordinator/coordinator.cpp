@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/coordinator/giving_way.hpp>
+
 namespace troupe {
 
 coordinator::coordinator(cluster_settings settings, strategies own)
@@ -212,9 +214,11 @@ void coordinator::track_start(partition_key key, const assignment* a) {
   auto was = under_way_.moving().find(key);
   if (was == under_way_.moving().end() || was->second.stage != stage::starting)
     return;
+  bool gave_way = a->failure && (*a->failure).ends_with(has_events_lacking);
   if (a->stage == stage::running)
     failed_starts_.started(key, a->owner);
-  else if (a->stage == stage::unassigned && a->failures > was->second.failures)
+  else if (a->stage == stage::unassigned && a->failures > was->second.failures
+           && !gave_way) // which is no fault of its program
     failed_starts_.failed(key, *a);
 }
 

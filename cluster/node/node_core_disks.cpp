@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/coordinator/disks_in_reach.hpp>
+#include <troupe/cluster/coordinator/giving_way.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -53,8 +54,7 @@ void node_core::waits_for_disk(boot_time now, partition_key key,
 void node_core::gives_way(boot_time now, partition_key key, epoch at,
                           node_id keeper) {
   host_.gives_way(key, at, keeper,
-                  map_.name_of(keeper)
-                      + " has events that this node's disk lacks");
+                  map_.name_of(keeper) + std::string{has_events_lacking});
   pump(now);
 }
 

@@ -381,6 +381,14 @@ TEST_CASE(
     l.step();
     CHECK(recent().at(0).others_start);
   }
+  SECTION("but not those that give way to a keeper") {
+    auto other = l.owned_by(3);
+    begin_on_2(other);
+    l.say_failed(other, "n1 has events that this node's disk lacks");
+    l.step();
+    REQUIRE(l.row(other).failures == 1);
+    CHECK(recent().at(0).partitions == 1);
+  }
   SECTION("until its process is another") {
     proto::MapEntry entry;
     lab::add_up(entry, 2, 2);
