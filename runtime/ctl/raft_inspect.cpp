@@ -24,6 +24,7 @@
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 #include <troupe/runtime/log/overlay_file_system.hpp>
+#include <troupe/runtime/log/partition_state_files.hpp>
 #include <troupe/runtime/log/raft_store.hpp>
 
 namespace troupe::ctl {
@@ -163,12 +164,14 @@ void verify(const disk::opened_store& opened, node_id self, bool of_group) {
   }
 }
 
-void verify_events(const disk::directory_lock& lock,
-                   const disk::identity& who) {
+void verify_partitions(const disk::directory_lock& lock,
+                       const disk::identity& who) {
   auto log = take(disk::event_log::open(lock, who, false));
   if (auto& read = log->report(); read.segments > 0)
     line("events", "of " + number(log->partitions().size()) + " partitions, "
                        + number(read.bytes) + " bytes");
+  if (auto saved = take(take(disk::partition_state_files::open(lock)).verify()))
+    line("saved", "states of " + number(saved) + " partitions");
 }
 
 void show_log(const disk::opened_store& opened, bool begun) {
@@ -230,7 +233,7 @@ void inspect(const wishes& what) {
   if (what.verify)
     verify(opened, who.node, of_group);
   if (what.verify && !of_group)
-    verify_events(lock, who);
+    verify_partitions(lock, who);
   check(disk::check_copy_mark(disk::posix_file_system(), what.directory));
   if (what.verify)
     line("verified", "all checksums hold, and a start would go well");

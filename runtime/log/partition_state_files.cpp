@@ -38,6 +38,27 @@ std::string file_name(std::string_view region, partition_id partition) {
          + std::string{suffix};
 }
 
+bool sum_holds(std::string_view all) {
+  return get<std::uint32_t>(all.data() + checked_at - 4)
+         == crc32c(0, all.substr(checked_at));
+}
+
+// All of the file, if its checksum holds.
+result<std::string> read_sound(file_system& fs, const std::string& file) {
+  auto bytes = read_file(fs, file);
+  if (!bytes)
+    return bytes;
+  std::string_view all{*bytes};
+  if (all.size() < fixed_bytes || !all.starts_with(state_magic))
+    return refusal{errc::foreign, file + ": is not a partition's state"};
+  if (!sum_holds(all))
+    return refusal{errc::corrupt, file + ": is damaged"};
+  if (get<std::uint32_t>(all.data() + state_magic.size()) != state_version)
+    return refusal{errc::foreign,
+                   file + ": was written by another version of troupe"};
+  return bytes;
+}
+
 } // namespace
 
 partition_state_files::partition_state_files(file_system& fs,
@@ -86,20 +107,12 @@ partition_state_files::load(std::string_view region,
 result<std::optional<partition_state>>
 partition_state_files::read(const std::string& file, std::string_view region,
                             partition_id partition) const {
-  auto bytes = read_file(*fs_, file);
+  auto bytes = read_sound(*fs_, file);
   if (!bytes && bytes.error().code == errc::not_found)
     return std::optional<partition_state>{};
   if (!bytes)
     return bytes.error();
   std::string_view all{*bytes};
-  if (all.size() < fixed_bytes || !all.starts_with(state_magic))
-    return refusal{errc::foreign, file + ": is not a partition's state"};
-  if (get<std::uint32_t>(all.data() + checked_at - 4)
-      != crc32c(0, all.substr(checked_at)))
-    return refusal{errc::corrupt, file + ": is damaged"};
-  if (get<std::uint32_t>(all.data() + state_magic.size()) != state_version)
-    return refusal{errc::foreign,
-                   file + ": was written by another version of troupe"};
   partition_state to;
   to.epoch.value = get<std::uint64_t>(all.data() + checked_at);
   to.partition = get<std::uint32_t>(all.data() + checked_at + 8);
@@ -125,8 +138,14 @@ bool partition_state_files::is_of(const std::string& file, epoch which) const {
   if (in.error != 0)
     return failed_call("open", file, in.error).code != errc::not_found;
   auto head = read_fully(*in.handle, file, 0, fixed_bytes);
-  return !head || head->size() < fixed_bytes || !head->starts_with(state_magic)
-         || get<std::uint64_t>(head->data() + checked_at) == which.value;
+  if (!head || head->size() < fixed_bytes || !head->starts_with(state_magic)
+      || get<std::uint64_t>(head->data() + checked_at) == which.value)
+    return true;
+  auto all = read_file(*fs_, file); // its epoch may be what is damaged
+  if (!all || all->size() < fixed_bytes)
+    return all || all.error().code != errc::not_found;
+  put(all->data() + checked_at, which.value);
+  return sum_holds(*all);
 }
 
 bool partition_state_files::has(std::string_view region, partition_id partition,
@@ -157,6 +176,17 @@ partition_state_files::find(std::string_view region, partition_id partition,
       (void)sync();
   }
   return mended;
+}
+
+result<std::size_t> partition_state_files::verify() const {
+  std::vector<std::string> names;
+  if (auto rc = fs_->list(directory_, names); rc != 0)
+    return failed_call("list", directory_, rc);
+  std::erase_if(names, [](auto& name) { return !name.ends_with(suffix); });
+  for (auto& name : names)
+    if (auto bytes = read_sound(*fs_, directory_ + "/" + name); !bytes)
+      return bytes.error();
+  return names.size();
 }
 
 result<void> partition_state_files::remove(std::string_view region,

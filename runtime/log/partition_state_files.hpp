@@ -44,6 +44,8 @@ public:
   /// time.
   result<std::optional<partition_state>>
   find(std::string_view region, partition_id partition, epoch which);
+  /// Reads all but those that are set aside. How many there are.
+  result<std::size_t> verify() const;
   /// Fine if there is none.
   result<void> remove(std::string_view region, partition_id partition);
   /// All of them: after the restart, when none may be read again.

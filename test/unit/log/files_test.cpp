@@ -381,6 +381,22 @@ TEST_CASE("partition_state_files: any flipped bit is refused", "[unit][log]") {
   CHECK(files->load("r", 3).error().code == errc::foreign);
 }
 
+TEST_CASE("partition_state_files: no flipped bit makes nothing of a state",
+          "[unit][log]") {
+  for (std::size_t at = 0; at < 38; ++at) {
+    CAPTURE(at);
+    sim_fs fs{1};
+    auto lock = directory_lock::acquire(fs, "/data");
+    auto files = partition_state_files::open(*lock);
+    REQUIRE(files->save("r", 1, epoch{3}, "state"));
+    REQUIRE(*files->verify() == 1);
+    fs.find("/data/partitions/r.1.state")->flip(at, 2);
+    CHECK_FALSE(files->verify());
+    CHECK(files->has("r", 1, epoch{3}));
+    CHECK_FALSE(files->find("r", 1, epoch{3}));
+  }
+}
+
 TEST_CASE("partition_state_files: what cannot be read is kept aside, and found "
           "again when it is mended",
           "[unit][log]") {
