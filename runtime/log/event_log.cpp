@@ -18,16 +18,17 @@ constexpr char events_tag = 2 << 3 | 2;
 constexpr char number_tag = 3 << 3;
 constexpr char epoch_tag = 4 << 3;
 
+} // namespace
+
 /// Reads places of the log: those that follow each other in growing parts.
-class place_reader {
+class event_log::place_reader {
 public:
-  place_reader(file_system& fs, const std::string& directory)
-      : fs_(fs), directory_(directory) {}
+  explicit place_reader(const event_log& of) : of_(of) {}
 
   result<std::string_view> read(const keep::place& what) {
     if (!file_ || number_ != what.file) {
-      path_ = directory_ + "/" + segment_name(what.file);
-      auto opened = fs_.open(path_, open_mode::read);
+      path_ = of_.directory_ + "/" + segment_name(what.file);
+      auto opened = of_.fs_.open(path_, open_mode::read);
       if (opened.error != 0)
         return failed_call("open", path_, opened.error);
       file_ = std::move(opened.handle);
@@ -50,25 +51,24 @@ public:
     }
     auto bytes = std::string_view{part_}.substr(what.offset - begin_);
     bytes = bytes.substr(0, what.bytes);
-    if (bytes.size() < what.bytes || crc32c(0, bytes) != what.checksum)
-      return refusal{errc::corrupt,
-                     path_ + ": damaged at byte " + std::to_string(what.offset)
-                         + ", where a partition's events were; restore the "
-                           "file from a copy of this directory"};
-    return bytes;
+    if (bytes.size() == what.bytes && crc32c(0, bytes) == what.checksum)
+      return bytes;
+    if (std::lock_guard guard{of_.mutex_}; what.file >= of_.damaged_.file)
+      of_.damaged_ = what;
+    return refusal{errc::corrupt,
+                   path_ + ": damaged at byte " + std::to_string(what.offset)
+                       + ", where a partition's events were; restore the "
+                         "file from a copy of this directory"};
   }
 
 private:
-  file_system& fs_;
-  const std::string& directory_;
+  const event_log& of_;
   std::unique_ptr<file> file_;
   std::uint32_t number_ = 0;
   std::string path_;
   std::string part_;
   std::uint64_t begin_ = 0;
 };
-
-} // namespace
 
 // To write it once more: each of its rows is a read of its own.
 std::uint64_t event_log::cost_of(const keep::chain& what) {
@@ -191,6 +191,34 @@ result<void> event_log::learn(std::string_view rows,
   return {};
 }
 
+// Once more what was found damaged, if it is `in` that, or anywhere.
+result<void> event_log::read_damaged(const keep::chain* in) const {
+  std::unique_lock guard{mutex_};
+  auto where = damaged_;
+  guard.unlock();
+  auto has_it = [&](auto& places) {
+    return std::ranges::find(places, where) != places.end();
+  };
+  if (where.file == 0 || (in && !has_it(in->state.pieces) && !has_it(in->rows)))
+    return {};
+  place_reader again{*this};
+  auto read = again.read(where);
+  if (!read && read.error().code != errc::not_found)
+    return read.error();
+  guard.lock();
+  if (damaged_ == where)
+    damaged_ = {};
+  return {};
+}
+
+std::string event_log::damage() const {
+  auto read = read_damaged();
+  if (read)
+    return {};
+  auto& why = read.error().what; // an older copy would look like a remedy
+  return why.substr(0, why.rfind("; "));
+}
+
 std::vector<partition_key> event_log::partitions() const {
   std::lock_guard guard{mutex_};
   return book_.partitions();
@@ -253,7 +281,7 @@ result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
   auto& out = state.bytes;
   if (state.next == 0)
     out.reserve(what.state.bytes + what.rows_bytes + 8 * what.rows.size() + 32);
-  place_reader in{fs_, directory_};
+  place_reader in{*this};
   auto pieces = what.state.pieces.size();
   auto end = pieces + state.upto - what.names.state_number();
   for (auto& i = state.next; i < end; ++i) {
@@ -296,7 +324,7 @@ event_log::read_behind(partition_key key, const keep::chain& what,
                        std::uint64_t upto) const {
   using keep::row;
   std::vector<std::string> out(1);
-  place_reader in{fs_, directory_};
+  place_reader in{*this};
   auto put = [&](row one, const keep::place& where) -> result<void> {
     auto bytes = in.read(where);
     if (!bytes)

@@ -22,7 +22,8 @@ namespace troupe::disk {
 /// Out:     what `append` was given is on the disk when it returns. After a
 ///          crash all of it is there, or none.
 /// Errors:  `open` refuses damage that no crash can have caused, naming the
-///          file; `state` refuses bytes that changed since. After an error of
+///          file; `state` refuses bytes that changed since, and `clean` waits
+///          until they are of no use any more. After an error of
 ///          `append` or `clean` the object must not be used any more, unless it
 ///          `found_no_room`: then nothing was written.
 /// Threads: one writes; `state` and `last` may be called by others.
@@ -63,6 +64,10 @@ public:
   rows_behind(partition_key key, const std::vector<keep::row_name>& has,
               std::uint64_t upto) const;
 
+  /// Why `open` would refuse it, as far as reads have shown. Empty: they have
+  /// not, or that file is gone or mended by now.
+  std::string damage() const;
+
   /// Those of which there is something.
   std::vector<partition_key> partitions() const;
   /// The names of the partition's rows.
@@ -81,6 +86,8 @@ public:
   std::size_t files() const { return log_.segments(); }
 
 private:
+  class place_reader;
+
   /// A KeptState of all rows up to one, while its parts are read.
   struct gathering {
     partition_key key;
@@ -95,6 +102,7 @@ private:
             const segment_log_settings& settings);
 
   static std::uint64_t cost_of(const keep::chain& what);
+  result<void> read_damaged(const keep::chain* in = nullptr) const;
   result<void> write(std::string_view rows);
   void see_to_files();
   void forget_use(std::uint64_t bytes);
@@ -139,7 +147,8 @@ private:
   std::uint64_t news_cost_ = 0;   // of the last append, until a step follows
   std::uint64_t look_at_ = 0;     // once so much is written
   mutable std::mutex mutex_;
-  keep::book book_; // guarded by it
+  keep::book book_;             // guarded by it
+  mutable keep::place damaged_; // the same; of the newest file that is; 0: none
 };
 
 } // namespace troupe::disk

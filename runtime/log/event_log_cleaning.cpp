@@ -126,6 +126,8 @@ result<void> event_log::begin_next(std::string& to, std::uint64_t& budget) {
   if (!book_.is_in_files_through(key, oldest) || !can_copy(key))
     return {};
   const auto& chain = *book_.find(key);
+  if (auto read = read_damaged(&chain); !read) // not all of it for that
+    return read;
   if (has_old_kept(chain)) {
     gathered_ = {key, chain, chain.names.kept(), true};
     return {};
@@ -188,10 +190,17 @@ result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
     to_copy_.assign(keys.begin(), keys.end());
   }
   std::string rows;
-  if (auto read = copy_some(rows, step_cost(urgent)); !read)
+  auto read = copy_some(rows, step_cost(urgent));
+  if (!read && read.error().code != errc::corrupt)
     return read.error();
+  // Keepers clean in step, so several might end over what others have whole. A
+  // new state, or the end of this copy, makes the damaged bytes of no use.
+  if (!read) {
+    gathered_.reset();
+    look_at_ = written_ + file_bytes_ / 4;
+  }
   if (rows.empty())
-    return true;
+    return read || !to_copy_.empty();
   auto written = write(rows);
   if (written)
     return true;

@@ -139,6 +139,7 @@ void disk_writer::run() {
       try_for_room(now);
       calls_.look(store_->space_low() || rows_.is_starved());
       calls_.damage(rows_.damage());
+      calls_.damaged_file(rows_.damaged_file());
     }
     disk::result<void> done;
     while (done && !jobs.empty()) {

@@ -53,6 +53,8 @@ public:
     std::function<void(bool)> look = [](bool) {};
     /// As often: what `logged_rows::damage` says.
     std::function<void(std::string)> damage = [](const std::string&) {};
+    /// The same of `damaged_file`.
+    std::function<void(std::string)> damaged_file = [](const std::string&) {};
   };
 
   disk_writer(std::unique_ptr<disk::raft_store> store,

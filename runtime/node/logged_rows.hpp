@@ -24,6 +24,8 @@ public:
   /// Why rows that another node lacks could not be read. Empty: they could, or
   /// a state has replaced them since.
   std::string damage() const;
+  /// As `event_log::damage`.
+  std::string damaged_file() const { return events_ ? events_->damage() : ""; }
 
 protected:
   explicit logged_rows(std::unique_ptr<disk::event_log> log)

@@ -153,7 +153,8 @@ public:
   std::optional<link_metrics> link_metrics_;
   std::optional<cluster_entry> entry_;
   mutable std::mutex damage_mutex_;
-  std::string damage_; // as the disk writer saw last
+  std::string damage_;       // as the disk writer saw last
+  std::string damaged_file_; // the same
   std::unique_ptr<disk_writer> disk_;
   std::optional<room_watch> room_;       // the disk writer's thread
   std::atomic<bool> little_room_{false}; // as it saw last

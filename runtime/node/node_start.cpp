@@ -356,6 +356,16 @@ failure node::impl::open_core() {
           [this](std::string why) {
             std::lock_guard guard{damage_mutex_};
             damage_ = std::move(why);
+          },
+          [this, &gauge = metrics_.level("troupe_durable_log_damaged",
+                                         "1: this node would not start again, "
+                                         "for a damaged file of events")](
+              const std::string& why) {
+            gauge.set(why.empty() ? 0 : 1);
+            std::lock_guard guard{damage_mutex_};
+            if (std::exchange(damaged_file_, why).empty() && !why.empty())
+              logger().error("{}: goes on, but would not start again: {}",
+                             identity_.name, why);
           }});
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);

@@ -198,6 +198,13 @@ TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
     return heir.child.output().find("damaged at byte") != std::string::npos;
   }));
   CHECK(move() == heir.name);
+  // Its copy is whole again, but a start reads all of the file.
+  CHECK(eventually(seconds{10}, [&] {
+    return heir.get("/v1/health")
+               .text.find(heir.name + " would not start again")
+           != std::string::npos;
+  }));
+  CHECK(heir.metric("troupe_durable_log_damaged") == 1);
 }
 
 TEST_CASE("a log that has lost its end, or all, is named and not served",

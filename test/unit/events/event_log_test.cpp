@@ -420,6 +420,48 @@ TEST_CASE("event_log: what is missing at either end is named, until the mark "
   CHECK(open());
 }
 
+TEST_CASE("event_log: cleaning waits until damaged bytes are of no use",
+          "[unit][log]") {
+  sim_fs fs{9};
+  event_run run{9, fs};
+  REQUIRE(run.open() == "");
+  partition_key cold{region_id{1}, 2};
+  keep::row row{keep::row::kind::events, cold, epoch{3}, 1};
+  row.body = "a cold event";
+  std::string rows;
+  keep::write(row, rows);
+  if (GENERATE(true, false))
+    keep::write({keep::row::kind::kept, cold, epoch{3}, 1}, rows);
+  REQUIRE(run.log().append(rows));
+  std::string path = "/data/events/0000000001.log";
+  auto flip = [&, at = read_file(fs, path)->find("cold")] {
+    fs.find(path)->flip(at, 2);
+  };
+  flip();
+  auto go_on = [&] {
+    for (int i = 0; i < 1500; ++i)
+      REQUIRE(run.step());
+    for (int i = 0; *run.log().clean(true); ++i)
+      REQUIRE(i < 1000); // it rests
+    REQUIRE(run.verify() == "");
+  };
+  go_on();
+  CHECK(run.log().damage().starts_with(path + ": damaged at "));
+  SECTION("as the copy is dropped") {
+    rows.clear();
+    keep::write({keep::row::kind::gone, cold, epoch{3}, 0}, rows);
+    REQUIRE(run.log().append(rows));
+  }
+  SECTION("or are mended") {
+    flip();
+    CHECK(run.log().damage() == "");
+  }
+  go_on();
+  CHECK(run.log().damage() == "");
+  CHECK(fs.find(path) == nullptr);
+  CHECK(run.open() == "");
+}
+
 TEST_CASE("event_log: bytes that changed on the disk are not served",
           "[unit][log]") {
   sim_fs fs{9};
