@@ -1008,6 +1008,27 @@ mutant(resent_frames_are_taken_again unit_link cluster/link/inbox.cpp
   if (x.header.number != received_ + 1)]==]
   "  if (x.header.number > received_ + 1)"
   "*numbers are taken once*")
+mutant(damaged_blocks_are_believed unit_link cluster/link/wire.cpp
+  "!length || head_of(there.substr(0, *length)) != head" "!length"
+  "*each bit that is flipped*")
+mutant(damaged_length_is_waited_for unit_link cluster/link/sums.cpp
+  "get_number<std::uint32_t>(head.data() + 4) != ~length" "false"
+  "*each bit that is flipped*")
+mutant(damaged_hello_is_believed unit_link cluster/link/sums.cpp
+  "== sum_of(what, rest)" "!= 0" "*no hello with a flipped bit*"
+  "introduction: what is damaged*")
+mutant(runs_outgrow_blocks unit_link cluster/link/outbox.cpp
+  "x.takes(bytes)" "true" "*many small frames*")
+mutant(links_have_no_sums unit_link runtime/link/connection.cpp
+  "!seal_ && protocol >= protocol_of_sums" "false" "fault: what is damaged*")
+mutant(cleaning_ends_at_damage unit_events runtime/log/event_log_cleaning.cpp
+  "!read && read.error().code != errc::corrupt" "!read" "*cleaning waits until*")
+mutant(damaged_epoch_is_another unit_log runtime/log/partition_state_files.cpp
+  "return sum_holds(*all);" "return false;" "*no flipped bit makes nothing*")
+mutant(lease_is_missed actor_data_plane actors/partition/partition_mailbox.cpp
+  "lease_holds() && gate_open()" "false" "*is not missed")
+mutant(lost_command_is_waited_for unit_node cluster/node/node_core_commands.cpp
+  "now + std::chrono::seconds{1})" "one.deadline)" "*a command goes to one leader once*")
 mutant(goodbye_is_not_counted unit_link runtime/link/peer_link.cpp
   "if (!out_.acknowledge(number)) {" "if (false) {"
   "*a goodbye says what was taken*")
