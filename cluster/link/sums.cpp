@@ -6,9 +6,12 @@
 #include <cstdint>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/link/little_endian.hpp>
+#include <troupe/cluster/little_endian.hpp>
 
 namespace troupe::link {
+
+using little_endian::get;
+using little_endian::put;
 
 namespace {
 
@@ -26,9 +29,9 @@ std::uint64_t sum_of(piece_type what, std::string_view message) {
 block_head head_of(std::string_view pieces) {
   block_head out{};
   auto length = static_cast<std::uint32_t>(pieces.size());
-  put_number(out.data(), length);
-  put_number(out.data() + 4, ~length);
-  put_number(out.data() + 8, XXH3_64bits(pieces.data(), pieces.size()));
+  put(out.data(), length);
+  put(out.data() + 4, ~length);
+  put(out.data() + 8, XXH3_64bits(pieces.data(), pieces.size()));
   return out;
 }
 
@@ -38,9 +41,9 @@ std::string block_of(std::string_view pieces) {
 }
 
 std::optional<std::size_t> length_in(const block_head& head) {
-  auto length = get_number<std::uint32_t>(head.data());
-  if (get_number<std::uint32_t>(head.data() + 4) != ~length
-      || length < header_bytes || length > block_bytes_max)
+  auto length = get<std::uint32_t>(head.data());
+  if (get<std::uint32_t>(head.data() + 4) != ~length || length < header_bytes
+      || length > block_bytes_max)
     return std::nullopt;
   return length;
 }
@@ -63,7 +66,7 @@ std::string with_sum(piece_type what, std::string_view message) {
     return {};
   std::string out{sum_tag};
   out.resize(sum_field_bytes);
-  put_number(out.data() + sum_tag.size(), sum_of(what, message));
+  put(out.data() + sum_tag.size(), sum_of(what, message));
   return out.append(message);
 }
 
@@ -72,7 +75,7 @@ std::optional<std::string_view> without_sum(piece_type what,
                                             std::string_view message) {
   if (message.size() > sum_field_bytes) {
     auto rest = message.substr(sum_field_bytes);
-    if (get_number<std::uint64_t>(message.data() + sum_tag.size())
+    if (get<std::uint64_t>(message.data() + sum_tag.size())
         == sum_of(what, rest))
       return rest;
   }

@@ -6,10 +6,13 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/link/little_endian.hpp>
 #include <troupe/cluster/link/sums.hpp>
+#include <troupe/cluster/little_endian.hpp>
 
 namespace troupe::link {
+
+using little_endian::get;
+using little_endian::put;
 
 namespace {
 
@@ -77,22 +80,22 @@ std::optional<malformed_reason> check(const piece_header& x, char zero) {
 } // namespace
 
 void write_header(const piece_header& from, char* to) {
-  put_number<std::uint16_t>(to, from.length);
-  put_number<std::uint16_t>(to + 2, from.behind);
+  put<std::uint16_t>(to, from.length);
+  put<std::uint16_t>(to + 2, from.behind);
   to[4] = static_cast<char>(from.type);
   to[5] = static_cast<char>(from.kind);
   to[6] = static_cast<char>(from.flags);
   to[7] = 0;
-  put_number<std::uint64_t>(to + 8, from.number);
+  put<std::uint64_t>(to + 8, from.number);
 }
 
 piece_header read_header(const char* from) {
-  return {.length = get_number<std::uint16_t>(from),
-          .behind = get_number<std::uint16_t>(from + 2),
+  return {.length = get<std::uint16_t>(from),
+          .behind = get<std::uint16_t>(from + 2),
           .type = static_cast<piece_type>(from[4]),
           .kind = static_cast<std::uint8_t>(from[5]),
           .flags = static_cast<std::uint8_t>(from[6]),
-          .number = get_number<std::uint64_t>(from + 8)};
+          .number = get<std::uint64_t>(from + 8)};
 }
 
 void append_frame(std::string& to, piece_type type, std::string_view payload) {

@@ -5,28 +5,18 @@
 #include <string>
 #include <string_view>
 
-/// Numbers in files: unsigned, the lowest byte first.
+#include <troupe/cluster/little_endian.hpp>
+
+/// Numbers and bytes in files.
 namespace troupe::disk {
 
-template <class T>
-void put(char* to, T x) {
-  for (std::size_t i = 0; i < sizeof(T); ++i)
-    to[i] = static_cast<char>(x >> (8 * i));
-}
+using little_endian::get;
+using little_endian::put;
 
 template <class T>
 void put(std::string& to, T x) {
   to.resize(to.size() + sizeof(T));
   put(to.data() + to.size() - sizeof(T), x);
-}
-
-template <class T>
-T get(const char* from) {
-  T x = 0;
-  for (std::size_t i = 0; i < sizeof(T); ++i)
-    x |= static_cast<T>(static_cast<T>(static_cast<unsigned char>(from[i]))
-                        << (8 * i));
-  return x;
 }
 
 /// `to` must be a power of two.

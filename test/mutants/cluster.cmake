@@ -1012,7 +1012,7 @@ mutant(damaged_blocks_are_believed unit_link cluster/link/wire.cpp
   "!length || head_of(there.substr(0, *length)) != head" "!length"
   "*each bit that is flipped*")
 mutant(damaged_length_is_waited_for unit_link cluster/link/sums.cpp
-  "get_number<std::uint32_t>(head.data() + 4) != ~length" "false"
+  "get<std::uint32_t>(head.data() + 4) != ~length" "false"
   "*each bit that is flipped*")
 mutant(damaged_hello_is_believed unit_link cluster/link/sums.cpp
   "== sum_of(what, rest)" "!= 0" "*no hello with a flipped bit*"
