@@ -92,6 +92,7 @@ caf::behavior coordinator_actor::make_behavior() {
         wish_for_keepers();
         look_at_keys();
         look_at_remnants();
+        end_quarantines();
         offer_spare_copies();
         standbys_.make_some(now());
         std::erase_if(dismissed_,
@@ -320,6 +321,7 @@ void coordinator_actor::keep_events(partition_key key, const assignment& now) {
   auto& map = core_->map();
   plane_.events()->learn(key, now,
                          {.least = map.keepers_min(*map.region(key.region))});
+  second_starts_.learn(key, now, core_->config().self);
   let_speak(key);
   abandon_failed(key);
   want_standby(key, now);

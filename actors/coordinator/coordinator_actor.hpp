@@ -19,6 +19,7 @@
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/cluster/keep/second_starts.hpp>
 #include <troupe/cluster/node/node_core.hpp>
 #include <troupe/cluster/node/peers.hpp>
 
@@ -139,6 +140,7 @@ private:
   void abandon_failed(partition_key key);
   void wish_for_keepers();
   void look_at_remnants();
+  void end_quarantines();
   void offer_spare_copies();
   void region_deleted(region_id id);
   void drop_deleted();
@@ -173,6 +175,7 @@ private:
   std::map<partition_key, open_orders> ordered_;
   by_partition<caf::actor> actors_;
   standbys standbys_;
+  keep::second_starts second_starts_;
   std::vector<caf::actor> dismissed_; // of those; they may still read the disk
   std::map<partition_key, caf::actor>
       failed_;                     // durable; the map has not said it

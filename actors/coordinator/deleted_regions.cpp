@@ -7,6 +7,7 @@
 namespace troupe {
 
 void coordinator_actor::region_deleted(region_id id) {
+  second_starts_.forget(id);
   standbys_.clear(id);
   for (auto& [key, open] : ordered_)
     if (key.region == id)

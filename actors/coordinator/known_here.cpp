@@ -106,6 +106,31 @@ void coordinator_actor::look_at_remnants() {
   core_->has_remnants(std::move(all));
 }
 
+void coordinator_actor::end_quarantines() {
+  if (!core_->joined())
+    return;
+  auto offer = [&](partition_key key) {
+    auto& map = core_->map();
+    auto* a = map.find(key);
+    auto* self = map.node(core_->config().self);
+    if (!a || !self || !disk_.rows().seems_whole(key)
+        || !disk_.rows().reach(key, a->source_epoch)
+        || !shard_map::can_take(*map.region(key.region), key.partition, *self))
+      return false;
+    core_->state_found(key, a->source_epoch); // whatever a read has said
+    return true;
+  };
+  for (auto key : second_starts_.take_due(now(), offer)) {
+    proto::CommandRequest request;
+    request.set_asked_by(std::string{coordinator::by_keeper});
+    auto& what = *request.mutable_move();
+    what.set_region(region_name(key.region));
+    what.set_partition(key.partition);
+    what.set_to(core_->config().name);
+    core_->ask(now(), std::move(request));
+  }
+}
+
 // An owner knows only of keepers that were dropped in its own time.
 // [INV-KEEP-14]
 void coordinator_actor::offer_spare_copies() {

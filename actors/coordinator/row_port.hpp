@@ -44,7 +44,22 @@ public:
   /// Waits for the disk.
   virtual state_on_disk read(partition_key key) const = 0;
 
-  /// Runs `f`, which waits for the disk, while others write.
+  /// It has something of the partition, and knows of no damage to that.
+  virtual bool seems_whole(partition_key) const { return false; }
+  /// Some partition cannot be read, or could not a moment ago.
+  virtual bool has_unreadable() const { return false; }
+  virtual std::vector<lack> unreadable() const { return {}; }
+  /// A KeptState for a node that lacks it. Waits for the disk. None: that row
+  /// is not here, or cannot be read.
+  virtual std::optional<std::string> state_for(const lack&) const {
+    return std::nullopt;
+  }
+  /// What another node had for this one. It is written before long.
+  virtual void mend(state_in_pieces) {}
+  /// Of those that are not yet.
+  virtual std::size_t mend_bytes() const { return 0; }
+
+  /// Runs `f`, which waits for the disk, while others write; one at a time.
   virtual void beside(std::function<void()> f) { f(); }
 
   /// Little room is left on the disk: no new events are to be recorded here.

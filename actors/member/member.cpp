@@ -62,7 +62,7 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
   auto what = static_cast<frame_kind>(kind);
   if (is_control(what) || is_of_state(what))
     tell(frame_arrived{peer, what, std::string{payload}});
-  else if (what == frame_kind::rows || what == frame_kind::kept)
+  else if (is_of_events(what))
     events_->receive(peer, what, payload);
   else
     plane_->receive(peer, sessions_[peer], what, payload, ctx);

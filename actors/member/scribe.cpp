@@ -9,6 +9,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
+#include <troupe/cluster/little_endian.hpp>
 
 namespace troupe::keep {
 
@@ -24,6 +25,15 @@ constexpr boot_time look_interval = std::chrono::milliseconds{25};
 
 scribe::scribe(surroundings in)
     : in_(std::move(in)),
+      mending_(
+          {in_.disk, in_.now,
+           [this](node_id to, frame_kind kind, std::string_view bytes) {
+             if (!stopped_)
+               send(to, kind, {&bytes, 1});
+           },
+           [this](partition_key key) { replace_rows(key); },
+           [this](partition_key key, node_id by) { asked_in_vain(key, by); }},
+          first_shipment()),
       copies_(in_.unkept_bytes_max / 4),
       taker_([this](partition_key key) { return in_.disk.names(key); }) {
 }
@@ -262,10 +272,9 @@ void scribe::ship() {
     auto one = std::move(leaving_.front());
     leaving_.pop_front();
     guard.unlock();
-    one.number += first_shipment();
-    std::string_view number{reinterpret_cast<const char*>(&one.number),
-                            sizeof one.number};
-    std::string_view parts[] = {number, one.rows};
+    char number[sizeof one.number];
+    little_endian::put(number, first_shipment() + one.number);
+    std::string_view parts[] = {{number, sizeof number}, one.rows};
     send(one.to, frame_kind::rows, parts);
   }
   ships_ = false;
@@ -343,6 +352,7 @@ bool scribe::is_cramped(partition_key key) {
 
 std::vector<finding> scribe::look(boot_time patience, room_of_nodes room,
                                   const std::function<bool(node_id)>& gone) {
+  mending_.look();
   auto guard = free_turn(0);
   if (!guard && ++overlooked_ < 5)
     return {}; // the next time
@@ -393,6 +403,8 @@ void scribe::follow(partition_key key, caf::strong_actor_ptr who) {
 }
 
 void scribe::receive(node_id from, frame_kind kind, std::string_view bytes) {
+  if (kind == frame_kind::plea || kind == frame_kind::gift)
+    return mending_.receive(from, kind, bytes);
   if (auto guard = free_turn(bytes.size())) {
     take_frame(from, kind, bytes);
     return go_on(std::move(guard));
@@ -403,10 +415,12 @@ void scribe::receive(node_id from, frame_kind kind, std::string_view bytes) {
 }
 
 void scribe::connected(node_id peer) {
+  mending_.connected(peer);
   at_once_or_later([this, peer] { copies_.connected(peer); });
 }
 
 void scribe::session_ended(node_id peer) {
+  mending_.session_ended(peer);
   at_once_or_later([this, peer] {
     copies_.lost(in_.now(), peer);
     ++ended_[peer];

@@ -17,6 +17,7 @@
 #include <caf/actor_control_block.hpp>
 
 #include <troupe/actors/coordinator/row_port.hpp>
+#include <troupe/actors/member/mending.hpp>
 #include <troupe/cluster/keep/copies.hpp>
 #include <troupe/cluster/keep/taker.hpp>
 #include <troupe/cluster/link/transport.hpp>
@@ -207,10 +208,13 @@ private:
   /// this node is to none of them.
   std::uint64_t first_shipment() const { return in_.started.value << 40; }
   void fill(const gap& what);
+  void replace_rows(partition_key key);
+  void asked_in_vain(partition_key key, node_id by);
   void feed(std::string_view rows);
   void give_up_slow_followers();
 
   surroundings in_;
+  mending mending_;
   std::atomic<bool> crowded_{false};
   std::atomic<bool> any_cramped_{false};
   std::vector<node_id> slow_disks_; // of the thread that looks

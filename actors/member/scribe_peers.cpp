@@ -1,11 +1,11 @@
 // What other nodes send to a scribe: their rows, and what they have of its own.
 #include <troupe/actors/member/scribe.hpp>
 
-#include <cstring>
 #include <utility>
 
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/little_endian.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/proto/keep.pb.h>
 
@@ -108,8 +108,7 @@ std::optional<std::vector<misfit>> scribe::take_rows(node_id from,
 }
 
 void scribe::take(node_id from, std::string_view bytes) {
-  std::uint64_t number = 0;
-  std::memcpy(&number, bytes.data(), sizeof number);
+  auto number = little_endian::get<std::uint64_t>(bytes.data());
   proto::Kept answer;
   answer.set_shipment(number);
   auto misfits = take_rows(from, bytes.substr(sizeof number));
@@ -216,17 +215,35 @@ void scribe::take_frame(node_id from, frame_kind kind, std::string_view bytes) {
 void scribe::fill(const gap& what) {
   in_.disk.beside([this, what] {
     auto rows = in_.disk.behind(what.key, what.has, what.upto);
-    caf::strong_actor_ptr unread;
+    if (!rows)
+      replace_rows(what.key);
     auto guard = turn();
     if (taker_.owner(what.key) != in_.self)
       rows.reset(); // they are another's
-    else if (auto* owner = owners_.find(what.key); !rows && owner && *owner)
-      unread = *owner;
     copies_.fill(what, std::move(rows));
     go_on(std::move(guard));
-    if (unread)
-      static_cast<partition*>(unread->get())->replace_rows();
   });
+}
+
+// A keeper may not have heard that the last row is kept. Another node has rows
+// of long ago, as a rule.
+void scribe::asked_in_vain(partition_key key, node_id by) {
+  later([this, key, by, is_whole = in_.disk.seems_whole(key)] {
+    copies_.say_again(key);
+    if (is_whole)
+      copies_.dismiss(key, by);
+  });
+}
+
+// By a new state, if the partition runs here and has an `on_save`.
+void scribe::replace_rows(partition_key key) {
+  caf::strong_actor_ptr who;
+  auto guard = turn();
+  if (auto* owner = owners_.find(key); owner && taker_.owner(key) == in_.self)
+    who = *owner;
+  go_on(std::move(guard));
+  if (who)
+    static_cast<partition*>(who->get())->replace_rows();
 }
 
 } // namespace troupe::keep

@@ -83,6 +83,8 @@ class coordinator {
 public:
   /// Asks for weights on behalf of lists of keys.
   static constexpr std::string_view by_keys = "its keys";
+  /// The same for a move that is only to end a quarantine.
+  static constexpr std::string_view by_keeper = "a keeper that can read it";
 
   using strategies = std::map<std::string, placement_strategy_ptr>;
 

@@ -23,6 +23,12 @@ std::string cause_of(const proto::CommandRequest& what) {
   return who.empty() ? "asked for" : "asked for by " + for_people(who, 200);
 }
 
+bool is_quarantined(const proto::MoveRequest& what, const shard_map& map) {
+  auto* region = map.region(what.region());
+  auto* a = region ? map.find({region->id, what.partition()}) : nullptr;
+  return a && a->quarantined;
+}
+
 failure settings_refusal(const proto::RegionSettings& said,
                          const shard_map& map) {
   auto mine = from_proto(said);
@@ -101,7 +107,10 @@ void coordinator::request(boot_time now, command_origin from,
     on_plan(now, from, what.plan(), cause, map);
     break;
   case one::kMove:
-    on_move(now, from, what.move(), cause, map);
+    if (what.asked_by() == by_keeper && !is_quarantined(what.move(), map))
+      answer(from, errc::conflict, "it is not quarantined", "nothing to do");
+    else
+      on_move(now, from, what.move(), cause, map);
     break;
   case one::kLeave: {
     auto* node = map.node(from.node);

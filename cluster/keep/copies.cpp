@@ -93,6 +93,14 @@ void copies::has_spare(partition_key key, node_id node) {
   tell_gone(key, *found);
 }
 
+void copies::dismiss(partition_key key, node_id node) {
+  auto* of = parts_.find(key);
+  if (of && of->runs && of->last.epoch && !find(*of, node)
+      && std::ranges::any_of(of->copies, &copy::counts)
+      && streams_[node].connected)
+    put(node, key, 0, gone_row(key, of->last));
+}
+
 // To those that are connected; the others hear it later.
 void copies::tell_gone(partition_key key, part& of) {
   if (!of.runs || !of.complete || !of.last.epoch || of.let_go.empty())

@@ -84,6 +84,9 @@ public:
   /// The node has a copy that it takes to be of no use. It is told to delete
   /// that, like one that was dropped here.
   void has_spare(partition_key key, node_id node);
+  /// The node has a copy that it cannot read. Unless it keeps the partition, or
+  /// learns it, it is told to delete that, if one other node has all.
+  void dismiss(partition_key key, node_id node);
   /// It is another node's.
   void drop(partition_key key);
 
@@ -98,6 +101,8 @@ public:
   /// Partitions that have rested for a second, and the last row of each: that
   /// it is kept is said once more, as no later row does.
   std::vector<std::pair<partition_key, row_name>> take_resting(boot_time now);
+  /// A node has not heard that.
+  void say_again(partition_key key);
   /// Of a state that replaces rows which are kept. Who lacks some gets others.
   void add_piece(const row& what, std::string_view bytes);
   /// Whether the next one is to be added now. Rows go behind them, and other

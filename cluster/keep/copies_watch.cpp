@@ -57,6 +57,13 @@ auto copies::take_resting(boot_time now)
   return out;
 }
 
+void copies::say_again(partition_key key) {
+  if (auto* found = parts_.find(key); found && found->last.number > 0) {
+    found->said = false;
+    watch(key, *found);
+  }
+}
+
 bool copies::is_flooded(const stream& to) const {
   return to.spared && to.sent_bytes + to.parked_bytes > spared_max_;
 }

@@ -21,6 +21,12 @@ struct row_name {
   friend bool operator==(const row_name&, const row_name&) = default;
 };
 
+/// A partition of which a node cannot read something.
+struct lack {
+  partition_key key;
+  row_name upto; // a state that ends here mends it; none: not known to be kept
+};
+
 /// One step in the life of a durable partition: written in this form, and sent
 /// so to other nodes.
 ///
@@ -101,6 +107,7 @@ public:
 
   partition_key key() const { return key_; }
   row_name upto() const { return upto_; }
+  std::size_t size() const { return bytes_->size(); }
   /// The next one, into the bytes. An empty state has one, too.
   row take() {
     row out{anew_ ? row::kind::anew : row::kind::state, key_, upto_.epoch,

@@ -26,7 +26,7 @@ std::uint64_t sum_of(piece_type what, std::string_view message) {
 
 } // namespace
 
-block_head head_of(std::string_view pieces) {
+block_head block_head_of(std::string_view pieces) {
   block_head out{};
   auto length = static_cast<std::uint32_t>(pieces.size());
   put(out.data(), length);
@@ -36,7 +36,7 @@ block_head head_of(std::string_view pieces) {
 }
 
 std::string block_of(std::string_view pieces) {
-  auto head = head_of(pieces);
+  auto head = block_head_of(pieces);
   return std::string{head.data(), head.size()}.append(pieces);
 }
 
@@ -55,7 +55,7 @@ void make_blocks(std::vector<std::string_view>& slices,
   for (auto i = heads.size(); i-- > 0;) {
     TROUPE_ASSERT(slices[i].size() <= block_bytes_max, "a block of {} bytes",
                   slices[i].size());
-    heads[i] = head_of(slices[i]);
+    heads[i] = block_head_of(slices[i]);
     slices[2 * i + 1] = slices[i];
     slices[2 * i] = {heads[i].data(), heads[i].size()};
   }

@@ -25,7 +25,7 @@ inline constexpr std::size_t block_bytes_max = piece_bytes_max;
 
 using block_head = std::array<char, 16>;
 
-block_head head_of(std::string_view pieces);
+block_head block_head_of(std::string_view pieces);
 std::string block_of(std::string_view pieces);
 
 /// Of the pieces behind it. None: the head is damaged. A wrong length would be

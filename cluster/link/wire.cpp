@@ -186,7 +186,7 @@ frame_reader::status frame_reader::begin_block() {
   auto length = length_in(head);
   if (length && there.size() < *length)
     return status::more;
-  if (!length || head_of(there.substr(0, *length)) != head)
+  if (!length || block_head_of(there.substr(0, *length)) != head)
     return fail(malformed_reason::sum);
   begin_ += head.size();
   block_left_ = length;

@@ -64,6 +64,12 @@ struct assignment {
     return stage != troupe::stage::unassigned && cause && *cause == handed_over;
   }
   static constexpr const char* handed_over = "owner restarts";
+  /// Its last start has failed for a disk.
+  bool was_unreadable() const {
+    return failure && failure->starts_with(unreadable_prefix);
+  }
+  /// Maps of earlier releases have these words, too.
+  static constexpr const char* unreadable_prefix = "its state on ";
 };
 
 } // namespace troupe

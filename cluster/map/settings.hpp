@@ -105,6 +105,9 @@ struct cluster_settings {
   /// Durable partitions of a node that announces a restart move to others that
   /// keep them, and do not wait for it.
   bool restart_hands_over = false;
+  /// A node reads all files of its logs so often, to find damage while other
+  /// nodes can still mend it.
+  std::chrono::milliseconds files_checked_every = std::chrono::hours{24};
 };
 
 /// The same, with a shorter heartbeat where the usual one does not fit the

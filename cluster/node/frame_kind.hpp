@@ -27,6 +27,8 @@ enum class frame_kind : std::uint8_t {
   state_piece = 24, // proto::State, not all of it
   rows = 25,        // u64 number of the shipment, then rows (keep::row)
   kept = 26,        // proto::Kept
+  plea = 27,        // proto::KeptPlea
+  gift = 28,        // proto::KeptGift
 };
 
 constexpr bool is_control(frame_kind kind) {
@@ -37,6 +39,11 @@ constexpr bool is_control(frame_kind kind) {
 constexpr bool is_of_state(frame_kind kind) {
   return kind == frame_kind::state || kind == frame_kind::state_piece
          || kind == frame_kind::state_taken;
+}
+
+/// Of the data lane, for the scribe.
+constexpr bool is_of_events(frame_kind kind) {
+  return kind >= frame_kind::rows && kind <= frame_kind::gift;
 }
 
 /// For the coordinator, but said once only: whoever asked would wait in vain if

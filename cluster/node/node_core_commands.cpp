@@ -438,7 +438,7 @@ void node_core::state_unready(boot_time now, partition_key key, epoch at) {
 void node_core::state_read(boot_time now, partition_key key, epoch at,
                            state_on_disk found) {
   if (!found.problem.empty()) // it goes into the map
-    found.problem = "its state on " + map_.name_of(config_.self)
+    found.problem = assignment::unreadable_prefix + map_.name_of(config_.self)
                     + " cannot be read: " + for_people(found.problem);
   host_.read(key, at, std::move(found));
   pump(now);

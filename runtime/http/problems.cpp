@@ -1,6 +1,7 @@
 #include <troupe/runtime/http/problems.hpp>
 
 #include <troupe/cluster/feed/types.hpp>
+#include <troupe/cluster/map/assignment.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/problem_rows.hpp>
@@ -91,8 +92,10 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
           {false,
            node.name + " has failed to start " + std::to_string(one.partitions)
                + " partitions of region " + one.region + ": " + one.failure,
-           "if its program is new, give it to no other node: they run "
-           "these now",
+           one.failure.starts_with(assignment::unreadable_prefix)
+               ? "ask that node for its health: others run these now"
+               : "if its program is new, give it to no other node: they run "
+                 "these now",
            one.others_start});
   }
 }

@@ -5,13 +5,12 @@
 
 #include <troupe/cluster/varint.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
-#include <troupe/runtime/log/segment.hpp>
 
 namespace troupe::disk {
 
 namespace {
 
-constexpr std::size_t near_bytes = 4096;
+constexpr auto near_bytes = place_reader::near_bytes;
 
 // Fields of KeptState, as protobuf writes them.
 constexpr char events_tag = 2 << 3 | 2;
@@ -19,56 +18,6 @@ constexpr char number_tag = 3 << 3;
 constexpr char epoch_tag = 4 << 3;
 
 } // namespace
-
-/// Reads places of the log: those that follow each other in growing parts.
-class event_log::place_reader {
-public:
-  explicit place_reader(const event_log& of) : of_(of) {}
-
-  result<std::string_view> read(const keep::place& what) {
-    if (!file_ || number_ != what.file) {
-      path_ = of_.directory_ + "/" + segment_name(what.file);
-      auto opened = of_.fs_.open(path_, open_mode::read);
-      if (opened.error != 0)
-        return failed_call("open", path_, opened.error);
-      file_ = std::move(opened.handle);
-      number_ = what.file;
-      part_.clear();
-    }
-    if (what.offset < begin_
-        || what.offset + what.bytes > begin_ + part_.size()) {
-      // Between two rows of a partition there may be many of others.
-      bool follows = what.offset - begin_ < part_.size() + near_bytes;
-      begin_ = what.offset;
-      auto ahead =
-          follows ? std::min(2 * part_.size() + near_bytes, keep::piece_bytes)
-                  : 0;
-      auto part = read_fully(*file_, path_, begin_,
-                             std::max<std::size_t>(what.bytes, ahead));
-      if (!part)
-        return part.error();
-      part_ = std::move(*part);
-    }
-    auto bytes = std::string_view{part_}.substr(what.offset - begin_);
-    bytes = bytes.substr(0, what.bytes);
-    if (bytes.size() == what.bytes && crc32c(0, bytes) == what.checksum)
-      return bytes;
-    if (std::lock_guard guard{of_.mutex_}; what.file >= of_.damaged_.file)
-      of_.damaged_ = what;
-    return refusal{errc::corrupt,
-                   path_ + ": damaged at byte " + std::to_string(what.offset)
-                       + ", where a partition's events were; restore the "
-                         "file from a copy of this directory"};
-  }
-
-private:
-  const event_log& of_;
-  std::unique_ptr<file> file_;
-  std::uint32_t number_ = 0;
-  std::string path_;
-  std::string part_;
-  std::uint64_t begin_ = 0;
-};
 
 // To write it once more: each of its rows is a read of its own.
 std::uint64_t event_log::cost_of(const keep::chain& what) {
@@ -135,11 +84,11 @@ result<void> event_log::append(std::string_view rows) {
   return written;
 }
 
-result<void> event_log::write(std::string_view rows) {
+result<void> event_log::write(std::string_view rows, bool in_new_file) {
   records_.clear(); // of a try that found no room
   auto* to = records_.add(record_type::rows, rows.size());
   std::copy(rows.begin(), rows.end(), to);
-  if (auto written = log_.append(records_, batches_ + 1); !written)
+  if (auto written = log_.append(records_, batches_ + 1, in_new_file); !written)
     return written;
   ++batches_;
   written_ += rows.size();
@@ -186,37 +135,10 @@ result<void> event_log::learn(std::string_view rows,
   if (!keep::each_row(rows, add, warm, warm_end))
     return refusal{errc::corrupt, "a row of a partition makes no sense; no "
                                   "version of troupe writes this: report it"};
+  ends_[where.segment] = where.at + rows.size();
   if (deleted > 0)
     forget_use(deleted);
   return {};
-}
-
-// Once more what was found damaged, if it is `in` that, or anywhere.
-result<void> event_log::read_damaged(const keep::chain* in) const {
-  std::unique_lock guard{mutex_};
-  auto where = damaged_;
-  guard.unlock();
-  auto has_it = [&](auto& places) {
-    return std::ranges::find(places, where) != places.end();
-  };
-  if (where.file == 0 || (in && !has_it(in->state.pieces) && !has_it(in->rows)))
-    return {};
-  place_reader again{*this};
-  auto read = again.read(where);
-  if (!read && read.error().code != errc::not_found)
-    return read.error();
-  guard.lock();
-  if (damaged_ == where)
-    damaged_ = {};
-  return {};
-}
-
-std::string event_log::damage() const {
-  auto read = read_damaged();
-  if (read)
-    return {};
-  auto& why = read.error().what; // an older copy would look like a remedy
-  return why.substr(0, why.rfind("; "));
 }
 
 std::vector<partition_key> event_log::partitions() const {
@@ -275,13 +197,25 @@ result<std::optional<std::string>> event_log::state(partition_key key) const {
   });
 }
 
+std::optional<std::string> event_log::state_for(const keep::lack& what) const {
+  using found = std::optional<std::string>;
+  return read_whole(what.key, [&](const keep::chain& has) -> found {
+    auto [by, number] = what.upto;
+    if (!by || has.names.epoch_of(number) != by)
+      return std::nullopt;
+    gathering all{what.key, has, number, true};
+    auto budget = ~std::uint64_t{0};
+    return gather(all, budget) ? found{std::move(all.bytes)} : std::nullopt;
+  });
+}
+
 // Goes on as far as the budget allows. True: it is whole.
 result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
   auto& what = state.of;
   auto& out = state.bytes;
   if (state.next == 0)
     out.reserve(what.state.bytes + what.rows_bytes + 8 * what.rows.size() + 32);
-  place_reader in{*this};
+  place_reader in{fs_, directory_};
   auto pieces = what.state.pieces.size();
   auto end = pieces + state.upto - what.names.state_number();
   for (auto& i = state.next; i < end; ++i) {
@@ -291,7 +225,7 @@ result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
     if (i >= pieces && place.bytes == 0)
       continue;
     budget -= std::min<std::uint64_t>(budget, place.bytes + near_bytes);
-    auto bytes = in.read(place);
+    auto bytes = read(in, state.key, place);
     if (!bytes)
       return bytes.error();
     if (i >= pieces) {
@@ -324,9 +258,9 @@ event_log::read_behind(partition_key key, const keep::chain& what,
                        std::uint64_t upto) const {
   using keep::row;
   std::vector<std::string> out(1);
-  place_reader in{*this};
+  place_reader in{fs_, directory_};
   auto put = [&](row one, const keep::place& where) -> result<void> {
-    auto bytes = in.read(where);
+    auto bytes = read(in, key, where);
     if (!bytes)
       return bytes.error();
     one.body = *bytes;
@@ -342,8 +276,8 @@ event_log::read_behind(partition_key key, const keep::chain& what,
     row piece{row::kind::anew, key, names.epoch_of(begin), begin};
     piece.total = what.state.bytes;
     for (auto& one : what.state.pieces) {
-      if (auto read = put(piece, one); !read)
-        return read.error();
+      if (auto done = put(piece, one); !done)
+        return done.error();
       piece.offset += one.bytes;
     }
     common = begin;
@@ -356,9 +290,11 @@ event_log::read_behind(partition_key key, const keep::chain& what,
     row one{row::kind::events, key, names.epoch_of(number), number};
     one.before = names.epoch_of(number - 1);
     one.kept = std::min(names.kept(), number - 1);
-    if (auto read = put(one, what.rows[number - begin - 1]); !read)
-      return read.error();
+    if (auto done = put(one, what.rows[number - begin - 1]); !done)
+      return done.error();
   }
+  if (common < upto && upto <= names.kept()) // no later row may ever say so
+    keep::write({row::kind::kept, key, names.epoch_of(upto), upto}, out.back());
   return out;
 }
 

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -10,7 +12,9 @@
 #include <vector>
 
 #include <troupe/cluster/keep/book.hpp>
+#include <troupe/runtime/log/damage_report.hpp>
 #include <troupe/runtime/log/file_system.hpp>
+#include <troupe/runtime/log/place_reader.hpp>
 #include <troupe/runtime/log/result.hpp>
 #include <troupe/runtime/log/segment_log.hpp>
 
@@ -22,10 +26,10 @@ namespace troupe::disk {
 /// Out:     what `append` was given is on the disk when it returns. After a
 ///          crash all of it is there, or none.
 /// Errors:  `open` refuses damage that no crash can have caused, naming the
-///          file; `state` refuses bytes that changed since, and `clean` waits
-///          until they are of no use any more. After an error of
-///          `append` or `clean` the object must not be used any more, unless it
-///          `found_no_room`: then nothing was written.
+///          file; `state` refuses bytes that changed since. `clean` gets rid of
+///          a file that has any, once they are of no use or mended. After an
+///          error of `append` or `clean` the object must not be used any more,
+///          unless it `found_no_room`: then nothing was written.
 /// Threads: one writes; `state` and `last` may be called by others.
 class event_log {
 public:
@@ -64,10 +68,6 @@ public:
   rows_behind(partition_key key, const std::vector<keep::row_name>& has,
               std::uint64_t upto) const;
 
-  /// Why `open` would refuse it, as far as reads have shown. Empty: they have
-  /// not, or that file is gone or mended by now.
-  std::string damage() const;
-
   /// Those of which there is something.
   std::vector<partition_key> partitions() const;
   /// The names of the partition's rows.
@@ -76,6 +76,27 @@ public:
   std::uint64_t bytes(partition_key key) const;
   /// The newest one.
   keep::row_name last(partition_key key) const;
+
+  // -- damage; any thread -----------------------------------------------------
+
+  /// Reads the first file from this number on. Returns the next number; 0:
+  /// there was no such file.
+  std::uint64_t check(std::uint64_t from) const;
+  /// Every few seconds: finds files that were deleted, and reads again what
+  /// could not be read. True: there is damage, and `clean` is to look at it.
+  bool look_at_files();
+  damage_report damage() const;
+  /// There is something of it, and no damage to that is known.
+  bool seems_whole(partition_key key) const;
+  bool has_unreadable() const { return has_unreadable_; }
+  /// Partitions of which something cannot be read.
+  std::vector<keep::lack> unreadable() const;
+  /// A KeptState of all rows up to this one, for a node that lacks it.
+  std::optional<std::string> state_for(const keep::lack& what) const;
+  /// That of another node. `clean` puts it in the place of those rows.
+  void mend(keep::state_in_pieces with);
+  /// Of those that wait for that.
+  std::size_t mend_bytes() const;
 
   const recovery_report& report() const { return log_.report(); }
   bool found_no_room() const { return log_.found_no_room(); }
@@ -86,8 +107,6 @@ public:
   std::size_t files() const { return log_.segments(); }
 
 private:
-  class place_reader;
-
   /// A KeptState of all rows up to one, while its parts are read.
   struct gathering {
     partition_key key;
@@ -102,8 +121,7 @@ private:
             const segment_log_settings& settings);
 
   static std::uint64_t cost_of(const keep::chain& what);
-  result<void> read_damaged(const keep::chain* in = nullptr) const;
-  result<void> write(std::string_view rows);
+  result<void> write(std::string_view rows, bool in_new_file = false);
   void see_to_files();
   void forget_use(std::uint64_t bytes);
   result<void> learn(std::string_view rows, const segment_log::location& where);
@@ -114,7 +132,16 @@ private:
   read_behind(partition_key key, const keep::chain& what,
               const std::vector<keep::row_name>& has, std::uint64_t upto) const;
 
+  // event_log_damage.cpp
+  result<std::string_view> read(place_reader& in, partition_key key,
+                                const keep::place& what) const;
+  void note_damage(std::uint64_t file, const refusal& why) const;
+  bool is_unreadable(partition_key key) const;
+  void begin_to_mend(std::uint64_t free);
+
   // event_log_cleaning.cpp
+  result<bool> choose_next(bool needs_room, bool urgent, std::uint64_t free);
+  result<bool> drop_oldest();
   bool is_crowded(std::uint64_t by) const;
   bool has_room_to_win() const;
   bool fits(const std::vector<partition_key>& keys, std::uint64_t free) const;
@@ -123,9 +150,11 @@ private:
   bool has_old_kept(const keep::chain& what) const;
   result<void> copy_open_rows(partition_key key, const keep::chain& what,
                               std::string& to) const;
+  bool may_replace(partition_key key, keep::row_name upto) const;
   bool still_holds(const gathering& what) const;
   std::uint64_t step_cost(bool urgent);
-  result<void> copy_some(std::string& to, std::uint64_t budget);
+  result<void> copy_some(std::string& to, std::uint64_t budget,
+                         std::uint64_t free);
   result<void> begin_next(std::string& to, std::uint64_t& budget);
   result<void> gather_on(std::uint64_t& budget);
   std::vector<partition_key> in_oldest_file() const;
@@ -146,9 +175,16 @@ private:
   std::uint64_t learnt_cost_ = 0; // of the last write, as in `cost_of`
   std::uint64_t news_cost_ = 0;   // of the last append, until a step follows
   std::uint64_t look_at_ = 0;     // once so much is written
-  mutable std::mutex mutex_;
-  keep::book book_;             // guarded by it
-  mutable keep::place damaged_; // the same; of the newest file that is; 0: none
+  mutable std::atomic<bool> has_unreadable_{false};
+  mutable std::mutex mutex_; // guards what follows
+  keep::book book_;
+  std::map<std::uint64_t, std::uint64_t> ends_; // of the rows in each file
+  mutable damaged_files damaged_;
+  mutable std::map<partition_key, keep::place>
+      unread_; // of use, or not any more
+  std::deque<keep::state_in_pieces> mended_;
+  std::size_t mended_bytes_ = 0;
+  bool looks_again_ = false; // whatever `look_at_` says
 };
 
 } // namespace troupe::disk

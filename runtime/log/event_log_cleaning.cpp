@@ -82,13 +82,17 @@ std::vector<partition_key> event_log::in_oldest_file() const {
   return out;
 }
 
+// Whether a state that ends with this row would change nothing but places.
+bool event_log::may_replace(partition_key key, keep::row_name upto) const {
+  const auto* now = book_.find(key);
+  return now && book_.writes_state(key) == 0 && now->names.kept() >= upto.number
+         && now->names.epoch_of(upto.number) == upto.epoch;
+}
+
 // Whether nothing has replaced or undone it while it was read.
 bool event_log::still_holds(const gathering& what) const {
-  const auto* now = book_.find(what.key);
-  return now && book_.writes_state(what.key) == 0
-         && now->state.pieces == what.of.state.pieces
-         && now->names.kept() >= what.upto
-         && now->names.epoch_of(what.upto) == what.of.names.epoch_of(what.upto);
+  return may_replace(what.key, {what.of.names.epoch_of(what.upto), what.upto})
+         && book_.find(what.key)->state.pieces == what.of.state.pieces;
 }
 
 // New events wait meanwhile. But with less than they bring, the log would grow.
@@ -100,10 +104,12 @@ std::uint64_t event_log::step_cost(bool urgent) {
 
 // A partition's state and kept events become one new state at the end of the
 // log, so that rows stay in order. That needs no actor.
-result<void> event_log::copy_some(std::string& to, std::uint64_t budget) {
+result<void> event_log::copy_some(std::string& to, std::uint64_t budget,
+                                  std::uint64_t free) {
   auto most = std::min<std::uint64_t>(
       budget, std::max<std::uint64_t>(cleaned_at_once, file_bytes_ / 2));
   while (to.size() < most) {
+    begin_to_mend(free);
     if (copied_) {
       keep::write(copied_->take(), to);
       if (copied_->done())
@@ -126,8 +132,8 @@ result<void> event_log::begin_next(std::string& to, std::uint64_t& budget) {
   if (!book_.is_in_files_through(key, oldest) || !can_copy(key))
     return {};
   const auto& chain = *book_.find(key);
-  if (auto read = read_damaged(&chain); !read) // not all of it for that
-    return read;
+  if (std::lock_guard guard{mutex_}; is_unreadable(key))
+    return refusal{errc::corrupt, {}}; // not all of it again for that
   if (has_old_kept(chain)) {
     gathered_ = {key, chain, chain.names.kept(), true};
     return {};
@@ -157,45 +163,68 @@ void event_log::give_up_state(partition_key key) {
   book_.give_up_state(key);
 }
 
+result<bool> event_log::drop_oldest() {
+  std::unique_lock guard{mutex_};
+  auto oldest = static_cast<std::uint32_t>(log_.oldest());
+  if (!book_.in_files_through(oldest).empty())
+    return false; // soon
+  ends_.erase(oldest);
+  bool is_damaged = damaged_.has(oldest);
+  guard.unlock();
+  auto dropped = log_.drop_oldest(is_damaged);
+  used_.pop_front();
+  if (!dropped)
+    return dropped.error();
+  guard.lock();
+  damaged_.forget_through(oldest);
+  return true;
+}
+
+// What is to be written once more. If nothing is: whether something was done.
+result<bool> event_log::choose_next(bool needs_room, bool urgent,
+                                    std::uint64_t free) {
+  std::unique_lock guard{mutex_};
+  if (std::exchange(looks_again_, false))
+    look_at_ = 0;
+  if (written_ < look_at_ && !needs_room)
+    return false;
+  auto newest = log_.newest().segment;
+  if (damaged_.has(newest) && !log_.starved() && !log_.found_no_room()) {
+    guard.unlock();
+    auto written = write({}, true);
+    return written ? result<bool>{true} : written.error();
+  }
+  // No start would get past a damaged file: all up to it have to go.
+  bool must = damaged_.any_before(newest) && log_.segments() > 1;
+  if (!must && !is_crowded(book_.used()) && !(urgent && has_room_to_win()))
+    return false;
+  if (log_.segments() > files_min) // the rest of them was lost with a session
+    book_.give_up_states(static_cast<std::uint32_t>(
+        log_.oldest() + log_.segments() - files_min));
+  guard.unlock();
+  auto keys = in_oldest_file();
+  if (!fits(keys, free) || (!must && !urgent && !is_worth_it(keys))) {
+    look_at_ = written_ + file_bytes_ / 4;
+    return false;
+  }
+  to_copy_.assign(keys.begin(), keys.end());
+  return keys.empty() ? drop_oldest() : result<bool>{true};
+}
+
 result<bool> event_log::clean(bool needs_room, std::uint64_t free) {
   if (needs_room)
     log_.give_room();
   // Any copy may have all that is of use, and a restart may waste one.
   bool urgent = needs_room
                 || free < book_.used() + largest_ + 2 * files_min * file_bytes_;
-  if (!copied_ && !gathered_ && to_copy_.empty()) {
-    std::unique_lock used{mutex_};
-    if ((written_ < look_at_ && !needs_room)
-        || !(is_crowded(book_.used()) || (urgent && has_room_to_win())))
-      return false;
-    // The rest of them was lost with a session.
-    book_.give_up_states(static_cast<std::uint32_t>(
-        log_.oldest() + log_.segments() - files_min));
-    used.unlock();
-    auto keys = in_oldest_file();
-    if (!fits(keys, free) || (!urgent && !is_worth_it(keys))) {
-      look_at_ = written_ + file_bytes_ / 4;
-      return false;
-    }
-    if (keys.empty()) {
-      std::unique_lock guard{mutex_};
-      auto oldest = static_cast<std::uint32_t>(log_.oldest());
-      if (!book_.in_files_through(oldest).empty())
-        return false; // soon
-      guard.unlock();
-      auto dropped = log_.drop_oldest();
-      used_.pop_front();
-      return dropped ? result<bool>{true} : dropped.error();
-    }
-    to_copy_.assign(keys.begin(), keys.end());
-  }
+  if (!copied_ && !gathered_ && to_copy_.empty() && mend_bytes() == 0)
+    if (auto done = choose_next(needs_room, urgent, free); to_copy_.empty())
+      return done;
   std::string rows;
-  auto read = copy_some(rows, step_cost(urgent));
+  auto read = copy_some(rows, step_cost(urgent), free);
   if (!read && read.error().code != errc::corrupt)
     return read.error();
-  // Keepers clean in step, so several might end over what others have whole. A
-  // new state, or the end of this copy, makes the damaged bytes of no use.
-  if (!read) {
+  if (!read) { // until it is mended
     gathered_.reset();
     look_at_ = written_ + file_bytes_ / 4;
   }

@@ -1,9 +1,11 @@
 #include <troupe/runtime/log/raft_store.hpp>
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include <troupe/cluster/raft/log_view.hpp>
+#include <troupe/runtime/log/crc32c.hpp>
 
 namespace troupe::disk {
 
@@ -332,7 +334,7 @@ raft_store::drop_snapshots(const std::optional<snapshot_record>& older) {
   if (!older)
     return {};
   auto path = directory_ + "/" + older->file.name();
-  if (auto rc = fs_.unlink(path); rc != 0)
+  if (auto rc = fs_.unlink(path); rc != 0 && rc != -ENOENT)
     return keep(failed_call("delete", path, rc));
   if (auto ok = sync_directory(fs_, directory_); !ok)
     return keep(ok.error());
@@ -391,6 +393,61 @@ result<snapshot_reader> raft_store::open_snapshot() const {
 
 bool raft_store::space_low() const {
   return reserve_missing_ || log_.starved();
+}
+
+// -- damage ------------------------------------------------------------------
+
+result<void> raft_store::check(bool reads) const {
+  auto ends = log_.ends();
+  if (reads
+      || (!ends.empty()
+          && !log_.missing(ends.front().segment, ends.back().segment).empty()))
+    for (auto end : ends)
+      if (auto sound = log_.check(end); !sound)
+        return sound;
+  if (!snapshot_)
+    return {};
+  auto reader = open_snapshot();
+  if (!reader)
+    return reader.error();
+  return reads ? reader->verify() : result<void>{};
+}
+
+// As in `install`, one batch makes all before it of no use.
+result<void> raft_store::write_anew(std::string_view snapshot,
+                                    std::span<const raft::entry> entries) {
+  if (failure_)
+    return *failure_;
+  if (log_.starved())
+    return refusal{errc::no_space, directory_ + ": no room for the next file"};
+  auto older = snapshot_;
+  auto has = older ? older->file : snapshot_file{};
+  if (has.meta.index.value + entries.size() != last_index_
+      || has.digest != snapshot_digest{snapshot.size(), crc32c(0, snapshot)})
+    return refusal{errc::invalid, directory_ + ": memory has another log"};
+  if (older) {
+    auto writer =
+        snapshot_writer::create(fs_, directory_, has.meta, next_serial_++);
+    if (!writer)
+      return keep_fatal(writer.error());
+    if (auto ok = writer->append(snapshot); !ok)
+      return keep_fatal(ok.error());
+    auto finished = writer->finish();
+    if (!finished)
+      return keep_fatal(finished.error());
+    snapshot_ = {std::move(*finished), 0, false};
+  }
+  add_truncate_from(records_, raft::log_index{1});
+  if (snapshot_)
+    add_snapshot(records_, *snapshot_);
+  for (auto& one : entries)
+    add_entry(records_, one);
+  put_hard_state();
+  if (auto ok = log_.append(records_, last_index_, true); !ok)
+    return keep(ok.error());
+  if (auto ok = log_.drop_older(); !ok)
+    return keep(ok.error());
+  return older ? drop_snapshots(older) : result<void>{};
 }
 
 } // namespace troupe::disk

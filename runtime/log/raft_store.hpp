@@ -119,6 +119,14 @@ public:
   /// The newest snapshot that took effect; `not_found` if there is none.
   result<snapshot_reader> open_snapshot() const;
 
+  /// Whether `open` would take the files as they are. Unless it `reads` them:
+  /// whether they are there.
+  result<void> check(bool reads) const;
+  /// In place of all files: the bytes of the newest snapshot, if there is one,
+  /// and the entries behind it. `invalid`: those are not the log's.
+  result<void> write_anew(std::string_view snapshot,
+                          std::span<const raft::entry> entries);
+
   /// The kept error.
   const std::optional<refusal>& failure() const { return failure_; }
   /// There was no room for the next segment or for the reserve: the log will

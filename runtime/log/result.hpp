@@ -37,6 +37,10 @@ struct refusal {
   std::string what;
   bool for_descriptors = false; // the process had none left: the disk is well
 
+  /// Without the next step.
+  std::string cause() const {
+    return what.substr(0, what.find("; ", what.find(": ")));
+  }
   /// A call has failed, which says nothing of what the file holds. For
   /// descriptors it has waited already.
   bool may_pass() const {

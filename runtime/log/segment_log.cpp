@@ -132,7 +132,7 @@ result<std::vector<std::uint64_t>> segment_log::find_segments() {
 }
 
 result<void> segment_log::check_header(const segment_header& header,
-                                       std::uint64_t seq) {
+                                       std::uint64_t seq) const {
   if (header.cluster != settings_.cluster || header.node != settings_.node)
     return refusal{errc::foreign,
                    path(seq) + ": belongs to node "
@@ -196,7 +196,7 @@ result<void> segment_log::recover_segment(std::uint64_t seq, bool last,
   at_ = newest_.kept;
   out_seq_ = seq;
   out_bytes_ = bytes->size();
-  segments_.push_back({seq, newest_.index_max, out_bytes_});
+  segments_.push_back({seq, newest_.index_max, out_bytes_, at_});
   bytes_ += out_bytes_;
   ++report_.segments;
   report_.bytes += newest_.kept;
@@ -249,6 +249,45 @@ result<std::unique_ptr<file>> segment_log::open_segment(std::uint64_t seq) {
   return std::move(out.handle);
 }
 
+std::vector<segment_log::location> segment_log::ends() const {
+  std::vector<location> out;
+  out.reserve(segments_.size());
+  for (auto& one : segments_)
+    out.push_back({one.seq, one.end});
+  return out;
+}
+
+result<void> segment_log::check(location upto) const {
+  auto name = path(upto.segment);
+  auto bytes = read_file(fs_, name);
+  if (!bytes)
+    return bytes.error();
+  if (auto in = fs_.open(name, open_mode::read); in.error == 0)
+    in.handle->drop_cache(); // others have better use for that memory
+  std::uint64_t whole = 0;
+  if (auto header = parse_segment_header(*bytes).header;
+      header && check_header(*header, upto.segment))
+    whole = scan_segment(
+                *bytes, upto.segment,
+                {header->first_batch, header->last_index, header->carried_crc})
+                .kept;
+  if (whole >= upto.at)
+    return {};
+  return refusal{errc::corrupt,
+                 name + ": damaged behind byte " + std::to_string(whole)};
+}
+
+std::vector<std::uint64_t> segment_log::missing(std::uint64_t first,
+                                                std::uint64_t last) const {
+  std::vector<std::string> names;
+  std::vector<std::uint64_t> out;
+  if (fs_.list(directory_, names) == 0)
+    for (auto seq = first; seq <= last; ++seq)
+      if (!std::ranges::binary_search(names, segment_name(seq)))
+        out.push_back(seq);
+  return out;
+}
+
 // -- writing -----------------------------------------------------------------
 
 bool segment_log::fits(const record_buffer& records) const {
@@ -257,10 +296,12 @@ bool segment_log::fits(const record_buffer& records) const {
 }
 
 result<void> segment_log::append(record_buffer& records,
-                                 std::uint64_t last_index) {
+                                 std::uint64_t last_index, bool in_new_file) {
   found_no_room_ = false;
   // What was refused may be there all the same, until it is written over.
-  if (!out_ || (!fits(records) && at_ != sector_bytes && !unsettled_))
+  if (!out_
+      || ((in_new_file || !fits(records)) && at_ != sector_bytes
+          && !unsettled_))
     if (auto ok = rotate(); !ok) {
       found_no_room_ = ok.error().code == errc::no_space;
       return ok;
@@ -331,6 +372,7 @@ result<void> segment_log::settle(record_buffer& records) {
   if (segments_.empty() || segments_.back().seq != out_seq_)
     segments_.push_back({out_seq_, 0});
   bytes_ += out_bytes_ - std::exchange(segments_.back().bytes, out_bytes_);
+  segments_.back().end = at_;
   segments_.back().index_max =
       std::max(segments_.back().index_max, end_.last_index);
   if (mark_)
@@ -436,16 +478,16 @@ result<void> segment_log::drop_older() {
 }
 
 // One at a time and synced, so that a crash leaves no hole in the chain.
-result<void> segment_log::drop_oldest() {
+result<void> segment_log::drop_oldest(bool is_damaged) {
   found_no_room_ = false;
   if (mark_)
     mark_->write_durably({segments_[1].seq, end_.next_batch});
   auto oldest = path(segments_.front().seq);
   bytes_ -= segments_.front().bytes;
   segments_.erase(segments_.begin());
-  if (settings_.uses_again)
+  if (settings_.uses_again && !is_damaged)
     return supply_.use_again(oldest);
-  if (auto rc = fs_.unlink(oldest); rc != 0)
+  if (auto rc = fs_.unlink(oldest); rc != 0 && rc != -ENOENT)
     return failed_call("delete", oldest, rc);
   return sync_directory(fs_, directory_);
 }

@@ -69,7 +69,9 @@ public:
 
   /// Writes the records as one batch and syncs. `last_index`: of the log, once
   /// they hold. Empties the buffer. After an error they may be there or not.
-  result<void> append(record_buffer& records, std::uint64_t last_index);
+  /// `in_new_file`: in the next segment, though this one has room.
+  result<void> append(record_buffer& records, std::uint64_t last_index,
+                      bool in_new_file = false);
 
   /// The last `append` failed for want of room. It may be tried again, or
   /// another in its place; until then it is as one that a crash has hit.
@@ -88,8 +90,9 @@ public:
   result<void> drop_through(std::uint64_t index);
   /// Deletes all segments but the newest.
   result<void> drop_older();
-  /// There must be another.
-  result<void> drop_oldest();
+  /// There must be another. It may be missing. One that `is_damaged` is not
+  /// used again.
+  result<void> drop_oldest(bool is_damaged = false);
   /// The disk is to have more room.
   void give_room() { supply_.give_room(); }
 
@@ -105,6 +108,15 @@ public:
   };
   location newest() const { return {out_seq_, body_at_ + record_header_bytes}; }
 
+  /// How far each segment is written.
+  std::vector<location> ends() const;
+  /// Reads a segment from the disk: whether `recover` would get so far in it.
+  /// Any thread.
+  result<void> check(location upto) const;
+  /// Those of these segments that the directory does not have. Any thread.
+  std::vector<std::uint64_t> missing(std::uint64_t first,
+                                     std::uint64_t last) const;
+
   /// Of the log, as the newest batch said.
   std::uint64_t last_index() const { return end_.last_index; }
   /// The next segment has found no room, when it was last asked for.
@@ -118,6 +130,7 @@ private:
     std::uint64_t seq = 0;
     std::uint64_t index_max = 0;
     std::uint64_t bytes = 0; // of its file
+    std::uint64_t end = 0;   // of its last batch
   };
 
   std::string path(std::uint64_t seq) const;
@@ -125,7 +138,8 @@ private:
   result<void> recover_segment(std::uint64_t seq, bool last,
                                const visitor& visit);
   result<void> recover_unused(std::uint64_t seq, std::string_view bytes);
-  result<void> check_header(const segment_header& header, std::uint64_t seq);
+  result<void> check_header(const segment_header& header,
+                            std::uint64_t seq) const;
   result<void> check_extent(end_mark::extent marked) const;
   result<void> cut(std::uint64_t seq, file& in, std::uint64_t from,
                    std::uint64_t to);

@@ -1,6 +1,7 @@
 #include <troupe/runtime/log/segment_supply.hpp>
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include <troupe/runtime/log/segment.hpp>
@@ -125,7 +126,7 @@ result<void> segment_supply::use_again(const std::string& path) {
   auto name = directory_ + "/old-" + std::to_string(++old_count_) + ".log.tmp";
   lock.unlock();
   bool renamed = wanted && fs_.rename(path, name) == 0; // a name may need room
-  if (auto rc = renamed ? 0 : fs_.unlink(path); rc != 0)
+  if (auto rc = renamed ? 0 : fs_.unlink(path); rc != 0 && rc != -ENOENT)
     return failed_call("delete", path, rc);
   // Until then a power failure may give it its name back.
   if (auto ok = sync_directory(fs_, directory_); !ok)
@@ -161,13 +162,14 @@ result<std::unique_ptr<file>> segment_supply::make(std::uint64_t seq) {
   return make_zero_file(fs_, path, segment_bytes_);
 }
 
-// Null: it has another size.
+// Null: it has another size, or was deleted.
 result<std::unique_ptr<file>> segment_supply::make_of(const std::string& old,
                                                       const std::string& path) {
   auto out = fs_.open(old, open_mode::write);
-  if (out.error != 0)
+  if (out.error != 0 && out.error != -ENOENT)
     return failed_call("open", old, out.error);
-  if (out.handle->size() != static_cast<std::int64_t>(segment_bytes_))
+  if (out.error != 0
+      || out.handle->size() != static_cast<std::int64_t>(segment_bytes_))
     return std::unique_ptr<file>{};
   std::string zeros(sector_bytes, '\0');
   if (auto ok = write_fully(*out.handle, old, zeros, 0); !ok)

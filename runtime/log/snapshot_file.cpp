@@ -124,11 +124,11 @@ snapshot_writer::finish(std::optional<snapshot_digest> expected) {
     return ok.error();
   // Older snapshots go once this one counts, so it must be readable.
   auto check = snapshot_reader::open(*fs_, directory_, file_);
-  if (!check)
-    return check.error();
-  if (auto ok = check->verify(); !ok)
-    return ok.error();
-  return file_;
+  auto sound = check ? check->verify() : result<void>{check.error()};
+  if (sound)
+    return file_;
+  fs_->unlink(path); // the next try has another name
+  return sound.error();
 }
 
 // -- reader ------------------------------------------------------------------

@@ -5,16 +5,18 @@
 
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
+#include <troupe/runtime/log/second_try.hpp>
 #include <troupe/runtime/node/room_watch.hpp>
-#include <troupe/runtime/node/second_try.hpp>
 
 namespace troupe {
 
 disk_writer::disk_writer(std::unique_ptr<disk::raft_store> store,
                          disk::partition_state_files states,
                          std::unique_ptr<disk::event_log> events,
-                         std::uint64_t keep_tail, callbacks calls)
+                         std::uint64_t keep_tail, callbacks calls,
+                         log_in_memory map)
     : store_(std::move(store)),
+      map_(std::move(map)),
       states_(std::move(states)),
       keep_tail_(keep_tail),
       calls_(std::move(calls)),
@@ -115,12 +117,14 @@ void disk_writer::run() {
   for (;;) {
     std::deque<job> jobs;
     std::deque<state> states;
+    std::optional<bool> map_look;
     {
       std::unique_lock guard{mutex_};
       work_.wait_until(guard, look_at_, [this] {
-        return stopping_ || !jobs_.empty() || !state_jobs_.empty();
+        return stopping_ || !jobs_.empty() || !state_jobs_.empty() || map_look_;
       });
-      if (stopping_ && jobs_.empty() && state_jobs_.empty())
+      map_look.swap(map_look_);
+      if (stopping_ && jobs_.empty() && state_jobs_.empty() && !map_look)
         return;
       jobs.swap(jobs_);
       std::size_t bytes = 0;
@@ -138,8 +142,6 @@ void disk_writer::run() {
       look_at_ = now + look_every;
       try_for_room(now);
       calls_.look(store_->space_low() || rows_.is_starved());
-      calls_.damage(rows_.damage());
-      calls_.damaged_file(rows_.damaged_file());
     }
     disk::result<void> done;
     while (done && !jobs.empty()) {
@@ -151,6 +153,8 @@ void disk_writer::run() {
         done = write(what);
       }
     }
+    if (done && map_look)
+      done = mend_map(*map_look);
     if (done && !states.empty())
       done = see_to_states(states);
     if (!done)
@@ -195,6 +199,8 @@ disk::result<void> disk_writer::write_batches(std::deque<job>& jobs) {
   calls_.log_written(boot_now() - began);
   if (written)
     calls_.done({disk_done::kind::persisted, batches.back().id, {}, {}});
+  for (auto& one : batches)
+    map_.written(one);
   if (!std::exchange(space_low_, store_->space_low()) && space_low_)
     calls_.space_low();
   return written;
@@ -210,6 +216,10 @@ disk::result<void> disk_writer::write(const snapshot& what) {
                                    keep_tail_);
   if (!written && written.error().code == disk::errc::io)
     return written;
+  if (written && what.incoming)
+    map_.stored({what.meta, what.bytes});
+  else if (written)
+    map_.saved({what.meta, what.bytes});
   if (written)
     calls_.done({what.incoming ? disk_done::kind::snapshot_stored
                                : disk_done::kind::snapshot_saved,
@@ -220,6 +230,46 @@ disk::result<void> disk_writer::write(const snapshot& what) {
     calls_.snapshot_refused(what.meta.index, written.error());
   else // no room, or no use for it any more: the log goes on without
     calls_.snapshot_failed(written.error());
+  return {};
+}
+
+void disk_writer::look_at_map(bool reads) {
+  {
+    std::lock_guard guard{mutex_};
+    map_look_ = reads || map_look_.value_or(false);
+  }
+  work_.notify_one();
+}
+
+disk::damage_report disk_writer::map_damage() {
+  std::lock_guard guard{mutex_};
+  return map_damage_;
+}
+
+disk::result<void> disk_writer::mend_map(bool reads) {
+  auto damage = map_damage();
+  if (!damage.remains) {
+    auto sound = disk::with_second_try([&] { return store_->check(reads); });
+    if (sound || sound.error().for_descriptors)
+      return {};
+    damage = {damage.found + 1, sound.error().cause()};
+  }
+  auto now = boot_now();
+  if (now < mend_at_)
+    return {};
+  auto& bytes = map_.newest().bytes;
+  writes_.began(now);
+  auto written =
+      store_->write_anew(bytes ? std::string_view{*bytes} : "", map_.entries());
+  writes_.ended();
+  if (!written
+      && (store_->failure() || written.error().code == disk::errc::not_found))
+    return written;
+  if (!written) // each try may fill the disk for a moment
+    mend_at_ = now + std::chrono::seconds{10};
+  damage.remains = !written;
+  std::lock_guard guard{mutex_};
+  map_damage_ = std::move(damage);
   return {};
 }
 
@@ -278,7 +328,7 @@ disk::result<disk_done> disk_writer::keep(const state& what) {
 
 disk_done disk_writer::read(const state& what) {
   disk_done out{disk_done::kind::state_read, 0, what.key, what.epoch};
-  auto found = with_second_try([&] {
+  auto found = disk::with_second_try([&] {
     return states_.find(what.region, what.key.partition, what.epoch);
   });
   if (!found) {

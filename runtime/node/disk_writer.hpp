@@ -15,6 +15,7 @@
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/runtime/log/partition_state_files.hpp>
 #include <troupe/runtime/log/raft_store.hpp>
+#include <troupe/runtime/node/log_in_memory.hpp>
 #include <troupe/runtime/node/row_writer.hpp>
 
 namespace troupe {
@@ -51,16 +52,13 @@ public:
     /// Each few seconds: to look how much room is left. True: the log found
     /// none for its next file.
     std::function<void(bool)> look = [](bool) {};
-    /// As often: what `logged_rows::damage` says.
-    std::function<void(std::string)> damage = [](const std::string&) {};
-    /// The same of `damaged_file`.
-    std::function<void(std::string)> damaged_file = [](const std::string&) {};
   };
 
+  /// `map`: what the store has.
   disk_writer(std::unique_ptr<disk::raft_store> store,
               disk::partition_state_files states,
               std::unique_ptr<disk::event_log> events, std::uint64_t keep_tail,
-              callbacks calls);
+              callbacks calls, log_in_memory map = {});
   ~disk_writer() override;
 
   void perform(const persist& what) override;
@@ -73,6 +71,12 @@ public:
   bool has_state(partition_key key, const std::string& region,
                  epoch at) const override;
   keep::row_port& rows() override { return rows_; }
+
+  logged_rows& logged() { return rows_; }
+  /// Has the files of the map checked, as `raft_store::check`, and written anew
+  /// if they are damaged.
+  void look_at_map(bool reads);
+  disk::damage_report map_damage();
 
   /// The oldest write that has not ended, to any of the logs.
   std::optional<boot_time> writes_since() const;
@@ -104,12 +108,14 @@ private:
   void fail(const disk::refusal& why);
   disk::result<void> write_batches(std::deque<job>& jobs);
   disk::result<void> write(const snapshot& what);
+  disk::result<void> mend_map(bool reads);
   disk::result<void> store(const snapshot& what);
   disk::result<void> see_to_states(std::deque<state>& jobs);
   disk::result<disk_done> keep(const state& what);
   disk_done read(const state& what);
 
   std::unique_ptr<disk::raft_store> store_;
+  log_in_memory map_;
   disk::partition_state_files states_;
   std::uint64_t keep_tail_;
   callbacks calls_;
@@ -120,10 +126,13 @@ private:
   std::condition_variable work_;
   std::deque<job> jobs_;
   std::deque<state> state_jobs_;
+  std::optional<bool> map_look_; // is due; whether it reads
+  disk::damage_report map_damage_;
   bool stopping_ = false;
   bool space_low_ = false; // told; the thread's own
   std::chrono::steady_clock::time_point look_at_{};
   std::chrono::steady_clock::time_point try_at_{};
+  boot_time mend_at_{0};
   std::thread thread_;
 };
 

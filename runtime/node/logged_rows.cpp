@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include <troupe/runtime/logger.hpp>
-#include <troupe/runtime/node/second_try.hpp>
-
 namespace troupe {
 
 std::vector<partition_key> logged_rows::partitions() const {
@@ -29,25 +26,7 @@ logged_rows::behind(partition_key key, const std::vector<keep::row_name>& has,
   if (!events_)
     return std::vector<std::string>{};
   auto found = events_->rows_behind(key, has, upto);
-  std::lock_guard guard{damage_mutex_};
-  if (found && damaged_.key == key && damaged_.has == has)
-    damaged_ = {}; // it was a passing error
-  if (found)
-    return std::move(*found);
-  damaged now{key, has, names(key).state_number(), found.error().what};
-  if (now.why != damaged_.why)
-    logger().error("a durable partition cannot be copied to another node: {}",
-                   now.why);
-  damaged_ = std::move(now);
-  return std::nullopt;
-}
-
-std::string logged_rows::damage() const {
-  std::lock_guard guard{damage_mutex_};
-  auto has = names(damaged_.key);
-  return has.last().number > 0 && has.state_number() == damaged_.state
-             ? damaged_.why
-             : std::string{};
+  return found ? std::optional{std::move(*found)} : std::nullopt;
 }
 
 void logged_rows::give_up_state(partition_key key) {
@@ -58,7 +37,7 @@ void logged_rows::give_up_state(partition_key key) {
 state_on_disk logged_rows::read(partition_key key) const {
   if (!events_)
     return {};
-  auto found = with_second_try([&] { return events_->state(key); });
+  auto found = events_->state(key);
   if (!found)
     return {{}, found.error().what};
   if (!*found)
@@ -66,6 +45,45 @@ state_on_disk logged_rows::read(partition_key key) const {
   return {partition_state{
               true, std::make_shared<const std::string>(std::move(**found))},
           {}};
+}
+
+bool logged_rows::seems_whole(partition_key key) const {
+  return events_ && events_->seems_whole(key);
+}
+
+bool logged_rows::has_unreadable() const {
+  return events_ && events_->has_unreadable();
+}
+
+std::vector<keep::lack> logged_rows::unreadable() const {
+  return events_ ? events_->unreadable() : std::vector<keep::lack>{};
+}
+
+std::optional<std::string>
+logged_rows::state_for(const keep::lack& what) const {
+  return events_ ? events_->state_for(what) : std::nullopt;
+}
+
+void logged_rows::mend(keep::state_in_pieces with) {
+  events_->mend(std::move(with));
+  clean_soon();
+}
+
+std::size_t logged_rows::mend_bytes() const {
+  return events_ ? events_->mend_bytes() : 0;
+}
+
+disk::damage_report logged_rows::damage() const {
+  return events_ ? events_->damage() : disk::damage_report{};
+}
+
+std::uint64_t logged_rows::check(std::uint64_t from) const {
+  return events_ ? events_->check(from) : 0;
+}
+
+void logged_rows::look_at_files() {
+  if (events_ && events_->look_at_files())
+    clean_soon();
 }
 
 } // namespace troupe

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include <troupe/actors/coordinator/row_port.hpp>
@@ -21,28 +20,26 @@ public:
   behind(partition_key key, const std::vector<keep::row_name>& has,
          std::uint64_t upto) const override;
   state_on_disk read(partition_key key) const override;
-  /// Why rows that another node lacks could not be read. Empty: they could, or
-  /// a state has replaced them since.
-  std::string damage() const;
-  /// As `event_log::damage`.
-  std::string damaged_file() const { return events_ ? events_->damage() : ""; }
+  bool seems_whole(partition_key key) const override;
+  bool has_unreadable() const override;
+  std::vector<keep::lack> unreadable() const override;
+  std::optional<std::string> state_for(const keep::lack& what) const override;
+  void mend(keep::state_in_pieces with) override;
+  std::size_t mend_bytes() const override;
+
+  /// These three as in `event_log`.
+  disk::damage_report damage() const;
+  std::uint64_t check(std::uint64_t from) const;
+  void look_at_files();
 
 protected:
   explicit logged_rows(std::unique_ptr<disk::event_log> log)
       : events_(std::move(log)) {}
 
+  /// Though nothing is written.
+  virtual void clean_soon() = 0;
+
   std::unique_ptr<disk::event_log> events_; // null: there is nothing yet
-
-private:
-  struct damaged {
-    partition_key key;
-    std::vector<keep::row_name> has; // that node
-    std::uint64_t state = 0;         // its number then
-    std::string why;
-  };
-
-  mutable std::mutex damage_mutex_;
-  mutable damaged damaged_; // last
 };
 
 } // namespace troupe

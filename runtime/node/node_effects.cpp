@@ -15,18 +15,25 @@ namespace troupe {
 
 // Files that are open can be written on, and would be lost with the process.
 void node::impl::look_at_directory() {
-  std::error_code why;
-  if (!identity_path_.empty() && !std::filesystem::exists(identity_path_, why)
-      && !why) {
-    std::unique_lock guard{mutex_};
-    bool is_news = !broken_;
-    guard.unlock();
-    if (is_news)
-      give_up({errc::data_directory,
-               data_ + " was deleted, moved or emptied while the node ran",
-               "start it with the moved directory; or with an empty one, if "
-               "other nodes have its data"});
-  }
+  if (identity_path_.empty())
+    return;
+  auto is_gone = [](const std::filesystem::path& what) {
+    std::error_code why;
+    return !std::filesystem::exists(what, why) && !why;
+  };
+  auto directory = std::filesystem::path{identity_path_}.parent_path();
+  auto gone = is_gone(identity_path_)         ? data_
+              : is_gone(directory / "events") ? data_ + "/events"
+              : is_gone(directory / "raft")   ? data_ + "/raft"
+                                              : "";
+  std::unique_lock guard{mutex_};
+  if (gone.empty() || broken_)
+    return;
+  guard.unlock();
+  give_up({errc::data_directory,
+           gone + " was deleted, moved or emptied while the node ran",
+           "start it with the moved directory; or with an empty one, if "
+           "other nodes have its data"});
 }
 
 void node::impl::look_for_room(bool log_starved) {

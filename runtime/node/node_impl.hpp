@@ -15,6 +15,7 @@
 #include <troupe/runtime/log/file_system.hpp>
 #include <troupe/runtime/node.hpp>
 #include <troupe/runtime/node/cluster_entry.hpp>
+#include <troupe/runtime/node/damage_watch.hpp>
 #include <troupe/runtime/node/disk_writer.hpp>
 #include <troupe/runtime/node/event_feed.hpp>
 #include <troupe/runtime/node/feed_watch.hpp>
@@ -152,10 +153,8 @@ public:
   std::optional<http_keys> http_keys_;
   std::optional<link_metrics> link_metrics_;
   std::optional<cluster_entry> entry_;
-  mutable std::mutex damage_mutex_;
-  std::string damage_;       // as the disk writer saw last
-  std::string damaged_file_; // the same
   std::unique_ptr<disk_writer> disk_;
+  damage_watch damage_{metrics_};
   std::optional<room_watch> room_;       // the disk writer's thread
   std::atomic<bool> little_room_{false}; // as it saw last
   std::optional<disk_watch> disk_watch_; // the coordinator's thread

@@ -51,22 +51,7 @@ std::vector<http::problem> node::impl::own_problems() const {
                        + " has not ended a write for "
                        + seconds_of(boot_now() - since),
                    "see whether it works: " + data_});
-  if (std::lock_guard guard{damage_mutex_}; !damage_.empty())
-    out.push_back(
-        {true,
-         identity_.name
-             + " cannot copy a durable partition to another node: " + damage_,
-         "see whether other nodes keep it before this one is stopped "
-         "or drained: its actor may have the only good state"});
-  if (std::lock_guard guard{damage_mutex_}; !damaged_file_.empty())
-    out.push_back(
-        {false,
-         identity_.name
-             + " would not start again, and its log of events may "
-               "not be cleaned: "
-             + damaged_file_,
-         "one node at a time, while all others run: drain it, stop it, start "
-         "it with an empty directory, and ask it for health --wait"});
+  std::ranges::move(damage_.problems(), std::back_inserter(out));
   auto waits = [&](const std::string& region, const std::string& owner,
                    const std::string& keeper) {
     out.push_back({true,

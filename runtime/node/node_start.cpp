@@ -352,21 +352,9 @@ failure node::impl::open_core() {
           [this](bool log_starved) {
             look_at_directory();
             look_for_room(log_starved);
-          },
-          [this](std::string why) {
-            std::lock_guard guard{damage_mutex_};
-            damage_ = std::move(why);
-          },
-          [this, &gauge = metrics_.level("troupe_durable_log_damaged",
-                                         "1: this node would not start again, "
-                                         "for a damaged file of events")](
-              const std::string& why) {
-            gauge.set(why.empty() ? 0 : 1);
-            std::lock_guard guard{damage_mutex_};
-            if (std::exchange(damaged_file_, why).empty() && !why.empty())
-              logger().error("{}: goes on, but would not start again: {}",
-                             identity_.name, why);
-          }});
+          }},
+      log_in_memory{{disk.log.snapshot, disk.snapshot}, disk.log.log});
+  damage_.start(identity_.name, *disk_, config.settings.files_checked_every);
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);
   self.uuid = bytes_as<link::bytes16>(identity_.node_uuid);

@@ -217,7 +217,12 @@ void node::impl::stop(stop_kind how) {
   if (before == phase::started)
     look_at_directory();
   bool wished = before == phase::started && !broken_ && how != stop_kind::now;
-  bool in_order = wished && leave(how);
+  bool in_order = false;
+  if (wished) { // first while its actors can save
+    auto left = damage_.wait_until_mended(std::chrono::seconds{10});
+    in_order = leave(how);
+    damage_.wait_until_mended(left);
+  }
   if (auto why = left_behind(); why && !broken_)
     logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   if (http_)
@@ -233,6 +238,7 @@ void node::impl::stop(stop_kind how) {
   log_all(events_.take_lines(boot_now(), true)); // such as last dead letters
   if (disk_)
     disk_->stop();
+  damage_.stop();
   disk_.reset();
   lock_.reset();
   if (temporary_) {

@@ -61,6 +61,14 @@ void row_writer::gather(std::size_t rows, std::function<void()> done) {
   write({}, std::move(done));
 }
 
+void row_writer::clean_soon() {
+  {
+    std::lock_guard guard{mutex_};
+    is_to_clean_ = true;
+  }
+  work_.notify_one();
+}
+
 // What is left is for rows that are on their way here, for the map and for what
 // partitions save.
 void row_writer::look_for_room() {
@@ -132,7 +140,7 @@ void row_writer::run() {
     bool gathers = false;
     {
       std::unique_lock guard{mutex_};
-      auto any = [this] { return stopping_ || done_; };
+      auto any = [this] { return stopping_ || done_ || is_to_clean_; };
       if (!cleans && !full_)
         work_.wait(guard, any);
       else if (!cleans)
@@ -146,6 +154,7 @@ void row_writer::run() {
       }
       if (stopping_)
         return;
+      is_to_clean_ = false;
       rows.swap(rows_);
       done.swap(done_);
     }

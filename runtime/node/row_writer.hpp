@@ -45,6 +45,7 @@ public:
   const write_clock& writes() const { return writes_; }
 
 private:
+  void clean_soon() override;
   void run();
   void look_for_room();
   disk::result<void> append(const std::vector<std::string>& rows);
@@ -66,6 +67,7 @@ private:
   std::vector<std::string> rows_; // guarded by it
   std::function<void()> done_;    // the same; null: nothing is to be written
   std::size_t gathers_ = 0;       // the same; rows, as `gather` was told
+  bool is_to_clean_ = false;      // the same
   bool stopping_ = false;         // the same
   std::thread thread_;
   work_queue beside_;

@@ -134,6 +134,17 @@ void cluster::fill_disk(std::size_t node, bool full) {
   impl_->at(node).disk.fill(full);
 }
 
+void cluster::damage_disk(std::size_t node) {
+  auto& m = impl_->at(node);
+  if (!m.running)
+    throw std::logic_error{m.name + " does not run"};
+  m.disk.lose_files();
+}
+
+bool cluster::is_damaged(std::size_t node) const {
+  return impl_->at(node).disk.damage().remains;
+}
+
 void cluster::copy_disk(std::size_t node) {
   impl_->at(node).disk.copy();
 }

@@ -172,6 +172,11 @@ public:
   /// There is too little room on its disk for new events of durable partitions,
   /// or enough again.
   void fill_disk(std::size_t node, bool full = true);
+  /// It runs, and cannot read the events and states of durable partitions that
+  /// it has now: it gets them from other nodes, or from its actors. Unlike a
+  /// real one, a node that is started before that is done finds them again.
+  void damage_disk(std::size_t node);
+  bool is_damaged(std::size_t node) const;
   /// Makes a backup of its disk, in place of the last one.
   void copy_disk(std::size_t node);
   /// Puts that back while the node does not run. Unlike a real one, the node is

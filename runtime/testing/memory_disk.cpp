@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/runtime/log/segment.hpp>
 
 namespace troupe::testing {
 
 static const std::string rows_directory = "/events";
+static const std::string lost_directory = "/lost";
 
 void memory_disk::found(raft::snapshot_meta meta, std::string map) {
   snapshot_ = std::move(meta);
@@ -124,16 +126,50 @@ void memory_disk::write(std::vector<std::string> parts, done then) {
         if (!events_)
           open_rows();
         auto written = events_->append(rows);
-        while (written) {
-          auto cleaned = events_->clean();
-          if (cleaned && !*cleaned)
-            return;
-          if (!cleaned)
-            written = cleaned.error();
-        }
         TROUPE_ASSERT(written, "events in memory: {}", written.error().what);
+        clean();
       },
       std::move(then));
+}
+
+void memory_disk::clean() {
+  disk::result<bool> cleaned{true};
+  while (cleaned && *cleaned)
+    cleaned = events_->clean();
+  TROUPE_ASSERT(cleaned, "events in memory: {}", cleaned.error().what);
+}
+
+void memory_disk::clean_soon() {
+  enqueue([this] { clean(); }, {});
+}
+
+std::vector<std::string>
+memory_disk::files_in(const std::string& directory) const {
+  std::vector<std::string> out;
+  if (files_)
+    files_->list(directory, out);
+  for (auto& one : out)
+    one.insert(0, "/");
+  return out;
+}
+
+void memory_disk::lose_files() {
+  if (!events_ || damage().remains)
+    return;
+  for (auto& name : files_in(lost_directory))
+    files_->unlink(lost_directory + name);
+  for (std::uint64_t file = 1; (file = check(file)) > 0;) {
+    auto name = '/' + disk::segment_name(file - 1);
+    files_->rename(rows_directory + name, lost_directory + name);
+  }
+  look_at_damage();
+}
+
+void memory_disk::look_at_damage() {
+  look_at_files();
+  if (damage().remains)
+    time_.after(std::chrono::milliseconds{100},
+                process_([this] { look_at_damage(); }));
 }
 
 void memory_disk::crash() {
@@ -142,6 +178,9 @@ void memory_disk::crash() {
 }
 
 node_recovered memory_disk::recover() {
+  if (damage().remains)
+    for (auto& name : files_in(lost_directory))
+      files_->rename(lost_directory + name, rows_directory + name);
   if (files_)
     open_rows();
   node_recovered out;
@@ -159,13 +198,14 @@ node_recovered memory_disk::recover() {
 
 void memory_disk::copy() {
   copy_ = {hard_, log_, snapshot_, snapshot_bytes_, states_, {}};
-  std::vector<std::string> names;
-  if (files_)
-    files_->list(rows_directory, names);
-  for (auto& name : names) {
-    auto path = rows_directory + '/' + name;
-    copy_->files[path] = *disk::read_file(*files_, path);
-  }
+  auto add = [this](const std::string& from) {
+    for (auto& name : files_in(from))
+      copy_->files[rows_directory + name] =
+          *disk::read_file(*files_, from + name);
+  };
+  add(rows_directory);
+  if (damage().remains)
+    add(lost_directory);
 }
 
 bool memory_disk::restore() {

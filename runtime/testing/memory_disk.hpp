@@ -56,6 +56,9 @@ public:
   bool is_starved() const override { return full_; }
   void fill(bool full) { full_ = full; }
 
+  /// The files of events that it has now are gone, until the next `recover`.
+  void lose_files();
+
   void slow_down(boot_time more) { slowness_ = more; }
 
   void crash();
@@ -89,6 +92,10 @@ private:
   void enqueue(std::function<void()> effect, done then);
   void apply(const raft::persist_batch& batch);
   void open_rows();
+  void clean();
+  void clean_soon() override;
+  void look_at_damage();
+  std::vector<std::string> files_in(const std::string& directory) const;
 
   timeline& time_;
   boot_time delay_max_;

@@ -1009,7 +1009,7 @@ mutant(resent_frames_are_taken_again unit_link cluster/link/inbox.cpp
   "  if (x.header.number > received_ + 1)"
   "*numbers are taken once*")
 mutant(damaged_blocks_are_believed unit_link cluster/link/wire.cpp
-  "!length || head_of(there.substr(0, *length)) != head" "!length"
+  "!length || block_head_of(there.substr(0, *length)) != head" "!length"
   "*each bit that is flipped*")
 mutant(damaged_length_is_waited_for unit_link cluster/link/sums.cpp
   "get<std::uint32_t>(head.data() + 4) != ~length" "false"
@@ -1023,6 +1023,22 @@ mutant(links_have_no_sums unit_link runtime/link/connection.cpp
   "!seal_ && protocol >= protocol_of_sums" "false" "fault: what is damaged*")
 mutant(cleaning_ends_at_damage unit_events runtime/log/event_log_cleaning.cpp
   "!read && read.error().code != errc::corrupt" "!read" "*cleaning waits until*")
+mutant(damaged_file_stays unit_events runtime/log/event_log_cleaning.cpp
+  "damaged_.any_before(newest) &&" "false &&" "*whatever happens to its files*")
+mutant(check_believes_a_beginning unit_events runtime/log/segment_log.cpp
+  "whole >= upto.at" "whole > 0" "*whatever happens to its files*")
+mutant(any_state_mends unit_events runtime/log/event_log_damage.cpp
+  " || !may_replace(key, next.upto())" "" "*only rows that are kept*")
+mutant(unreadable_is_read_again unit_events runtime/log/event_log_cleaning.cpp
+  "guard{mutex_}; is_unreadable(key))" "guard{mutex_}; false)" "*is not read again*")
+mutant(deleted_spare_file_is_fatal unit_events runtime/log/segment_supply.cpp
+  "out.error != 0 && out.error != -ENOENT" "out.error != 0" "*all files are deleted*")
+mutant(late_gift_is_taken unit_keep cluster/keep/mender.cpp
+  " || what.serial != serial_" "" "mender: asks one node*")
+mutant(old_copy_stays_damaged actor_durable actors/member/scribe_peers.cpp
+  "if (is_whole)" "if (!is_whole)" "*a copy of long ago*")
+mutant(mended_stays_in_quarantine actor_durable actors/coordinator/known_here.cpp
+  "!a || !self ||" "a || !self ||" "*the only good copy*")
 mutant(damaged_epoch_is_another unit_log runtime/log/partition_state_files.cpp
   "return sum_holds(*all);" "return false;" "*no flipped bit makes nothing*")
 mutant(lease_is_missed actor_data_plane actors/partition/partition_mailbox.cpp

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <random>
 #include <set>
 #include <string>
@@ -31,6 +32,8 @@ public:
   void crash(std::mt19937_64& random);
   /// Damages what is there; for tests of bit rot.
   void flip(std::uint64_t offset, std::uint8_t mask);
+  /// Reads that reach it fail.
+  std::optional<std::uint64_t> bad_sector;
 
 private:
   struct pending_write {

@@ -56,6 +56,10 @@ public:
     if (offset >= bytes.size())
       return 0;
     auto n = std::min<std::uint64_t>(to.size(), bytes.size() - offset);
+    constexpr auto sector = sim_disk_file::sector_bytes;
+    if (auto bad = what_->bad_sector;
+        bad && offset < (*bad + 1) * sector && offset + n > *bad * sector)
+      return -EIO;
     if (n > 1 && fs_.chance(fs_.faults.short_per_mille))
       n = 1 + fs_.random_() % (n - 1);
     fs_.bytes_read_ += n;

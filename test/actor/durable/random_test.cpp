@@ -1,6 +1,6 @@
-// Crashes, moves, drains, cuts, slow, lost and restored disks at random: each
-// acknowledged event is there once, in its order, and no refused one. So is
-// each message of a stream.
+// Crashes, moves, drains, cuts, slow, lost, damaged and restored disks at
+// random: each acknowledged event is there once, in its order, and no refused
+// one. So is each message of a stream.
 #include <test/sim/seeds.hpp>
 
 #include <algorithm>
@@ -132,7 +132,7 @@ public:
 
   void step() {
     auto node = any_node();
-    switch (any(33)) {
+    switch (any(34)) {
     case 0:
       return crash(node);
     case 1:
@@ -195,6 +195,8 @@ public:
       });
     case 22:
       return stream_ && any(3) == 0 ? stream_->interrupt() : publish();
+    case 23:
+      return damage(node);
     default:
       publish();
       return write(node);
@@ -399,6 +401,27 @@ private:
       start(n);
     c_.settle();
     c_.run_for(2s);
+  }
+
+  // Whatever else happens meanwhile. Another disk is whole, or the actors run.
+  void damage(std::size_t node) {
+    if (!all_are_whole())
+      return;
+    write(any_node(), false);
+    c_.damage_disk(node);
+    bool others = book_.keepers(0).size() > 2 && book_.keepers(1).size() > 2;
+    for (auto n = any(6); n > 0; --n) {
+      write(any_node(), false);
+      wait(any(2) == 0 ? 1ms : 100ms);
+      if (others && any(3) == 0)
+        crash(any_node());
+      if (others && any(3) == 0)
+        command([&] { book_.move(any_partition(), any_node()); });
+      start(any_node());
+    }
+    for (auto n : in_)
+      start(n);
+    c_.run_until([&] { return !c_.is_damaged(node); }, 200s);
   }
 
   void stop_all() {

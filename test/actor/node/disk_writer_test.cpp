@@ -6,8 +6,8 @@
 #include <test/sim_fs/sim_fs.hpp>
 #include <test/unit/log/small_settings.hpp>
 
+#include <troupe/runtime/log/second_try.hpp>
 #include <troupe/runtime/node/disk_writer.hpp>
-#include <troupe/runtime/node/second_try.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -35,6 +35,8 @@ struct lab {
               done.push_back(x.what);
               if (x.what == disk_done::kind::state_read)
                 found.push_back(std::move(x.found));
+              if (x.what == disk_done::kind::state_read && between)
+                std::exchange(between, nullptr)();
               if (wait)
                 std::exchange(wait, nullptr)();
             },
@@ -44,7 +46,19 @@ struct lab {
               unstored.push_back(at.value);
             },
             [this] { ++warnings; }, [](auto&&...) {}, [](auto) {},
-            [](auto, auto) {}, [this](bool starved) { is_starved = starved; }});
+            [](auto, auto) {}, [this](bool starved) { is_starved = starved; }},
+        log_in_memory{{}, entries(1, 3).append});
+  }
+
+  /// Runs `f` on the writer's thread, behind all that it was given.
+  void in_between(std::function<void()> f) {
+    std::promise<void> ran;
+    between = [&] {
+      f();
+      ran.set_value();
+    };
+    writer->perform(read_from_disk{{}, epoch{1}}, "r");
+    ran.get_future().wait();
   }
 
   static std::shared_ptr<const std::string> map() {
@@ -57,6 +71,7 @@ struct lab {
   std::vector<disk_done::kind> done;
   std::vector<state_on_disk> found;
   std::function<void()> wait; // after the first that is done
+  std::function<void()> between;
   std::string broken;
   std::vector<disk::errc> refused;
   std::vector<std::uint64_t> unstored;
@@ -125,27 +140,61 @@ TEST_CASE("disk writer: a log that has met a quota looks whether that is over",
   CHECK(l.is_starved == false);
 }
 
-TEST_CASE("disk writer: a file that is gone is not blamed on the disk",
+TEST_CASE("disk writer: damaged or deleted files of the map are written anew",
           "[actor][node]") {
-  lab l{[](sim_fs& fs, disk::raft_store& store) {
-    for (std::uint64_t i = 4; i <= 60; ++i)
-      REQUIRE(write(store, entries(i, i, 400)));
-    std::vector<std::string> names;
-    REQUIRE(fs.list("/data/raft", names) == 0);
-    for (auto& name : names)
-      REQUIRE(fs.unlink("/data/raft/" + name) == 0);
-  }};
-  l.writer->perform(save_snapshot{snapshot_at(60), l.map()}); // drops files
-  l.writer->perform(persist{entries(61, 61)});
+  auto snapshot = GENERATE(as<std::string>{}, "none", "own", "the leader's");
+  auto [ending, is_deleted] = GENERATE(table<std::string, bool>(
+      {{".log", false}, {".log", true}, {".snap", false}, {".snap", true}}));
+  if (snapshot == "none" && ending == ".snap")
+    return;
+  lab l;
+  raft::persist_batch install = entries(3, 3);
+  install.install = snapshot_at(2);
+  if (snapshot == "own") {
+    l.writer->perform(save_snapshot{snapshot_at(2), l.map()});
+  } else if (snapshot != "none") {
+    l.writer->perform(store_snapshot{snapshot_at(2), l.map()});
+    l.writer->perform(store_snapshot{
+        snapshot_at(50), std::make_shared<const std::string>("later")});
+    l.writer->perform(persist{install});
+  }
+  auto later = entries(39, 41, 100, 2);
+  later.truncate_from = raft::log_index{39};
+  l.writer->perform(persist{entries(4, 40, 400)});
+  l.writer->perform(persist{later});
+  l.writer->look_at_map(true);
+  bool was_sound = false;
+  l.in_between([&, ending = ending, is_deleted = is_deleted] {
+    was_sound = l.writer->map_damage().found == 0;
+    for (auto& path : l.fs.paths())
+      if (path.ends_with(ending) && is_deleted)
+        l.fs.unlink(path);
+      else if (path.ends_with(ending))
+        l.fs.find(path)->flip(512, 1);
+  });
+  l.writer->look_at_map(!is_deleted);
+  l.in_between([] {});
+  l.writer->look_at_map(false); // the file that was made ahead
+  l.writer->perform(persist{entries(42, 42, 100, 2)});
   l.writer->stop();
-  CHECK_THAT(l.broken, has_text("/data was deleted, moved or emptied"));
+  CHECK(was_sound);
+  CHECK(l.broken == "");
+  CHECK(l.writer->map_damage().found > 0);
+  CHECK(!l.writer->map_damage().remains);
+  l.writer.reset();
+  auto opened = disk::raft_store::open(l.lock, small_segments());
+  REQUIRE(opened);
+  auto& log = opened->state.log;
+  REQUIRE(log.size() == (snapshot == "none" ? 42 : 40));
+  CHECK(log[log.size() - 4].term == raft::term{2});
+  CHECK(log[log.size() - 5].term == raft::term{1});
 }
 
 TEST_CASE("disk writer: one failed call makes no state unreadable",
           "[actor][node]") {
   const int failures = GENERATE(1, 2);
   int calls = 0;
-  auto got = with_second_try([&]() -> disk::result<int> {
+  auto got = disk::with_second_try([&]() -> disk::result<int> {
     if (++calls <= failures)
       return disk::failed_call("read", "file", -EIO);
     return 7;

@@ -1,4 +1,4 @@
-// Disks of a durable region that are full, slow, damaged or not needed.
+// Disks of a durable region that are full, slow, cut or not needed.
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 #include <test/chaos/harness/load.hpp>
@@ -6,7 +6,6 @@
 #include <test/chaos/harness/small_disk.hpp>
 
 #include <filesystem>
-#include <fstream>
 #include <set>
 
 #include <troupe/runtime/log/event_log.hpp>
@@ -122,91 +121,6 @@ TEST_CASE("a disk is slow: the others' partitions do not wait for it, until it "
   CHECK(l.problems().empty());
 }
 
-// Changes a byte of the one event that has the key "to-be-damaged".
-static void damage_key(const counter_node& node) {
-  int flipped = 0;
-  for (auto& one : std::filesystem::directory_iterator{node.data + "/events"}) {
-    std::fstream file{one.path(),
-                      std::ios::in | std::ios::out | std::ios::binary};
-    std::string head(1u << 20, '\0');
-    file.read(head.data(), std::ssize(head));
-    if (auto at = head.find("to-be-damaged"); at != head.npos) {
-      file.seekp(static_cast<std::streamoff>(at)).put('T');
-      ++flipped;
-    }
-  }
-  REQUIRE(flipped == 1);
-}
-
-TEST_CASE("an owner that cannot read its only copy says so, and saves anew",
-          "[chaos][durable][disk]") {
-  cluster c{{1, 1, {"--durable"}}};
-  c.start();
-  auto send = [&](std::size_t node, const std::string& type) {
-    return c[node]
-        .post("/v1/regions/counter/send?key=to-be-damaged",
-              R"({"type": "counter.)" + type + R"(", "message": {}})")
-        .body()["message"]["applied"];
-  };
-  REQUIRE(send(0, "Add") == "1");
-  damage_key(c[0]);
-  c.add().start();
-  c.add().start();
-  REQUIRE(eventually(seconds{90}, [&] { return c[0].all_have_keepers(3); }));
-  CHECK(eventually(seconds{10}, [&] {
-    return c[0].child.output().find("damaged at byte") != std::string::npos;
-  }));
-  REQUIRE(eventually(seconds{30}, [&] { return c[0].voters() == 3; }));
-  c[0].child.kill();
-  c.wait_settled();
-  CHECK(send(1, "Get") == "1");
-}
-
-TEST_CASE("a keeper's log is damaged while it runs: its partition goes on "
-          "elsewhere, and then there",
-          "[chaos][durable][disk]") {
-  cluster c{{3, 1, {"--durable"}}};
-  c.start();
-  auto owner = c[0].partitions()[0].owner;
-  auto& heir = c[owner == "n1" ? 1 : 0];
-  REQUIRE(eventually(seconds{20}, [&] {
-    return heir.get("/v1/regions/counter")
-               .body()["partitions"][0]["keepers"]
-               .size()
-           == 3;
-  }));
-  auto send = [&](const std::string& type) {
-    return heir
-        .post("/v1/regions/counter/send?key=to-be-damaged",
-              R"({"type": "counter.)" + type + R"(", "message": {}})")
-        .body()["message"]["applied"];
-  };
-  REQUIRE(send("Add") == "1");
-  damage_key(heir);
-  auto move = [&] {
-    REQUIRE(run({TROUPECTL_PATH, "--addr", heir.http, "move", "counter", "0",
-                 "--to", heir.name},
-                seconds{20})
-                .status
-            == 0);
-    c.wait_settled();
-    CHECK(send("Get") == "1");
-    return heir.partitions()[0].owner;
-  };
-  CHECK(move() != heir.name);
-  CHECK(eventually(seconds{10}, [&] {
-    return heir.child.output().find("damaged at byte") != std::string::npos;
-  }));
-  CHECK(move() == heir.name);
-  // Its copy is whole again, but a start reads all of the file.
-  CHECK(eventually(seconds{10}, [&] {
-    return heir.get("/v1/health")
-               .text.find(heir.name + " would not start again")
-           != std::string::npos;
-  }));
-  CHECK(heir.metric("troupe_durable_log_damaged") == 1);
-}
-
 TEST_CASE("a log that has lost its end, or all, is named and not served",
           "[chaos][durable][disk]") {
   namespace fs = std::filesystem;
@@ -255,14 +169,18 @@ TEST_CASE("a node whose directory is taken away says so, and ends",
   cluster c{{1, 4, {"--durable"}}};
   c.start();
   auto& node = c[0];
-  if (GENERATE(false, true)) {
-    std::filesystem::remove_all(node.data);
-  } else {
+  SECTION("all of it") {
+    for (std::error_code busy; std::filesystem::exists(node.data);)
+      std::filesystem::remove_all(node.data, busy); // the node makes files
+  }
+  SECTION("that of events") {
+    std::filesystem::rename(node.data + "/events", node.data + ".events");
+  }
+  SECTION("it is moved") {
     std::filesystem::rename(node.data, node.data + ".moved");
     node.child.signal(SIGTERM);
   }
   CHECK(node.child.wait(seconds{30}) == 1);
-  CHECK_THAT(
-      node.child.output(),
-      troupe::test::has_text(node.data + " was deleted, moved or emptied"));
+  CHECK_THAT(node.child.output(),
+             troupe::test::has_text(" was deleted, moved or emptied"));
 }

@@ -1,6 +1,6 @@
 // Five nodes that count in a durable region with large states, while they are
 // killed, stopped, halted, drained, restarted and cut off, one at a time and
-// all at once, and lose their disks or get earlier copies of them. Some come
+// all at once, and lose their disks or files, or get earlier copies. Some come
 // back long after the others. One disk is full at times. Each second seed has
 // standbys.
 //
@@ -20,6 +20,7 @@
 #include <filesystem>
 #include <numeric>
 #include <random>
+#include <set>
 #include <thread>
 
 using namespace troupe::chaos;
@@ -44,7 +45,7 @@ public:
         FAIL(c_[i].name << " has ended by itself; " << c_.picture());
     auto& node = c_[any(c_.size())];
     auto span = milliseconds{20 + any(any(3) == 0 ? 4000 : 400)};
-    switch (any(small_ ? 14 : 13)) {
+    switch (any(small_ ? 15 : 14)) {
     case 0:
     case 1:
       say("is killed", node, span);
@@ -122,6 +123,9 @@ public:
       restore_after_crash_of_all(node, span);
       break;
     case 13:
+      lose_files(node, span);
+      break;
+    case 14:
       fill_disk(4 * span);
       break;
     }
@@ -163,6 +167,33 @@ private:
         c_[i].start();
     come_back(2 * late);
     wait_until_whole();
+  }
+
+  // The oldest of each log. Meanwhile another node may be killed.
+  void lose_files(counter_node& node, milliseconds span) {
+    wait_until_whole();
+    say("loses a file of each log", node, span);
+    auto found = [&] { return node.metric("troupe_damaged_files_total"); };
+    auto before = found();
+    for (auto* log : {"/events", "/raft"}) {
+      std::set<std::filesystem::path> all;
+      for (auto& one : std::filesystem::directory_iterator{node.data + log})
+        if (one.path().extension() == ".log")
+          all.insert(one.path());
+      if (!all.empty())
+        std::filesystem::remove(*all.begin());
+    }
+    if (auto& other = c_[any(c_.size())]; &other != &node && any(2) == 0) {
+      say("is killed", other, span);
+      other.child.kill();
+    }
+    come_back(span);
+    // The node may have been about to drop one itself.
+    eventually(seconds{20}, [&] { return found() >= before + 2; });
+    if (!eventually(seconds{180}, [&] {
+          return node.metric("troupe_durable_log_damaged") == 0;
+        }))
+      FAIL(node.name << " is not mended; " << c_.picture());
   }
 
   bool have_the_same_map() {

@@ -446,18 +446,19 @@ TEST_CASE("event_log: cleaning waits until damaged bytes are of no use",
     REQUIRE(run.verify() == "");
   };
   go_on();
-  CHECK(run.log().damage().starts_with(path + ": damaged at "));
+  CHECK(run.log().damage().why.starts_with(path + ": damaged at "));
   SECTION("as the copy is dropped") {
     rows.clear();
     keep::write({keep::row::kind::gone, cold, epoch{3}, 0}, rows);
     REQUIRE(run.log().append(rows));
   }
-  SECTION("or are mended") {
+  SECTION("or can be read again") {
     flip();
-    CHECK(run.log().damage() == "");
+    run.log().look_at_files();
+    CHECK(!run.log().has_unreadable());
   }
   go_on();
-  CHECK(run.log().damage() == "");
+  CHECK(!run.log().damage().remains);
   CHECK(fs.find(path) == nullptr);
   CHECK(run.open() == "");
 }

@@ -132,7 +132,8 @@ TEST_CASE("wire: checksums are what other releases expect", "[unit][link]") {
     return to_hex(all);
   };
   // XXH3 of "abc" is 0x78af5f94892f3950.
-  CHECK(hex({head_of("abc").data(), 16}) == "03000000fcffffff50392f89945faf78");
+  CHECK(hex({block_head_of("abc").data(), 16})
+        == "03000000fcffffff50392f89945faf78");
   CHECK(hex(with_sum(piece_type{}, "abc"))
         == "f9ffffff0f50392f89945faf78616263");
   proto::LinkHello skips_it;

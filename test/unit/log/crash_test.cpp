@@ -82,6 +82,7 @@ TEST_CASE("raft_store: power cuts at random calls, many seeds and small writes "
     store_run run{seed, some_begun(seed)};
     run.entries_max = 2;
     run.command_bytes_max = 1 + random() % 900;
+    run.writes_anew = seed % 3 == 0;
     for (int life = 0; life < 12; ++life) {
       REQUIRE(run.open(fs, "/data") == "");
       fs.faults.short_per_mille = 100;

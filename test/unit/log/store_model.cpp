@@ -129,6 +129,8 @@ bool store_run::step() {
     return save_snapshot();
   if (kind == 1 && below(3) == 0)
     return install_snapshot();
+  if (kind == 2 && writes_anew)
+    return done(store().write_anew(now.snapshot_bytes, now.log));
   return write();
 }
 

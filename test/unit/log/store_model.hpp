@@ -50,6 +50,7 @@ public:
   /// The most entries a batch gets, and the longest command.
   std::size_t entries_max = 5;
   std::size_t command_bytes_max = 600;
+  bool writes_anew = false; // now and then
 
 private:
   bool write();

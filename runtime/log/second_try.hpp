@@ -2,11 +2,10 @@
 
 #include <troupe/runtime/log/result.hpp>
 
-namespace troupe {
+namespace troupe::disk {
 
-/// For reads of a partition's state. What cannot be read counts as damaged, and
-/// waits for a person: one call that fails is too little for that. Nor would
-/// it help to start the node again, as the error advises.
+/// What cannot be read counts as damaged: one call that fails is too little for
+/// that. Nor would it help to start the node again, as the error advises.
 template <class Read>
 auto with_second_try(Read read) {
   auto found = read();
@@ -16,8 +15,8 @@ auto with_second_try(Read read) {
   if (found || !found.error().may_pass())
     return found;
   auto why = found.error();
-  why.what = why.what.substr(0, why.what.rfind("; "));
+  why.what = why.cause();
   return decltype(found){why};
 }
 
-} // namespace troupe
+} // namespace troupe::disk

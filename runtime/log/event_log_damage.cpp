@@ -1,0 +1,148 @@
+// How the log of events finds damage, and takes what other nodes have for it.
+#include <troupe/runtime/log/event_log.hpp>
+
+#include <algorithm>
+#include <utility>
+
+#include <troupe/runtime/log/second_try.hpp>
+
+namespace troupe::disk {
+
+// The row that has this place; 0: none has.
+static std::uint64_t number_at(const keep::chain* in, const keep::place& what) {
+  if (!in)
+    return 0;
+  auto state = in->names.state_number();
+  if (std::ranges::count(in->state.pieces, what) > 0)
+    return state;
+  auto row = std::ranges::find(in->rows, what);
+  return row == in->rows.end()
+             ? 0
+             : state + 1 + static_cast<std::uint64_t>(row - in->rows.begin());
+}
+
+// Under the lock, as the next.
+bool event_log::is_unreadable(partition_key key) const {
+  auto found = unread_.find(key);
+  return found != unread_.end()
+         && number_at(book_.find(key), found->second) > 0;
+}
+
+// The file may have been dropped while it was read.
+void event_log::note_damage(std::uint64_t file, const refusal& why) const {
+  if (ends_.contains(file) && !why.for_descriptors)
+    damaged_.note(file, why.what);
+}
+
+result<std::string_view> event_log::read(place_reader& in, partition_key key,
+                                         const keep::place& what) const {
+  auto bytes = in.read(what);
+  if (bytes || bytes.error().code != errc::corrupt)
+    return bytes;
+  std::lock_guard guard{mutex_};
+  note_damage(what.file, bytes.error());
+  if (number_at(book_.find(key), what) > 0) {
+    unread_[key] = what;
+    has_unreadable_ = true;
+  }
+  return bytes;
+}
+
+std::uint64_t event_log::check(std::uint64_t from) const {
+  std::unique_lock guard{mutex_};
+  auto next = ends_.lower_bound(from);
+  if (next == ends_.end())
+    return 0;
+  segment_log::location upto{next->first, next->second};
+  guard.unlock();
+  if (auto sound = with_second_try([&] { return log_.check(upto); }); !sound) {
+    guard.lock();
+    note_damage(upto.segment, sound.error());
+  }
+  return upto.segment + 1;
+}
+
+bool event_log::look_at_files() {
+  std::unique_lock guard{mutex_};
+  if (ends_.empty())
+    return false;
+  auto oldest = ends_.begin()->first;
+  auto newest = ends_.rbegin()->first;
+  auto unread = unread_;
+  guard.unlock();
+  for (auto file : log_.missing(oldest, newest))
+    check(file);
+  place_reader again{fs_, directory_};
+  for (auto& [key, place] : unread) {
+    guard.lock();
+    bool is_of_use = is_unreadable(key);
+    guard.unlock();
+    if (is_of_use && !again.read(place))
+      continue;
+    std::lock_guard forgets{mutex_};
+    if (unread_[key] == place)
+      unread_.erase(key);
+  }
+  guard.lock();
+  has_unreadable_ = !unread_.empty();
+  looks_again_ = damaged_.any();
+  return looks_again_;
+}
+
+damage_report event_log::damage() const {
+  std::lock_guard guard{mutex_};
+  auto out = damaged_.report();
+  out.partitions = out.remains ? unread_.size() : 0;
+  return out;
+}
+
+bool event_log::seems_whole(partition_key key) const {
+  std::lock_guard guard{mutex_};
+  return book_.find(key) && !is_unreadable(key);
+}
+
+std::vector<keep::lack> event_log::unreadable() const {
+  std::vector<keep::lack> out;
+  std::lock_guard guard{mutex_};
+  std::erase_if(unread_,
+                [this](auto& one) { return !is_unreadable(one.first); });
+  has_unreadable_ = !unread_.empty();
+  for (auto& [key, place] : unread_) {
+    auto* chain = book_.find(key);
+    auto& one = out.emplace_back(keep::lack{key, {}});
+    if (auto kept = chain->names.kept(); number_at(chain, place) <= kept)
+      one.upto = {chain->names.epoch_of(kept), kept};
+  }
+  return out;
+}
+
+void event_log::mend(keep::state_in_pieces with) {
+  std::lock_guard guard{mutex_};
+  mended_bytes_ += with.size();
+  mended_.push_back(std::move(with));
+}
+
+std::size_t event_log::mend_bytes() const {
+  std::lock_guard guard{mutex_};
+  return mended_bytes_;
+}
+
+// It is written as the cleaning would have written this log's own rows.
+// [INV-KEEP-15]
+void event_log::begin_to_mend(std::uint64_t free) {
+  std::unique_lock guard{mutex_};
+  while (!copied_ && !mended_.empty()) {
+    auto next = std::move(mended_.front());
+    mended_.pop_front();
+    mended_bytes_ -= next.size();
+    auto key = next.key();
+    if (!is_unreadable(key) || !may_replace(key, next.upto()))
+      continue;
+    guard.unlock();
+    if (fits({key}, free))
+      copied_ = std::move(next);
+    guard.lock();
+  }
+}
+
+} // namespace troupe::disk

@@ -1,0 +1,118 @@
+#include <troupe/runtime/node/damage_watch.hpp>
+
+#include <utility>
+
+#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/logger.hpp>
+
+namespace troupe {
+
+damage_watch::damage_watch(metrics::registry& metrics)
+    : remains_(metrics.level("troupe_durable_log_damaged",
+                             "1: this node would not start again, for a "
+                             "damaged file that it has not mended yet")),
+      found_(metrics.count("troupe_damaged_files_total",
+                           "of its logs that this node has found")) {
+}
+
+void damage_watch::start(std::string node, disk_writer& disk,
+                         std::chrono::milliseconds checks_every) {
+  std::lock_guard guard{mutex_};
+  node_ = std::move(node);
+  checks_every_ = checks_every;
+  check_at_ = boot_now() + checks_every_; // the start has read all
+  disk_ = &disk;
+  watch_.emplace(std::chrono::seconds{1});
+  watch_->add([this] {
+    read_some();
+    look();
+  });
+}
+
+boot_time damage_watch::wait_until_mended(boot_time at_most) {
+  auto until = boot_now() + at_most;
+  std::unique_lock guard{mutex_};
+  looked_.wait_for(guard, at_most, [this] { return !remains(); });
+  return until - boot_now();
+}
+
+void damage_watch::stop() {
+  if (!watch_)
+    return;
+  watch_.reset();
+  look();
+  std::lock_guard guard{mutex_};
+  for (auto& one : logs_)
+    if (one.remains)
+      logger().error("{}: ends before it has mended its damage, and will not "
+                     "start again with this directory: {}",
+                     node_, one.why);
+}
+
+void damage_watch::read_some() {
+  constexpr boot_time reads_for = std::chrono::milliseconds{100};
+  auto now = boot_now();
+  bool begins = next_file_ == 0 && now >= check_at_;
+  if (begins) {
+    check_at_ = now + checks_every_;
+    next_file_ = 1;
+  }
+  disk_->look_at_map(begins);
+  while (next_file_ > 0 && boot_now() < now + reads_for)
+    next_file_ = disk_->logged().check(next_file_);
+}
+
+void damage_watch::look() {
+  disk_->logged().look_at_files();
+  std::array reports{disk_->logged().damage(), disk_->map_damage()};
+  std::lock_guard guard{mutex_};
+  for (std::size_t i = 0; i < logs_.size(); ++i)
+    tell(i, std::move(reports[i]));
+  remains_.set(remains() ? 1 : 0);
+  looked_.notify_all();
+}
+
+void damage_watch::tell(std::size_t log, disk::damage_report now) {
+  auto& known = logs_[log];
+  found_.inc(now.found - known.found);
+  bool is_new = now.found > known.found && !known.remains;
+  if (is_new)
+    logger().error("{}: goes on, and writes anew what a damaged file had; "
+                   "until then it would not start again: {}",
+                   node_, now.why);
+  if ((is_new || known.remains) && !now.remains) {
+    logger().info("{}: its log of {} is whole again", node_,
+                  log == 0 ? "events" : "the map");
+    mended_ = {boot_now(), now.why};
+  }
+  known = std::move(now);
+}
+
+std::vector<http::problem> damage_watch::problems() const {
+  std::vector<http::problem> out;
+  std::lock_guard guard{mutex_};
+  for (auto& one : logs_)
+    if (one.partitions > 0)
+      out.push_back(
+          {true,
+           node_ + " cannot read " + std::to_string(one.partitions)
+               + " of its copies of durable partitions, and would not start "
+                 "again: "
+               + one.why,
+           "stop no node: it gets them from others, or from its actors; if "
+           "this lasts, see whether all nodes run, with this release, and "
+           "whether its disk has room"});
+    else if (one.remains)
+      out.push_back({false, node_ + " would not start again yet: " + one.why,
+                     "let it run: it writes anew what that file had, if the "
+                     "disk has room"});
+  if (out.empty() && mended_
+      && boot_now() - mended_->first < std::chrono::hours{24})
+    out.push_back(
+        {false,
+         node_ + " has mended damage within the last day: " + mended_->second,
+         "see whether its disk fails, or a program changes its files", true});
+  return out;
+}
+
+} // namespace troupe

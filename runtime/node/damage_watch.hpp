@@ -1,0 +1,56 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <troupe/runtime/file_watch.hpp>
+#include <troupe/runtime/http/api_types.hpp>
+#include <troupe/runtime/metrics/registry.hpp>
+#include <troupe/runtime/node/disk_writer.hpp>
+
+namespace troupe {
+
+/// Has a node's logs read from time to time, and tells people of their damage.
+///
+/// Threads: one of its own reads; `problems` from any.
+class damage_watch {
+public:
+  explicit damage_watch(metrics::registry& metrics);
+
+  void start(std::string node, disk_writer& disk,
+             std::chrono::milliseconds checks_every);
+  /// In a stop that can wait. Returns how much of the time is left.
+  boot_time wait_until_mended(boot_time at_most);
+  /// Before the disk goes. Says so if the node would not start again.
+  void stop();
+
+  std::vector<http::problem> problems() const;
+
+private:
+  void read_some();
+  void look();
+  void tell(std::size_t log, disk::damage_report now);
+  bool remains() const { return logs_[0].remains || logs_[1].remains; }
+
+  disk_writer* disk_ = nullptr;
+  metrics::gauge& remains_;
+  metrics::counter& found_;
+  boot_time checks_every_{0};
+  boot_time check_at_{0};
+  std::uint64_t next_file_ = 0; // of events; 0: all are read
+  mutable std::mutex mutex_;    // guards the next three
+  std::string node_;
+  std::array<disk::damage_report, 2> logs_; // of events, and of the map
+  std::optional<std::pair<boot_time, std::string>> mended_; // last, and why
+  std::condition_variable looked_;
+  std::optional<file_watch> watch_;
+};
+
+} // namespace troupe

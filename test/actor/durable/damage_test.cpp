@@ -1,0 +1,125 @@
+// Nodes that cannot read what their disks had.
+#include "keepers.hpp"
+#include "one_partition.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+caf::behavior without_states(bank_partition* self) {
+  auto out = account(self);
+  self->on_save({});
+  return out;
+}
+
+void mends(cluster& c, std::size_t node) {
+  c.run_until([&] { return !c.is_damaged(node); }, 120s);
+}
+
+void restart_all(cluster& c) {
+  for (std::size_t n = 0; n < c.size(); ++n)
+    if (c.running(n))
+      c.crash(n);
+  for (std::size_t n = 0; n < c.size(); ++n)
+    c.start(n);
+  c.settle();
+}
+
+} // namespace
+
+TEST_CASE("damage: two of three nodes get all from the third, with no actor's "
+          "help",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", without_states, eight);
+  c.settle();
+  deposit(bank, 0);
+  auto large = add(0); // a state of several pieces
+  large.set_blob(std::string(900'000, 'x'));
+  for (int i = 0; i < 4; ++i)
+    bank.ask<Total>(0, "a0", large);
+  auto keepers = all_keepers(bank);
+  c.damage_disk(0);
+  c.damage_disk(1);
+  REQUIRE((c.is_damaged(0) && c.is_damaged(1)));
+  deposit(bank, 0);
+  mends(c, 0);
+  mends(c, 1);
+  CHECK(all_keepers(bank) == keepers);
+  c.damage_disk(2); // what they have got is good for others
+  mends(c, 2);
+  restart_all(c);
+  CHECK(all_have(bank, 0, 2));
+}
+
+TEST_CASE("damage: if no disk gives a partition, its actor does",
+          "[actor][durable]") {
+  cluster c{GENERATE(1u, 3u)};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  deposit(bank, 0);
+  for (std::size_t n = 0; n < c.size(); ++n)
+    c.damage_disk(n);
+  for (std::size_t n = 0; n < c.size(); ++n)
+    mends(c, n);
+  restart_all(c);
+  CHECK(all_have(bank, 0, 1));
+}
+
+TEST_CASE("damage: the only good copy is used when its node is back",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", without_states, only_one());
+  c.settle();
+  deposit(bank, 0);
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  auto second = (owner + 1) % 3;
+  auto third = (owner + 2) % 3;
+  c.crash(owner);
+  c.damage_disk(second);
+  c.damage_disk(third);
+  c.run_for(30s);
+  CHECK(c.is_damaged(second));
+  CHECK(bank.stage(0) != stage::running);
+  c.start(owner);
+  mends(c, second);
+  mends(c, third);
+  c.run_until([&] { return bank.stage(0) == stage::running; }, 10s);
+  CHECK(all_have(bank, second, 1));
+}
+
+TEST_CASE("damage: a keeper that came after the last event hears that it is "
+          "kept",
+          "[actor][durable]") {
+  cluster c{2};
+  auto bank = c.spawn_region("bank", without_states, only_one());
+  c.settle();
+  deposit(bank, 0);
+  c.run_for(2s);
+  auto late = c.add_node();
+  c.run_until([&] { return all_have_three(bank); });
+  c.damage_disk(late);
+  REQUIRE(c.is_damaged(late));
+  mends(c, late);
+}
+
+TEST_CASE("damage: a copy of long ago, which nobody can mend, is deleted",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, only_one());
+  c.settle();
+  deposit(bank, 0);
+  auto out = *bank.owner(0) == 2 ? 1u : 2u;
+  c.fill_disk(out);
+  c.run_for(1s);
+  outweigh_a_state(bank);
+  REQUIRE(!keeps_any(bank, out));
+  REQUIRE(bank.disks(0).size() == 3);
+  c.damage_disk(out);
+  c.run_until([&] { return bank.disks(0).size() == 2; }, 10s);
+  CHECK(!keeps_any(bank, out));
+}

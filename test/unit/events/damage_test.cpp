@@ -1,0 +1,269 @@
+// A log of events whose files change under it, and another with the same rows.
+#include <test/catch.hpp>
+
+#include <array>
+#include <random>
+
+#include <test/sim_fs/sim_fs.hpp>
+#include <troupe/proto/keep.pb.h>
+#include <troupe/runtime/log/event_log.hpp>
+
+using namespace troupe;
+using namespace troupe::disk;
+using namespace troupe::test;
+using keep::row;
+
+namespace {
+
+constexpr partition_id partitions = 4;
+constexpr const char* first_file = "/events/0000000001.log";
+
+partition_key key(partition_id p) {
+  return {region_id{1}, p};
+}
+
+class shelf {
+public:
+  explicit shelf(std::uint64_t seed) : fs(seed) { REQUIRE(open() == ""); }
+
+  std::string open() {
+    log.reset();
+    auto opened = event_log::open(fs, "/events",
+                                  {.node = node_id{1},
+                                   .self = incarnation{1},
+                                   .segment_bytes = 8192,
+                                   .background = false,
+                                   .marks_end = true});
+    if (!opened)
+      return opened.error().what;
+    log = std::move(*opened);
+    return {};
+  }
+
+  /// What a node does from time to time.
+  void look() const {
+    for (std::uint64_t file = 1; file > 0;)
+      file = log->check(file);
+    log->look_at_files();
+    for (int steps = 0;; ++steps) {
+      REQUIRE(steps < 1000); // it comes to rest
+      auto cleaned = log->clean();
+      REQUIRE(cleaned);
+      if (!*cleaned)
+        return;
+    }
+  }
+
+  std::string text_of(partition_id p) const {
+    auto bytes = log->state(key(p));
+    if (!bytes)
+      return bytes.error().what;
+    proto::KeptState state;
+    REQUIRE(state.ParseFromString(bytes->value_or("")));
+    std::string out;
+    for (auto& one : state.events())
+      out += one.events(0).data();
+    return out;
+  }
+
+  sim_fs fs;
+  std::unique_ptr<event_log> log;
+};
+
+class twins {
+public:
+  explicit twins(std::uint64_t seed) : hurt(seed), whole(seed) {}
+
+  void write(partition_id p, const std::string& text, bool is_kept = true) {
+    proto::KeptEvents events;
+    events.add_events()->set_data(text);
+    auto body = events.SerializeAsString();
+    row next{row::kind::events, key(p), epoch{3}, ++numbers_.at(p)};
+    next.before = next.number > 1 ? next.epoch : epoch{};
+    next.body = body;
+    std::string rows;
+    keep::write(next, rows);
+    if (is_kept)
+      keep::write({row::kind::kept, key(p), next.epoch, next.number}, rows);
+    REQUIRE(hurt.log->append(rows));
+    REQUIRE(whole.log->append(rows));
+  }
+
+  void give(const keep::lack& what) const {
+    auto state = whole.log->state_for(what);
+    REQUIRE(state);
+    hurt.log->mend({what.key, what.upto,
+                    std::make_shared<const std::string>(state.value_or(""))});
+  }
+
+  void flip(const std::string& text) {
+    auto& file = *hurt.fs.find(first_file);
+    file.flip(file.bytes().find(text), 1);
+  }
+
+  void require_mended() {
+    REQUIRE(!hurt.log->damage().remains);
+    hurt.fs.crash();
+    REQUIRE(hurt.open() == "");
+    for (partition_id p = 0; p < partitions; ++p) {
+      REQUIRE(hurt.text_of(p) == whole.text_of(p));
+      REQUIRE(hurt.log->last(key(p)) == whole.log->last(key(p)));
+    }
+  }
+
+  shelf hurt;
+  shelf whole;
+
+private:
+  std::array<std::uint64_t, partitions> numbers_{};
+};
+
+} // namespace
+
+TEST_CASE("damage: whatever happens to its files, a log is whole again with "
+          "what another has [INV-KEEP-15]",
+          "[unit][events]") {
+  std::uint64_t found = 0;
+  std::size_t given = 0;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    INFO("seed " << seed);
+    std::mt19937_64 random{seed};
+    twins both{seed};
+    auto write = [&](std::uint64_t most) {
+      for (auto n = random() % most + 1; n > 0; --n)
+        both.write(random() % partitions,
+                   std::to_string(n) + std::string(random() % 900, 'x'));
+    };
+    write(60);
+    auto& fs = both.hurt.fs;
+    for (auto n = random() % 3 + 1; n > 0; --n) {
+      auto path =
+          "/events/" + segment_name(1 + random() % both.hurt.log->files());
+      auto* file = fs.find(path);
+      if (!file)
+        continue;
+      if (auto kind = random() % 4; kind == 0)
+        fs.unlink(path);
+      else if (kind == 1)
+        file->bad_sector = random() % 16;
+      else
+        file->flip(random() % file->bytes().size(), 1u << random() % 8);
+    }
+    for (int round = 0; round < 30; ++round) {
+      both.hurt.look();
+      write(2); // while it waits
+      for (auto& one : both.hurt.log->unreadable()) {
+        both.give(one);
+        ++given;
+      }
+      write(2);
+    }
+    both.hurt.look();
+    found += both.hurt.log->damage().found;
+    both.require_mended();
+  }
+  CHECK(found > 300);
+  CHECK(given > 300);
+}
+
+TEST_CASE("damage: a sound log is left as it is", "[unit][events]") {
+  twins both{1};
+  for (int i = 0; i < 40; ++i)
+    both.write(0, std::string(300, 'x'));
+  auto calls = both.hurt.fs.calls();
+  auto files = both.hurt.log->files();
+  both.hurt.look();
+  both.hurt.fs.has_descriptors = false;
+  both.hurt.look();
+  CHECK(!both.hurt.log->state(key(0)));
+  CHECK(both.hurt.log->damage().found == 0);
+  CHECK(both.hurt.fs.calls() <= calls + files); // a sync before each is read
+}
+
+TEST_CASE("damage: a bad sector behind a row does not make that unreadable",
+          "[unit][events]") {
+  twins both{1};
+  both.write(0, "one");
+  both.write(0, "two");
+  both.write(1, "bad");
+  both.hurt.fs.find(first_file)->bad_sector = 3;
+  CHECK(both.hurt.text_of(0) == "onetwo");
+  CHECK_THAT(both.hurt.text_of(1), has_text("Input/output error"));
+  REQUIRE(both.hurt.log->unreadable().size() == 1);
+  CHECK(both.hurt.log->unreadable()[0].key == key(1));
+}
+
+TEST_CASE("damage: what waits for others is not read again by the cleaning",
+          "[unit][events]") {
+  twins both{1};
+  both.write(0, std::string(5000, 'x'));
+  both.write(0, "cold");
+  both.flip("cold");
+  both.hurt.look();
+  CHECK(both.hurt.log->damage().partitions == 1);
+  auto before = both.hurt.fs.bytes_read();
+  CHECK(both.hurt.log->look_at_files());
+  CHECK(!*both.hurt.log->clean());
+  CHECK(both.hurt.fs.bytes_read() - before < 100);
+}
+
+TEST_CASE("damage: only rows that are kept, and the same, are replaced "
+          "[INV-KEEP-15]",
+          "[unit][events]") {
+  twins both{1};
+  both.write(0, "first");
+  both.write(0, "open", false);
+  auto& log = *both.hurt.log;
+  SECTION("nothing is asked for a row that may be undone") {
+    both.flip("open");
+    both.hurt.look();
+    REQUIRE(log.unreadable().size() == 1);
+    CHECK(log.unreadable()[0].upto == keep::row_name{});
+    both.give({key(0), {epoch{3}, 2}});
+    both.hurt.look();
+    CHECK(log.names(key(0)).kept() == 1);
+    both.write(0, "next");
+  }
+  SECTION("a row of another owner is neither given nor taken") {
+    both.flip("first");
+    both.hurt.look();
+    keep::row_name other{epoch{4}, 1};
+    CHECK(!both.whole.log->state_for({key(0), other}));
+    CHECK(!both.whole.log->state_for({key(0), {epoch{3}, 3}}));
+    CHECK(!log.state_for({key(0), {epoch{3}, 1}}));
+    log.mend({key(0), other, std::make_shared<const std::string>("other")});
+    both.hurt.look();
+    CHECK(log.last(key(0)) == keep::row_name{epoch{3}, 2});
+  }
+  REQUIRE(log.unreadable().size() == 1);
+  both.give(log.unreadable()[0]);
+  both.hurt.look();
+  both.require_mended();
+}
+
+TEST_CASE("damage: all files are deleted, also those that are to be used again",
+          "[unit][events]") {
+  twins both{1};
+  auto& log = *both.hurt.log;
+  while (both.hurt.fs.paths().size() < log.files() + 5) {
+    both.write(1, std::string(3000, 'x'));
+    std::string gone;
+    keep::write({row::kind::gone, key(1), epoch{3}}, gone);
+    REQUIRE((log.append(gone) && both.whole.log->append(gone)));
+    while (log.files() > 8)
+      both.hurt.look();
+  }
+  both.write(0, "one");
+  for (auto& path : both.hurt.fs.paths())
+    if (path.starts_with("/events/"))
+      both.hurt.fs.unlink(path);
+  CHECK(!log.state(key(0))); // it knows of that file alone
+  for (int i = 0; i < 10; ++i)
+    REQUIRE(log.clean());
+  for (int round = 0; round < 3; ++round) {
+    for (auto& one : log.unreadable())
+      both.give(one);
+    both.hurt.look();
+  }
+  both.require_mended();
+}
