@@ -78,6 +78,8 @@ public:
   void restored(roster members);
   void snapshot_saved(boot_time now, const snapshot_meta& meta);
   void snapshot_failed(boot_time now);
+  /// Its file has changed: a later one is to be taken, and sent instead.
+  void snapshot_damaged(log_index at) { stream_.damaged(at); }
   /// `size` of the whole. Without bytes: it cannot be read.
   void chunk_read(const read_chunk& what, snapshot_size size,
                   std::optional<std::string> bytes);

@@ -16,7 +16,7 @@ void snapshot_stream::want(member_id to, log_index at_least, boot_time now) {
   x = {at_least, {}, 0, 0, false, boot_time{0}, now};
   // One that others are getting is open, and the log above it is kept.
   for (auto& one : {oldest(), newest_})
-    if (!x.meta && one && one->index >= at_least)
+    if (!x.meta && one && one->index >= at_least && one->index > damaged_)
       x.meta = one;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -28,6 +29,9 @@ public:
   /// All that are on their way give place to the newest.
   void begin_anew();
   const std::optional<snapshot_meta>& newest() const { return newest_; }
+
+  /// This one cannot be read: who wants one from now on waits for a later one.
+  void damaged(log_index at) { damaged_ = std::max(damaged_, at); }
 
   /// Somebody waits for one above the newest.
   bool wants_newer() const;
@@ -62,6 +66,7 @@ private:
   };
 
   std::optional<snapshot_meta> newest_;
+  log_index damaged_;
   std::map<member_id, transfer> transfers_;
 };
 

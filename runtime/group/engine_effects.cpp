@@ -138,7 +138,14 @@ void engine::on(restore_snapshot&) {
 void engine::on(read_chunk& x) {
   writer_->read(
       x, options_.settings.chunk_bytes, [this, x](group_store::piece piece) {
-        post([x, piece = std::move(piece)](group_core& core, boot_time) {
+        post([this, x, piece = std::move(piece)](group_core& core, boot_time) {
+          if (!piece.damage.empty()) {
+            warn("a member waits for the next snapshot, which the next command "
+                 "brings, as this one is damaged: "
+                 + piece.damage);
+            core.snapshot_damaged(x.meta.index);
+          }
+
           core.chunk_read(x, piece.size, piece.bytes);
         });
       });

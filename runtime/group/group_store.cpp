@@ -56,15 +56,31 @@ group_store::store(const store_chunk& what) {
   return answer{{*next, true}};
 }
 
+// Who gets other bytes than were written asks for all of them again, for ever.
+bool group_store::sum_holds(std::uint64_t offset, std::string_view bytes) {
+  if (offset != summed_)
+    return true;
+  sum_ = disk::crc32c(sum_, bytes);
+  summed_ += bytes.size();
+  if (summed_ < reader_->digest().bytes)
+    return true;
+  summed_ = 0;
+  return std::exchange(sum_, 0) == reader_->digest().crc32c;
+}
+
 disk::result<group_store::piece> group_store::read(const read_chunk& what,
                                                    std::size_t bytes) {
+  auto refuse = [](const disk::refusal& why) -> disk::result<piece> {
+    if (why.code == errc::io)
+      return why;
+    return piece{{}, {}, why.cause()};
+  };
   if (!reader_ || reader_->meta() != what.meta) {
     reader_.reset();
+    summed_ = sum_ = 0;
     auto opened = store_->open_snapshot();
     if (!opened)
-      return opened.error().code == errc::io
-                 ? disk::result<piece>{opened.error()}
-                 : piece{};
+      return refuse(opened.error());
     if (opened->meta() != what.meta)
       return piece{};
     reader_.emplace(std::move(*opened));
@@ -72,7 +88,9 @@ disk::result<group_store::piece> group_store::read(const read_chunk& what,
   auto& digest = reader_->digest();
   auto got = reader_->read(what.offset, bytes);
   if (!got)
-    return got.error();
+    return refuse(got.error());
+  if (!sum_holds(what.offset, *got))
+    return piece{{}, {}, store_->directory() + ": its bytes have changed"};
   return piece{{digest.bytes, digest.crc32c}, std::move(*got)};
 }
 

@@ -38,6 +38,7 @@ public:
   struct piece {
     snapshot_size size;
     std::optional<std::string> bytes; // none: that snapshot is gone
+    std::string damage = {};          // or why it is of no use
   };
   disk::result<piece> read(const read_chunk& what, std::size_t bytes);
 
@@ -55,8 +56,12 @@ public:
   }
 
 private:
+  bool sum_holds(std::uint64_t offset, std::string_view bytes);
+
   std::unique_ptr<disk::raft_store> store_;
   std::optional<disk::snapshot_reader> reader_; // of the newest sent
+  std::uint64_t summed_ = 0; // of its bytes, as they were read
+  std::uint32_t sum_ = 0;
 };
 
 } // namespace troupe::raft

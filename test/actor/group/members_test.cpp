@@ -3,6 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <memory>
@@ -569,6 +570,33 @@ TEST_CASE("[HR-6] group: leadership is handed over under load without the wait "
   CHECK(*sum <= done + unknown);
   for (auto& [i, us] : slowest_us)
     CHECK(us < 3'000'000 + stalls.longest_us());
+}
+
+TEST_CASE("group: a snapshot that has rotted is replaced for who needs it",
+          "[actor][group]") {
+  std::atomic<bool> warned{false};
+  members x;
+  x.change = [&](group_options& o) {
+    o.settings.snapshots = snapshot_policy::every_changes(1000);
+    o.settings.chunk_bytes = 7;
+    o.on_warning = [&](const std::string& text) {
+      if (text.find("as this one is damaged") != std::string::npos)
+        warned = true;
+    };
+  };
+  x.start(1);
+  REQUIRE(x[1].propose(number(5)).get());
+  // The founder's, which each newcomer needs.
+  for (auto& one :
+       std::filesystem::directory_iterator{x.options(1).data + "/raft"})
+    if (one.path().extension() == ".snap")
+      std::fstream{one.path(), std::ios::in | std::ios::out}.seekp(2) << "rot";
+  x.start(2, false);
+  CHECK(x.until(2, [&] {
+    auto has = x[2].read(sum_of, read_mode::local).get();
+    return has && *has == 5;
+  }));
+  CHECK(warned);
 }
 
 TEST_CASE("group: who cannot make a machine for a snapshot ends, and says why",
