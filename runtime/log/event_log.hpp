@@ -82,7 +82,7 @@ public:
   /// Reads the first file from this number on. Returns the next number; 0:
   /// there was no such file.
   std::uint64_t check(std::uint64_t from) const;
-  /// Every few seconds: finds files that were deleted, and reads again what
+  /// Now and then: finds files that were deleted, and reads again what
   /// could not be read. True: there is damage, and `clean` is to look at it.
   bool look_at_files();
   damage_report damage() const;
