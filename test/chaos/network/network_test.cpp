@@ -180,13 +180,14 @@ TEST_CASE("links that break all the time lose nothing, not even in moves "
   while (clock::now() < end) {
     auto& one = c[rounds % 3];
     auto& other = c[(rounds + 1) % 3];
+    // Not during a hole: that would last as long as the disks take.
+    if (rounds % 3 == 0)
+      moves += c.ask_move(rounds / 3 % 12, other);
     // Resets, and now and then a hole.
     if (rounds % 4 == 3)
       c.cut(one, other);
     else
       c.net().break_now(one.host(), other.host());
-    if (rounds % 3 == 0)
-      moves += c.ask_move(rounds / 3 % 12, other);
     CHECK(always(milliseconds{80}, [&] { return one.child.running(); }));
     c.heal();
     ++rounds;
