@@ -169,11 +169,17 @@ TEST_CASE("a node whose directory is taken away says so, and ends",
   cluster c{{1, 4, {"--durable"}}};
   c.start();
   auto& node = c[0];
+  auto gone = [](const std::string& path) {
+    return troupe::test::has_text(path + " was deleted, moved or emptied");
+  };
+  auto named = node.data;
   SECTION("all of it") {
+    std::filesystem::remove(node.data + "/identity"); // else a part is named
     for (std::error_code busy; std::filesystem::exists(node.data);)
       std::filesystem::remove_all(node.data, busy); // the node makes files
   }
   SECTION("that of events") {
+    named += "/events"; // or all of it, if a write fails first
     std::filesystem::rename(node.data + "/events", node.data + ".events");
   }
   SECTION("it is moved") {
@@ -181,6 +187,5 @@ TEST_CASE("a node whose directory is taken away says so, and ends",
     node.child.signal(SIGTERM);
   }
   CHECK(node.child.wait(seconds{30}) == 1);
-  CHECK_THAT(node.child.output(),
-             troupe::test::has_text(" was deleted, moved or emptied"));
+  CHECK_THAT(node.child.output(), gone(named) || gone(node.data));
 }
