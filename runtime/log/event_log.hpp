@@ -137,6 +137,7 @@ private:
                                 const keep::place& what) const;
   void note_damage(std::uint64_t file, const refusal& why) const;
   bool is_unreadable(partition_key key) const;
+  void forget_unread_of_no_use() const;
   void begin_to_mend(std::uint64_t free);
 
   // event_log_cleaning.cpp

@@ -21,11 +21,17 @@ static std::uint64_t number_at(const keep::chain* in, const keep::place& what) {
              : state + 1 + static_cast<std::uint64_t>(row - in->rows.begin());
 }
 
-// Under the lock, as the next.
+// Under the lock, as the next two.
 bool event_log::is_unreadable(partition_key key) const {
   auto found = unread_.find(key);
   return found != unread_.end()
          && number_at(book_.find(key), found->second) > 0;
+}
+
+void event_log::forget_unread_of_no_use() const {
+  std::erase_if(unread_,
+                [this](auto& one) { return !is_unreadable(one.first); });
+  has_unreadable_ = !unread_.empty();
 }
 
 // The file may have been dropped while it was read.
@@ -68,23 +74,19 @@ bool event_log::look_at_files() {
     return false;
   auto oldest = ends_.begin()->first;
   auto newest = ends_.rbegin()->first;
-  auto unread = unread_;
+  forget_unread_of_no_use();
+  auto readable = unread_;
   guard.unlock();
   for (auto file : log_.missing(oldest, newest))
     check(file);
   place_reader again{fs_, directory_};
-  for (auto& [key, place] : unread) {
-    guard.lock();
-    bool is_of_use = is_unreadable(key);
-    guard.unlock();
-    if (is_of_use && !again.read(place))
-      continue;
-    std::lock_guard forgets{mutex_};
-    if (unread_[key] == place)
-      unread_.erase(key);
-  }
+  std::erase_if(readable, [&](auto& one) { return !again.read(one.second); });
   guard.lock();
-  has_unreadable_ = !unread_.empty();
+  for (auto& [key, place] : readable)
+    if (auto now = unread_.find(key);
+        now != unread_.end() && now->second == place)
+      unread_.erase(now);
+  forget_unread_of_no_use();
   looks_again_ = damaged_.any();
   return looks_again_;
 }
@@ -104,9 +106,7 @@ bool event_log::seems_whole(partition_key key) const {
 std::vector<keep::lack> event_log::unreadable() const {
   std::vector<keep::lack> out;
   std::lock_guard guard{mutex_};
-  std::erase_if(unread_,
-                [this](auto& one) { return !is_unreadable(one.first); });
-  has_unreadable_ = !unread_.empty();
+  forget_unread_of_no_use();
   for (auto& [key, place] : unread_) {
     auto* chain = book_.find(key);
     auto& one = out.emplace_back(keep::lack{key, {}});

@@ -341,18 +341,29 @@ raft_store::drop_snapshots(const std::optional<snapshot_record>& older) {
   return {};
 }
 
-result<void> raft_store::save_snapshot(
+result<snapshot_file> raft_store::write_snapshot(
     const raft::snapshot_meta& meta,
-    const std::function<result<void>(snapshot_writer&)>& fill,
-    std::uint64_t keep_tail) {
-  auto writer = begin_snapshot(meta);
+    const std::function<result<void>(snapshot_writer&)>& fill) {
+  auto writer = snapshot_writer::create(fs_, directory_, meta, next_serial_++);
   if (!writer)
-    return writer.error();
+    return keep_fatal(writer.error());
   if (auto ok = fill(*writer); !ok)
     return keep_fatal(ok.error());
   auto finished = writer->finish();
   if (!finished)
     return keep_fatal(finished.error());
+  return finished;
+}
+
+result<void> raft_store::save_snapshot(
+    const raft::snapshot_meta& meta,
+    const std::function<result<void>(snapshot_writer&)>& fill,
+    std::uint64_t keep_tail) {
+  if (auto why = reject(meta))
+    return *why;
+  auto finished = write_snapshot(meta, fill);
+  if (!finished)
+    return finished.error();
   return record_snapshot(*finished, keep_tail);
 }
 
@@ -426,15 +437,10 @@ result<void> raft_store::write_anew(std::string_view snapshot,
       || has.digest != snapshot_digest{snapshot.size(), crc32c(0, snapshot)})
     return refusal{errc::invalid, directory_ + ": memory has another log"};
   if (older) {
-    auto writer =
-        snapshot_writer::create(fs_, directory_, has.meta, next_serial_++);
-    if (!writer)
-      return keep_fatal(writer.error());
-    if (auto ok = writer->append(snapshot); !ok)
-      return keep_fatal(ok.error());
-    auto finished = writer->finish();
+    auto finished = write_snapshot(
+        has.meta, [&](snapshot_writer& to) { return to.append(snapshot); });
     if (!finished)
-      return keep_fatal(finished.error());
+      return finished.error();
     snapshot_ = {std::move(*finished), 0, false};
   }
   add_truncate_from(records_, raft::log_index{1});

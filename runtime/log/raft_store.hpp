@@ -148,6 +148,9 @@ private:
   result<void> install(const raft::persist_batch& batch);
   void put_hard_state();
   result<void> flush();
+  result<snapshot_file>
+  write_snapshot(const raft::snapshot_meta& meta,
+                 const std::function<result<void>(snapshot_writer&)>& fill);
   result<void> drop_snapshots(const std::optional<snapshot_record>& older);
   std::optional<refusal> reject(const raft::snapshot_meta& meta) const;
   refusal keep(refusal why);
