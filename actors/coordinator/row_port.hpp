@@ -46,6 +46,8 @@ public:
 
   /// It has something of the partition, and knows of no damage to that.
   virtual bool seems_whole(partition_key) const { return false; }
+  /// Reads it, and waits for that, only while a file is known to be damaged.
+  virtual bool has_lost(partition_key) const { return false; }
   /// Some partition cannot be read, or could not a moment ago.
   virtual bool has_unreadable() const { return false; }
   virtual std::vector<lack> unreadable() const { return {}; }

@@ -62,6 +62,7 @@ public:
   state_on_disk read_rows(partition_key key) const {
     return in_.disk.read(key);
   }
+  bool has_lost(partition_key key) const { return in_.disk.has_lost(key); }
 
   bool is_full() const { return in_.disk.is_full(); }
   /// So is the disk of a keeper that the partition cannot do without.

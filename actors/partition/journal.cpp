@@ -531,6 +531,10 @@ void journal::owe_state() {
   owes_state_ = true;
 }
 
+bool journal::is_lost() const {
+  return to_->has_lost(owner_.key());
+}
+
 // It goes there when all in it is kept: what is in a state is never undone.
 void journal::save(const std::function<std::string()>& hook) {
   proto::KeptState all;

@@ -113,6 +113,8 @@ public:
   bool wants_state() const;
   /// It wants one, however few they are.
   void owe_state();
+  /// This node's disk cannot give the partition again. May wait for the disk.
+  bool is_lost() const;
   /// Replaces the events by what `on_save` returns now.
   void save(const std::function<std::string()>& hook);
   /// The actor is about to stop: what it alone knows is recorded.

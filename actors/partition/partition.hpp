@@ -357,6 +357,7 @@ private:
     bool stopped = false;        // `stop` has been called
     bool unstarted = false;      // `start` has failed, and comes again
     bool overdue = false;        // to stop: it waits for no answer any more
+    bool saved_anew = false;     // in its stop, for a damaged disk
     bool drops = false;          // what came by no router, and has said so
   };
   struct collector;
@@ -410,6 +411,8 @@ private:
   }
   /// It would have stopped by now, but for that.
   bool only_settles() const;
+  void save_anew();
+  bool stays_for_state();
   void wait_for_gate();
   bool must_wait();
   bool ending() const {

@@ -97,11 +97,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
       on_kept(what.call);
     break;
   case kind::unread:
-    if (phase_ == phase::running && aside_->save) {
-      handling_scope scope{this};
-      aside_->events->owe_state();
-      commit();
-    }
+    if (phase_ == phase::running && aside_->save)
+      save_anew();
     break;
   case kind::keys:
     look_at_keys();
@@ -268,8 +265,8 @@ void partition::on_impatient() {
       multiplexed_responses_.erase(id);
       awaited_responses_.remove_if([&](auto& one) { return one.first == id; });
     }
-    finish_if_idle();
   }
+  finish_if_idle();
   tell_if_waiting();
   grow_impatient();
 }
@@ -359,9 +356,29 @@ partition_state partition::state_to_hand_over() {
               has_places() ? places().all() : std::vector<stream_place>{}))};
 }
 
+void partition::save_anew() {
+  handling_scope scope{this};
+  aside_->events->owe_state();
+  commit();
+}
+
+// It may be the last that has what the disks have lost, and a state that is not
+// written when the next owner begins never is.
+bool partition::stays_for_state() {
+  if (!region_->durable || !aside_->save || aside_->stopped
+      || !aside_->events->is_lost())
+    return false;
+  if (std::exchange(aside_->saved_anew, true))
+    return !aside_->overdue;
+  save_anew();
+  return !aside_->overdue || !is_kept();
+}
+
 // All that was to be done is done: save, and give back what is left. What a
 // durable one has is in the logs.
 void partition::finish() {
+  if (stays_for_state())
+    return;
   handling_scope scope{this};
   const char* hook = "before_stop";
   try {

@@ -51,6 +51,10 @@ bool logged_rows::seems_whole(partition_key key) const {
   return events_ && events_->seems_whole(key);
 }
 
+bool logged_rows::has_lost(partition_key key) const {
+  return damage().remains && !(seems_whole(key) && events_->state(key));
+}
+
 bool logged_rows::has_unreadable() const {
   return events_ && events_->has_unreadable();
 }

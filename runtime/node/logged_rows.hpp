@@ -21,6 +21,7 @@ public:
          std::uint64_t upto) const override;
   state_on_disk read(partition_key key) const override;
   bool seems_whole(partition_key key) const override;
+  bool has_lost(partition_key key) const override;
   bool has_unreadable() const override;
   std::vector<keep::lack> unreadable() const override;
   std::optional<std::string> state_for(const keep::lack& what) const override;

@@ -69,6 +69,30 @@ TEST_CASE("damage: if no disk gives a partition, its actor does",
   CHECK(all_have(bank, 0, 1));
 }
 
+TEST_CASE("damage: an actor that stops leaves what no disk gives any more",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, eight);
+  c.settle();
+  deposit(bank, 0);
+  auto large = add(0); // a state of several pieces
+  large.set_blob(std::string(900'000, 'x'));
+  for (int i = 0; i < 4; ++i)
+    bank.ask<Total>(0, "a0", large);
+  auto node = *bank.owner(bank.partition_of("a0"));
+  for (std::size_t n = 0; n < c.size(); ++n)
+    c.damage_disk(n);
+  if (GENERATE(true, false))
+    c.drain(node);
+  else
+    c.restart(node);
+  for (std::size_t n = 0; n < c.size(); ++n)
+    if (c.running(n))
+      mends(c, n);
+  restart_all(c);
+  CHECK(all_have(bank, 0, 1));
+}
+
 TEST_CASE("damage: the only good copy is used when its node is back",
           "[actor][durable]") {
   cluster c{3};
