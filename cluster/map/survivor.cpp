@@ -19,11 +19,13 @@ void take_from(proto::Assignment& a, bool may_have_state) {
 }
 
 // One of these nodes' disks has all that the durable partition has answered.
-bool is_whole_on(const assignment& a, const std::set<node_id>& disks) {
+bool is_whole_on(partition_key key, const assignment& a,
+                 const std::set<node_id>& disks, const may_lack& lacks) {
   // Nothing is answered between one owner that ran and the next.
   bool runs = a.stage == stage::running || a.stage == stage::pausing;
   return a.keepers && std::ranges::any_of(disks, [&](node_id id) {
-           return a.keepers->has(id) || id == (runs ? a.owner : a.source);
+           return (a.keepers->has(id) || id == (runs ? a.owner : a.source))
+                  && !lacks(id, key);
          });
 }
 
@@ -33,7 +35,8 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
                        std::set<node_id> also,
                        const std::map<partition_key, epoch>& earlier,
-                       const std::set<partition_key>& kept) {
+                       const std::set<partition_key>& kept,
+                       const may_lack& lacks) {
   TROUPE_ASSERT(at > last.version(), "a map at {} after one at {}", at,
                 last.version());
   proto::MapSnapshot all;
@@ -66,7 +69,9 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       else if (a.stage() != proto::STAGE_UNASSIGNED)
         take_from(a, pausing || durable || a.source() != 0);
       // What a dropped keeper has may be of the last epoch, but not all of it.
-      if (durable && was.keepers && !is_whole_on(was, also))
+      if (durable
+          && (was.keepers ? !is_whole_on(key, was, also, lacks)
+                          : a.source_epoch() != 0 && lacks(survivor, key)))
         a.set_source_epoch(at.value);
       if (auto copy = earlier.find(key); copy != earlier.end())
         a.set_source_epoch(copy->second.value);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
@@ -28,6 +29,16 @@ std::list<other_disk> open_earlier(const std::string& directory) {
       std::printf("%s cannot be read, and is left out.\n", one.c_str());
     }
   return out;
+}
+
+// None: it cannot be read. The events beside it may be sound all the same.
+std::optional<std::pair<raft::term, log_index>>
+end_in(const disk::directory_lock& lock, const disk::identity& who) {
+  try {
+    return end_of(open_log(lock, who));
+  } catch (const failure&) {
+    return std::nullopt;
+  }
 }
 
 } // namespace
@@ -86,6 +97,9 @@ node_logs::node_logs(const disk::directory_lock& lock,
       lock_ = &one.lock();
       who_ = &one.who();
     }
+  for (const auto& one : earlier_)
+    if (one.who().self == who.self)
+      since_start_.push_back(one.lock().directory());
   std::ifstream ids{earlier_.back().lock().directory() + disks_file};
   for (node_id id; ids >> id.value;)
     disks_.insert(id);
@@ -96,8 +110,13 @@ bool node_logs::check(const other_disk& other,
   const auto& directory = other.lock().directory();
   node_logs theirs{other.lock(), other.who()};
   const auto& cluster = theirs.who_->cluster;
+  auto end = end_in(*theirs.lock_, *theirs.who_);
   if (cluster == who_->cluster) {
-    if (end_of(theirs.open_last()) > end_of(last))
+    if (!end)
+      std::printf("The log of the map in %s cannot be read: it counts as the "
+                  "older one.\n",
+                  directory.c_str());
+    if (end > end_of(last))
       throw failure{exit_code::refused, directory + " has a newer log",
                     "recover that one, and name this one behind --with"};
     return false;
@@ -107,13 +126,9 @@ bool node_logs::check(const other_disk& other,
   if (then == earlier_.end() && cluster != who_->events_cluster())
     throw failure{exit_code::refused, directory + " belongs to another cluster",
                   "name that of another node of the same one"};
-  try {
-    return then == earlier_.end()
-           || end_of(theirs.open_last())
-                  > end_of(open_log(then->lock(), then->who()));
-  } catch (const failure&) {
-    return true; // its events may be sound all the same
-  }
+  auto own =
+      then == earlier_.end() ? std::nullopt : end_in(then->lock(), then->who());
+  return !end || !own || end > own;
 }
 
 } // namespace troupe::ctl

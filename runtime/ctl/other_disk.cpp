@@ -2,9 +2,7 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <utility>
 
-#include <troupe/cluster/keep/remnant.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
 
 namespace troupe::ctl {
@@ -22,50 +20,12 @@ disk::result<disk::directory_lock> keep_unused(const std::string& directory) {
   return out;
 }
 
-void give(partition_key key, const disk::event_log& from,
-          const keep::outline& more, disk::event_log& to,
-          const keep::outline& has) {
-  auto ends = has.ends();
-  std::string gone;
-  if (more.common(ends) < has.state_number()) { // no row cuts into a state
-    ends.clear();
-    if (more.state_number() == 0)
-      keep::write({keep::row::kind::gone, key, has.last().epoch}, gone);
-  }
-  for (auto& part : take(from.rows_behind(key, ends, more.last().number)))
-    check(to.append(std::exchange(gone, {}) + part));
-}
-
 } // namespace
 
 other_disk::other_disk(const std::string& directory)
     : unused_(keep_unused(directory)),
       lock_(take(disk::directory_lock::acquire(files_, directory))),
       who_(take(disk::identity_file{lock_}.load()).value()) {
-}
-
-std::size_t other_disk::give_newer(disk::event_log& to,
-                                   const shard_map& map) const {
-  auto from = take(disk::event_log::open(lock_, who_, false));
-  std::size_t out = 0;
-  for (auto key : from->partitions()) {
-    if (map.is_deleted(key.region))
-      continue;
-    auto has = to.names(key);
-    auto more = from->names(key);
-    auto theirs = keep::remnant::of(more);
-    if (theirs.last != has.last() && theirs.is_better(keep::remnant::of(has))) {
-      give(key, *from, more, to, has);
-      ++out;
-    }
-    // No row says so of the last one, and the next disk is judged by it.
-    if (auto kept = theirs.kept; kept.number > to.names(key).kept()) {
-      std::string row;
-      keep::write({keep::row::kind::kept, key, kept.epoch, kept.number}, row);
-      check(to.append(row));
-    }
-  }
-  return out;
 }
 
 std::size_t other_disk::give_saved(disk::partition_state_files& to,

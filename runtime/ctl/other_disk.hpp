@@ -5,7 +5,6 @@
 
 #include <troupe/cluster/map/shard_map.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
-#include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
 #include <troupe/runtime/log/overlay_file_system.hpp>
 #include <troupe/runtime/log/partition_state_files.hpp>
@@ -40,13 +39,8 @@ public:
   const disk::directory_lock& lock() const { return lock_; }
   const disk::identity& who() const { return who_; }
 
-  /// Gives the log what it lacks of each partition of which there is more here.
-  /// Returns how many those are. If it fails, it may be called again. `map`
-  /// knows which regions were deleted.
-  std::size_t give_newer(disk::event_log& to, const shard_map& map) const;
-
-  /// The same for what partitions that are not durable have saved here, if the
-  /// map has them wait for just that.
+  /// Gives what partitions that are not durable have saved here, if the map has
+  /// them wait for just that. Returns how many those are.
   std::size_t give_saved(disk::partition_state_files& to,
                          const shard_map& map) const;
 

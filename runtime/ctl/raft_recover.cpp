@@ -14,6 +14,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
+#include <troupe/runtime/ctl/merged_events.hpp>
 #include <troupe/runtime/ctl/node_logs.hpp>
 #include <troupe/runtime/group/survivor.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
@@ -127,6 +128,7 @@ struct stock {
   std::map<partition_key, epoch> earlier; // they go on from that
   std::set<partition_key> kept;           // these, and the whole ones
   std::set<node_id> keepers;              // of the others
+  std::vector<partition_key> not_whole;
 };
 
 // `was`: the map that `next` comes from.
@@ -136,16 +138,20 @@ stock take_stock(const shard_map& was, const shard_map& next,
   auto look_at = [&](partition_key key) {
     auto& a = *next.find(key);
     auto has = events.last(key).epoch;
-    bool is_whole = has >= awaited_state(a);
-    if (has && a.source_epoch && (is_whole || accept_loss))
+    bool is_news = has && !a.epoch; // to a map that has lost its end
+    bool is_whole = has >= awaited_state(a) && !is_news;
+    if (has && (a.source_epoch || is_news) && (is_whole || accept_loss))
       out.kept.insert(key);
     if (is_whole) {
       out.whole += has ? 1 : 0;
       return;
     }
     ++(has ? out.behind : out.missing);
+    out.not_whole.push_back(key);
     if (has && accept_loss)
       out.earlier[key] = has;
+    else if (is_news) // no disk has that epoch: it waits
+      out.earlier[key] = epoch{next.version().value};
     else if (auto& keepers = was.find(key)->keepers)
       out.keepers.insert(keepers->nodes.begin(), keepers->nodes.end());
   };
@@ -154,6 +160,38 @@ stock take_stock(const shard_map& was, const shard_map& next,
       for (partition_id p = 0; p < region.partitions.size(); ++p)
         look_at({id, p});
   return out;
+}
+
+// "bank: 0-3, 7", a line for each region.
+std::string lines_of(const std::vector<partition_key>& all,
+                     const shard_map& map) {
+  std::string out;
+  for (std::size_t i = 0, last = 0; i < all.size(); i = ++last) {
+    auto [region, first] = all[i];
+    while (last + 1 < all.size()
+           && all[last + 1] == partition_key{region, all[last].partition + 1})
+      ++last;
+    out += i > 0 && all[i - 1].region == region
+               ? ", "
+               : "\n  " + map.regions().at(region).settings.name + ": ";
+    out += std::to_string(first);
+    if (last > i)
+      out += '-' + std::to_string(all[last].partition);
+  }
+  return out + '\n';
+}
+
+std::string warning_of_unknown(const disk::event_log& events,
+                               const shard_map& map) {
+  auto count = std::ranges::count_if(events.partitions(), [&](auto key) {
+    return !map.find(key) && !map.is_deleted(key.region);
+  });
+  if (count == 0)
+    return {};
+  return std::to_string(count)
+         + " partitions are of regions that this log of the map does not know "
+           "yet, and are lost. If another disk has a newer one, start no node: "
+           "recover that.\n";
 }
 
 // Empty: no partition waits, and none loses anything.
@@ -224,13 +262,13 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                      "recovered before. Partitions that have run since then "
                      "may lack events which are there, and do not get them: "
                      "keep that directory.\n";
-  auto events = take(disk::event_log::open(lock, who, false));
   auto newest = newest_map(last);
+  merged_events events{lock, who, logs, aside, newest};
   auto& disks = out.disks;
   auto files = take(disk::partition_state_files::open(lock));
   std::set<node_id> given; // if only by a backup
   for (auto& one : others) {
-    auto more = one.give_newer(*events, newest);
+    auto more = events.add(one);
     more += one.give_saved(files, newest);
     std::printf("%s had more of %zu partitions.\n", one.who().name.c_str(),
                 more);
@@ -245,14 +283,19 @@ recovered_disk recover_node(const disk::directory_lock& lock,
           "%s is from before the last start of %s: it may lack events.\n",
           one.lock().directory().c_str(), node->name.c_str());
   }
-  disks.insert(logs.disks().begin(), logs.disks().end());
+  events.close_holes();
+  if (!events.is_new())
+    disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
   auto map_with = [&](const stock& found) {
     return survivor_map(newest, next.node,
                         {next.cluster.begin(), next.cluster.end()},
-                        index_above(last), disks, found.earlier, found.kept);
+                        index_above(last), disks, found.earlier, found.kept,
+                        [&](node_id node, partition_key key) {
+                          return events.may_lack(node, key);
+                        });
   };
-  auto found = take_stock(newest, map_with({}), *events, wish.accept_loss);
+  auto found = take_stock(newest, map_with({}), events.log(), wish.accept_loss);
   auto map = map_with(found);
   proto::MapSnapshot snapshot;
   map.save(snapshot);
@@ -274,12 +317,19 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   for (auto id : found.keepers)
     if (!disks.contains(id))
       keepers.insert(newest.name_of(id));
-  out.lacks += warning_of(saved) + warning_of(found, keepers, wish.accept_loss);
+  auto damaged = events.damaged();
+  if (!damaged.empty() && !found.not_whole.empty())
+    out.lacks += "These durable partitions may lack their newest events:"
+                 + lines_of(found.not_whole, newest);
+  out.lacks += warning_of(saved) + warning_of(found, keepers, wish.accept_loss)
+               + warning_of_unknown(events.log(), newest);
   if (found.whole > 0)
     out.lacks += warning_of_later(newest, given, keepers);
   if (found.whole > 0 && !others.empty())
     out.lacks += "Each directory counts as its node has left it. Of a snapshot "
                  "that was made while the node ran, later events are lost.\n";
+  for (auto id : damaged) // a later run has to read them itself
+    disks.erase(id);
   return out;
 }
 
@@ -301,7 +351,13 @@ void change_over(const disk::directory_lock& lock, const fs::path& aside) {
   auto before = root / take(disk::read_file(lock.fs(), mark));
   if (!fs::exists(before / "raft"))
     fs::rename(root / "raft", before / "raft");
-  for (const auto* name : {"raft", "identity"})
+  if (fs::exists(aside / "events")) {
+    for (const auto* name : {"events.end", "events"})
+      if (!fs::exists(before / "events") && fs::exists(root / name))
+        fs::rename(root / name, before / name);
+    check(disk::sync_directory(lock.fs(), before));
+  }
+  for (const auto* name : {"events.end", "events", "raft", "identity"})
     if (fs::exists(aside / name))
       fs::rename(aside / name, root / name);
   fs::remove(disk::copy_mark_in(lock.directory()));

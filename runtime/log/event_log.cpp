@@ -65,14 +65,25 @@ event_log::open(file_system& fs, const std::string& directory,
 result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
                                                    const identity& who,
                                                    bool background) {
-  return open(lock.fs(), lock.directory() + "/events",
-              {.cluster = who.events_cluster(),
-               .node = who.node,
-               .self = who.self,
-               .segment_bytes = 16u << 20,
-               .background = background,
-               .begins_late = true,
-               .marks_end = true});
+  auto out = open(lock.fs(), lock.directory() + "/events",
+                  settings_of(who, background));
+  if (out || out.error().code != errc::corrupt)
+    return out;
+  return refusal{errc::corrupt,
+                 out.error().what
+                     + "; if no node has a sound copy, troupectl raft recover "
+                       "saves what can be read"};
+}
+
+segment_log_settings event_log::settings_of(const identity& who,
+                                            bool background) {
+  return {.cluster = who.events_cluster(),
+          .node = who.node,
+          .self = who.self,
+          .segment_bytes = 16u << 20,
+          .background = background,
+          .begins_late = true,
+          .marks_end = true};
 }
 
 result<void> event_log::append(std::string_view rows) {

@@ -44,6 +44,7 @@ public:
   /// by a thread.
   static result<std::unique_ptr<event_log>>
   open(const directory_lock& lock, const identity& who, bool background);
+  static segment_log_settings settings_of(const identity& who, bool background);
 
   /// Rows in the form of keep::write, one behind the other.
   result<void> append(std::string_view rows);
@@ -107,6 +108,8 @@ public:
   std::size_t files() const { return log_.segments(); }
 
 private:
+  friend class event_remains;
+
   /// A KeptState of all rows up to one, while its parts are read.
   struct gathering {
     partition_key key;

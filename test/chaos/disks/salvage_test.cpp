@@ -1,0 +1,133 @@
+// `raft recover` when no disk has a sound log of events.
+#include <test/catch.hpp>
+#include <test/chaos/harness/cluster.hpp>
+
+#include <filesystem>
+#include <fstream>
+
+using namespace troupe::chaos;
+using troupe::test::has_text;
+
+namespace {
+
+void flip(const std::string& path, const std::string& text) {
+  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+  std::string head(1U << 20U, '\0');
+  file.read(head.data(), std::ssize(head));
+  auto at = head.find(text);
+  REQUIRE(at != std::string::npos);
+  file.clear();
+  file.seekp(static_cast<std::streamoff>(at)).put('?');
+}
+
+void damage_key(const counter_node& node, const std::string& key) {
+  flip(node.data + "/events/0000000001.log", key);
+}
+
+json send(counter_node& node, const std::string& type, const std::string& key) {
+  auto said =
+      node.post("/v1/regions/counter/send?key=" + key,
+                R"({"type": "counter.)" + type + R"(", "message": {}})");
+  REQUIRE(said.good());
+  return said.body()["message"];
+}
+
+bool has(counter_node& node, const std::string& key) {
+  return send(node, "Get", key).value("applied", "0") == "1";
+}
+
+std::string recover(const counter_node& node,
+                    const std::vector<std::string>& more = {}) {
+  std::vector<std::string> all{TROUPECTL_PATH, "raft", "recover", node.data};
+  all.insert(all.end(), more.begin(), more.end());
+  auto said = run(all, seconds{60});
+  INFO(said.output);
+  REQUIRE(said.status == 0);
+  return said.output;
+}
+
+void start_alone(counter_node& node) {
+  node.start();
+  REQUIRE(eventually(seconds{20}, [&] { return node.ready(); }));
+}
+
+const std::vector<std::string> keys{"key-one", "key-two", "key-three",
+                                    "key-four"};
+
+void count_and_kill(cluster& c, std::size_t nodes) {
+  c.start();
+  REQUIRE(
+      eventually(seconds{30}, [&] { return c[0].all_have_keepers(nodes); }));
+  for (const auto& key : keys)
+    send(c[0], "Add", key);
+  for (auto i = nodes; i > 0; --i) // the first one's log is the newest
+    c[i - 1].child.kill();
+}
+
+} // namespace
+
+TEST_CASE("each of three disks has a damaged byte: together they have all",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 1, {"--durable"}}};
+  count_and_kill(c, 3);
+  for (std::size_t i = 0; i < 3; ++i)
+    damage_key(c[i], keys[i]);
+  flip(c[2].data + "/raft/0000000001.log", "troupeRL");
+  auto said = recover(c[0], {"--with", c[1].data, "--with", c[2].data});
+  CHECK_THAT(said, has_text("and the events of 1."));
+  CHECK_THAT(said, !has_text("may lack"));
+  start_alone(c[0]);
+  for (const auto& key : keys)
+    CHECK(has(c[0], key));
+}
+
+TEST_CASE("the only disk has a damaged byte: its partition waits until the "
+          "loss is accepted, however often it is recovered",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable"}}};
+  count_and_kill(c, 1);
+  damage_key(c[0], keys[2]);
+  c[0].start();
+  REQUIRE(c[0].child.wait(seconds{20}) == 1);
+  CHECK_THAT(c[0].child.output(), has_text("troupectl raft recover"));
+  for (int i = 0; i < 2; ++i)
+    CHECK_THAT(recover(c[0]),
+               has_text("may lack their newest events:\n  counter: 0\n"));
+  if (GENERATE(true, false)) {
+    recover(c[0], {"--accept-loss"});
+    start_alone(c[0]);
+  } else {
+    start_alone(c[0]);
+    CHECK(c[0].partitions()[0].stage == "unassigned");
+    REQUIRE(eventually(seconds{30}, [&] {
+      return c[0]
+          .post("/v1/moves", R"({"region": "counter", "partition": 0, )"
+                             R"("accept_loss": true, "to": "n1"})")
+          .good();
+    }));
+  }
+  CHECK(has(c[0], keys[1]));
+  CHECK(!has(c[0], keys[2]));
+}
+
+TEST_CASE("a log of the map that has lost its end does not empty partitions",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable", "--weight", "0"}}};
+  c[0].start();
+  REQUIRE(eventually(seconds{20},
+                     [&] { return c[0].get("/v1/regions/counter").good(); }));
+  c[0].child.kill();
+  auto old = c[0].data + ".raft";
+  std::filesystem::copy(c[0].data + "/raft", old);
+  *std::next(std::ranges::find(c[0].flags, "--weight")) = "1";
+  start_alone(c[0]);
+  send(c[0], "Add", keys[0]);
+  c[0].child.kill();
+  std::filesystem::remove_all(c[0].data + "/raft");
+  std::filesystem::remove(c[0].data + "/raft.end");
+  std::filesystem::rename(old, c[0].data + "/raft");
+  CHECK_THAT(recover(c[0]), has_text("With --accept-loss, 1 of them"));
+  recover(c[0], {"--accept-loss"});
+  start_alone(c[0]);
+  CHECK(has(c[0], keys[0]));
+}
