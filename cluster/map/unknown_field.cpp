@@ -14,7 +14,10 @@ std::string unknown_field(const google::protobuf::Message& x) {
       return "a field of " + type.full_name();
   for (int i = 0; i < type.field_count(); ++i) {
     auto* field = type.field(i);
-    if (field->message_type() == nullptr || field->is_map())
+    auto* inner = field->message_type();
+    // Reflection copies a map.
+    if (inner == nullptr
+        || (field->is_map() && inner->map_value()->message_type() == nullptr))
       continue;
     if (!field->is_repeated()) {
       if (fields.HasField(x, field))
