@@ -93,11 +93,13 @@ struct identity {
 /// From this one on hellos have checksums, and so has all that follows them
 /// without TLS.
 inline constexpr std::uint32_t protocol_of_sums = 4;
+/// From this one on a node says what is wrong with it when another one asks.
+inline constexpr std::uint32_t protocol_of_inquiries = 5;
 
 /// The wire protocols that a node speaks, both ends included.
 struct protocol_range {
   std::uint32_t min = 2;
-  std::uint32_t max = protocol_of_sums;
+  std::uint32_t max = protocol_of_inquiries;
 
   friend bool operator==(protocol_range, protocol_range) = default;
 };

@@ -14,6 +14,8 @@ enum class frame_kind : std::uint8_t {
   command_reply = 5,  // proto::CommandReply
   snapshot_chunk = 6, // proto::SnapshotChunk
   snapshot_taken = 7, // proto::SnapshotTaken
+  inquiry = 8,        // proto::Inquiry
+  findings = 9,       // proto::Findings
 
   // Data lane: once, and in order as `order_of` says.
   message = 16,     // proto::Message

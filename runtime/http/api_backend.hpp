@@ -70,6 +70,10 @@ public:
 
   // -- messages --------------------------------------------------------------
 
+  /// What is wrong with other nodes, and only they know.
+  virtual void ask_others(std::chrono::milliseconds within,
+                          std::function<void(std::vector<problem>)> done) = 0;
+
   /// To the owner and back, as a message would go. `deadline` when the timeout
   /// passes first.
   virtual void ping(ping_request request, callback<ping_reply> done) = 0;

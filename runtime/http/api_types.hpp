@@ -188,7 +188,7 @@ struct problem {
   bool remark = false; // all works as it was set up, which may not be meant
 };
 
-/// A partition here whose handler does not return.
+/// A partition whose handler does not return.
 struct hanging_row {
   std::string region;
   partition_id partition = 0;
@@ -208,8 +208,7 @@ struct health {
   std::chrono::milliseconds age{0};
   bool never_heard = false; // since it started, which was that long ago
   bool little_room = false; // on its disk
-  std::vector<hanging_row> hanging = {};
-  std::string step = {}; // that would make it ready; empty: none is known
+  std::string step = {};    // that would make it ready; empty: none is known
   std::vector<problem> own = {}; // more that is wrong with this node
   /// Regions of its program that the map does not have for it yet.
   std::vector<std::string> unannounced = {};

@@ -278,6 +278,8 @@ void add_keys(std::vector<problem>& to, const region_view& region) {
          "see that the program there names all keys, and is not older"});
 }
 
+} // namespace
+
 problem problem_of(const hanging_row& one, const std::string& node) {
   auto which = "partition " + std::to_string(one.partition) + " of region "
                + one.region + " on " + node;
@@ -291,8 +293,6 @@ problem problem_of(const hanging_row& one, const std::string& node) {
               + ": all others to it wait",
           "look for a call in its handler that blocks"};
 }
-
-} // namespace
 
 std::vector<problem> problems_of(const feed_trouble& feed) {
   std::vector<problem> out;
@@ -322,8 +322,33 @@ void sort(std::vector<problem>& all) {
   });
 }
 
+std::vector<problem> gravest_of(std::vector<problem> all, std::size_t count,
+                                const std::string& node) {
+  sort(all);
+  if (all.size() > count + 1) {
+    all[count].what =
+        node + " names " + std::to_string(all.size() - count) + " more";
+    all[count].step = "ask it: troupectl --addr ADDRESS health";
+    all.resize(count + 1);
+  }
+  return all;
+}
+
+problem silence_of(const std::vector<std::string>& nodes) {
+  return {false,
+          "no word of their own troubles has come from " + list_of(nodes)
+              + ": they are slow, or of an earlier release",
+          "ask each: troupectl --addr ADDRESS health", true};
+}
+
 problem problem_of(const std::string& region, const partition_row& stuck) {
   auto number = std::to_string(stuck.partition);
+  auto step =
+      "mend that, then: troupectl move " + region + " " + number + " --to NODE";
+  if (stuck.keepers.size() > 1
+      && stuck.failure.starts_with(assignment::unreadable_prefix))
+    step = "if one of its keepers (" + list_of(stuck.keepers)
+           + ") is down, start that; else " + step;
   return {true,
           "partition " + number + " of region " + region
               + " failed to start too often"
@@ -331,8 +356,7 @@ problem problem_of(const std::string& region, const partition_row& stuck) {
               + (stuck.state_on.empty()
                      ? ""
                      : "; its state is kept on " + stuck.state_on),
-          "mend that, then: troupectl move " + region + " " + number
-              + " --to NODE"};
+          step};
 }
 
 std::vector<problem> problems_of(api_backend& of) {
@@ -381,8 +405,6 @@ std::vector<problem> problems_of(api_backend& of) {
                    "region " + row.region + " runs on " + status.name
                        + " without a lease: others may run it too",
                    "let the node reach a majority of the voters"});
-  for (auto& one : now.hanging)
-    out.push_back(problem_of(one, status.name));
   if (now.quorum && !now.unannounced.empty())
     out.push_back({false,
                    "the map does not have these regions of " + status.name

@@ -28,6 +28,15 @@ std::vector<problem> problems_of(const feed_trouble& feed);
 /// The urgent first.
 void sort(std::vector<problem>& all);
 
+/// The first of that order, and one that stands for the rest.
+std::vector<problem> gravest_of(std::vector<problem> all, std::size_t count,
+                                const std::string& node);
+
+/// These nodes were asked what is wrong with them, and have not said.
+problem silence_of(const std::vector<std::string>& nodes);
+
+problem problem_of(const hanging_row& one, const std::string& node);
+
 /// Why a quarantined partition does not run, and what frees it.
 problem problem_of(const std::string& region, const partition_row& stuck);
 

@@ -4,6 +4,10 @@
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 
+#include <algorithm>
+#include <memory>
+#include <mutex>
+
 namespace troupe::http {
 
 namespace {
@@ -53,35 +57,57 @@ feed_trouble trouble_of(const feed_row& feed) {
   return out;
 }
 
-// Readers on other nodes have a moment to say how they fare.
-milliseconds get_health(api_call& call, respond done) {
-  constexpr milliseconds moment{500};
-  auto now = call.backend.health();
-  auto answer = [now, done](std::vector<problem> all) {
-    sort(all);
+/// Answers when all have given their share of what is wrong.
+class health_report {
+public:
+  health_report(health now, std::size_t shares, respond done)
+      : now_(std::move(now)), awaited_(shares), done_(std::move(done)) {}
+
+  void add(std::vector<problem> share) {
+    std::unique_lock guard{mutex_};
+    std::ranges::move(share, std::back_inserter(all_));
+    if (--awaited_ > 0)
+      return;
+    guard.unlock();
+    sort(all_);
     auto list = json::array();
     bool healthy = true;
-    for (auto& one : all) {
+    for (auto& one : all_) {
       healthy = healthy && one.remark;
       list.push_back(to_json(one));
     }
     json out{{"healthy", healthy}, {"problems", std::move(list)}};
-    done(api_answer{200, to_line(with_age(std::move(out), now))});
-  };
-  auto all = problems_of(call.backend);
-  auto with_feeds = [answer, all, self = call.backend.status().name](
+    done_(api_answer{200, to_line(with_age(std::move(out), now_))});
+  }
+
+private:
+  health now_;
+  std::mutex mutex_;
+  std::size_t awaited_;
+  std::vector<problem> all_;
+  respond done_;
+};
+
+// Other nodes, and readers on them, have a moment to say how they fare.
+milliseconds get_health(api_call& call, respond done) {
+  constexpr milliseconds moment{1000};
+  auto now = call.backend.health();
+  auto report = std::make_shared<health_report>(now, 3, std::move(done));
+  report->add(problems_of(call.backend));
+  auto with_feeds = [report, self = call.backend.status().name](
                         const std::vector<feed_row>& feeds) {
-    auto more = all;
+    std::vector<problem> all;
     for (auto& one : feeds)
       if (one.said && one.said->node != self) // its own are there already
-        for (auto& x : problems_of(trouble_of(one)))
-          more.push_back(x);
-    answer(std::move(more));
+        std::ranges::move(problems_of(trouble_of(one)),
+                          std::back_inserter(all));
+    report->add(std::move(all));
   };
-  if (now.quorum && ask_readers(call.backend, moment, with_feeds))
-    return moment;
-  answer(std::move(all));
-  return {};
+  if (!now.quorum || !ask_readers(call.backend, moment / 2, with_feeds))
+    report->add({});
+  call.backend.ask_others(
+      moment, [report](auto theirs) { report->add(std::move(theirs)); });
+  return moment;
 }
 
 milliseconds get_settings(api_call& call, respond done) {

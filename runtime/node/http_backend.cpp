@@ -328,21 +328,7 @@ http::health http_backend::health() {
       std::max(boot_time{0}, boot_now() - confirmed));
   out.little_room = node_.little_room;
   out.own = node_.problems();
-  for (auto& region : node_.map.regions()) {
-    auto& name = region.settings.name;
-    auto* here = node_.actors.plane().find(name);
-    if (auto why = here ? here->keys.problem() : ""; !why.empty())
-      out.own.push_back({false,
-                         "the keys of region " + name + " stay as they are on "
-                             + node_.self.copy().name + ": " + why,
-                         "it is tried again each second"});
-  }
   out.unannounced = now.unannounced;
-  for (auto& one : node_.map.hanging(boot_now()))
-    out.hanging.push_back(
-        {one.region, one.partition,
-         std::chrono::duration_cast<std::chrono::milliseconds>(one.lasted),
-         one.is_constructor});
   if (!now.joined) {
     auto why = node_.entry.waits_for();
     out.reason = "not yet a member of the cluster"
@@ -355,6 +341,34 @@ http::health http_backend::health() {
     out.step =
         node_.entry.way_out(std::filesystem::absolute(node_.data).string());
   return out;
+}
+
+// One that is taken for lost may know why. Its silence is no news.
+void http_backend::ask_others(
+    std::chrono::milliseconds within,
+    std::function<void(std::vector<http::problem>)> done) {
+  auto now = node_.map.state();
+  std::vector<node_id> whom;
+  std::map<node_id, std::string> up;
+  for (auto& [id, node] : node_.map.nodes()) {
+    if (node.is_member())
+      whom.push_back(id);
+    if (state_of(node, now) == http::node_state::up)
+      up[id] = node.name;
+  }
+  auto tell = [up, done = std::move(done)](const inquiries::findings& found) {
+    std::vector<http::problem> all;
+    std::vector<std::string> silent;
+    for (auto& [id, said] : found)
+      if (said)
+        all.insert(all.end(), said->begin(), said->end());
+      else if (up.contains(id))
+        silent.push_back(up.at(id));
+    if (!silent.empty())
+      all.push_back(http::silence_of(silent));
+    done(std::move(all));
+  };
+  node_.others.ask(whom, within, std::move(tell));
 }
 
 void http_backend::judged(const http::judgement& what) {

@@ -6,6 +6,7 @@
 #include <troupe/runtime/node/caller_log.hpp>
 #include <troupe/runtime/node/cluster_entry.hpp>
 #include <troupe/runtime/node/event_feed.hpp>
+#include <troupe/runtime/node/inquiries.hpp>
 #include <troupe/runtime/node/live_options.hpp>
 #include <troupe/runtime/node/map_mirror.hpp>
 #include <troupe/runtime/node/node_metrics.hpp>
@@ -31,6 +32,7 @@ public:
     const std::atomic<bool>& little_room;
     /// What is wrong beside all that this looks at itself.
     std::function<std::vector<http::problem>()> problems;
+    inquiries& others;
     const cluster_entry& entry;
     const map_mirror& map;
     event_feed& events;
@@ -56,6 +58,9 @@ public:
   bool has_map() override { return node_.map.version() != log_index{}; }
   std::vector<http::setting_row> settings() override;
   http::health health() override;
+  void
+  ask_others(std::chrono::milliseconds within,
+             std::function<void(std::vector<http::problem>)> done) override;
   std::string metrics_text() override;
   void ping(http::ping_request request,
             http::callback<http::ping_reply> done) override;

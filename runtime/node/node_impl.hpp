@@ -23,6 +23,7 @@
 #include <troupe/runtime/node/http_backend.hpp>
 #include <troupe/runtime/node/http_guests.hpp>
 #include <troupe/runtime/node/http_keys.hpp>
+#include <troupe/runtime/node/inquiries.hpp>
 #include <troupe/runtime/node/link_metrics.hpp>
 #include <troupe/runtime/node/live_options.hpp>
 #include <troupe/runtime/node/open_ports.hpp>
@@ -166,6 +167,7 @@ public:
   std::atomic<boot_time> got_damaged_{}; // bytes have come so, last
   std::optional<http_guests> guests_;    // of HTTP
   std::vector<open_port> open_ports_;    // guarded by mutex_
+  std::optional<inquiries> inquiries_;
   std::unique_ptr<http_backend> http_;
   file_watch files_{std::chrono::seconds{5}}; // last: it looks at the others
 
@@ -181,7 +183,9 @@ private:
   failure open_directory();
   failure find_open_ports();
   failure refuse_open_ports(const node_options& options) const;
-  std::vector<http::problem> own_problems() const;
+  void open_inquiries();
+  std::vector<http::problem> own_problems();
+  std::vector<http::problem> problems_seen_here();
   failure open_links();
   failure enter_cluster();
   failure begin_as_founder(disk::raft_store& store, raft::recovered& found);

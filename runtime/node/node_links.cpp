@@ -48,7 +48,11 @@ std::string words_of(const link::refused_link& what, const std::string& peer,
 
 void node::impl::on_frame(node_id peer, link::lane, std::uint8_t kind,
                           std::string_view payload) {
-  member_->on_frame(peer, kind, payload, &*arrivals_);
+  auto what = static_cast<frame_kind>(kind);
+  if (what == frame_kind::inquiry || what == frame_kind::findings)
+    inquiries_->receive(peer, what, payload);
+  else
+    member_->on_frame(peer, kind, payload, &*arrivals_);
 }
 
 link::deferred_work* node::impl::on_pause() {
@@ -60,6 +64,7 @@ link::deferred_work* node::impl::on_pause() {
 void node::impl::on_disconnected(node_id peer, link::close_reason why) {
   arrivals_->flush();
   mirror_.linked(peer, false);
+  inquiries_->disconnected(peer);
   auto name = mirror_.name_of(peer);
   if (why == link::close_reason::silent)
     logger().info("{}: nothing comes from {}: its connection is closed, and "
@@ -74,6 +79,7 @@ void node::impl::on_disconnected(node_id peer, link::close_reason why) {
 void node::impl::on_connected(const link::identity& peer) {
   member_->on_connected(peer);
   mirror_.linked(peer.node, true);
+  inquiries_->connected(peer.node);
 }
 
 void node::impl::on_session_ended(const link::session_end& end) {
@@ -88,7 +94,10 @@ std::optional<link::refusal> node::impl::on_hello(const link::hello& from) {
                                "this cluster's map: start the newer one",
                          static_cast<std::uint32_t>(errc::conflict)};
   auto known = mirror_.node(from.from.node);
-  return refuse_stranger(from.from, known ? &*known : nullptr, from.up);
+  auto refused = refuse_stranger(from.from, known ? &*known : nullptr, from.up);
+  if (!refused)
+    inquiries_->greeted(from.from.node, from.protocol.max);
+  return refused;
 }
 
 bool node::impl::runs(const link::identity& who) {

@@ -178,6 +178,7 @@ failure node::impl::open_links() {
                   identity_.name);
   files_.add([this] { tell_of_keys(keys_->look()); });
   link_metrics_.emplace(metrics_, *links_, *keys_);
+  open_inquiries();
   if (auto why = links_->start())
     return {errc::address_in_use, why->text, ""};
   auto bound = links_->local_address();
@@ -407,7 +408,8 @@ failure node::impl::open_http() {
                           .address = address_,
                           .data = data_,
                           .little_room = little_room_,
-                          .problems = [this] { return own_problems(); },
+                          .problems = [this] { return problems_seen_here(); },
+                          .others = *inquiries_,
                           .entry = *entry_,
                           .map = mirror_,
                           .events = events_,

@@ -227,6 +227,8 @@ void node::impl::stop(stop_kind how) {
     logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   if (http_)
     http_->server().stop();
+  if (inquiries_)
+    inquiries_->stop();
   member_->plane().stop();
   // A goodbye says that all that was taken has been seen to.
   if (links_ && in_order)

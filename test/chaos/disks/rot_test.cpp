@@ -112,6 +112,11 @@ TEST_CASE("both logs rot or are deleted under load: the nodes find it, and "
   CHECK(is_mended(c[1], 2));
   CHECK(says(c[1], "its log of events is whole again"));
   CHECK(c[2].metric("troupe_damaged_files_total") == 0);
+  CHECK(eventually(seconds{30}, [&] {
+    auto health = c[2].get("/v1/health").text;
+    return health.find("n1 has mended damage") != health.npos
+           && health.find("n2 has mended damage") != health.npos;
+  }));
   REQUIRE(l.flows(500));
   l.stop();
   for (std::size_t i = 0; i < 3; ++i)

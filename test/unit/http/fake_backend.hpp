@@ -30,6 +30,10 @@ public:
   partition_count(std::string_view region) override;
   std::vector<setting_row> settings() override;
   http::health health() override;
+  void ask_others(std::chrono::milliseconds,
+                  std::function<void(std::vector<problem>)> done) override {
+    done(of_others);
+  }
   std::string metrics_text() override;
   void ping(ping_request request, callback<ping_reply> done) override;
   void send(send_request request, callback<send_reply> done) override;
@@ -81,6 +85,9 @@ public:
 
   /// Whose disks have the first partition.
   void set_keepers(std::vector<std::string> nodes);
+
+  /// What other nodes say is wrong with them.
+  std::vector<problem> of_others;
 
   /// What plans wait for.
   std::string waiting_for;

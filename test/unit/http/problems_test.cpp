@@ -161,6 +161,12 @@ TEST_CASE("problems: partitions without an owner, and why", "[unit][http]") {
            "database");
   CHECK(all[0].step == "mend that, then: troupectl move counter 0 --to NODE");
   CHECK(all[1].what == "2 partitions of region counter have no owner");
+  partition_row unread;
+  unread.failure = "its state on n1 cannot be read";
+  unread.keepers = {"n1", "n2"};
+  CHECK(problem_of("bank", unread)
+            .step.starts_with(
+                "if one of its keepers (n1, n2) is down, start that"));
 }
 
 TEST_CASE("problems: of many quarantined partitions three are named",
@@ -383,16 +389,41 @@ TEST_CASE("problems: programs that name different keys", "[unit][http]") {
 
 TEST_CASE("problems: a handler that does not return, and where",
           "[unit][http]") {
-  sick_backend x;
-  health now{true, true, ""};
-  now.hanging.push_back({"counter", 3, std::chrono::milliseconds{12'340}});
-  x.set_health(now);
-  auto all = problems_of(x);
-  REQUIRE(all.size() == 1);
-  CHECK(all[0].urgent);
-  CHECK(all[0].what
+  auto x = problem_of({"counter", 3, std::chrono::milliseconds{12'340}}, "n1");
+  CHECK(x.urgent);
+  CHECK(x.what
         == "partition 3 of region counter on n1 is at work on one message for "
            "12.3 s: all others to it wait");
+}
+
+TEST_CASE("problems: of many, the gravest are told, and how grave the rest is",
+          "[unit][http]") {
+  std::vector<problem> all{{false, "remark", "", true},
+                           {false, "one", ""},
+                           {true, "urgent", ""},
+                           {false, "two", ""}};
+  CHECK(gravest_of(all, 3, "n2").back().what == "remark");
+  auto told = gravest_of(all, 1, "n2");
+  REQUIRE(told.size() == 2);
+  CHECK(told[0].what == "urgent");
+  CHECK(told[1].what == "n2 names 3 more");
+  CHECK_FALSE(told[1].remark);
+}
+
+TEST_CASE("http: what is wrong with another node is so for each",
+          "[unit][http]") {
+  server_fixture f;
+  f.backend.of_others = {silence_of({"n3"}), {true, "of n2", "mend it"}};
+  auto x = parsed(f.get("/v1/health"));
+  auto& all = x.at("problems");
+  CHECK(x.at("healthy") == false);
+  auto at = [&](const std::string& what) {
+    return std::ranges::find_if(
+               all, [&](auto& one) { return one.at("what") == what; })
+           - all.begin();
+  };
+  REQUIRE(at("of n2") < at(f.backend.of_others[0].what));
+  CHECK(all.back().at("what") == f.backend.of_others[0].what);
 }
 
 TEST_CASE("http: views of the cluster say how old they are", "[unit][http]") {
