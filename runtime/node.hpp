@@ -93,7 +93,8 @@ public:
 
   /// After a drain, while other nodes go on: whether it has left partitions
   /// on its disk that none of these has. Then keep the data directory.
-  /// After any stop: whether the disk has failed, perhaps while it saved.
+  /// After any stop: whether the disk has failed, perhaps while it saved, or
+  /// has damage with which the node will not start again.
   failure left_behind() const;
 
   struct end {

@@ -41,12 +41,14 @@ void damage_watch::stop() {
     return;
   watch_.reset();
   look();
+}
+
+std::string damage_watch::unmended() const {
   std::lock_guard guard{mutex_};
   for (auto& one : logs_)
     if (one.remains)
-      logger().error("{}: ends before it has mended its damage, and will not "
-                     "start again with this directory: {}",
-                     node_, one.why);
+      return one.why;
+  return {};
 }
 
 void damage_watch::read_some() {

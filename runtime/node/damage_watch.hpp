@@ -28,8 +28,10 @@ public:
              std::chrono::milliseconds checks_every);
   /// In a stop that can wait. Returns how much of the time is left.
   boot_time wait_until_mended(boot_time at_most);
-  /// Before the disk goes. Says so if the node would not start again.
+  /// Before the disk goes.
   void stop();
+  /// Why the node would not start again; empty if it would.
+  std::string unmended() const;
 
   std::vector<http::problem> problems() const;
 

@@ -151,7 +151,18 @@ failure node::impl::left_behind() const {
   std::lock_guard guard{mutex_};
   if (broken_ && broken_->code == errc::data_directory)
     return *broken_;
-  if (!departing_ || departing_->last_copies == 0 || temporary_)
+  if (temporary_)
+    return {};
+  if (auto why = damage_.unmended(); !why.empty())
+    return {errc::data_directory,
+            "ends before it has mended its damage, and will not start again "
+            "with this directory: "
+                + why,
+            "keep " + data_
+                + "; if troupectl health finds all partitions well without "
+                  "this node, start it with an empty directory; else see "
+                  "troupectl raft recover"};
+  if (!departing_ || departing_->last_copies == 0)
     return {};
   return {
       errc::data_directory,
@@ -223,8 +234,6 @@ void node::impl::stop(stop_kind how) {
     in_order = leave(how);
     damage_.wait_until_mended(left);
   }
-  if (auto why = left_behind(); why && !broken_)
-    logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   if (http_)
     http_->server().stop();
   if (inquiries_)
@@ -241,6 +250,8 @@ void node::impl::stop(stop_kind how) {
   if (disk_)
     disk_->stop();
   damage_.stop();
+  if (auto why = left_behind(); why && !broken_)
+    logger().error("{}: {}; {}", identity_.name, why.detail, why.hint);
   disk_.reset();
   lock_.reset();
   if (temporary_) {

@@ -141,6 +141,35 @@ TEST_CASE("ends: a node that is alone waits for what waits for its disk",
   CHECK(done == steps);
 }
 
+TEST_CASE("ends: a node that will not start again says so", "[actor][node]") {
+  using google::protobuf::Int64Value;
+  directory data;
+  auto options = with_http("n");
+  options.data = data.path;
+  node n{options};
+  std::promise<void> kept;
+  auto r = n.spawn_region(
+      "r",
+      [&](partition* self) -> caf::behavior {
+        self->on_event([](const std::string&, const Int64Value&) {});
+        return {[&, self](const std::string& key, int) {
+          self->persist(key, Int64Value{});
+          self->when_kept([&] { kept.set_value(); });
+        }};
+      },
+      {.partitions = 1, .durability = durability::replicated});
+  REQUIRE_FALSE(n.start());
+  REQUIRE(r.send("k", 1) == errc::none);
+  kept.get_future().wait();
+  REQUIRE(std::filesystem::remove(options.data + "/events/0000000001.log"));
+  REQUIRE(eventually([&] {
+    return ask_http(n, "GET", "/v1/health").body.find("would not start again")
+           != std::string::npos;
+  }));
+  n.stop(node::stop_kind::now);
+  CHECK(n.left_behind().code == errc::data_directory);
+}
+
 TEST_CASE("ends: a second spawn that is refused leaves the first one",
           "[actor][node]") {
   std::atomic<int> first{0};
