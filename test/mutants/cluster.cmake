@@ -1039,6 +1039,14 @@ mutant(old_copy_stays_damaged actor_durable actors/member/scribe_peers.cpp
   "if (is_whole)" "if (!is_whole)" "*a copy of long ago*")
 mutant(mended_stays_in_quarantine actor_durable actors/coordinator/known_here.cpp
   "!a || !self ||" "a || !self ||" "*the only good copy*")
+mutant(actor_takes_last_state_along actor_durable actors/partition/partition_life.cpp
+  "if (stays_for_state())" "if (false)" "*an actor that stops leaves*")
+mutant(actor_does_not_wait_for_last_state actor_durable actors/partition/partition_life.cpp
+  "return !aside_->overdue;" "return false;" "*an actor that stops leaves*")
+mutant(hole_in_the_middle_is_none unit_events runtime/log/event_remains.cpp
+  "if (record.batch > next) {" "if ((next = record.batch) == 0) {" "remains: a partition is*")
+mutant(hole_at_the_end_is_none unit_events runtime/log/event_remains.cpp
+  "!marked || marked->next_batch > next" "!marked" "remains: a partition is*")
 mutant(damaged_epoch_is_another unit_log runtime/log/partition_state_files.cpp
   "return sum_holds(*all);" "return false;" "*no flipped bit makes nothing*")
 mutant(lease_is_missed actor_data_plane actors/partition/partition_mailbox.cpp
