@@ -245,7 +245,8 @@ void partition::on_go_on() {
   last_ms_ = 0;
   take_up_unbegun();
   owed_.wait_for_last(false);
-  aside_->stopped = aside_->overdue = aside_->drops = false;
+  aside_->stopped = aside_->saved_anew = aside_->overdue = aside_->drops =
+      false;
   aside_->turns = aside_->last_turns = 0;
   if (region_->durable)
     aside_->events->goes_on();

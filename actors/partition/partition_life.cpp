@@ -368,10 +368,10 @@ bool partition::stays_for_state() {
   if (!region_->durable || !aside_->save || aside_->stopped
       || !aside_->events->is_lost())
     return false;
-  if (std::exchange(aside_->saved_anew, true))
-    return !aside_->overdue;
-  save_anew();
-  return !aside_->overdue || !is_kept();
+  if (!std::exchange(aside_->saved_anew, true))
+    save_anew();
+  return time_left() + plane().cfg().settings.move_step / 2 > boot_time{0}
+         || !is_kept();
 }
 
 // All that was to be done is done: save, and give back what is left. What a

@@ -15,6 +15,18 @@ caf::behavior without_states(bank_partition* self) {
   return out;
 }
 
+// The state of partition 0 takes many writes, and those of others wait for it.
+caf::behavior with_large_states(bank_partition* self) {
+  auto out = account(self);
+  self->on_save([self] {
+    std::string saved(self->number() == 0 ? 16u << 20 : 0, ' ');
+    for (auto& [who, has] : self->state.money)
+      saved += who + ' ' + std::to_string(has) + '\n';
+    return saved;
+  });
+  return out;
+}
+
 void mends(cluster& c, std::size_t node) {
   c.run_until([&] { return !c.is_damaged(node); }, 120s);
 }
@@ -72,16 +84,14 @@ TEST_CASE("damage: if no disk gives a partition, its actor does",
 TEST_CASE("damage: an actor that stops leaves what no disk gives any more",
           "[actor][durable]") {
   cluster c{3};
-  auto bank = c.spawn_region("bank", account, eight);
+  auto bank = c.spawn_region("bank", with_large_states, eight);
   c.settle();
   deposit(bank, 0);
-  auto large = add(0); // a state of several pieces
-  large.set_blob(std::string(900'000, 'x'));
-  for (int i = 0; i < 4; ++i)
-    bank.ask<Total>(0, "a0", large);
-  auto node = *bank.owner(bank.partition_of("a0"));
-  for (std::size_t n = 0; n < c.size(); ++n)
+  auto node = *bank.owner(0);
+  for (std::size_t n = 0; n < c.size(); ++n) {
+    c.slow_disk(n, n == node ? 20ms : 100ms);
     c.damage_disk(n);
+  }
   if (GENERATE(true, false))
     c.drain(node);
   else
@@ -89,6 +99,9 @@ TEST_CASE("damage: an actor that stops leaves what no disk gives any more",
   for (std::size_t n = 0; n < c.size(); ++n)
     if (c.running(n))
       mends(c, n);
+  CHECK(std::ranges::count(c.events(), proto::EVENT_KIND_PARTITION_FAILED,
+                           &event::kind)
+        == 0);
   restart_all(c);
   CHECK(all_have(bank, 0, 1));
 }
