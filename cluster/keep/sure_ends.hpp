@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include <troupe/cluster/keep/outline.hpp>
 
@@ -44,6 +45,16 @@ public:
     return any_hole_
            && (end == ends_.end()
                || copy.epoch_of(end->second.number) != end->second.epoch);
+  }
+
+  /// Whether the log went on beyond the end of this copy.
+  bool goes_beyond(partition_key key, row_name last) const {
+    auto end = ends_.find(key);
+    return end != ends_.end() && is_before(last, end->second);
+  }
+
+  static bool is_before(row_name a, row_name b) {
+    return std::pair{a.epoch, a.number} < std::pair{b.epoch, b.number};
   }
 
 private:

@@ -16,9 +16,8 @@ namespace {
 std::unique_ptr<disk::event_log> open(const disk::directory_lock& lock,
                                       const disk::identity& who) {
   auto out = disk::event_log::open(lock, who, false);
-  if (out
-      || (out.error().code != disk::errc::corrupt
-          && out.error().code != disk::errc::io))
+  using enum disk::errc;
+  if (out || !std::set{corrupt, io, not_found}.contains(out.error().code))
     return take(std::move(out));
   std::cout << out.error().cause() << ". What can be read of it is used.\n";
   return nullptr;
@@ -45,38 +44,60 @@ merged_events::merged_events(const disk::directory_lock& lock,
                              const std::string& aside, const shard_map& map)
     : map_(map), log_(open(lock, who)), is_new_(!log_) {
   if (is_new_) {
-    const auto& own = salvage(lock.directory(), who);
+    const auto& own = salvage(lock.directory(), who, who.node);
     check(disk::make_directory(lock.fs(), aside));
     log_ =
         take(disk::event_log::open(lock.fs(), aside + "/events",
                                    disk::event_log::settings_of(who, false)));
     take_newer(own);
+  } else {
+    note_ends(who.node, *log_);
   }
   add_replaced(logs, who);
 }
 
 std::size_t merged_events::add(const other_disk& other) {
-  auto sound = open(other.lock(), other.who());
-  add_replaced({other.lock(), other.who()}, other.who());
-  return take_newer(sound ? *sound
-                          : salvage(other.lock().directory(), other.who()));
+  const auto& who = other.who();
+  auto sound = open(other.lock(), who);
+  add_replaced({other.lock(), who}, who);
+  if (!sound)
+    return take_newer(salvage(other.lock().directory(), who, who.node));
+  note_ends(who.node, *sound);
+  return take_newer(*sound);
 }
 
 const disk::event_log& merged_events::salvage(const std::string& directory,
-                                              const disk::identity& who) {
-  remains_.push_back(
-      {who.node, take(disk::event_remains::read(
-                     disk::posix_file_system(), directory + "/events",
-                     disk::event_log::settings_of(who, false)))});
+                                              const disk::identity& who,
+                                              node_id of) {
+  remains_.push_back({of, take(disk::event_remains::read(
+                              disk::posix_file_system(), directory + "/events",
+                              disk::event_log::settings_of(who, false)))});
   return remains_.back().events.log();
 }
 
-// The log that an earlier run has made of a damaged one looks sound.
+void merged_events::note_ends(node_id of, const disk::event_log& sound) {
+  auto& ends = sound_ends_[of];
+  for (auto key : sound.partitions())
+    if (keep::sure_ends::is_before(ends[key], sound.last(key)))
+      ends[key] = sound.last(key);
+}
+
+// The log that an earlier run has made of a damaged one looks sound. If that
+// has been deleted since, all of it is a hole.
 void merged_events::add_replaced(const node_logs& logs,
                                  const disk::identity& who) {
-  for (const auto& before : logs.since_start())
-    if (std::filesystem::exists(before + "/events"))
-      salvage(before, who);
+  bool is_missing =
+      !logs.since_start().empty() && !logs.disks().contains(who.node);
+  for (const auto& one : logs.earlier()) {
+    const auto& before = one.lock().directory();
+    if (!std::filesystem::exists(before + "/events"))
+      continue;
+    bool counts = logs.since_start().contains(&one);
+    salvage(before, who, counts ? who.node : node_id{});
+    is_missing = is_missing && !counts;
+  }
+  if (is_missing)
+    salvage((*logs.since_start().begin())->lock().directory(), who, who.node);
 }
 
 std::size_t merged_events::take_newer(const disk::event_log& from) {
@@ -115,9 +136,21 @@ std::set<node_id> merged_events::damaged() const {
   return out;
 }
 
+// A log may look sound that was emptied, or cut, or dropped as a keeper while
+// its node did not hear of it: a damaged one must not yield to that.
 bool merged_events::may_lack(node_id node, partition_key key) const {
+  auto copy = log_->names(key);
+  if (auto sound = sound_ends_.find(node); sound != sound_ends_.end()) {
+    auto end = sound->second.find(key);
+    keep::row_name kept{copy.epoch_of(copy.kept()), copy.kept()};
+    if (end == sound->second.end()
+        || (!remains_.empty() && keep::sure_ends::is_before(end->second, kept)))
+      return true;
+  }
   return std::ranges::any_of(remains_, [&](auto& one) {
-    return one.of == node && one.events.ends().may_lack(key, log_->names(key));
+    const auto& ends = one.events.ends();
+    return ends.goes_beyond(key, copy.last())
+           || (one.of == node && ends.may_lack(key, copy));
   });
 }
 

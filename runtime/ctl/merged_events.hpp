@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -32,17 +33,18 @@ public:
   bool is_new() const { return is_new_; }
   /// Nodes whose logs have holes.
   std::set<node_id> damaged() const;
-  /// Whether that node had events of the partition that `log` may lack.
+  /// Whether that node's disk cannot vouch that `log` has all of the partition.
   bool may_lack(node_id node, partition_key key) const;
 
 private:
   struct remains {
-    node_id of;
+    node_id of; // none: it was replaced before the last start
     disk::event_remains events;
   };
 
   const disk::event_log& salvage(const std::string& directory,
-                                 const disk::identity& who);
+                                 const disk::identity& who, node_id of);
+  void note_ends(node_id of, const disk::event_log& sound);
   void add_replaced(const node_logs& logs, const disk::identity& who);
   std::size_t take_newer(const disk::event_log& from);
 
@@ -50,6 +52,7 @@ private:
   std::unique_ptr<disk::event_log> log_;
   bool is_new_ = false;
   std::list<remains> remains_;
+  std::map<node_id, std::map<partition_key, keep::row_name>> sound_ends_;
 };
 
 } // namespace troupe::ctl

@@ -99,7 +99,7 @@ node_logs::node_logs(const disk::directory_lock& lock,
     }
   for (const auto& one : earlier_)
     if (one.who().self == who.self)
-      since_start_.push_back(one.lock().directory());
+      since_start_.insert(&one);
   std::ifstream ids{earlier_.back().lock().directory() + disks_file};
   for (node_id id; ids >> id.value;)
     disks_.insert(id);

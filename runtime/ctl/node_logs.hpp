@@ -4,7 +4,6 @@
 #include <list>
 #include <set>
 #include <string>
-#include <vector>
 
 #include <troupe/runtime/ctl/other_disk.hpp>
 #include <troupe/runtime/log/raft_store.hpp>
@@ -36,8 +35,11 @@ public:
   disk::opened_store open_last() const { return open_log(*lock_, *who_); }
   /// Whose events it has got from recoveries since.
   const std::set<node_id>& disks() const { return disks_; }
-  /// The directories with what those have set aside.
-  const std::vector<std::string>& since_start() const { return since_start_; }
+  /// What recoveries have set aside; those since that run, too.
+  const std::list<other_disk>& earlier() const { return earlier_; }
+  const std::set<const other_disk*>& since_start() const {
+    return since_start_;
+  }
 
   /// Refuses the disk of another cluster, and one with a newer log: only the
   /// newest map knows who kept a partition last. True: it may know more than
@@ -49,7 +51,7 @@ private:
   const disk::directory_lock* lock_;
   const disk::identity* who_;
   std::set<node_id> disks_;
-  std::vector<std::string> since_start_;
+  std::set<const other_disk*> since_start_;
 };
 
 } // namespace troupe::ctl

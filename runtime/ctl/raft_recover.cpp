@@ -196,7 +196,7 @@ std::string warning_of_unknown(const disk::event_log& events,
 
 // Empty: no partition waits, and none loses anything.
 std::string warning_of(const stock& found, const std::set<std::string>& keepers,
-                       bool accept_loss) {
+                       bool accept_loss, bool for_damage) {
   auto behind = std::to_string(found.behind);
   std::string out;
   if (accept_loss && found.behind > 0)
@@ -207,19 +207,27 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
   auto wait = found.missing + (accept_loss ? 0 : found.behind);
   if (wait == 0)
     return out;
-  out += std::to_string(wait)
-         + " durable partitions are whole on other disks only"
-         + (keepers.empty() ? ""
-                            : ": " + list_of({keepers.begin(), keepers.end()}))
-         + ". If such a disk is left, do not empty it, and start no node: run "
-           "this again with --with ITS_DIRECTORY.\n";
+  if (for_damage && keepers.empty())
+    out +=
+        std::to_string(wait)
+        + " durable partitions are whole on none of these disks, and wait.\n";
+  else
+    out +=
+        std::to_string(wait)
+        + " durable partitions are whole on other disks only"
+        + (keepers.empty() ? ""
+                           : ": " + list_of({keepers.begin(), keepers.end()}))
+        + ". If such a disk is left, do not empty it, and start no node: run "
+          "this again with --with ITS_DIRECTORY.\n";
   if (!accept_loss && found.behind > 0)
     out += "With --accept-loss, " + behind
            + " of them go on from an earlier copy that is here.\n";
   if (found.missing > 0)
-    out += "Of " + std::to_string(found.missing)
-           + " of them nothing is here. A node that was drained has deleted "
-             "its copies.\n";
+    out +=
+        "Of " + std::to_string(found.missing) + " of them nothing is here"
+        + (for_damage ? " that begins with a state or their first event; "
+                        "troupectl move --empty begins them anew.\n"
+                      : ". A node that was drained has deleted its copies.\n");
   return out;
 }
 
@@ -321,14 +329,19 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   if (!damaged.empty() && !found.not_whole.empty())
     out.lacks += "These durable partitions may lack their newest events:"
                  + lines_of(found.not_whole, newest);
-  out.lacks += warning_of(saved) + warning_of(found, keepers, wish.accept_loss)
+  out.lacks += warning_of(saved)
+               + warning_of(found, keepers, wish.accept_loss, !damaged.empty())
                + warning_of_unknown(events.log(), newest);
   if (found.whole > 0)
     out.lacks += warning_of_later(newest, given, keepers);
   if (found.whole > 0 && !others.empty())
     out.lacks += "Each directory counts as its node has left it. Of a snapshot "
                  "that was made while the node ran, later events are lost.\n";
-  for (auto id : damaged) // a later run has to read them itself
+  // A later run has to read those itself that have less than they should.
+  for (auto key : found.not_whole)
+    if (const auto& set = newest.find(key)->keepers; set && !damaged.empty())
+      damaged.insert(set->nodes.begin(), set->nodes.end());
+  for (auto id : damaged)
     disks.erase(id);
   return out;
 }

@@ -89,18 +89,18 @@ void segment_log::ask_for_next() {
 }
 
 result<void> segment_log::check_extent(end_mark::extent marked) const {
-  auto lacks = [&](const std::string& what) {
-    return refusal{errc::corrupt, what + or_join_anew
-                                      + "; only if no other node has what is "
-                                        "lost, go on without it: delete "
-                                      + mark_->path()};
+  auto lacks = [&](std::string what) {
+    what += or_join_anew;
+    if (!settings_.uses_again) // else nobody would know which events are lost
+      what +=
+          "; only if no other node has what is lost, go on without it: delete "
+          + mark_->path();
+    return refusal{errc::corrupt, what};
   };
-  if (segments_.empty()) {
-    auto what = directory_ + ": the log is missing; restore it";
-    // Only one that may begin late can be done without.
-    return settings_.begins_late ? lacks(what)
-                                 : refusal{errc::corrupt, what + or_join_anew};
-  }
+  if (segments_.empty())
+    return refusal{errc::corrupt, directory_
+                                      + ": the log is missing; restore it"
+                                      + or_join_anew};
   if (end_.next_batch < marked.next_batch)
     return lacks(path(out_seq_) + ": the log ends at byte "
                  + std::to_string(at_) + ", but "

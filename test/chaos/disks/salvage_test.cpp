@@ -110,6 +110,29 @@ TEST_CASE("the only disk has a damaged byte: its partition waits until the "
   CHECK(!has(c[0], keys[2]));
 }
 
+TEST_CASE("a keeper's log that was emptied does not vouch for a damaged one",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 1, {"--durable"}}};
+  count_and_kill(c, 3);
+  damage_key(c[0], keys[GENERATE(1, 3)]); // with rows behind it, or without
+  std::filesystem::remove_all(c[1].data + "/events");
+  std::filesystem::remove(c[1].data + "/events.end");
+  if (GENERATE(true, false))
+    std::filesystem::create_directory(c[1].data + "/events");
+  auto said = recover(c[0], {"--with", c[1].data});
+  CHECK_THAT(said, has_text("and the events of 0."));
+  std::string before = said.substr(said.find("before is in ") + 13);
+  REQUIRE(std::filesystem::remove_all(before.substr(0, before.find(".\n"))
+                                      + "/events")
+          > 0);
+  CHECK_THAT(recover(c[0]), has_text("and the events of 0."));
+  CHECK_THAT(recover(c[0], {"--with", c[2].data}),
+             has_text("and the events of 1."));
+  start_alone(c[0]);
+  for (const auto& key : keys)
+    CHECK(has(c[0], key));
+}
+
 TEST_CASE("a log of the map that has lost its end does not empty partitions",
           "[chaos][durable][disk]") {
   cluster c{{1, 1, {"--durable", "--weight", "0"}}};
