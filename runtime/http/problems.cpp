@@ -93,7 +93,7 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
            node.name + " has failed to start " + std::to_string(one.partitions)
                + " partitions of region " + one.region + ": " + one.failure,
            one.failure.starts_with(assignment::unreadable_prefix)
-               ? "ask that node for its health: others run these now"
+               ? "see whether its disk works: others run these now"
                : "if its program is new, give it to no other node: they run "
                  "these now",
            one.others_start});

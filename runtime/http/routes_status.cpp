@@ -90,7 +90,7 @@ private:
 
 // Other nodes, and readers on them, have a moment to say how they fare.
 milliseconds get_health(api_call& call, respond done) {
-  constexpr milliseconds moment{1000};
+  constexpr milliseconds moment{700};
   auto now = call.backend.health();
   auto report = std::make_shared<health_report>(now, 3, std::move(done));
   report->add(problems_of(call.backend));
@@ -103,7 +103,7 @@ milliseconds get_health(api_call& call, respond done) {
                           std::back_inserter(all));
     report->add(std::move(all));
   };
-  if (!now.quorum || !ask_readers(call.backend, moment / 2, with_feeds))
+  if (!now.quorum || !ask_readers(call.backend, moment, with_feeds))
     report->add({});
   call.backend.ask_others(
       moment, [report](auto theirs) { report->add(std::move(theirs)); });

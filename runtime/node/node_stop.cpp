@@ -196,7 +196,8 @@ void node::impl::stop_core() {
   caf::anon_send(coordinator, coordinator_task{[&](coordinator_actor& c) {
                    partitions = c.shut_down();
                  }});
-  auto patience = live_.now().settings.stop_deadline;
+  auto patience = std::max<boot_time>(live_.now().settings.stop_deadline,
+                                      std::chrono::seconds{1});
   auto await_end = [&](const caf::actor& who, auto what_it_runs) {
     self->monitor(who);
     for (bool ended = false; !ended;)
