@@ -226,7 +226,8 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
     out +=
         "Of " + std::to_string(found.missing) + " of them nothing is here"
         + (for_damage ? " that begins with a state or their first event; "
-                        "troupectl move --empty begins them anew.\n"
+                        "begin each anew: troupectl move REGION PARTITION --to "
+                        "NODE --empty\n"
                       : ". A node that was drained has deleted its copies.\n");
   return out;
 }

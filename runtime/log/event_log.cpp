@@ -71,8 +71,8 @@ result<std::unique_ptr<event_log>> event_log::open(const directory_lock& lock,
     return out;
   return refusal{errc::corrupt,
                  out.error().what
-                     + "; if no node has a sound copy, troupectl raft recover "
-                       "saves what can be read"};
+                     + "; if no node has a sound copy, save what can be read: "
+                       "troupectl raft recover DIR"};
 }
 
 segment_log_settings event_log::settings_of(const identity& who,

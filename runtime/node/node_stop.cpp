@@ -161,7 +161,7 @@ failure node::impl::left_behind() const {
             "keep " + data_
                 + "; if troupectl health finds all partitions well without "
                   "this node, start it with an empty directory; else see "
-                  "troupectl raft recover"};
+                  "troupectl raft recover DIR"};
   if (!departing_ || departing_->last_copies == 0)
     return {};
   return {

@@ -150,8 +150,13 @@ TEST_CASE("a log that has lost its end, or all, is named and not served",
     named = directory + ": the log is missing";
   }
   CHECK(verify() == 1);
-  CHECK(run({TROUPECTL_PATH, "raft", "recover", node.data}, seconds{20}).status
-        == 1);
+  auto copy = node.data + ".recovered";
+  fs::copy(node.data, copy, fs::copy_options::recursive);
+  auto said = run({TROUPECTL_PATH, "raft", "recover", copy}, seconds{20});
+  CHECK(said.status == (log == "raft" ? 1 : 0));
+  if (log == "events")
+    CHECK_THAT(said.output, troupe::test::has_text(
+                                "4 durable partitions are whole on none"));
   node.start();
   auto status = node.child.wait(seconds{20});
   REQUIRE(status);
