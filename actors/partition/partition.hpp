@@ -432,6 +432,8 @@ private:
   }
   void begin_no_more_after(boot_time span);
   boot_time time_left() const;
+  /// With the half step that is left for the state.
+  boot_time time_to_end() const;
   bool begins_no_more() const {
     return last_ms_.load(std::memory_order_relaxed) != 0
            && time_left() <= boot_time{0};

@@ -172,9 +172,13 @@ boot_time partition::time_left() const {
       last_ms_.load(std::memory_order_relaxed) - in_ms(plane().now()))};
 }
 
+boot_time partition::time_to_end() const {
+  return time_left() + plane().cfg().settings.move_step / 2;
+}
+
 bool partition::has_no_time_for_turns() const {
   return phase_ == phase::closing && !is_unsaved() && begins_no_more()
-         && time_left() + plane().cfg().settings.move_step / 2 <= boot_time{0};
+         && time_to_end() <= boot_time{0};
 }
 
 static bool is_fence(const caf::mailbox_element& x) {
@@ -239,8 +243,8 @@ void partition::on_marker(int turns) {
   finish_if_idle();
   if (phase_ != phase::closing)
     return;
-  auto left = time_left() + plane().cfg().settings.move_step / 2;
-  delayed_send(this, std::clamp(left, boot_time{0}, region_->stop_deadline),
+  delayed_send(this,
+               std::clamp(time_to_end(), boot_time{0}, region_->stop_deadline),
                partition_control{partition_control::kind::deadline, {}});
   grow_impatient();
 }
@@ -370,8 +374,7 @@ bool partition::stays_for_state() {
     return false;
   if (!std::exchange(aside_->saved_anew, true))
     save_anew();
-  return time_left() + plane().cfg().settings.move_step / 2 > boot_time{0}
-         || !is_kept();
+  return time_to_end() > boot_time{0} || !is_kept();
 }
 
 // All that was to be done is done: save, and give back what is left. What a

@@ -84,9 +84,7 @@ void outline::add(const row& what) {
 bool outline::add_state(row_name upto) {
   auto end = last();
   if (epoch_of(upto.number) != upto.epoch || last_ == 0) {
-    bool newer = upto.epoch > end.epoch
-                 || (upto.epoch == end.epoch && upto.number > end.number);
-    if (!newer)
+    if (upto <= end)
       return false;
     *this = {};
     last_ = upto.number;

@@ -28,16 +28,12 @@ struct remnant {
   bool is_better(const remnant& than) const {
     return than.lacks_kept(*this)
            || (!lacks_kept(than)
-               && std::pair{order(last), order(kept)}
-                      > std::pair{order(than.last), order(than.kept)});
+               && std::pair{last, kept} > std::pair{than.last, than.kept});
   }
 
 private:
-  static std::pair<epoch, std::uint64_t> order(row_name of) {
-    return {of.epoch, of.number};
-  }
   bool lacks_kept(const remnant& other) const {
-    return !ends.empty() && order(other.kept) > order(kept)
+    return !ends.empty() && other.kept > kept
            && std::ranges::none_of(ends, [&](row_name end) {
                 return end.epoch == other.kept.epoch
                        && end.number >= other.kept.number;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -18,7 +19,8 @@ struct row_name {
   troupe::epoch epoch;
   std::uint64_t number = 0;
 
-  friend bool operator==(const row_name&, const row_name&) = default;
+  /// By epoch, then by number.
+  friend auto operator<=>(const row_name&, const row_name&) = default;
 };
 
 /// A partition of which a node cannot read something.

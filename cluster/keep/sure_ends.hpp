@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <utility>
 
 #include <troupe/cluster/keep/outline.hpp>
 
@@ -50,11 +49,7 @@ public:
   /// Whether the log went on beyond the end of this copy.
   bool goes_beyond(partition_key key, row_name last) const {
     auto end = ends_.find(key);
-    return end != ends_.end() && is_before(last, end->second);
-  }
-
-  static bool is_before(row_name a, row_name b) {
-    return std::pair{a.epoch, a.number} < std::pair{b.epoch, b.number};
+    return end != ends_.end() && last < end->second;
   }
 
 private:

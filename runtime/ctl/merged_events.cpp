@@ -78,8 +78,7 @@ const disk::event_log& merged_events::salvage(const std::string& directory,
 void merged_events::note_ends(node_id of, const disk::event_log& sound) {
   auto& ends = sound_ends_[of];
   for (auto key : sound.partitions())
-    if (keep::sure_ends::is_before(ends[key], sound.last(key)))
-      ends[key] = sound.last(key);
+    ends[key] = std::max(ends[key], sound.last(key));
 }
 
 // The log that an earlier run has made of a damaged one looks sound. If that
@@ -142,9 +141,8 @@ bool merged_events::may_lack(node_id node, partition_key key) const {
   auto copy = log_->names(key);
   if (auto sound = sound_ends_.find(node); sound != sound_ends_.end()) {
     auto end = sound->second.find(key);
-    keep::row_name kept{copy.epoch_of(copy.kept()), copy.kept()};
     if (end == sound->second.end()
-        || (!remains_.empty() && keep::sure_ends::is_before(end->second, kept)))
+        || (!remains_.empty() && end->second < keep::remnant::of(copy).kept))
       return true;
   }
   return std::ranges::any_of(remains_, [&](auto& one) {

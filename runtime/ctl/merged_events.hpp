@@ -24,7 +24,7 @@ public:
                 const node_logs& logs, const std::string& aside,
                 const shard_map& map);
 
-  /// Returns of how many partitions it had more. It has to stay.
+  /// Returns of how many partitions it had more.
   std::size_t add(const other_disk& other);
   /// After the last `add`: one disk may have what is in the holes of another.
   void close_holes();

@@ -68,11 +68,11 @@ public:
   /// All metrics of the node in Prometheus' text format.
   virtual std::string metrics_text() = 0;
 
-  // -- messages --------------------------------------------------------------
-
   /// What is wrong with other nodes, and only they know.
   virtual void ask_others(std::chrono::milliseconds within,
                           std::function<void(std::vector<problem>)> done) = 0;
+
+  // -- messages --------------------------------------------------------------
 
   /// To the owner and back, as a message would go. `deadline` when the timeout
   /// passes first.

@@ -40,7 +40,7 @@ std::string segment_log::path(std::uint64_t seq) const {
 refusal segment_log::damaged(std::uint64_t seq, std::uint64_t offset,
                              std::uint64_t first, std::uint64_t last,
                              std::string_view how) const {
-  // Only the log of events does, whose numbers mean nothing to people.
+  // The log of events, which alone uses files again, has no entries to name.
   auto lost = settings_.uses_again ? "events" : entries(first, last);
   return {errc::corrupt,
           path(seq) + ": damaged at byte " + std::to_string(offset) + " ("

@@ -1042,7 +1042,7 @@ mutant(mended_stays_in_quarantine actor_durable actors/coordinator/known_here.cp
 mutant(actor_takes_last_state_along actor_durable actors/partition/partition_life.cpp
   "if (stays_for_state())" "if (false)" "*an actor that stops leaves*")
 mutant(actor_does_not_wait_for_last_state actor_durable actors/partition/partition_life.cpp
-  "move_step / 2 > boot_time{0}" "move_step / 2 > boot_time::max()" "*an actor that stops leaves*")
+  "time_to_end() > boot_time{0}" "false" "*an actor that stops leaves*")
 mutant(hole_in_the_middle_is_none unit_events runtime/log/event_remains.cpp
   "if (record.batch > next) {" "if ((next = record.batch) == 0) {" "remains: a partition is*")
 mutant(hole_at_the_end_is_none unit_events runtime/log/event_remains.cpp
