@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include <troupe/cluster/keep/remnant.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe::keep {
@@ -80,16 +81,20 @@ void mending::give(node_id to, const std::string& frame) {
   if (!asked.ParseFromString(frame))
     return;
   auto& has = given_[to];
+  proto::KeptGift out;
   if (asked.offset() == 0) {
     lack what{{region_id{asked.region()}, asked.partition()},
               {epoch{asked.upto().epoch()}, asked.upto().number()}};
     has = {asked.serial(), {}};
     has.bytes = in_.disk.state_for(what).value_or("");
-    if (has.bytes.empty())
+    if (has.bytes.empty()) {
       in_.asked_in_vain(what.key, to);
+      auto kept = remnant::of(in_.disk.names(what.key)).kept;
+      out.mutable_kept()->set_epoch(kept.epoch.value);
+      out.mutable_kept()->set_number(kept.number);
+    }
   }
   has.asked = in_.now();
-  proto::KeptGift out;
   out.set_serial(asked.serial());
   out.set_offset(asked.offset());
   if (has.serial == asked.serial() && asked.offset() < has.bytes.size()) {
@@ -105,9 +110,12 @@ void mending::take(const std::string& frame) {
   proto::KeptGift got;
   if (!got.ParseFromString(frame))
     return;
-  if (auto whole = mender_.take(
-          in_.now(), {got.serial(), got.offset(), got.total(), got.piece()}))
+  gift what{got.serial(), got.offset(), got.total(), got.piece()};
+  what.kept = {epoch{got.kept().epoch()}, got.kept().number()};
+  if (auto whole = mender_.take(in_.now(), what))
     in_.disk.mend(std::move(*whole));
+  for (auto& [key, upto] : mender_.take_kept())
+    in_.kept(key, upto);
 }
 
 } // namespace troupe::keep

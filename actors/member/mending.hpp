@@ -31,6 +31,8 @@ public:
     std::function<void(partition_key)> unmended;
     /// That node has asked for it, and this one had nothing to give.
     std::function<void(partition_key, node_id)> asked_in_vain;
+    /// Another node knows that all up to this row is kept.
+    std::function<void(partition_key, row_name)> kept;
   };
   /// `serial`: as in `mender`.
   mending(surroundings in, std::uint64_t serial);

@@ -32,7 +32,8 @@ scribe::scribe(surroundings in)
                send(to, kind, {&bytes, 1});
            },
            [this](partition_key key) { replace_rows(key); },
-           [this](partition_key key, node_id by) { asked_in_vain(key, by); }},
+           [this](partition_key key, node_id by) { asked_in_vain(key, by); },
+           [this](partition_key key, row_name upto) { note_kept(key, upto); }},
           first_shipment()),
       copies_(in_.unkept_bytes_max / 4),
       taker_([this](partition_key key) { return in_.disk.names(key); }) {

@@ -211,6 +211,7 @@ private:
   void fill(const gap& what);
   void replace_rows(partition_key key);
   void asked_in_vain(partition_key key, node_id by);
+  void note_kept(partition_key key, row_name upto);
   void feed(std::string_view rows);
   void give_up_slow_followers();
 

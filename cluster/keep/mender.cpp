@@ -68,6 +68,8 @@ std::optional<state_in_pieces> mender::take(boot_time now, const gift& what) {
     return std::nullopt;
   since_.reset();
   if (what.piece.empty() || what.offset + what.piece.size() > what.total) {
+    if (what.kept > lacks_.front().upto)
+      kept_.push_back({lacks_.front().key, what.kept});
     turn_to(asked_ + 1);
     return std::nullopt;
   }

@@ -30,6 +30,7 @@ struct gift {
   std::uint64_t offset = 0;
   std::uint64_t total = 0; // 0: that node has nothing
   std::string_view piece = {};
+  row_name kept = {}; // if it has nothing: the last row that it knows to be
 };
 
 /// Whom a node asks for partitions that it cannot read: for one at a time, one
@@ -61,6 +62,9 @@ public:
   std::vector<partition_key> take_unmended() {
     return std::exchange(unmended_, {});
   }
+  /// Rows behind those that were asked for, which others know to be kept. They
+  /// may have nothing earlier any more.
+  std::vector<lack> take_kept() { return std::exchange(kept_, {}); }
 
 private:
   static constexpr boot_time first_pause = std::chrono::seconds{1};
@@ -77,6 +81,7 @@ private:
   std::optional<boot_time> since_; // when the awaited piece was asked for
   std::string bytes_;
   std::vector<partition_key> unmended_;
+  std::vector<lack> kept_;
   std::set<partition_key> given_; // in the last round
   bool any_unmended_ = false;     // in this round
   bool any_silent_ = false;       // the same

@@ -70,6 +70,14 @@ bool taker::begin(partition_key key, row_name with) {
   return find(key).has.add_state(with);
 }
 
+bool taker::keep(partition_key key, row_name upto) {
+  auto& has = find(key).has;
+  if (upto.number <= has.kept() || has.epoch_of(upto.number) != upto.epoch)
+    return false;
+  has.keep(upto.number);
+  return true;
+}
+
 std::vector<partition_key> taker::standing_states() {
   std::vector<partition_key> out;
   for (auto& [key, part] : parts_)

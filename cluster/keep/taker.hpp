@@ -48,6 +48,9 @@ public:
   bool begins_anew(node_id self, partition_key key, row_name with);
   /// As `record`, for a state that it begins with.
   bool begin(partition_key key, row_name with);
+  /// Some node knows that this row is kept. False: that is no news, or it is
+  /// not here.
+  bool keep(partition_key key, row_name upto);
   /// This node is about to have nothing of it.
   void gone(partition_key key) { find(key).has = {}; }
   /// Partitions with half a state, of which nothing has come since the last

@@ -198,7 +198,9 @@ result<bool> event_log::choose_next(bool needs_room, bool urgent,
   bool must = damaged_.any_before(newest) && log_.segments() > 1;
   if (!must && !is_crowded(book_.used()) && !(urgent && has_room_to_win()))
     return false;
-  if (log_.segments() > files_min) // the rest of them was lost with a session
+  // The rest of them was lost with a session, as a rule. Beside damage the
+  // cleaning itself fills files, and their rows may be unreadable.
+  if (log_.segments() > files_min && !damaged_.any())
     book_.give_up_states(static_cast<std::uint32_t>(
         log_.oldest() + log_.segments() - files_min));
   guard.unlock();

@@ -15,11 +15,12 @@ caf::behavior without_states(bank_partition* self) {
   return out;
 }
 
-// The state of partition 0 takes many writes, and those of others wait for it.
+// The states of the first partitions take many writes, and others wait for them.
+template <partition_id Large, std::size_t MiB>
 caf::behavior with_large_states(bank_partition* self) {
   auto out = account(self);
   self->on_save([self] {
-    std::string saved(self->number() == 0 ? 16u << 20 : 0, ' ');
+    std::string saved(self->number() < Large ? MiB << 20U : 0, ' ');
     for (auto& [who, has] : self->state.money)
       saved += who + ' ' + std::to_string(has) + '\n';
     return saved;
@@ -84,7 +85,8 @@ TEST_CASE("damage: if no disk gives a partition, its actor does",
 TEST_CASE("damage: an actor that stops leaves what no disk gives any more",
           "[actor][durable]") {
   cluster c{3};
-  auto bank = c.spawn_region("bank", with_large_states, eight);
+  auto* actor = GENERATE(&with_large_states<1, 16>);
+  auto bank = c.spawn_region("bank", actor, eight);
   c.settle();
   deposit(bank, 0);
   auto node = *bank.owner(0);
@@ -122,6 +124,36 @@ TEST_CASE("damage: the only good copy is used when its node is back",
   c.run_for(30s);
   CHECK(c.is_damaged(second));
   CHECK(bank.stage(0) != stage::running);
+  c.start(owner);
+  mends(c, second);
+  mends(c, third);
+  c.run_until([&] { return bank.stage(0) == stage::running; }, 10s);
+  CHECK(all_have(bank, second, 1));
+}
+
+TEST_CASE("damage: keepers that have not heard of the last state get it while "
+          "no actor runs",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, only_one());
+  c.settle();
+  auto owner = *bank.owner(0);
+  auto second = (owner + 1) % 3;
+  auto third = (owner + 2) % 3;
+  deposit(bank, owner);
+  auto large = add(0); // a state follows it, once it is kept
+  large.set_blob(std::string(100'000, 'x'));
+  bank.ask<Total>(owner, "a0", large);
+  c.crash(second);
+  c.crash(third);
+  c.run_for(100ms);
+  c.crash(owner);
+  for (auto node : {second, third}) {
+    c.start(node);
+    c.damage_disk(node);
+  }
+  c.run_for(30s);
+  REQUIRE((c.is_damaged(second) && bank.stage(0) != stage::running));
   c.start(owner);
   mends(c, second);
   mends(c, third);

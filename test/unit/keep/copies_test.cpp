@@ -329,6 +329,24 @@ TEST_CASE("taker: what the log would leave out counts for no owner "
   CHECK(written.empty());
 }
 
+TEST_CASE("taker: another node's word makes only a row of that name kept "
+          "[INV-KEEP-15]",
+          "[unit][keep]") {
+  taker one{[](partition_key) {
+    outline has;
+    has.add_state({epoch{5}, 7});
+    has.add({row::kind::events, key, epoch{5}, 8, epoch{5}});
+    return has;
+  }};
+  CHECK_FALSE(one.keep(key, {epoch{6}, 8}));
+  CHECK_FALSE(one.keep(key, {epoch{5}, 9}));
+  bool hears = GENERATE(true, false);
+  if (hears)
+    CHECK(one.keep(key, {epoch{5}, 8}));
+  row other{row::kind::events, key, epoch{6}, 8, epoch{5}};
+  CHECK(one.record(node_id{1}, other) == !hears);
+}
+
 TEST_CASE("taker: a state counts only with all of its pieces [INV-KEEP-10]",
           "[unit][keep]") {
   taker one{[](partition_key) { return outline{}; }};
