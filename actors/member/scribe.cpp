@@ -328,10 +328,13 @@ void scribe::learn(partition_key key, const assignment& now,
                    disk_counts disks) {
   at_once_or_later([this, key, now, disks] {
     taker_.learn(key, now);
-    if (now.owner == in_.self && now.stage != stage::unassigned)
-      return copies_.assign(in_.now(), key,
-                            now.keepers ? *now.keepers : keeper_set{}, in_.self,
-                            now.stage == stage::running, disks);
+    if (now.owner == in_.self && now.stage != stage::unassigned) {
+      copies_.assign(in_.now(), key, now.keepers ? *now.keepers : keeper_set{},
+                     in_.self, now.stage == stage::running, disks);
+      if (now.stage == stage::pausing)
+        copies_.pauses(key);
+      return;
+    }
     copies_.drop(key);
     if (now.stage != stage::unassigned)
       owners_.erase(key);

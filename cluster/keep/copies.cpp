@@ -65,7 +65,7 @@ void copies::assign(boot_time now, partition_key key, const keeper_set& keepers,
     add(keepers.learner, false);
   // Who keeps it no longer hears so between the rows: the map may tell that
   // node of an earlier time.
-  part.runs = runs;
+  part.runs = part.has_run = runs;
   part.complete = keepers.places() >= disks.wanted;
   part.extra = static_cast<std::int8_t>(keepers.nodes.size() - disks.least);
   part.too_few = part.extra < 0;
@@ -197,7 +197,7 @@ void copies::add(const row& what, std::string_view bytes) {
 
 std::uint64_t copies::kept(partition_key key) const {
   auto* found = parts_.find(key);
-  return found && found->runs ? found->kept : 0;
+  return found && found->has_run ? found->kept : 0;
 }
 
 void copies::add_piece(const row& what, std::string_view bytes) {

@@ -81,6 +81,8 @@ public:
   /// `runs`: nobody starts from what another node has any more.
   void assign(boot_time now, partition_key key, const keeper_set& keepers,
               node_id self, bool runs, disk_counts disks = {});
+  /// Behind `assign`: it has run, and is to stop.
+  void pauses(partition_key key) { parts_[key].has_run = true; }
   /// The node has a copy that it takes to be of no use. It is told to delete
   /// that, like one that was dropped here.
   void has_spare(partition_key key, node_id node);
@@ -180,6 +182,7 @@ private:
     std::vector<node_id> let_go; // not told yet
     node_id learner;
     bool runs = false;
+    bool has_run = false;  // it does, or pauses
     bool listed = false;   // this node is a keeper, by the map
     bool learns = false;   // it is the learner
     bool complete = false; // nobody who was let go is needed again

@@ -392,7 +392,7 @@ mutant(own_failed_start_is_in_the_way actor_durable cluster/keep/taker.cpp
 mutant(owner_learns_for_ever unit_keep cluster/keep/copies.cpp
   "keepers.learner == self;" "false;" "*its own learner*")
 mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
-  "found && found->runs" "found" "*rows of a start*")
+  "found && found->has_run" "found" "*rows of a start*")
 
 # Messages of streams.
 mutant(message_of_a_stream_runs_twice actor_partition

@@ -313,6 +313,22 @@ TEST_CASE("copies: rows of a start are not kept for good before the map says "
   CHECK(all.take_resting(6s).size() == 1);
 }
 
+TEST_CASE("copies: a partition that pauses says what is kept, a start does not",
+          "[unit][keep]") {
+  copies all;
+  keeper_set alone;
+  alone.nodes = {node_id{1}};
+  all.assign({}, key, alone, node_id{1}, true);
+  record(all, 1);
+  all.written(key, {epoch{5}, 1});
+  all.assign({}, key, alone, node_id{1}, false);
+  bool pauses = GENERATE(true, false);
+  if (pauses)
+    all.pauses(key);
+  CHECK(all.take_resting(std::chrono::seconds{1}).empty());
+  CHECK(all.take_resting(std::chrono::seconds{2}).size() == (pauses ? 1 : 0));
+}
+
 TEST_CASE("taker: what the log would leave out counts for no owner "
           "[INV-KEEP-10]",
           "[unit][keep]") {
