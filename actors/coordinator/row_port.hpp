@@ -48,6 +48,8 @@ public:
   virtual bool seems_whole(partition_key) const { return false; }
   /// Reads it, and waits for that, only while a file is known to be damaged.
   virtual bool has_lost(partition_key) const { return false; }
+  /// A file is, so that more may turn out to be unreadable.
+  virtual bool is_damaged() const { return false; }
   /// Some partition cannot be read, or could not a moment ago.
   virtual bool has_unreadable() const { return false; }
   virtual std::vector<lack> unreadable() const { return {}; }

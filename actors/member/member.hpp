@@ -54,6 +54,8 @@ public:
 
   /// As scribe::is_slow. On the coordinator's thread.
   bool has_slow_disk() const { return events_->is_slow(); }
+  /// As scribe::is_needed.
+  bool is_needed() const { return events_->is_needed(); }
   /// For tests: rows, or the failure of an actor that waits for them.
   bool has_unkept() {
     if (events_ && events_->has_unkept())

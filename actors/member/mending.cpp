@@ -8,6 +8,8 @@
 
 namespace troupe::keep {
 
+static constexpr boot_time damage_told_every = std::chrono::milliseconds{250};
+
 mending::mending(surroundings in, std::uint64_t serial)
     : in_(std::move(in)), mender_(serial, [this](partition_key key) {
         return in_.disk.seems_whole(key);
@@ -24,7 +26,25 @@ void mending::session_ended(node_id peer) {
   peers_.erase(peer);
 }
 
+void mending::hear_of_damage() {
+  needed_until_ = in_.now() + 8 * damage_told_every;
+}
+
+// Pleas do not show it: they come in rounds, and go to one node at a time.
+void mending::tell_of_damage() {
+  tell_at_ = in_.now() + damage_told_every;
+  proto::Kept what;
+  what.set_damaged(true);
+  std::unique_lock guard{mutex_};
+  auto all = peers_;
+  guard.unlock();
+  for (auto peer : all)
+    in_.send(peer, frame_kind::kept, what.SerializeAsString());
+}
+
 void mending::look() {
+  if (in_.disk.is_damaged() && in_.now() >= tell_at_)
+    tell_of_damage();
   if (!is_at_work_ && !in_.disk.has_unreadable())
     return;
   auto now = in_.now();

@@ -43,6 +43,11 @@ public:
   void connected(node_id peer);
   void session_ended(node_id peer);
 
+  /// Another node says that its log is damaged.
+  void hear_of_damage();
+  /// One has said so a moment ago.
+  bool is_needed() const { return in_.now() < needed_until_.load(); }
+
 private:
   struct state { // of which another node takes the pieces
     std::uint64_t serial = 0;
@@ -50,12 +55,15 @@ private:
     boot_time asked{0}; // last
   };
 
+  void tell_of_damage();
   void go_on();
   void give(node_id to, const std::string& frame);
   void take(const std::string& frame);
 
   surroundings in_;
   boot_time look_at_{0};
+  boot_time tell_at_{0};
+  std::atomic<boot_time> needed_until_{};
   std::atomic<bool> is_at_work_{false};
   std::atomic<bool> is_due_{false}; // a look waits for its turn
   std::mutex mutex_;

@@ -63,6 +63,8 @@ public:
     return in_.disk.read(key);
   }
   bool has_lost(partition_key key) const { return in_.disk.has_lost(key); }
+  /// Another node mends its log, and may need what this one has.
+  bool is_needed() const { return mending_.is_needed(); }
 
   bool is_full() const { return in_.disk.is_full(); }
   /// So is the disk of a keeper that the partition cannot do without.

@@ -89,6 +89,7 @@ public:
   damage_report damage() const;
   /// There is something of it, and no damage to that is known.
   bool seems_whole(partition_key key) const;
+  bool is_damaged() const { return is_damaged_; }
   bool has_unreadable() const { return has_unreadable_; }
   /// Partitions of which something cannot be read.
   std::vector<keep::lack> unreadable() const;
@@ -179,6 +180,7 @@ private:
   std::uint64_t learnt_cost_ = 0; // of the last write, as in `cost_of`
   std::uint64_t news_cost_ = 0;   // of the last append, until a step follows
   std::uint64_t look_at_ = 0;     // once so much is written
+  mutable std::atomic<bool> is_damaged_{false};
   mutable std::atomic<bool> has_unreadable_{false};
   mutable std::mutex mutex_; // guards what follows
   keep::book book_;

@@ -177,6 +177,7 @@ result<bool> event_log::drop_oldest() {
     return dropped.error();
   guard.lock();
   damaged_.forget_through(oldest);
+  is_damaged_ = damaged_.any();
   return true;
 }
 

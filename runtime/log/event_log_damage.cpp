@@ -38,6 +38,7 @@ void event_log::forget_unread_of_no_use() const {
 void event_log::note_damage(std::uint64_t file, const refusal& why) const {
   if (ends_.contains(file) && !why.for_descriptors)
     damaged_.note(file, why.what);
+  is_damaged_ = damaged_.any();
 }
 
 result<std::string_view> event_log::read(place_reader& in, partition_key key,

@@ -29,10 +29,18 @@ void damage_watch::start(std::string node, disk_writer& disk,
   });
 }
 
-boot_time damage_watch::wait_until_mended(boot_time at_most) {
+boot_time
+damage_watch::wait_until_mended(boot_time at_most,
+                                const std::function<bool()>& others_mend) {
   auto until = boot_now() + at_most;
+  disk_->logged().look_at_files();
   std::unique_lock guard{mutex_};
-  looked_.wait_for(guard, at_most, [this] { return !remains(); });
+  auto is_mended = [&] {
+    return !remains() && !disk_->logged().is_damaged() && !others_mend();
+  };
+  if (at_most > boot_time{0} && !is_mended())
+    logger().info("{}: its stop waits for the repair of a damaged log", node_);
+  looked_.wait_for(guard, at_most, is_mended);
   return until - boot_now();
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -26,8 +27,10 @@ public:
 
   void start(std::string node, disk_writer& disk,
              std::chrono::milliseconds checks_every);
-  /// In a stop that can wait. Returns how much of the time is left.
-  boot_time wait_until_mended(boot_time at_most);
+  /// In a stop that can wait: also while `others_mend`. Returns how much of the
+  /// time is left.
+  boot_time wait_until_mended(boot_time at_most,
+                              const std::function<bool()>& others_mend);
   /// Before the disk goes.
   void stop();
   /// Why the node would not start again; empty if it would.

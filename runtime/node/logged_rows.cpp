@@ -52,7 +52,11 @@ bool logged_rows::seems_whole(partition_key key) const {
 }
 
 bool logged_rows::has_lost(partition_key key) const {
-  return damage().remains && !(seems_whole(key) && events_->state(key));
+  return is_damaged() && !(seems_whole(key) && events_->state(key));
+}
+
+bool logged_rows::is_damaged() const {
+  return events_ && events_->is_damaged();
 }
 
 bool logged_rows::has_unreadable() const {

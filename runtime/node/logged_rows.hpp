@@ -22,6 +22,7 @@ public:
   state_on_disk read(partition_key key) const override;
   bool seems_whole(partition_key key) const override;
   bool has_lost(partition_key key) const override;
+  bool is_damaged() const override;
   bool has_unreadable() const override;
   std::vector<keep::lack> unreadable() const override;
   std::optional<std::string> state_for(const keep::lack& what) const override;

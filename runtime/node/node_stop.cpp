@@ -231,9 +231,10 @@ void node::impl::stop(stop_kind how) {
   bool wished = before == phase::started && !broken_ && how != stop_kind::now;
   bool in_order = false;
   if (wished) { // first while its actors can save
-    auto left = damage_.wait_until_mended(std::chrono::seconds{10});
+    auto others = [this] { return member_->is_needed(); };
+    auto left = damage_.wait_until_mended(std::chrono::seconds{10}, others);
     in_order = leave(how);
-    damage_.wait_until_mended(left);
+    damage_.wait_until_mended(left, others);
   }
   if (http_)
     http_->server().stop();

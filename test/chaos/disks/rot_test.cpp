@@ -128,3 +128,19 @@ TEST_CASE("both logs rot or are deleted under load: the nodes find it, and "
   INFO(l.summary());
   CHECK(l.problems().empty());
 }
+
+TEST_CASE("a node mends its log: the restarts of the others wait",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 14, {"--durable"}, counter_program(), true}};
+  c.start();
+  REQUIRE(eventually(seconds{60}, [&] { return c[0].all_have_keepers(3); }));
+  for (std::size_t i = 1; i < 3; ++i) // it asks for one partition at a time
+    c.net().delay(c[i].host(), c[0].host(), milliseconds{60});
+  REQUIRE(std::filesystem::remove(c[0].data + "/events/0000000001.log"));
+  REQUIRE(says(c[0], "it would not start again"));
+  for (std::size_t i = 1; i < 3; ++i)
+    REQUIRE(c[i].post("/v1/nodes/" + c[i].name + "/restart").good());
+  for (std::size_t i = 1; i < 3; ++i)
+    REQUIRE(c[i].child.wait(seconds{90}));
+  CHECK(is_mended(c[0], 1));
+}
