@@ -140,6 +140,9 @@ void memory_disk::clean() {
 }
 
 void memory_disk::clean_soon() {
+  if (!pending_.empty() && pending_.front().number <= cleaning_)
+    return; // a slow disk would never get through them
+  cleaning_ = next_;
   enqueue([this] { clean(); }, {});
 }
 

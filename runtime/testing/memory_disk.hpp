@@ -103,7 +103,8 @@ private:
   listener process_;
   boot_time busy_until_{0};
   std::deque<operation> pending_;
-  std::uint64_t next_ = 0;
+  std::uint64_t next_ = 1;
+  std::uint64_t cleaning_ = 0; // the last of them that only cleans
 
   raft::hard_state hard_;
   std::map<log_index, raft::entry> log_;
