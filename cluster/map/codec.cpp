@@ -92,6 +92,14 @@ region_settings from_proto(const proto::RegionSettings& from) {
   return to;
 }
 
+void to_proto(const region_record& from, proto::Region& to) {
+  to.set_id(from.id.value);
+  to_proto(from.settings, *to.mutable_settings());
+  if (from.announced)
+    to_proto(*from.announced, *to.mutable_announced());
+  to.set_version(from.version.value);
+}
+
 void to_proto(const node_record& from, proto::NodeRecord& to) {
   to.set_id(from.id.value);
   to.set_uuid(from.uuid);

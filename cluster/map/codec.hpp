@@ -31,6 +31,9 @@ partition_wishes from_proto(const wish_rows& from);
 void to_proto(const region_settings& from, proto::RegionSettings& to);
 region_settings from_proto(const proto::RegionSettings& from);
 
+/// Without its hosts and partitions.
+void to_proto(const region_record& from, proto::Region& to);
+
 void to_proto(const node_record& from, proto::NodeRecord& to);
 std::optional<node_record> from_proto(const proto::NodeRecord& from);
 

@@ -107,6 +107,7 @@ public:
   bool is_deleted(region_id id) const {
     return id.value < next_region_ && !regions_.contains(id);
   }
+  region_id next_region() const { return region_id{next_region_}; }
   bool has_deleted() const { return regions_.size() + 1 < next_region_; }
 
   /// A host of the region that may own partitions of it.

@@ -15,15 +15,11 @@ void shard_map::save(proto::MapSnapshot& to) const {
     to_proto(node, *to.add_nodes());
   for (auto& [id, region] : regions_) {
     auto& out = *to.add_regions();
-    out.set_id(id.value);
-    to_proto(region.settings, *out.mutable_settings());
-    if (region.announced)
-      to_proto(*region.announced, *out.mutable_announced());
+    to_proto(region, out);
     for (auto host : region.hosts)
       out.add_hosts(host.value);
     for (auto& a : region.partitions)
       to_proto(a, *out.add_partitions());
-    out.set_version(region.version.value);
   }
   to.set_next_region(next_region_);
   to.set_next_event(next_event_);

@@ -12,6 +12,14 @@ namespace troupe::ctl {
   throw failure{exit_code::refused, why.what};
 }
 
+/// Not for want of room or rights, nor of another node or release.
+inline bool is_damage(const disk::refusal& why) {
+  using enum disk::errc;
+  return why.code == corrupt
+         || (why.code == io && !why.for_descriptors && !why.for_rights)
+         || why.code == not_found;
+}
+
 template <class T>
 T take(disk::result<T> x) {
   if (!x)

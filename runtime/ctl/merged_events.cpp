@@ -16,8 +16,7 @@ namespace {
 std::unique_ptr<disk::event_log> open(const disk::directory_lock& lock,
                                       const disk::identity& who) {
   auto out = disk::event_log::open(lock, who, false);
-  using enum disk::errc;
-  if (out || !std::set{corrupt, io, not_found}.contains(out.error().code))
+  if (out || !is_damage(out.error()))
     return take(std::move(out));
   std::cout << out.error().cause() << ". What can be read of it is used.\n";
   return nullptr;
@@ -150,6 +149,13 @@ bool merged_events::may_lack(node_id node, partition_key key) const {
     return ends.goes_beyond(key, copy.last())
            || (one.of == node && ends.may_lack(key, copy));
   });
+}
+
+bool merged_events::all_may_lack(partition_key key) const {
+  auto lacks = [&](node_id node) { return !node || may_lack(node, key); };
+  return std::ranges::all_of(sound_ends_, lacks,
+                             [](auto& one) { return one.first; })
+         && std::ranges::all_of(remains_, lacks, &remains::of);
 }
 
 } // namespace troupe::ctl

@@ -35,6 +35,8 @@ public:
   std::set<node_id> damaged() const;
   /// Whether that node's disk cannot vouch that `log` has all of the partition.
   bool may_lack(node_id node, partition_key key) const;
+  /// None can.
+  bool all_may_lack(partition_key key) const;
 
 private:
   struct remains {

@@ -32,13 +32,10 @@ std::list<other_disk> open_earlier(const std::string& directory) {
 }
 
 // None: it cannot be read. The events beside it may be sound all the same.
-std::optional<std::pair<raft::term, log_index>>
-end_in(const disk::directory_lock& lock, const disk::identity& who) {
-  try {
-    return end_of(open_log(lock, who));
-  } catch (const failure&) {
-    return std::nullopt;
-  }
+std::optional<log_end> end_in(const disk::directory_lock& lock,
+                              const disk::identity& who) {
+  auto opened = open_log(lock, who);
+  return opened ? std::optional{end_of(*opened)} : std::nullopt;
 }
 
 } // namespace
@@ -56,15 +53,23 @@ disk::store_settings settings_for(const disk::identity& who) {
   return out;
 }
 
-disk::opened_store open_log(const disk::directory_lock& lock,
-                            const disk::identity& who) {
+disk::result<disk::opened_store> open_log(const disk::directory_lock& lock,
+                                          const disk::identity& who) {
   auto settings = settings_for(who);
   settings.reserve_bytes = 0;
   settings.marks_end = !is_of_group(who);
-  return take(disk::raft_store::open(lock, settings));
+  auto out = disk::raft_store::open(lock, settings);
+  if (out && out->report.segments == 0 && who.has_log)
+    return disk::refusal{
+        disk::errc::corrupt,
+        lock.directory()
+            + "/raft: no file of a log, though it was begun: without it this "
+              "one could vote twice; restore the files, or let it join anew "
+              "with an empty directory"};
+  return out;
 }
 
-std::pair<raft::term, log_index> end_of(const disk::opened_store& opened) {
+log_end end_of(const disk::opened_store& opened) {
   const auto& all = opened.state;
   return all.log.empty() ? std::pair{all.snapshot.term, all.snapshot.index}
                          : std::pair{all.log.back().term, all.log.back().index};
@@ -106,7 +111,7 @@ node_logs::node_logs(const disk::directory_lock& lock,
 }
 
 bool node_logs::check(const other_disk& other,
-                      const disk::opened_store& last) const {
+                      const std::function<bool(log_end)>& is_newer) const {
   const auto& directory = other.lock().directory();
   node_logs theirs{other.lock(), other.who()};
   const auto& cluster = theirs.who_->cluster;
@@ -116,7 +121,7 @@ bool node_logs::check(const other_disk& other,
       std::printf("The log of the map in %s cannot be read: it counts as the "
                   "older one.\n",
                   directory.c_str());
-    if (end > end_of(last))
+    if (end && is_newer(*end))
       throw failure{exit_code::refused, directory + " has a newer log",
                     "recover that one, and name this one behind --with"};
     return false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <list>
 #include <set>
 #include <string>
@@ -10,13 +11,15 @@
 
 namespace troupe::ctl {
 
+using log_end = std::pair<raft::term, log_index>;
+
 bool is_of_group(const disk::identity& who);
 disk::store_settings settings_for(const disk::identity& who);
 
 /// As a start would find it: not if it has lost its end.
-disk::opened_store open_log(const disk::directory_lock& lock,
-                            const disk::identity& who);
-std::pair<raft::term, log_index> end_of(const disk::opened_store& opened);
+disk::result<disk::opened_store> open_log(const disk::directory_lock& lock,
+                                          const disk::identity& who);
+log_end end_of(const disk::opened_store& opened);
 
 /// Makes a directory within that of a node, for what it has before a recovery.
 /// `disks`: the nodes whose events it has got.
@@ -32,7 +35,9 @@ public:
   node_logs(const disk::directory_lock& lock, const disk::identity& who);
 
   /// That of the last cluster in which the node has run.
-  disk::opened_store open_last() const { return open_log(*lock_, *who_); }
+  disk::result<disk::opened_store> open_last() const {
+    return open_log(*lock_, *who_);
+  }
   /// Whose events it has got from recoveries since.
   const std::set<node_id>& disks() const { return disks_; }
   /// What recoveries have set aside; those since that run, too.
@@ -44,7 +49,8 @@ public:
   /// Refuses the disk of another cluster, and one with a newer log: only the
   /// newest map knows who kept a partition last. True: it may know more than
   /// this node did at an earlier recovery.
-  bool check(const other_disk& other, const disk::opened_store& last) const;
+  bool check(const other_disk& other,
+             const std::function<bool(log_end)>& is_newer) const;
 
 private:
   std::list<other_disk> earlier_; // the oldest first

@@ -174,7 +174,7 @@ void verify_partitions(const disk::directory_lock& lock,
     line("saved", "states of " + number(saved) + " partitions");
 }
 
-void show_log(const disk::opened_store& opened, bool begun) {
+void show_log(const disk::opened_store& opened) {
   auto& state = opened.state;
   line("term", number(state.hard.term.value));
   line("vote", state.hard.vote ? number(state.hard.vote.value) : "none");
@@ -189,12 +189,6 @@ void show_log(const disk::opened_store& opened, bool begun) {
   line("log", log);
   line("files", number(opened.report.segments) + " in use, "
                     + number(opened.report.bytes) + " bytes");
-  if (opened.report.segments == 0 && begun)
-    throw failure{
-        exit_code::refused,
-        "no file of a log, though it was begun: without it this one "
-        "could vote twice",
-        "restore the files, or let it join anew with an empty directory"};
   if (opened.report.cut_bytes != 0)
     line("torn", number(opened.report.cut_bytes) + " bytes at "
                      + opened.report.cut_at
@@ -222,8 +216,8 @@ void inspect(const wishes& what) {
     line("in use", "by " + *user
                        + ": what it writes meanwhile may look torn, or be "
                          "missed");
-  auto opened = open_log(lock, who);
-  show_log(opened, who.has_log);
+  auto opened = take(open_log(lock, who));
+  show_log(opened);
   auto& state = opened.state;
   show_snapshot(*opened.store, of_group, what.verify);
   auto skip =

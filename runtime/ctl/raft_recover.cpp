@@ -9,11 +9,10 @@
 #include <memory>
 #include <set>
 
-#include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/map/survivor.hpp>
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
+#include <troupe/runtime/ctl/last_map.hpp>
 #include <troupe/runtime/ctl/merged_events.hpp>
 #include <troupe/runtime/ctl/node_logs.hpp>
 #include <troupe/runtime/group/survivor.hpp>
@@ -26,38 +25,6 @@ namespace troupe::ctl {
 namespace {
 
 namespace fs = std::filesystem;
-
-[[noreturn]] void unreadable(const std::string& what) {
-  throw failure{exit_code::refused, what + " cannot be read by this release",
-                "use the nodes' own release of troupectl"};
-}
-
-// With all entries that the disk has: those that were not known to hold may
-// have been acknowledged all the same.
-shard_map newest_map(const disk::opened_store& opened) {
-  auto reader = take(opened.store->open_snapshot());
-  auto bytes = take(reader.read_all());
-  shard_map map;
-  proto::MapSnapshot snapshot;
-  if (!snapshot.ParseFromString(bytes) || !map.restore(snapshot))
-    unreadable("the map's snapshot");
-  for (auto& one : opened.state.log) {
-    auto* command = std::get_if<raft::payload>(&one.body);
-    if (!command || one.index <= map.version())
-      continue;
-    proto::MapEntry entry;
-    if (!entry.ParseFromString(**command) || !unknown_part(entry).empty())
-      unreadable("entry " + std::to_string(one.index.value));
-    (void)map.apply(one.index, entry);
-  }
-  return map;
-}
-
-// Greater than every epoch that the lost nodes may have given.
-log_index index_above(const disk::opened_store& opened) {
-  return log_index{
-      std::max(end_of(opened).second.value + 1'000'000, since_2025_ms())};
-}
 
 // A data directory of its own within the other one, until it is whole.
 struct new_directory {
@@ -232,6 +199,29 @@ std::string warning_of(const stock& found, const std::set<std::string>& keepers,
   return out;
 }
 
+std::string warning_without_map(const stock& found, const merged_events& events,
+                                const shard_map& map) {
+  std::string out =
+      "Without the log of the map nobody knows which nodes kept what. "
+      "Durable partitions go on from the newest copies that can be read: they "
+      "lack nothing if these are the disks of all nodes, and their events are "
+      "sound. Other partitions begin empty, and all have the weight 1.\n";
+  std::vector<partition_key> missing;
+  std::vector<partition_key> unsure;
+  for (auto key : found.not_whole)
+    if (!found.kept.contains(key))
+      missing.push_back(key);
+    else if (events.all_may_lack(key))
+      unsure.push_back(key);
+  if (!unsure.empty())
+    out += "These may lack their newest events:" + lines_of(unsure, map);
+  if (!missing.empty())
+    out += "These are on none of the disks, and wait for another --with, or "
+           "for troupectl move REGION PARTITION --to NODE --empty:"
+           + lines_of(missing, map);
+  return out + warning_of_unknown(events.log(), map);
+}
+
 // A disk does not know what happened after its node had ended: also who was
 // away then may have come back. `named`: of those that is said already.
 std::string warning_of_later(const shard_map& last,
@@ -262,16 +252,21 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                             const fs::path& aside) {
   recovered_disk out;
   node_logs logs{lock, who};
-  auto last = logs.open_last();
-  std::list<other_disk> others;
-  for (auto& directory : wish.others)
-    if (logs.check(others.emplace_back(directory), last))
-      out.lacks += directory
+  const std::list<other_disk> others{wish.others.begin(), wish.others.end()};
+  last_map last{lock, who, logs, others};
+  for (auto& one : others)
+    if (logs.check(one, [&](log_end end) { return last.is_behind(end); }))
+      out.lacks += one.lock().directory()
                    + " may know more than this node did when it was "
                      "recovered before. Partitions that have run since then "
                      "may lack events which are there, and do not get them: "
                      "keep that directory.\n";
-  auto newest = newest_map(last);
+  if (last.is_lost() && !wish.accept_loss)
+    throw failure{exit_code::refused, last.why_lost,
+                  "name all other disks behind --with; if none has a better "
+                  "log of the map, add --accept-loss: durable partitions go on "
+                  "from their newest copies"};
+  const auto& newest = last.map;
   merged_events events{lock, who, logs, aside, newest};
   auto& disks = out.disks;
   auto files = take(disk::partition_state_files::open(lock));
@@ -296,23 +291,29 @@ recovered_disk recover_node(const disk::directory_lock& lock,
   if (!events.is_new())
     disks.insert(logs.disks().begin(), logs.disks().end());
   disks.insert(next.node);
+  auto index = last.index_above(events.log());
   auto map_with = [&](const stock& found) {
-    return survivor_map(newest, next.node,
-                        {next.cluster.begin(), next.cluster.end()},
-                        index_above(last), disks, found.earlier, found.kept,
-                        [&](node_id node, partition_key key) {
-                          return events.may_lack(node, key);
-                        });
+    return survivor_map(
+        newest, next.node, {next.cluster.begin(), next.cluster.end()}, index,
+        disks, found.earlier, found.kept, [&](node_id node, partition_key key) {
+          return last.is_lost() || events.may_lack(node, key);
+        });
   };
   auto found = take_stock(newest, map_with({}), events.log(), wish.accept_loss);
   auto map = map_with(found);
   proto::MapSnapshot snapshot;
   map.save(snapshot);
   raft::snapshot_meta meta{map.version(),
-                           raft::term{last.state.hard.term.value + 1},
+                           raft::term{last.term.value + 1},
                            {{next.node}, {}, {}, {}}};
   check(disk::install_first_snapshot(*new_directory{aside, next}.log, meta,
                                      snapshot.SerializeAsString()));
+  if (last.is_lost())
+    return {"with the events of " + std::to_string(found.behind)
+                + " partitions",
+            warning_without_map(found, events, newest) + out.lacks,
+            events.damaged().contains(next.node) ? std::set<node_id>{}
+                                                 : std::set{next.node}};
   given.insert(disks.begin(), disks.end());
   auto saved = count_saved(newest, map, files, given);
   out.has = "from the map at " + std::to_string(newest.version().value)
@@ -363,14 +364,15 @@ void change_over(const disk::directory_lock& lock, const fs::path& aside) {
   fs::path root{lock.directory()};
   auto mark = disk::recovery_mark_in(lock.directory());
   auto before = root / take(disk::read_file(lock.fs(), mark));
-  if (!fs::exists(before / "raft"))
-    fs::rename(root / "raft", before / "raft");
-  if (fs::exists(aside / "events")) {
-    for (const auto* name : {"events.end", "events"})
-      if (!fs::exists(before / "events") && fs::exists(root / name))
+  auto put_away = [&](const std::string& log) {
+    for (const auto& name : {log + ".end", log})
+      if (!fs::exists(before / log) && fs::exists(root / name))
         fs::rename(root / name, before / name);
-    check(disk::sync_directory(lock.fs(), before));
-  }
+  };
+  put_away("raft");
+  if (fs::exists(aside / "events"))
+    put_away("events");
+  check(disk::sync_directory(lock.fs(), before));
   for (const auto* name : {"events.end", "events", "raft", "identity"})
     if (fs::exists(aside / name))
       fs::rename(aside / name, root / name);
@@ -408,7 +410,7 @@ void recover(const recovery& wish) {
     next.events_of = who.events_cluster();
   next.founding = of_group ? "group" : "";
   next.has_log = false;
-  auto told = of_group ? recover_member(open_log(lock, who), next, aside)
+  auto told = of_group ? recover_member(take(open_log(lock, who)), next, aside)
                        : recover_node(lock, who, next, wish, aside);
   auto before = set_aside(lock, told.disks);
   check(disk::replace_file(lock.fs(), mark, before.filename().string()));

@@ -38,9 +38,11 @@ refusal failed_call(std::string_view call, const std::string& path, int error) {
                 + "; raise the limit (ulimit -n) or look for who "
                   "holds them, then start again",
             true};
-  return {errc::io, what
-                        + "; check the disk and the permissions, then start "
-                          "again"};
+  return {errc::io,
+          what
+              + "; check the disk and the permissions, then start "
+                "again",
+          false, error == -EACCES || error == -EPERM || error == -EROFS};
 }
 
 result<void> write_fully(file& to, const std::string& path,

@@ -36,6 +36,7 @@ struct refusal {
   errc code{};
   std::string what;
   bool for_descriptors = false; // the process had none left: the disk is well
+  bool for_rights = false;      // it lacks them: the same
 
   /// Without the next step.
   std::string cause() const {

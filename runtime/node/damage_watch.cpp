@@ -16,12 +16,14 @@ damage_watch::damage_watch(metrics::registry& metrics)
 }
 
 void damage_watch::start(std::string node, disk_writer& disk,
+                         region_notes notes,
                          std::chrono::milliseconds checks_every) {
   std::lock_guard guard{mutex_};
   node_ = std::move(node);
   checks_every_ = checks_every;
   check_at_ = boot_now() + checks_every_; // the start has read all
   disk_ = &disk;
+  notes_.emplace(std::move(notes));
   watch_.emplace(std::chrono::seconds{1});
   watch_->add([this] {
     read_some();
@@ -73,6 +75,7 @@ void damage_watch::read_some() {
 }
 
 void damage_watch::look() {
+  notes_->look();
   disk_->logged().look_at_files();
   std::array reports{disk_->logged().damage(), disk_->map_damage()};
   std::lock_guard guard{mutex_};

@@ -15,17 +15,19 @@
 #include <troupe/runtime/http/api_types.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
 #include <troupe/runtime/node/disk_writer.hpp>
+#include <troupe/runtime/node/region_notes.hpp>
 
 namespace troupe {
 
 /// Has a node's logs read from time to time, and tells people of their damage.
+/// It also sees to what a recovery needs if the log of the map is lost.
 ///
 /// Threads: one of its own reads; `problems` from any.
 class damage_watch {
 public:
   explicit damage_watch(metrics::registry& metrics);
 
-  void start(std::string node, disk_writer& disk,
+  void start(std::string node, disk_writer& disk, region_notes notes,
              std::chrono::milliseconds checks_every);
   /// In a stop that can wait: also while `others_mend`. Returns how much of the
   /// time is left.
@@ -45,6 +47,7 @@ private:
   bool remains() const { return logs_[0].remains || logs_[1].remains; }
 
   disk_writer* disk_ = nullptr;
+  std::optional<region_notes> notes_;
   metrics::gauge& remains_;
   metrics::counter& found_;
   boot_time checks_every_{0};

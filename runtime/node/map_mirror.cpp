@@ -17,6 +17,8 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.members = core.members();
   next.version = core.map().version();
   next.level = core.map().level();
+  next.next_region = core.map().next_region();
+  next.region_changes = region_changes_;
   next.lease_end = core.lease_end();
   next.started_at = core.started_at();
   next.degraded_since = core.degraded_since();
@@ -63,6 +65,7 @@ void map_mirror::update_nodes(const node_core& core) {
 void map_mirror::update(const region_record& region) {
   std::lock_guard guard{mutex_};
   regions_[region.id] = region;
+  ++region_changes_;
 }
 
 void map_mirror::update(const region_record& region, partition_id p) {
@@ -77,6 +80,7 @@ void map_mirror::update(const region_record& region, partition_id p) {
 void map_mirror::erase(region_id id) {
   std::lock_guard guard{mutex_};
   regions_.erase(id);
+  ++region_changes_;
 }
 
 void map_mirror::happened(const proto::Event& event, boot_time now) {

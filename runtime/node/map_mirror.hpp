@@ -25,6 +25,8 @@ public:
     raft::configuration members;
     log_index version;
     std::uint32_t level = 0;
+    region_id next_region;
+    std::uint64_t region_changes = 0; // how often one came, went or changed
     boot_time lease_end{0};
     boot_time started_at{0};     // of the coordinator; zero: there is none yet
     boot_time degraded_since{0}; // zero: not degraded
@@ -96,6 +98,7 @@ public:
                                                std::uint32_t level) const;
 
 private:
+  std::uint64_t region_changes_ = 0; // the coordinator's thread
   mutable std::mutex mutex_;
   summary state_;
   std::map<node_id, node_record> nodes_;

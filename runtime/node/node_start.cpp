@@ -16,6 +16,7 @@
 #include <troupe/runtime/link/net.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
+#include <troupe/runtime/log/regions_file.hpp>
 #include <troupe/runtime/log/temporary_directory.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/no_descriptors.hpp>
@@ -256,8 +257,12 @@ failure node::impl::begin_as_founder(disk::raft_store& store,
 failure node::impl::open_core() {
   auto who = identity_.copy();
   auto opened = disk::raft_store::open(*lock_, {.marks_end = true}, who);
-  if (!opened)
-    return from_disk(opened.error());
+  if (!opened) {
+    auto why = opened.error();
+    if (why.code == disk::errc::corrupt && disk::load_regions(*lock_, who))
+      why.what += "; if no node has a sound one: troupectl raft recover DIR";
+    return from_disk(why);
+  }
   auto& recovered = opened->state;
   if (auto why = begin_as_founder(*opened->store, recovered))
     return why;
@@ -355,7 +360,8 @@ failure node::impl::open_core() {
             look_for_room(log_starved);
           }},
       log_in_memory{{disk.log.snapshot, disk.snapshot}, disk.log.log});
-  damage_.start(identity_.name, *disk_, config.settings.files_checked_every);
+  damage_.start(identity_.name, *disk_, {mirror_, *lock_, who},
+                config.settings.files_checked_every);
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);
   self.uuid = bytes_as<link::bytes16>(identity_.node_uuid);

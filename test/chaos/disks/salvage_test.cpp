@@ -1,7 +1,8 @@
-// `raft recover` when no disk has a sound log of events.
+// `raft recover` when no disk has a sound log of events, or of the map.
 #include <test/catch.hpp>
 #include <test/chaos/harness/cluster.hpp>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -60,6 +61,9 @@ void count_and_kill(cluster& c, std::size_t nodes) {
       eventually(seconds{30}, [&] { return c[0].all_have_keepers(nodes); }));
   for (const auto& key : keys)
     send(c[0], "Add", key);
+  REQUIRE(eventually(seconds{30}, [&] {
+    return std::filesystem::exists(c[0].data + "/regions");
+  }));
   for (auto i = nodes; i > 0; --i) // the first one's log is the newest
     c[i - 1].child.kill();
 }
@@ -153,4 +157,172 @@ TEST_CASE("a log of the map that has lost its end does not empty partitions",
   recover(c[0], {"--accept-loss"});
   start_alone(c[0]);
   CHECK(has(c[0], keys[0]));
+}
+
+TEST_CASE("no disk has a sound log of the map: all events are recovered",
+          "[chaos][durable][disk]") {
+  namespace fs = std::filesystem;
+  auto [nodes, how] = GENERATE(table<std::size_t, std::string>(
+      {{1, "cut"}, {1, "snapshot"}, {1, "gone"}, {3, "byte"}}));
+  CAPTURE(nodes, how);
+  cluster c{{nodes, 4, {"--durable"}}};
+  count_and_kill(c, nodes);
+  std::vector<std::string> all{"--accept-loss"};
+  for (std::size_t i = 0; i < nodes; ++i) {
+    auto raft = c[i].data + "/raft";
+    for (const auto& one : fs::directory_iterator{raft})
+      if (how == "snapshot" && one.path().extension() == ".snap")
+        flip(one.path(), "n1");
+    if (how == "cut")
+      fs::resize_file(raft + "/0000000001.log", 2048);
+    if (how == "byte")
+      flip(raft + "/0000000001.log", "counter");
+    if (how == "gone")
+      REQUIRE((fs::remove_all(raft) > 0 && fs::remove(raft + ".end")));
+    if (i > 0)
+      all.insert(all.end(), {"--with", c[i].data});
+  }
+  c[0].start();
+  REQUIRE(c[0].child.wait(seconds{20}) == 1);
+  CHECK_THAT(c[0].child.output(), has_text("troupectl raft recover"));
+  auto said = run({TROUPECTL_PATH, "raft", "recover", c[0].data}, seconds{60});
+  CHECK(said.status == 1);
+  CHECK_THAT(said.output, has_text("--accept-loss"));
+  for (int i = 0; i < 2; ++i)
+    CHECK_THAT(recover(c[0], all), has_text("the events of 4 partitions.")
+                                       && !has_text("may lack"));
+  start_alone(c[0]);
+  send(c[0], "Add", "later");
+  c[0].child.kill();
+  start_alone(c[0]);
+  CHECK(has(c[0], "later"));
+  for (const auto& key : keys)
+    CHECK(has(c[0], key));
+}
+
+TEST_CASE("without a log of the map, a partition that no disk has waits",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable"}}};
+  count_and_kill(c, 1);
+  for (const auto* name : {"/raft", "/events", "/events.end"})
+    std::filesystem::remove_all(c[0].data + name);
+  CHECK_THAT(recover(c[0], {"--accept-loss"}),
+             has_text("--empty:\n  counter: 0\n"));
+  start_alone(c[0]);
+  CHECK(c[0].partitions()[0].stage == "unassigned");
+  REQUIRE(eventually(seconds{30}, [&] {
+    return run({TROUPECTL_PATH, "--addr", c[0].http, "move", "counter", "0",
+                "--to", "n1", "--empty"},
+               seconds{30})
+               .status
+           == 0;
+  }));
+  CHECK(!has(c[0], keys[0]));
+}
+
+TEST_CASE("a damaged list of regions is not used, and a start writes it anew",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable"}}};
+  count_and_kill(c, 1);
+  flip(c[0].data + "/regions", "counter");
+  bool starts = GENERATE(true, false);
+  if (starts) {
+    start_alone(c[0]);
+    c[0].child.signal(SIGTERM);
+    REQUIRE(c[0].child.wait(seconds{60}) == 0);
+  }
+  std::filesystem::remove_all(c[0].data + "/raft");
+  CHECK(run({TROUPECTL_PATH, "raft", "recover", c[0].data, "--accept-loss"},
+            seconds{60})
+            .status
+        == (starts ? 0 : 1));
+}
+
+TEST_CASE("a disk that looks sound and lacks events does not vouch for a "
+          "damaged one",
+          "[chaos][durable][disk]") {
+  namespace fs = std::filesystem;
+  cluster c{{3, 1, {"--durable"}}};
+  c.start();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  send(c[0], "Add", keys[0]);
+  c[1].copy_disk();
+  for (std::size_t i = 1; i < keys.size(); ++i)
+    send(c[0], "Add", keys[i]);
+  for (std::size_t i = 3; i > 0; --i)
+    c[i - 1].child.kill();
+  c[1].restore_disk();
+  damage_key(c[0], keys[2]);
+  std::size_t first = 0;
+  SECTION("its log was cut, and has no mark of its end") {
+    REQUIRE(fs::remove(c[1].data + "/events.end"));
+  }
+  SECTION("it has the only sound map") {
+    flip(c[0].data + "/raft/0000000001.log", "counter");
+    first = 1;
+  }
+  CHECK_THAT(recover(c[first], {"--with", c[1 - first].data}),
+             has_text("may lack their newest events:\n  counter: 0\n"));
+}
+
+TEST_CASE("a damaged log that was set aside is still used after a start",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 1, {"--durable"}}};
+  count_and_kill(c, 3);
+  damage_key(c[0], keys[1]);
+  damage_key(c[1], keys[2]);
+  CHECK_THAT(recover(c[0]), has_text("and the events of 0."));
+  start_alone(c[0]);
+  c[0].child.kill();
+  recover(c[0], {"--with", c[1].data, "--accept-loss"});
+  start_alone(c[0]);
+  for (const auto& key : keys)
+    CHECK(has(c[0], key));
+}
+
+TEST_CASE("with both logs damaged, partitions that may lack events are named",
+          "[chaos][durable][disk]") {
+  cluster c{{1, 1, {"--durable"}}};
+  count_and_kill(c, 1);
+  damage_key(c[0], keys[2]);
+  flip(c[0].data + "/raft/0000000001.log", "counter");
+  for (int i = 0; i < 2; ++i)
+    CHECK_THAT(recover(c[0], {"--accept-loss"}),
+               has_text("may lack their newest events:\n  counter: 0\n"));
+}
+
+TEST_CASE("a stale disk does not bring back a region that was made anew",
+          "[chaos][durable][disk]") {
+  cluster c{{3, 1, {"--durable"}}};
+  count_and_kill(c, 3);
+  auto restart = [&] {
+    for (std::size_t i = 0; i < 2; ++i)
+      c[i].child.kill();
+    c[0].start();
+    start_alone(c[1]);
+  };
+  auto command = [&](std::vector<std::string> all) {
+    all.insert(all.begin(), {TROUPECTL_PATH, "--addr", c[1].http});
+    return eventually(seconds{40},
+                      [&] { return run(all, seconds{60}).status == 0; });
+  };
+  restart();
+  REQUIRE(command({"region", "counter", "--roles", "nobody"}));
+  restart();
+  REQUIRE(command({"delete-region", "counter", "--force"}));
+  restart();
+  c.wait_settled();
+  send(c[0], "Add", "anew");
+  c[0].child.signal(SIGTERM); // it has written its list then
+  REQUIRE(c[0].child.wait(seconds{90}));
+  c[1].child.kill();
+  auto [first, damaged] =
+      GENERATE(table<std::size_t, std::size_t>({{2, 3}, {2, 2}, {0, 2}}));
+  for (std::size_t i = 0; i < damaged; ++i)
+    std::filesystem::remove_all(c[i].data + "/raft");
+  recover(c[first],
+          {"--with", c[1].data, "--with", c[2 - first].data, "--accept-loss"});
+  start_alone(c[first]);
+  CHECK(has(c[first], "anew"));
+  CHECK(!has(c[first], keys[0]));
 }

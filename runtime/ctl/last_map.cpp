@@ -1,0 +1,94 @@
+#include <troupe/runtime/ctl/last_map.hpp>
+
+#include <algorithm>
+
+#include <troupe/cluster/map/codec.hpp>
+#include <troupe/cluster/map/region_list.hpp>
+#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/ctl/disk_refusals.hpp>
+#include <troupe/runtime/log/regions_file.hpp>
+
+namespace troupe::ctl {
+
+namespace {
+
+[[noreturn]] void unreadable(const std::string& what) {
+  throw failure{exit_code::refused, what + " cannot be read by this release",
+                "use the nodes' own release of troupectl"};
+}
+
+// With all entries that the disk has: those that were not known to hold may
+// have been acknowledged all the same.
+shard_map newest_map(const disk::opened_store& opened) {
+  auto reader = take(opened.store->open_snapshot());
+  auto bytes = take(reader.read_all());
+  shard_map map;
+  proto::MapSnapshot snapshot;
+  if (!snapshot.ParseFromString(bytes) || !map.restore(snapshot))
+    unreadable("the map's snapshot");
+  for (auto& one : opened.state.log) {
+    auto* command = std::get_if<raft::payload>(&one.body);
+    if (!command || one.index <= map.version())
+      continue;
+    proto::MapEntry entry;
+    if (!entry.ParseFromString(**command) || !unknown_part(entry).empty())
+      unreadable("entry " + std::to_string(one.index.value));
+    (void)map.apply(one.index, entry);
+  }
+  return map;
+}
+
+bool knows_more(const proto::MapSnapshot& list, const shard_map& than) {
+  return list.index() > than.version().value
+         && std::any_of(list.regions().begin(), list.regions().end(),
+                        [&](auto& one) {
+                          return one.id() >= than.next_region().value
+                                 && one.settings().durability() != 0;
+                        });
+}
+
+node_record record_of(const disk::identity& who) {
+  node_record out;
+  out.id = who.node;
+  out.uuid = {who.node_uuid.begin(), who.node_uuid.end()};
+  out.name = who.name;
+  out.incarnation = who.self;
+  return out;
+}
+
+} // namespace
+
+last_map::last_map(const disk::directory_lock& lock, const disk::identity& who,
+                   const node_logs& logs, const std::list<other_disk>& others) {
+  auto list = disk::load_regions(lock, who);
+  for (const auto& one : others)
+    if (auto theirs = disk::load_regions(one.lock(), who);
+        theirs && (!list || theirs->index() > list->index()))
+      list = std::move(theirs);
+  if (auto opened = logs.open_last()) {
+    map = newest_map(*opened);
+    end = end_of(*opened);
+    term = opened->state.hard.term;
+    if (!list || !knows_more(*list, map))
+      return;
+    why_lost = lock.directory()
+               + ": its log of the map is older than a durable region";
+  } else if (list && is_damage(opened.error())) {
+    why_lost = opened.error().cause();
+  } else {
+    refuse(opened.error());
+  }
+  auto made = map_of_regions(std::move(*list), record_of(who));
+  if (!made)
+    unreadable("the list of regions");
+  map = std::move(*made);
+}
+
+log_index last_map::index_above(const disk::event_log& events) const {
+  auto known = std::max(end.second, map.version()).value;
+  for (auto key : events.partitions())
+    known = std::max(known, events.last(key).epoch.value);
+  return log_index{std::max(known + 1'000'000, since_2025_ms())};
+}
+
+} // namespace troupe::ctl
