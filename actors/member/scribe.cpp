@@ -314,7 +314,6 @@ void scribe::done() {
       written.count > 0 && lately >= many_rows && waiting_.size() < 2;
   busy_ = gathers; // before it looks for what was brought: see `later`
   do_brought();
-  give_up_half_states();
   go_on(std::move(guard));
   for (auto& f : written.then)
     f();
@@ -385,6 +384,7 @@ std::vector<finding> scribe::look(boot_time patience, room_of_nodes room,
   auto out = copies_.look(in_.now(), in_.now() - patience, gone);
   slow_disks_ = copies_.slow_disks();
   let_states_pass();
+  give_up_half_states();
   bool has_room_again = open_ && !held_.empty() && !in_.disk.is_starved();
   go_on_elsewhere(std::move(guard));
   if (has_room_again)

@@ -51,9 +51,9 @@ void scribe::drop_replaced_states() {
 }
 
 // Who sent the beginning may be gone, or have other learners by now. The log
-// could not drop the file with it, nor any later one.
+// could not drop the file with it, nor any later one, nor mend the partition.
 void scribe::give_up_half_states() {
-  constexpr boot_time interval = std::chrono::minutes{1};
+  std::chrono::seconds interval{in_.disk.is_damaged() ? 3 : 60};
   if (in_.now() - halves_looked_at_ < interval)
     return;
   halves_looked_at_ = in_.now();

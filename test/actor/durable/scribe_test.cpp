@@ -246,18 +246,18 @@ TEST_CASE("scribe: half a state whose rest does not come keeps no file",
   b.owner(2, epoch{3});
   auto sent = in_two_pieces({epoch{3}, 150});
   b.receive(sent.take());
-  auto pass = [&](boot_time span) {
+  auto look = [&] { b.scribe.look(1h, {}, [](node_id) { return false; }); };
+  auto pass = [&](boot_time span) { // with nothing else to write
     b.write_all();
     b.now += span;
-    b.scribe.after_all([] {});
-    b.write_one();
+    look();
+    b.write_all();
   };
   pass(1min);
   pass(1s);
   CHECK(b.disk.book.in_files_through(1) == std::vector{key});
   SECTION("it is given up") {
     pass(1min);
-    b.write_all();
     CHECK(b.disk.book.in_files_through(1).empty());
   }
   SECTION("but not one that begins just then") {
@@ -266,6 +266,7 @@ TEST_CASE("scribe: half a state whose rest does not come keeps no file",
     b.scribe.after_all([] {});
     b.fill_a_batch(); // so that the batch which gives it up has to wait
     b.write_one();
+    look();
     auto again = in_two_pieces({epoch{3}, 150});
     b.receive(again.take());
     b.write_all();
