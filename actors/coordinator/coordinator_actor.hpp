@@ -77,6 +77,10 @@ public:
   void listens(const node_record& node, std::string address) {
     neighbours_.listens(node, std::move(address));
   }
+  /// As `peers::is_at_least`.
+  void is_at_least(node_id id, incarnation start) {
+    neighbours_.is_at_least(id, start);
+  }
   /// As `peers::is_member`.
   void is_member(node_id id, std::string uuid, std::string address) {
     core_->hears_of(id);

@@ -76,8 +76,10 @@ void member::on_connected(const link::identity& peer) {
     std::lock_guard guard{mutex_};
     linked_.insert(peer.node);
   }
-  post(
-      [id = peer.node](coordinator_actor& self) { self.core().reachable(id); });
+  post([id = peer.node, start = peer.incarnation](coordinator_actor& self) {
+    self.is_at_least(id, start);
+    self.core().reachable(id);
+  });
 }
 
 void member::on_disconnected(node_id peer) {
@@ -92,6 +94,12 @@ void member::on_session_ended(const link::session_end& end) {
   plane_->session_ended(end);
   events_->session_ended(end.peer);
   tell(session_over{end.peer});
+  if (end.reason == link::end_reason::goodbye)
+    post([id = end.peer, gone = end.incarnation](coordinator_actor& self) {
+      self.is_at_least(id, incarnation{gone.value + 1});
+      if (self.core().map().node(id) && !self.core().joined())
+        self.relink();
+    });
 }
 
 } // namespace troupe

@@ -21,6 +21,8 @@ std::vector<link::peer_address> peers::update(boot_time now,
   std::vector<link::peer_address> out;
   auto before = std::exchange(linked_, {});
   auto link = [&](link::peer_address to) {
+    if (auto least = least_.find(to.id); !up && least != least_.end())
+      to.incarnation = std::max(to.incarnation, least->second);
     linked_.insert(to.id);
     ends_.erase(to.id);
     out.push_back(std::move(to));

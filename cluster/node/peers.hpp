@@ -34,6 +34,10 @@ public:
   /// an earlier bearer of its id. It is dialled until this node is up: it may
   /// be the leader, and not know where this one is.
   void is_member(node_id id, std::string uuid, std::string address);
+  /// No earlier start of it runs: this one was met, or the one before has said
+  /// goodbye. Until this node is up its map may not know that, and links dial
+  /// no start that is over.
+  void is_at_least(node_id id, incarnation start) { least_[id] = start; }
 
 private:
   struct place {
@@ -48,6 +52,7 @@ private:
   std::set<node_id> linked_;
   std::map<node_id, boot_time> ends_; // of links, when
   std::map<node_id, place> heard_;
+  std::map<node_id, incarnation> least_;
 };
 
 /// Why who says hello is not let in. `known`: who has its id in the map; null:

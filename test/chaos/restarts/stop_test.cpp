@@ -171,6 +171,31 @@ TEST_CASE("cluster: a node that left is listed only if asked for; one that "
   CHECK(c[0].nodes()["n3"]["id"] == all[2]["id"]);
 }
 
+TEST_CASE("cluster: a node that waits to come back finds a leader that has "
+          "said goodbye to it",
+          "[chaos]") {
+  cluster c{{4, 4, {}}};
+  c.start();
+  auto stop = [&](std::size_t i) {
+    c[i].child.signal(SIGTERM);
+    REQUIRE(c[i].child.wait(seconds{90}) == 0);
+  };
+  for (std::size_t i = 3; i > 0; --i)
+    stop(i);
+  REQUIRE(eventually(seconds{30},
+                     [&] { return c[0].status()["quorum"] == false; }));
+  c[3].start();
+  REQUIRE(eventually(seconds{30},
+                     [&] { return c[3].metric("troupe_links") == 1; }));
+  stop(0);
+  for (std::size_t i = 1; i < 3; ++i) // so that n1 is elected
+    c[i].flags.insert(c[i].flags.end(), {"--set", "election_min=2000", "--set",
+                                         "election_max=4000"});
+  for (std::size_t i = 0; i < 3; ++i)
+    c[i].start();
+  CHECK(eventually(seconds{30}, [&] { return c[3].ready(); }));
+}
+
 TEST_CASE("cluster: a node that left comes back to one that had left before it",
           "[chaos][cluster]") {
   cluster c{{3, 12, {}}};

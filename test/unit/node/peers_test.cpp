@@ -157,3 +157,11 @@ TEST_CASE("peers: who says hello is the one in the map, or a newcomer",
   CHECK(code() == errc::none); // perhaps it replaces that one: it asks again
   CHECK_FALSE(refuse_stranger(who, known, true)); // it has, by its own map
 }
+
+TEST_CASE("peers: a node that is not up dials later starts than its map has",
+          "[unit][node]") {
+  peers_lab lab;
+  lab.all.is_at_least(node_id{2}, incarnation{5});
+  CHECK(lab.all.update(0s, lab.map, false).at(0).incarnation == incarnation{5});
+  CHECK(lab.all.update(0s, lab.map, true).at(0).incarnation < incarnation{5});
+}
