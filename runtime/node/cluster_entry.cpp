@@ -313,15 +313,14 @@ void cluster_entry::on_member(coordinator_actor& c, const std::string& from,
     return row.second.uuid
            == std::string{member.uuid.bytes.begin(), member.uuid.bytes.end()};
   });
+  bool listed = std::ranges::any_of(member.members, [&](auto& m) {
+    return bytes_as<disk::uuid>(m.uuid.bytes) == self.node_uuid;
+  });
   {
     std::lock_guard guard{mutex_};
     friends_ = friends_ || own;
     outlived_ = outlived_ || anew;
     if (own && member.can_forward_joins) {
-      auto& members = member.members;
-      bool listed = std::any_of(members.begin(), members.end(), [&](auto& m) {
-        return bytes_as<disk::uuid>(m.uuid.bytes) == self.node_uuid;
-      });
       (listed ? known_ : unknown_) = true;
       led_[{member.uuid.bytes.begin(), member.uuid.bytes.end()}] = member.name;
     }
@@ -335,6 +334,13 @@ void cluster_entry::on_member(coordinator_actor& c, const std::string& from,
   auto text = "'" + member.name + "' at " + from + " belongs to cluster "
               + disk::to_string(bytes_as<disk::uuid>(member.cluster.bytes))
               + ", this node to " + disk::to_string(self.cluster);
+  bool is_first =
+      bytes_as<disk::uuid>(member.cluster.bytes) == self.events_cluster();
+  if (is_first || (listed && !anew))
+    return logger().warn(
+        "{}: {}, which was recovered from that one; to join, '{}' needs an "
+        "empty data directory",
+        self.name, text, member.name);
   logger().warn("{}: {}; {}", self.name, text,
                 anew ? way_out() : "correct its join list");
   // Others may have an address that a member had. Where this node is all of its

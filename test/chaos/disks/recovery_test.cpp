@@ -402,3 +402,24 @@ TEST_CASE("a copy from before the last start stays out, however often it is "
   recover(node.data, {}, others_restart ? "--accept-loss" : "");
   start_recovered(c, node);
 }
+
+TEST_CASE("a recovered node starts though one of its old cluster runs",
+          "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable"}}};
+  c.start();
+  load l{c.fronts()};
+  kill_all_once_kept(c, l);
+  recover(c[0].data);
+  c[1].start();
+  REQUIRE(eventually(seconds{30}, [&] { return c[1].nodes().size() == 3; }));
+  c[0].start();
+  CHECK(eventually(seconds{30}, [&] {
+    return c[0].child.output().find("'n2' needs an empty data directory")
+           != std::string::npos;
+  }));
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].ready(); }));
+  c[1].child.kill();
+  c.wait_settled();
+  l.verify(c[0].http);
+  CHECK(l.problems().empty());
+}
