@@ -33,7 +33,9 @@ scribe::scribe(surroundings in)
            },
            [this](partition_key key) { replace_rows(key); },
            [this](partition_key key, node_id by) { asked_in_vain(key, by); },
-           [this](partition_key key, row_name upto) { note_kept(key, upto); }},
+           [this](partition_key key, row_name upto) {
+             later([=, this] { note_kept(key, upto); });
+           }},
           first_shipment()),
       copies_(in_.unkept_bytes_max / 4),
       taker_([this](partition_key key) { return in_.disk.names(key); }) {
@@ -334,6 +336,8 @@ void scribe::learn(partition_key key, const assignment& now,
         copies_.pauses(key);
       return;
     }
+    if (auto end = copies_.unsaid_end(key)) // the next owner may never run
+      note_kept(key, *end);
     copies_.drop(key);
     if (now.stage != stage::unassigned)
       owners_.erase(key);

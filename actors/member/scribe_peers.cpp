@@ -238,10 +238,8 @@ void scribe::asked_in_vain(partition_key key, node_id by) {
 }
 
 void scribe::note_kept(partition_key key, row_name upto) {
-  later([this, key, upto] {
-    if (taker_.keep(key, upto))
-      next().put({row::kind::kept, key, upto.epoch, upto.number});
-  });
+  if (taker_.keep(key, upto))
+    next().put({row::kind::kept, key, upto.epoch, upto.number});
 }
 
 // By a new state, if the partition runs here and has an `on_save`.

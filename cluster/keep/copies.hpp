@@ -103,7 +103,9 @@ public:
   /// Partitions that have rested for a second, and the last row of each: that
   /// it is kept is said once more, as no later row does.
   std::vector<std::pair<partition_key, row_name>> take_resting(boot_time now);
-  /// A node has not heard that.
+  /// The last row of one that pauses, if that is kept and it is not said yet.
+  std::optional<row_name> unsaid_end(partition_key key) const;
+  /// A node has not heard what is kept.
   void say_again(partition_key key);
   /// Of a state that replaces rows which are kept. Who lacks some gets others.
   void add_piece(const row& what, std::string_view bytes);

@@ -57,6 +57,13 @@ auto copies::take_resting(boot_time now)
   return out;
 }
 
+std::optional<row_name> copies::unsaid_end(partition_key key) const {
+  auto* of = parts_.find(key);
+  if (!of || of->runs || of->said || kept(key) < of->last.number)
+    return std::nullopt;
+  return of->last;
+}
+
 void copies::say_again(partition_key key) {
   if (auto* found = parts_.find(key); found && found->last.number > 0) {
     found->said = false;

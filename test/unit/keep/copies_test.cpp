@@ -325,6 +325,7 @@ TEST_CASE("copies: a partition that pauses says what is kept, a start does not",
   bool pauses = GENERATE(true, false);
   if (pauses)
     all.pauses(key);
+  CHECK(all.unsaid_end(key).has_value() == pauses);
   CHECK(all.take_resting(std::chrono::seconds{1}).empty());
   CHECK(all.take_resting(std::chrono::seconds{2}).size() == (pauses ? 1 : 0));
 }
