@@ -160,6 +160,7 @@ private:
   void on(left_group& x);
   void on(contradicted& x);
   void set_peers();
+  void dial_members();
 
   // engine_link.cpp
   void on_frame(node_id peer, link::lane way, std::uint8_t kind,
@@ -196,6 +197,7 @@ private:
   std::map<std::uint64_t, wish_done> wishes_;
   std::vector<std::weak_ptr<watcher>> watchers_;
   std::vector<member_id> peers_;          // as the links were told
+  std::map<member_id, incarnation> next_starts_; // of who has said goodbye
   std::unique_ptr<machine_port> machine_; // on its own thread, if it has one
   bool too_old_ = false; // for a command, and none counts behind that
   std::unique_ptr<work_queue> machine_thread_;

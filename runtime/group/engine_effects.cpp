@@ -226,10 +226,15 @@ void engine::set_peers() {
       && (!options_.address.empty() || link::source_of(options_.listen)))
     warn("the others dial this member at " + known + ", not at " + address_
          + ": give it that address, or remove it, and let a new one join");
+  dial_members();
+}
+
+void engine::dial_members() {
+  auto& members = core_->members();
   std::vector<link::peer_address> peers;
   for (auto& x : members.rows())
     if (x.id != self_)
-      peers.push_back({x.id, {}, x.address});
+      peers.push_back({x.id, next_starts_[x.id], x.address});
   // Who is no member any more is to dial again, and to be told.
   for (auto id : peers_)
     if (members.is_removed(id))

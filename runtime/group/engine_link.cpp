@@ -40,6 +40,14 @@ void engine::on_session_ended(const link::session_end& end) {
   post([peer = end.peer](group_core& core, boot_time) {
     core.session_ended(peer);
   });
+  // Its next start may not know of this member, and so not dial it.
+  if (end.reason == link::end_reason::goodbye)
+    post([this, peer = end.peer, gone = end.incarnation](group_core& core,
+                                                         boot_time) {
+      next_starts_[peer] = incarnation{gone.value + 1};
+      if (core.members().find(self_) != nullptr)
+        dial_members();
+    });
 }
 
 std::optional<link::refusal> engine::on_hello(const link::hello& from) {

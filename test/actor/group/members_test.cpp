@@ -10,11 +10,13 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <boost/asio/ip/tcp.hpp>
 #include <test/catch.hpp>
 
 #include "adder.hpp"
@@ -246,6 +248,27 @@ TEST_CASE("[HR-1] group: three voters and two that do not vote join a running "
   CHECK(x.leader() == other);
   CHECK(x.until(other, [&] { return x[other].members().size() == 1; }));
   CHECK(x[other].propose(number(1)).get()->value() == 2);
+}
+
+TEST_CASE("group: a member that has stopped in order is dialled again",
+          "[actor][group]") {
+  namespace ip = boost::asio::ip;
+  members x;
+  x.start(1);
+  x.start(2, false);
+  REQUIRE(x.all_list("1v 2n"));
+  auto address = x.options(2).listen;
+  x.stop(2);
+  auto colon = address.rfind(':');
+  boost::asio::io_context io;
+  ip::tcp::acceptor there{
+      io,
+      {ip::make_address(address.substr(0, colon)),
+       static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1)))}};
+  bool dialled = false;
+  there.async_accept([&](auto error, auto) { dialled = !error; });
+  io.run_for(30s);
+  CHECK(dialled);
 }
 
 TEST_CASE("group: a member that removes itself hears that it is done",
