@@ -15,7 +15,8 @@ caf::behavior without_states(bank_partition* self) {
   return out;
 }
 
-// The states of the first partitions take many writes, and others wait for them.
+// The states of the first partitions take many writes, and others wait for
+// them.
 template <partition_id Large, std::size_t MiB>
 caf::behavior with_large_states(bank_partition* self) {
   auto out = account(self);
