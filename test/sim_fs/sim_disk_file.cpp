@@ -98,7 +98,7 @@ void sim_disk_file::crash(std::mt19937_64& random) {
 
 void sim_disk_file::flip(std::uint64_t offset, std::uint8_t mask) {
   auto at = static_cast<std::size_t>(offset);
-  now_[at] = static_cast<char>(now_[at] ^ mask);
+  now_[at] = static_cast<char>(now_.at(at) ^ mask);
   if (at < durable_.size())
     durable_[at] = static_cast<char>(durable_[at] ^ mask);
 }

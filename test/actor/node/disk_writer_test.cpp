@@ -170,7 +170,7 @@ TEST_CASE("disk writer: damaged or deleted files of the map are written anew",
       if (path.ends_with(ending) && is_deleted)
         l.fs.unlink(path);
       else if (path.ends_with(ending))
-        l.fs.find(path)->flip(512, 1);
+        l.fs.find(path)->flip(ending == ".log" ? 512 : 0, 1);
   });
   l.writer->look_at_map(!is_deleted);
   l.in_between([] {});
