@@ -186,8 +186,8 @@ TEST_CASE("strangers are refused by name, and many join at once "
 
   // [AR-9] A copied data directory, while the original runs and afterwards.
   auto& original = *fresh.back();
-  std::filesystem::copy(original.data, c.directory() + "/copy",
-                        std::filesystem::copy_options::recursive);
+  original.copy_disk();
+  std::filesystem::rename(original.data + ".copy", c.directory() + "/copy");
   auto ports = free_ports(2);
   counter_node copy;
   copy.name = original.name;

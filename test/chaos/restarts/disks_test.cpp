@@ -117,7 +117,8 @@ TEST_CASE("a node that comes back with an old copy of its disk catches up",
   REQUIRE(lead);
   auto& node = lead == &c[2] ? c[1] : c[2];
   auto copy = c.directory() + "/copy";
-  fs::copy(node.data, copy, fs::copy_options::recursive);
+  node.copy_disk();
+  fs::rename(node.data + ".copy", copy);
   for (int weight = 2; weight < 12; ++weight)
     REQUIRE(lead->post("/v1/regions/counter",
                        R"({"weights": {"3": )" + std::to_string(weight) + "}}")

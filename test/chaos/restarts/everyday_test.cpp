@@ -126,8 +126,8 @@ TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
     copy.log = copy.data + ".log";
     copy.flags = {"--partitions", "12", "--join",
                   c[0].address + (asks_original ? ',' + original.address : "")};
-    std::filesystem::copy(original.data, copy.data,
-                          std::filesystem::copy_options::recursive);
+    original.copy_disk();
+    std::filesystem::rename(original.data + ".copy", copy.data);
     copy.start();
     auto status = copy.child.wait(seconds{30});
     INFO(copy.child.output());
