@@ -1043,10 +1043,10 @@ mutant(actor_takes_last_state_along actor_durable actors/partition/partition_lif
   "if (stays_for_state())" "if (false)" "*an actor that stops leaves*")
 mutant(actor_does_not_wait_for_last_state actor_durable actors/partition/partition_life.cpp
   "time_to_end() > boot_time{0}" "false" "*an actor that stops leaves*")
-mutant(last_state_is_given_up actor_durable runtime/log/event_log_cleaning.cpp
-  " && !damaged_.any())" ")" "*an actor that stops leaves*")
+mutant(last_state_is_given_up unit_events runtime/log/event_log_cleaning.cpp
+  " && !damaged_.any())" ")" "*between its pieces")
 mutant(half_state_keeps_damage actor_durable actors/member/scribe.cpp
-  "  give_up_half_states();" "" "*an actor that stops leaves*")
+  "  give_up_half_states();" "" "*whose rest does not come*")
 mutant(only_owners_say_what_is_kept actor_durable cluster/keep/mender.cpp
   "what.kept > lacks_.front().upto" "false" "*not heard of the last state*")
 mutant(hole_in_the_middle_is_none unit_events runtime/log/event_remains.cpp

@@ -267,3 +267,28 @@ TEST_CASE("damage: all files are deleted, also those that are to be used again",
   }
   both.require_mended();
 }
+
+TEST_CASE("damage: a state mends it though many files come between its pieces",
+          "[unit][events]") {
+  twins both{1};
+  both.write(0, "rotten");
+  both.flip("rotten");
+  auto state = both.whole.log->state_for({key(0), {epoch{3}, 1}}).value_or("");
+  auto put = [&](std::size_t offset, std::size_t bytes) {
+    row piece{row::kind::state, key(0), epoch{3}, 1};
+    piece.offset = offset;
+    piece.total = state.size();
+    piece.body = std::string_view{state}.substr(offset, bytes);
+    std::string rows;
+    keep::write(piece, rows);
+    REQUIRE(both.hurt.log->append(rows));
+  };
+  put(0, 4);
+  while (both.hurt.log->files() < 8)
+    both.write(1, std::string(1000, 'x'));
+  both.hurt.look();
+  REQUIRE(both.hurt.log->damage().remains);
+  put(4, state.size());
+  both.hurt.look();
+  both.require_mended();
+}
