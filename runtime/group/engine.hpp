@@ -196,7 +196,7 @@ private:
       reads_;
   std::map<std::uint64_t, wish_done> wishes_;
   std::vector<std::weak_ptr<watcher>> watchers_;
-  std::vector<member_id> peers_;          // as the links were told
+  std::vector<member_id> peers_;                 // as the links were told
   std::map<member_id, incarnation> next_starts_; // of who has said goodbye
   std::unique_ptr<machine_port> machine_; // on its own thread, if it has one
   bool too_old_ = false; // for a command, and none counts behind that
