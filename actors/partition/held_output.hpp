@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include <caf/actor_control_block.hpp>
 #include <caf/mailbox_element.hpp>
 
+#include <troupe/actors/plane/node_path.hpp>
 #include <troupe/cluster/map/types.hpp>
 #include <troupe/cluster/rare.hpp>
 
@@ -58,7 +58,7 @@ struct held_message { // to a partition
   partition_id partition;
   bool acted; // see envelope
   caf::mailbox_element_ptr what;
-  std::vector<std::uint64_t> path;
+  node_path path;
 };
 
 struct held_word { // to an actor on another node

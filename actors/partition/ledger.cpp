@@ -28,8 +28,7 @@ TROUPE_IN_PLACE auto ledger::end(const caf::actor_control_block* source,
   if (i == requests_.rend())
     return out;
   out.found = true;
-  if (i->path)
-    out.path = std::move(*i->path);
+  out.path = std::move(i->path);
   out.source = std::move(i->source); // may end with it: not with the lock held
   requests_.erase(std::next(i).base());
   open_.store(static_cast<std::uint32_t>(requests_.size()),

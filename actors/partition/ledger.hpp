@@ -4,16 +4,15 @@
 #include <cstdint>
 #include <limits>
 #include <mutex>
-#include <vector>
 
 #include <boost/container/vector.hpp>
 #include <caf/actor_control_block.hpp>
 #include <caf/message_id.hpp>
 
+#include <troupe/actors/plane/node_path.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/prefetch.hpp>
-#include <troupe/cluster/rare.hpp>
 
 namespace troupe {
 
@@ -35,7 +34,7 @@ public:
     caf::strong_actor_ptr source;
     caf::message_id mid;
     // Nodes that it passed; none: its handler has not returned.
-    rare<std::vector<std::uint64_t>> path;
+    node_path path;
     std::uint32_t began = 0; // in seconds, of any clock
   };
   /// Messages of another node's router that were done here, until now.
@@ -64,7 +63,7 @@ public:
   struct ended {
     bool found = false; // else it was answered already
     bool last = false;  // none is open any more, and that is waited for
-    std::vector<std::uint64_t> path;
+    node_path path;
     caf::strong_actor_ptr source{}; // who asked
   };
   ended end(const caf::actor_control_block* source, caf::message_id mid);

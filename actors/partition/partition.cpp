@@ -75,7 +75,7 @@ TROUPE_IN_PLACE void partition::deliver(envelope&& msg,
   bool handed_on =
       ours && element->sender && remote_sender::of(element->sender);
   if (msg.path.size() == 1)
-    msg.path.clear(); // goes without saying
+    msg.path = {}; // goes without saying
   message_extra extra{std::move(msg.path), msg.expires, handed_on,
                       msg.acted,           0,           std::move(msg.place)};
   auto* wire = exactly<wire_element>(*element);
@@ -143,7 +143,7 @@ bool partition::may_speak() const {
 
 TROUPE_IN_PLACE bool
 partition::end_request(const caf::actor_control_block* source,
-                       caf::message_id mid, std::vector<std::uint64_t>* path,
+                       caf::message_id mid, node_path* path,
                        caf::strong_actor_ptr* asker) {
   auto ended = owed_.end(source, mid);
   if (path)
@@ -155,9 +155,9 @@ partition::end_request(const caf::actor_control_block* source,
   return ended.found;
 }
 
-std::vector<std::uint64_t>
-partition::handed_on(const caf::strong_actor_ptr& source, caf::message_id mid) {
-  std::vector<std::uint64_t> path;
+node_path partition::handed_on(const caf::strong_actor_ptr& source,
+                               caf::message_id mid) {
+  node_path path;
   if (mid.is_request())
     end_request(source.get(), mid, &path);
   if (path.empty() && handling_now() == this)
@@ -167,9 +167,8 @@ partition::handed_on(const caf::strong_actor_ptr& source, caf::message_id mid) {
 }
 
 // The nodes that a message of `from` passed, this one last.
-std::vector<std::uint64_t> partition::path_of(node_id from,
-                                              caf::mailbox_element& x) const {
-  std::vector<std::uint64_t> path;
+node_path partition::path_of(node_id from, caf::mailbox_element& x) const {
+  node_path path;
   if (auto* extra = extra_of(x))
     path = extra->path;
   if (path.empty() && from)

@@ -293,8 +293,7 @@ private:
   verdict answered(const caf::strong_actor_ptr& source, caf::message_id mid);
   /// A message was handed to another partition: it is not open here any more.
   /// Returns the nodes that it passed.
-  std::vector<std::uint64_t> handed_on(const caf::strong_actor_ptr& source,
-                                       caf::message_id mid);
+  node_path handed_on(const caf::strong_actor_ptr& source, caf::message_id mid);
   /// Who could have answered it is gone. Any thread.
   void nobody_answers(const caf::actor_control_block* source,
                       caf::message_id mid);
@@ -503,10 +502,9 @@ private:
   void give_back_rest();
   std::optional<partition_state> saved_state(); // of its own, once
   bool end_request(const caf::actor_control_block* source, caf::message_id mid,
-                   std::vector<std::uint64_t>* path = nullptr,
+                   node_path* path = nullptr,
                    caf::strong_actor_ptr* asker = nullptr);
-  std::vector<std::uint64_t> path_of(node_id from,
-                                     caf::mailbox_element& x) const;
+  node_path path_of(node_id from, caf::mailbox_element& x) const;
   void done_for(const node_start& router, std::size_t payload_bytes);
   void pong();
   bool refuse(caf::mailbox_element& x, const struct message_extra& extra);

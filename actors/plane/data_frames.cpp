@@ -47,6 +47,8 @@ take(caf::actor_system& sys, const message_head& head, std::string_view payload,
   msg.sender = head.sender;
   msg.element = wire_element::make(sys, head.key, payload);
   msg.bytes = bytes;
+  for (char node : head.path)
+    msg.path.push_back(static_cast<std::uint64_t>(node));
   if (head.deadline_ms > 0)
     msg.expires = now() + std::chrono::milliseconds{head.deadline_ms};
   return out;
@@ -62,7 +64,8 @@ std::optional<message_frame> take(caf::actor_system& sys,
   if (!out)
     return out;
   auto& msg = out->msg;
-  msg.path.assign(header.path().begin(), header.path().end());
+  for (auto node : header.path())
+    msg.path.push_back(node);
   if (auto& at = header.place(); header.has_place())
     msg.place =
         stream_place{at.stream(), at.series(), at.number(),       at.replays(),
@@ -92,9 +95,9 @@ void append_frame_head(std::string& out,
 TROUPE_IN_PLACE message_head head_of(partition_key key, epoch at,
                                      const envelope& msg,
                                      const clock_function& now) {
-  return {key.region.value,    key.partition, at.value,
-          msg.request,         msg.sender,    left_until(msg.expires, now),
-          key_of(*msg.element)};
+  return {key.region.value,     key.partition,    at.value,
+          msg.request,          msg.sender,       left_until(msg.expires, now),
+          key_of(*msg.element), msg.path.packed()};
 }
 
 TROUPE_IN_PLACE std::optional<message_frame>
@@ -169,8 +172,8 @@ void write_message(proto::Message& out, partition_key key, epoch at,
   out.set_request(msg.request);
   out.set_sender(msg.sender);
   out.set_deadline_ms(left_until(msg.expires, now));
-  for (auto node : msg.path)
-    out.add_path(node);
+  for (std::size_t i = 0; i < msg.path.size(); ++i)
+    out.add_path(msg.path[i]);
   if (msg.place) {
     auto& to = *out.mutable_place();
     to.set_stream(msg.place->stream);

@@ -24,7 +24,7 @@ using clock_function = std::function<boot_time()>;
 void append_frame_head(std::string& out,
                        const google::protobuf::MessageLite& header);
 
-/// Of a message on its way to a partition: all but its path and place.
+/// Of a message on its way to a partition, with a short path and no place.
 message_head head_of(partition_key key, epoch at, const envelope& msg,
                      const clock_function& now);
 

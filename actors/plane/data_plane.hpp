@@ -354,7 +354,7 @@ private:
     return at.requests.find(sequence_of(request));
   }
   std::optional<open_request> take_asker(const envelope& msg, slot& at);
-  std::vector<std::uint64_t> take_over(caf::mailbox_element& what, bool& acted);
+  node_path take_over(caf::mailbox_element& what, bool& acted);
   bool enter(slot& at, caf::mailbox_element_ptr& what,
              caf::execution_unit* ctx);
   errc accept_locked(region_plane& to, partition_id p,

@@ -152,7 +152,7 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
     msg.path.push_back(config_.self.value);
   auto key = here.key();
   auto send_as = [&](link::frame_class how) {
-    if (!msg.path.empty() || msg.place) {
+    if (!msg.path.is_short() || msg.place) {
       proto::Message header;
       write_message(header, key, e, msg, config_.now);
       return send(owner, frame_kind::message, how, order_of(key), header,

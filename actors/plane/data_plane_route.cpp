@@ -91,9 +91,9 @@ errc data_plane::accept_at(region_plane& to, partition_id p, stream_place from,
 
 // A partition that hands a message on to another one is done with it. Returns
 // the nodes that the message passed; `acted` is as in an envelope.
-TROUPE_IN_PLACE std::vector<std::uint64_t>
-data_plane::take_over(caf::mailbox_element& what, bool& acted) {
-  std::vector<std::uint64_t> path;
+TROUPE_IN_PLACE node_path data_plane::take_over(caf::mailbox_element& what,
+                                                bool& acted) {
+  node_path path;
   // A direct one may lie on that of the partition that the request was for.
   for (bool direct = true; direct;) {
     auto* owed = voucher::in(what);

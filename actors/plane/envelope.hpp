@@ -3,12 +3,12 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <caf/error.hpp>
 #include <caf/fwd.hpp>
 #include <caf/mailbox_element.hpp>
 
+#include <troupe/actors/plane/node_path.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -31,7 +31,7 @@ struct envelope {
   boot_time deadline{0};      // when a router that holds it drops it; 0: never
   boot_time expires{0};       // when nobody may begin it any more; 0: never
   std::size_t bytes = element_bytes; // what it counts for in bounded queues
-  std::vector<std::uint64_t> path;   // nodes passed; empty: the origin only
+  node_path path;                    // nodes passed; empty: the origin only
   rare<stream_place> place = {};     // none: an actor sent it
   /// A durable partition has handed it on, and may have recorded something.
   bool acted = false;

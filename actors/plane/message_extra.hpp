@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include <caf/mailbox_element.hpp>
 #include <caf/message.hpp>
 
+#include <troupe/actors/plane/node_path.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -16,7 +16,7 @@ namespace troupe {
 /// What few messages carry besides their content.
 struct message_extra {
   /// Nodes passed, the first router's first; empty: only that one.
-  std::vector<std::uint64_t> path;
+  node_path path;
   boot_time expires{0}; // when nobody may begin it any more; 0: never
   /// Accepted here, though its sender is elsewhere: a partition handed it on.
   bool handed_on = false;

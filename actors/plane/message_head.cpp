@@ -42,10 +42,15 @@ public:
     }
     to = static_cast<T>(value);
   }
-  std::string_view left() const { return left_; }
-  bool has_left(std::size_t bytes) const {
-    return !odd_ && left_.size() == bytes;
+  [[gnu::always_inline]] void take_bytes(std::uint8_t tag,
+                                         std::string_view& to) {
+    std::size_t size = 0;
+    take(tag, size);
+    odd_ |= size > left_.size();
+    to = left_.substr(0, size);
+    left_.remove_prefix(to.size());
   }
+  bool is_through() const { return !odd_ && left_.empty(); }
 
 private:
   std::string_view left_;
@@ -67,10 +72,9 @@ TROUPE_IN_PLACE bool message_head::read(std::string_view bytes) {
   in.take(number(fields::kRequestFieldNumber), request);
   in.take(number(fields::kSenderFieldNumber), sender);
   in.take(number(fields::kDeadlineMsFieldNumber), deadline_ms);
-  std::size_t size = 0;
-  in.take(text(fields::kKeyFieldNumber), size);
-  key = in.left();
-  return in.has_left(size);
+  in.take_bytes(text(fields::kPathFieldNumber), path);
+  in.take_bytes(text(fields::kKeyFieldNumber), key);
+  return in.is_through() && node_path::is_short(path);
 }
 
 TROUPE_IN_PLACE written_head::written_head(const message_head& x) {
@@ -81,6 +85,9 @@ TROUPE_IN_PLACE written_head::written_head(const message_head& x) {
   put(to, number(fields::kRequestFieldNumber), x.request);
   put(to, number(fields::kSenderFieldNumber), x.sender);
   put(to, number(fields::kDeadlineMsFieldNumber), x.deadline_ms);
+  put(to, text(fields::kPathFieldNumber), x.path.size());
+  for (char node : x.path)
+    *to++ = static_cast<std::uint8_t>(node);
   put(to, text(fields::kKeyFieldNumber), x.key.size());
   end_at(to, x.key.size());
 }
@@ -95,7 +102,7 @@ TROUPE_IN_PLACE bool answer_head::read(std::string_view bytes) {
   in.take(number(proto::Answer::kSenderFieldNumber), sender);
   in.take(number(proto::Answer::kEpochFieldNumber), epoch);
   in.take(number(proto::Answer::kAskedByFieldNumber), asked_by);
-  return in.has_left(0);
+  return in.is_through();
 }
 
 TROUPE_IN_PLACE written_head::written_head(const answer_head& x) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include <troupe/actors/plane/node_path.hpp>
 #include <troupe/cluster/varint.hpp>
 
 namespace troupe {
@@ -14,8 +15,9 @@ class Answer;
 class Message;
 } // namespace proto
 
-/// What the header of nearly every message holds: a proto::Message without path
-/// and place. Read and written as protobuf does it, in a fraction of the time.
+/// What the header of nearly every message holds: a proto::Message with a short
+/// path and no place. Read and written as protobuf does it, in a fraction of
+/// the time.
 struct message_head {
   std::uint32_t region = 0;
   std::uint32_t partition = 0;
@@ -24,7 +26,9 @@ struct message_head {
   std::uint64_t sender = 0;
   std::uint32_t deadline_ms = 0;
   std::string_view key; // valid as long as what it was read from
+  std::string_view path = {}; // the same; see node_path::packed
 
+  /// All but its path and place.
   static message_head of(const proto::Message& x);
 
   /// False: there is more in it, or something odd; protobuf has to look.
@@ -57,7 +61,8 @@ public:
 private:
   void end_at(const std::uint8_t* end, std::size_t key_bytes);
 
-  static constexpr std::size_t size_bytes = 4, fields_max = 7;
+  static constexpr std::size_t size_bytes = 4, fields_max = 8;
+  static_assert(1 + node_path::packed_max <= varint_bytes_max);
   std::array<std::uint8_t, size_bytes + fields_max*(1 + varint_bytes_max)>
       bytes_;
   std::size_t size_;

@@ -15,8 +15,6 @@ caf::message_id request(std::uint64_t n) {
   return caf::make_message_id(n);
 }
 
-const std::vector<std::uint64_t> path{1, 2};
-
 } // namespace
 
 TEST_CASE("ledger: a request ends once, whoever answers first", "[unit]") {
@@ -47,6 +45,9 @@ TEST_CASE("ledger: a request without an answer remembers its path", "[unit]") {
   int asked = 0;
   auto make_path = [&] {
     ++asked;
+    troupe::node_path path;
+    path.push_back(1);
+    path.push_back(2);
     return path;
   };
   x.begin(nullptr, request(1));
@@ -55,7 +56,7 @@ TEST_CASE("ledger: a request without an answer remembers its path", "[unit]") {
   x.end(nullptr, request(2));
   x.returned(nullptr, request(2), make_path); // answered: that of 1 stays
   CHECK(asked == 1);
-  CHECK(x.end(nullptr, request(1)).path == path);
+  CHECK(x.end(nullptr, request(1)).path.packed() == "\1\2");
 }
 
 TEST_CASE("ledger: tallies are kept for each start of a node", "[unit]") {

@@ -1,5 +1,6 @@
 #include <troupe/actors/plane/message_head.hpp>
 
+#include <algorithm>
 #include <cstring>
 #include <random>
 #include <string>
@@ -30,7 +31,10 @@ std::string written(const message_head& x) {
 /// What protobuf reads from the same bytes, if they are a Message at all.
 bool agrees(const message_head& x, const std::string& bytes) {
   Message known;
-  if (!known.ParseFromString(bytes) || known.path_size() > 0
+  if (!known.ParseFromString(bytes)
+      || !std::ranges::equal(
+          known.path(), x.path, {}, {},
+          [](char id) { return static_cast<std::uint64_t>(id); })
       || known.has_place())
     return false;
   auto y = message_head::of(known);
@@ -54,10 +58,23 @@ TEST_CASE("message_head: the same bytes as protobuf's", "[unit][plane]") {
     x.set_deadline_ms(random() % 2 == 0 ? 0
                                         : static_cast<std::uint32_t>(any()));
     x.set_key(std::string(random() % 200, static_cast<char>(random())));
+    troupe::node_path path;
+    for (auto n = random() % 2 * (random() % 10); n > 0; --n) {
+      auto id = random() % 20 == 0 ? any() : random() % 130;
+      x.add_path(id);
+      path.push_back(id);
+    }
+    REQUIRE(static_cast<int>(path.size()) == x.path_size());
+    for (std::size_t n = 0; auto id : x.path())
+      REQUIRE(path[n++] == id);
     auto bytes = x.SerializeAsString();
-    REQUIRE(written(message_head::of(x)) == bytes);
     message_head back;
-    REQUIRE(back.read(bytes));
+    REQUIRE(back.read(bytes) == path.is_short());
+    if (!path.is_short())
+      continue;
+    auto head = message_head::of(x);
+    head.path = path.packed();
+    REQUIRE(written(head) == bytes);
     REQUIRE(agrees(back, bytes));
   }
 }
@@ -71,7 +88,9 @@ TEST_CASE(
   x.set_key("k");
   message_head head;
   SECTION("path") {
-    x.add_path(1);
+    x.add_path(127);
+    CHECK(head.read(x.SerializeAsString()));
+    x.add_path(128);
     CHECK_FALSE(head.read(x.SerializeAsString()));
   }
   SECTION("place") {
@@ -82,6 +101,7 @@ TEST_CASE(
     std::mt19937 random{11};
     x.set_epoch(1'000'000);
     x.set_request(77);
+    x.add_path(3);
     auto good = x.SerializeAsString();
     int read = 0;
     for (int i = 0; i < 100'000; ++i) {
