@@ -83,7 +83,9 @@ public:
   /// it is called again a second later.
   void on_start(std::function<void(troupe::epoch)> hook);
   /// Called when the actor is about to save and stop, its requests answered;
-  /// not if its start is not over. If it throws, see `on_save`.
+  /// not if its start is not over. If it throws, see `on_save`. The answers to
+  /// its own requests are awaited, within `stop_deadline`; nothing but their
+  /// handlers runs meanwhile.
   void before_stop(std::function<void()> hook);
   /// The state to hand to the next owner. Without this hook the next owner
   /// starts empty. At most 1 GiB, which has to get there within `stop_deadline`
@@ -354,6 +356,7 @@ private:
     bool calls_back = false;     // one of them runs
     bool stops = false;          // `stop` runs
     bool stopped = false;        // `stop` has been called
+    bool stop_awaits = false;    // answers to what it has asked
     bool unstarted = false;      // `start` has failed, and comes again
     bool overdue = false;        // to stop: it waits for no answer any more
     bool saved_anew = false;     // in its stop, for a damaged disk
@@ -435,8 +438,9 @@ private:
   boot_time time_to_end() const;
   bool begins_no_more() const {
     return last_ms_.load(std::memory_order_relaxed) != 0
-           && time_left() <= boot_time{0};
+           && (time_left() <= boot_time{0} || stop_awaits());
   }
+  bool stop_awaits() const { return aside_ && aside_->stop_awaits; }
   bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();
@@ -450,6 +454,7 @@ private:
   void on_end();
   bool awaits_answer() const;
   void finish_if_idle();
+  void call_before_stop();
   void finish();
   void could_not_save(const char* hook);
   void on_save_again();

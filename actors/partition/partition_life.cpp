@@ -19,6 +19,11 @@ static caf::error moved_first() {
   return make_error(errc::moved, "the partition moved before it was answered");
 }
 
+static caf::error unanswered() {
+  return make_error(errc::moved,
+                    "the partition stops without the answer to its request");
+}
+
 caf::invoke_message_result partition::control(const partition_control& what) {
   using kind = partition_control::kind;
   using caf::invoke_message_result;
@@ -246,19 +251,22 @@ void partition::on_marker(int turns) {
   delayed_send(this,
                std::clamp(time_to_end(), boot_time{0}, region_->stop_deadline),
                partition_control{partition_control::kind::deadline, {}});
-  grow_impatient();
+  if (region_->durable)
+    grow_impatient();
 }
 
 void partition::grow_impatient() {
-  if (region_->durable && phase_ == phase::closing && !is_unsaved())
+  if ((region_->durable || stop_awaits()) && phase_ == phase::closing
+      && !is_unsaved())
     delayed_send(this, std::chrono::milliseconds{100},
                  partition_control{partition_control::kind::impatient, {}});
 }
 
 // Partitions that pause may ask each other, or themselves: routers hold that
 // until they have moved. A durable one has to do without answers in any crash.
+// What `before_stop` asks would hold up each drain.
 void partition::on_impatient() {
-  if (phase_ != phase::closing)
+  if (phase_ != phase::closing || !(region_->durable || stop_awaits()))
     return;
   if (awaits_answer()) {
     handling_scope scope{this}; // of promises that end with those handlers
@@ -266,6 +274,8 @@ void partition::on_impatient() {
       auto id = asked.response_id();
       begin_no_more_after(boot_time{0}); // others would ask again
       plane().ends_waiting(ctrl(), asked);
+      if (stop_awaits())
+        tell_failure("before_stop", unanswered());
       multiplexed_responses_.erase(id);
       awaited_responses_.remove_if([&](auto& one) { return one.first == id; });
     }
@@ -307,7 +317,7 @@ void partition::finish_if_idle() {
 // memory would lack it. What routers have brought can go on to the next owner,
 // so the last turns are for the rest.
 bool partition::gives_turn() {
-  if (region_->durable || (aside_ && aside_->overdue))
+  if (region_->durable || (aside_ && aside_->overdue) || stop_awaits())
     return false;
   if (aside_ && aside_->gives_turn)
     return true;
@@ -377,6 +387,20 @@ bool partition::stays_for_state() {
   return time_to_end() > boot_time{0} || !is_kept();
 }
 
+void partition::call_before_stop() {
+  auto asked_last = last_request_id_;
+  aside_->stops = true;
+  if (aside_->stop)
+    aside_->stop();
+  aside_->stops = false;
+  aside_->stopped = true;
+  aside_->stop_awaits = last_request_id_ != asked_last;
+  if (region_->durable)
+    aside_->events->ends();
+  else
+    grow_impatient();
+}
+
 // All that was to be done is done: save, and give back what is left. What a
 // durable one has is in the logs.
 void partition::finish() {
@@ -385,20 +409,17 @@ void partition::finish() {
   handling_scope scope{this};
   const char* hook = "before_stop";
   try {
-    if (aside_ && !aside_->stopped) {
-      aside_->stops = true;
-      if (aside_->stop)
-        aside_->stop();
-      aside_->stops = false;
-      aside_->stopped = true;
-      if (region_->durable)
-        aside_->events->ends();
-    }
+    if (aside_ && !aside_->stopped)
+      call_before_stop();
+    if (stop_awaits() && awaits_answer() && !aside_->overdue)
+      return;
+    if (stop_awaits() && awaits_answer())
+      tell_failure(hook, unanswered());
     hook = "on_save";
     if (aside_)
       aside_->state = state_to_hand_over();
   } catch (...) {
-    aside_->stops = false;
+    aside_->stops = aside_->stop_awaits = false;
     if (must_end())
       throw;
     return could_not_save(hook);

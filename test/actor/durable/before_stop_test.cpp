@@ -1,0 +1,91 @@
+// What `before_stop` asks others.
+#include "one_partition.hpp"
+
+#include <functional>
+#include <string>
+
+#include <caf/after.hpp>
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using testing::cluster;
+
+namespace {
+
+caf::behavior late_echo(caf::event_based_actor* self,
+                        std::chrono::milliseconds late) {
+  return {[=](const std::string&, const Total&) {
+    auto out = self->make_response_promise<Total>();
+    self->become(caf::after(late) >> [=]() mutable {
+      out.deliver(total(7));
+      self->quit();
+    });
+    return out;
+  }};
+}
+
+// A partition with 1 on an account, that adds what it is told in its stop.
+struct collecting {
+  collecting() {
+    c.settle();
+    bank.ask<Total>(0, "alice", add(1));
+    first = *bank.owner(0);
+  }
+
+  caf::behavior make(bank_partition* self) {
+    self->before_stop([this, self] {
+      self->send(self, std::string{"alice"}, add(100));
+      self->request(whom(self), caf::infinite, std::string{"alice"}, Total{})
+          .then(
+              [=](const Total& x) { self->persist("alice", add(x.value())); });
+    });
+    return account(self);
+  }
+
+  static region_options of_any_durability() {
+    return {.partitions = 1,
+            .durability = GENERATE(durability::none, durability::replicated)};
+  }
+
+  std::function<caf::actor(partition*)> whom;
+  cluster c{2};
+  testing::region bank = c.spawn_region(
+      "bank", [this](bank_partition* self) { return make(self); },
+      of_any_durability());
+  std::size_t first = 0;
+};
+
+} // namespace
+
+TEST_CASE_METHOD(
+    collecting,
+    "before_stop: answers get into the state, and nothing else does",
+    "[actor][durable][hooks]") {
+  whom = [](partition* self) { return self->spawn(late_echo, 300ms); };
+  if (GENERATE(false, true))
+    move_on(c, bank);
+  else
+    c.restart(first);
+  CHECK(ask(bank, 0, "alice") == 8);
+}
+
+TEST_CASE_METHOD(collecting,
+                 "before_stop: a partition that pauses is not waited for",
+                 "[actor][durable][hooks]") {
+  whom = [&](partition*) { return bank.router(first); };
+  move_on(c, bank);
+  CHECK(ask(bank, 0, "alice") == 1);
+  CHECK(logs(c, first, "without the answer"));
+}
+
+TEST_CASE_METHOD(collecting,
+                 "before_stop: an answer that is too late costs no state",
+                 "[actor][durable][hooks]") {
+  whom = [](partition* self) { return self->spawn(late_echo, 60000ms); };
+  bank.move(0, 1 - first);
+  c.run_for(11s);
+  CHECK(bank.owner(0) == 1 - first);
+  CHECK(ask(bank, 0, "alice") == 1);
+  CHECK(logs(c, first, "without the answer"));
+}
