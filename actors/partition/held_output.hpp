@@ -16,8 +16,9 @@
 #include <troupe/cluster/rare.hpp>
 
 namespace troupe {
+class data_plane;
 struct region_plane;
-}
+} // namespace troupe
 
 /// What a partition says before its events are on disk: it waits in the
 /// journal, in order.
@@ -54,6 +55,7 @@ private:
 };
 
 struct held_message { // to a partition
+  data_plane* by;     // a process may have several nodes
   region_plane* to;
   partition_id partition;
   bool acted; // see envelope

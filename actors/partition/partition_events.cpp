@@ -302,9 +302,9 @@ void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
   } else {
     auto& message = std::get<keep::held_message>(what);
     if (speaks)
-      plane().accept(std::move(message));
+      message.by->accept(std::move(message));
     else
-      plane().refuse(std::move(message));
+      message.by->refuse(std::move(message));
     plane().counters().taken_up.add(1);
   }
 }

@@ -132,8 +132,8 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
     bool acted = false;
     auto path = take_over(*what, acted);
     by->plane().counters_.put_off.add(1);
-    const_cast<partition*>(by)->say(
-        keep::held_message{&to, p, acted, std::move(what), std::move(path)});
+    const_cast<partition*>(by)->say(keep::held_message{
+        this, &to, p, acted, std::move(what), std::move(path)});
     return errc::none;
   }
   bool plain = what->stages.empty() && expires == boot_time{0}

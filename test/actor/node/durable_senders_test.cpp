@@ -1,0 +1,71 @@
+// What durable partitions send from real threads and among real nodes.
+#include <test/catch.hpp>
+
+#include <atomic>
+#include <functional>
+#include <future>
+#include <string>
+
+#include <google/protobuf/wrappers.pb.h>
+
+#include "directory.hpp"
+#include "http_client.hpp"
+#include "mirror.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+using google::protobuf::Int64Value;
+
+namespace {
+
+node_options on_disk(const directory& data) {
+  node_options out;
+  out.data = data.path;
+  return out;
+}
+
+region_options durable() {
+  return {.partitions = 1,
+          .blocking_threads = 1,
+          .durability = durability::replicated};
+}
+
+caf::behavior behind_an_event(partition* self, const std::function<void()>& f) {
+  self->on_event([](const std::string&, const Int64Value&) {});
+  return {[=](const std::string& key, int x) {
+    self->persist(key, Int64Value{});
+    f();
+    return x;
+  }};
+}
+
+} // namespace
+
+TEST_CASE("durable senders: a bridge reaches another cluster",
+          "[actor][node]") {
+  std::atomic<int> got{0};
+  node host;
+  host.spawn_region("far", [&](partition*) -> caf::behavior {
+    return {[&](const std::string&, int x) { return got += x; }};
+  });
+  REQUIRE_FALSE(host.start());
+  node_options joins;
+  joins.name = "guest";
+  joins.join = {host.address()};
+  node guest{joins};
+  auto far = guest.proxy_region("far");
+  REQUIRE_FALSE(guest.start());
+  REQUIRE(answers(guest, far));
+  const directory data;
+  node here{on_disk(data)};
+  auto bridge = here.spawn_region(
+      "bridge",
+      [&](partition* self) {
+        return behind_an_event(self, [&] { far.send("k", 10); });
+      },
+      durable());
+  REQUIRE_FALSE(here.start());
+  REQUIRE(answers(here, bridge));
+  CHECK(eventually([&] { return got == 11; }));
+}
