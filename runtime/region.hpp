@@ -41,7 +41,8 @@ public:
   }
 
   /// The same, but waits for room up to `limit` where `send` says `overloaded`.
-  /// Blocks its thread, which must not be one that actors share.
+  /// Blocks its thread, which must not be one that actors share. What waits
+  /// for the events of a durable partition does not wait for room.
   template <class Key, class... Ts>
   errc send_within(std::chrono::milliseconds limit, Key&& key,
                    Ts&&... payload) const {

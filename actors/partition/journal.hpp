@@ -133,6 +133,8 @@ public:
            || said_.load(std::memory_order_acquire)
                   > free_.load(std::memory_order_acquire);
   }
+  /// What is said now waits for a row that is not written yet. Its own thread.
+  bool holds_until_commit() const { return said_ > number_; }
   bool waits_for_outlet() const { return late_count_ > 0; }
   /// It will be used soon.
   void warm() const { prefetch(this, sizeof *this - sizeof(held)); }

@@ -236,6 +236,9 @@ private:
 
   /// What is said now has to wait for events that are not kept yet.
   bool holds() const { return region_->durable && aside_->events->holds(); }
+  /// Of one that `holds`: why that request would wait for the handler that
+  /// waits for it. Null: it would not.
+  const char* blocks_itself(const caf::mailbox_element& what) const;
   void say(keep::held_output&& what) { aside_->events->say(std::move(what)); }
   // By the journal, any thread.
   void let_out(keep::held_output&& what, caf::execution_unit* ctx);

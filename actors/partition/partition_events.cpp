@@ -237,6 +237,19 @@ void partition::commit() {
   }
 }
 
+const char* partition::blocks_itself(const caf::mailbox_element& what) const {
+  if (handling_now() != this || !what.mid.is_request() || !what.stages.empty()
+      || !what.sender || !what.sender->get()->getf(is_blocking_flag))
+    return nullptr;
+  if (phase_ == phase::fresh)
+    return "a blocking request in a durable partition's start would wait for "
+           "itself: use self->request(...).await";
+  if (aside_->events->holds_until_commit())
+    return "a blocking request behind persist would wait for itself: ask "
+           "before, or in when_kept";
+  return nullptr;
+}
+
 void partition::when_kept(std::function<void()> f) {
   if (region_->durable) {
     if (aside_->calls_back && only_settles())

@@ -129,6 +129,8 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
   if (waits) {
+    if (const auto* why = by->blocks_itself(*what))
+      return refuse(*what, to, errc::wrong_state, why);
     bool acted = false;
     auto path = take_over(*what, acted);
     by->plane().counters_.put_off.add(1);

@@ -45,6 +45,9 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
                                    "with a std::string first"));
     return;
   }
+  if (const auto* by = handling_now(); by && by->holds() && !by->place())
+    if (const auto* why = by->blocks_itself(*what))
+      return asker{*what}.refuse(make_error(errc::wrong_state, why));
   auto* owed = voucher::in(*what);
   auto sender = owed ? voucher::issuer(*owed) : what->sender;
   asker answer{*what};

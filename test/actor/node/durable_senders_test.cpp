@@ -69,3 +69,40 @@ TEST_CASE("durable senders: a bridge reaches another cluster",
   REQUIRE(answers(here, bridge));
   CHECK(eventually([&] { return got == 11; }));
 }
+
+TEST_CASE("durable senders: a request that would wait for itself is refused",
+          "[actor][node]") {
+  const std::string where = GENERATE("start", "persist", "when_kept");
+  CAPTURE(where);
+  std::promise<errc> result;
+  const directory data;
+  node n{on_disk(data)};
+  auto other = n.spawn_region("other", mirror, {.partitions = 1});
+  auto ask_in = [&](const std::string& now) {
+    if (now != where)
+      return;
+    const caf::scoped_actor self{n.system()};
+    self->request(other.router(), 20s, std::string{"k"}, 1)
+        .receive([&](int) { result.set_value(errc::none); },
+                 [&](const caf::error& why) {
+                   result.set_value(text_of(why).find(where)
+                                            == std::string::npos
+                                        ? errc::expired
+                                        : code_of(why));
+                 });
+  };
+  auto asker = n.spawn_region(
+      "asker",
+      [&](partition* self) {
+        self->on_start([&](epoch) { ask_in("start"); });
+        return behind_an_event(self, [&, self] {
+          ask_in("persist");
+          self->when_kept([&] { ask_in("when_kept"); });
+        });
+      },
+      durable());
+  REQUIRE_FALSE(n.start());
+  REQUIRE(answers(n, asker));
+  CHECK(result.get_future().get()
+        == (where == "when_kept" ? errc::none : errc::wrong_state));
+}
