@@ -13,6 +13,7 @@
 #include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/reply_gate.hpp>
 #include <troupe/cluster/map/unknown_field.hpp>
 #include <troupe/cluster/varint.hpp>
@@ -101,6 +102,13 @@ void journal::record(const std::string& key,
   if (saves_)
     throw std::logic_error{"on_save cannot persist: the event would be in the "
                            "state, and behind it"};
+  if (loaded_ && handling_now() != &owner_)
+    owner_.tell_failure(
+        "persist",
+        make_error(
+            errc::handler_failed,
+            "it is called by no handler or hook of the partition, so the "
+            "event may be lost: send the partition a message"));
   check_room(key, event);
   append(key, event);
   said_.store(number_ + 1, std::memory_order_release);

@@ -135,7 +135,8 @@ public:
   /// that throws behind one of them ends the actor, which starts again from the
   /// disk. Throws `overloaded` to who asked if the disk has too little room.
   /// One of `on_event` is applied when that has returned, one before `on_start`
-  /// behind all that is kept. Within `on_save` it throws.
+  /// behind all that is kept. Within `on_save` it throws. Only handlers and
+  /// hooks of this actor call it, no child and no thread.
   void persist(const std::string& key, const google::protobuf::Message& event) {
     events().record(key, event);
   }

@@ -525,7 +525,10 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   forget_hooks();
   if (getf(is_cleaned_up_flag) || phase_ == phase::done)
     return super::cleanup(std::move(reason), host);
-  auto text = reason ? words_for(reason) : "it quit by itself";
+  auto text = reason ? words_for(reason)
+              : phase_ == phase::fresh
+                  ? "it has no handlers, or quit before its start"
+                  : "it quit by itself";
   gone_.store(true); // from here on it is not opened any more
   auto& plane = this->plane();
   plane.close(key_, epoch_); // what comes now is parked

@@ -335,3 +335,30 @@ TEST_CASE("mistakes: a start names the kept event at which on_event throws",
                          + ": not any more")
         != std::string::npos);
 }
+
+TEST_CASE("mistakes: a child that records for its partition is named",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        self->on_start([=](epoch) {
+          self->spawn([=] { self->persist("alice", add(1)); });
+        });
+        return account(self);
+      },
+      only_one());
+  c.settle();
+  CHECK(logs(c, 0, "no handler or hook"));
+}
+
+TEST_CASE("mistakes: a partition without handlers is named",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  c.spawn_region("poller", [](partition*) { return caf::behavior{}; },
+                 {.partitions = 1});
+  c.run_for(5s);
+  CHECK(std::ranges::any_of(c.events(), [](auto& one) {
+    return one.cause().starts_with("it has no handlers");
+  }));
+}
