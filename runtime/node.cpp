@@ -2,6 +2,7 @@
 #include <troupe/runtime/node.hpp>
 
 #include <algorithm>
+#include <future>
 #include <utility>
 
 #include <troupe/actors/error.hpp>
@@ -122,6 +123,20 @@ node::impl::impl(node_options options)
   member_.emplace(*system_, *this);
 }
 
+void node::impl::await_actors() {
+  auto& actors = system_->registry();
+  auto patience = std::max<boot_time>(live_.now().settings.stop_deadline,
+                                      std::chrono::seconds{1});
+  auto done = std::async(std::launch::async | std::launch::deferred,
+                         [&] { system_->await_all_actors_done(); });
+  while (done.wait_for(patience) == std::future_status::timeout)
+    logger().warn(
+        "{}: its end waits for actors of the program, {} of them: let "
+        "them quit, or let go of their handles and timers",
+        identity_.name, actors.running());
+  done.get();
+}
+
 node::impl::~impl() {
   stop(stop_kind::now);
   // Waits for the user's actors; they may still send to routers meanwhile. What
@@ -135,7 +150,7 @@ node::impl::~impl() {
     links_->join();
   // What the system does first, too; but they could not reach it by then.
   if (system_->await_actors_before_shutdown())
-    system_->await_all_actors_done();
+    await_actors();
   pools_.clear();
   system_.reset();
   arrivals_.reset(); // the last context of actors that ran there

@@ -32,7 +32,8 @@ using event = proto::Event;
 class node {
 public:
   explicit node(node_options options = {});
-  /// Without a stop before it this is `stop_kind::now`.
+  /// Without a stop before it this is `stop_kind::now`. Waits until the actors
+  /// that the program has spawned in its system have ended.
   ~node();
   node(const node&) = delete;
   node& operator=(const node&) = delete;

@@ -371,9 +371,12 @@ void data_plane::end() {
   std::shared_lock guard{regions_mutex_};
   auto regions = by_slot_;
   guard.unlock();
-  for (auto* one : regions)
-    caf::actor_cast<caf::monitorable_actor*>(one->router)
-        ->cleanup(caf::exit_reason::user_shutdown, nullptr);
+  for (auto* one : regions) {
+    auto* router = caf::actor_cast<caf::monitorable_actor*>(one->router);
+    router->cleanup(caf::exit_reason::user_shutdown, nullptr);
+    if (timers_) // they hold their senders
+      timers_->cancel_timeouts(router);
+  }
 }
 
 void data_plane::refuse_held(

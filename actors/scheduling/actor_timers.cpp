@@ -36,9 +36,10 @@ auto actor_timers::shard::make(kind what, caf::strong_actor_ptr self)
   spare.pop_back();
   x.what = what;
   x.self = std::move(self);
-  if (!of_an_actor(what))
+  auto list = list_of(what, x.self);
+  if (!list)
     return x;
-  auto& first = first_of[x.self->id()];
+  auto& first = first_of[*list];
   x.behind = first;
   if (first)
     first->before = &x;
@@ -55,15 +56,15 @@ void actor_timers::shard::free(timer& x) {
     requests.store(requests.load(std::memory_order_relaxed) - 1,
                    std::memory_order_relaxed);
   }
-  if (of_an_actor(x.what)) {
+  if (auto list = list_of(x.what, x.self)) {
     if (x.behind)
       x.behind->before = x.before;
     if (x.before)
       x.before->behind = x.behind;
     else if (x.behind)
-      first_of[x.self->id()] = x.behind;
+      first_of[*list] = x.behind;
     else
-      first_of.erase(x.self->id());
+      first_of.erase(*list);
   }
   x.before = x.behind = x.same_hash = nullptr;
   x.what = kind::free;
@@ -225,10 +226,19 @@ void actor_timers::cancel_request_timeout(caf::abstract_actor* self,
 void actor_timers::cancel_timeouts(caf::abstract_actor* self) {
   auto& in = shard_of(self->id());
   std::vector<caf::strong_actor_ptr> gone;
+  std::vector<caf::mailbox_element_ptr> messages;
   std::lock_guard guard{in.mutex};
-  for (auto i = in.first_of.find(self->id()); i != in.first_of.end();
-       i = in.first_of.find(self->id()))
-    gone.push_back(in.take(*i->second));
+  for (auto list : {self->id(), ~self->id()}) {
+    auto first = in.first_of.find(list);
+    for (auto* next = first == in.first_of.end() ? nullptr : first->second;
+         next;) {
+      auto& x = *std::exchange(next, next->behind);
+      if (x.self.get() != self->ctrl()) // another system has the same ids
+        continue;
+      messages.push_back(std::move(x.content));
+      gone.push_back(in.take(x));
+    }
+  }
 }
 
 void actor_timers::schedule_message(time_point t,
@@ -236,7 +246,9 @@ void actor_timers::schedule_message(time_point t,
                                     caf::mailbox_element_ptr content) {
   auto& in = shard_of(receiver->id());
   add(in, t, [&]() -> timer& {
-    auto& x = in.make(kind::message, std::move(receiver));
+    auto& x =
+        in.make(content->mid.is_request() ? kind::question : kind::message,
+                std::move(receiver));
     x.content = std::move(content);
     return x;
   });
@@ -296,6 +308,7 @@ void actor_timers::fire(timer& x) {
         nullptr);
     break;
   case kind::message:
+  case kind::question:
     actor->enqueue(std::move(x.content), nullptr);
     break;
   case kind::group:

@@ -24,7 +24,7 @@ namespace troupe {
 /// through all of an actor's to cancel one, and does not cancel the timeout of
 /// a request that was answered: its error message comes all the same, when it
 /// is due. Here nobody is woken for a timeout that is not the next one, and
-/// `answered` ends that of a request.
+/// `answered` ends that of a request. Delayed messages end with their receiver.
 ///
 /// A timeout comes up to a quarter of a millisecond late, never early; those of
 /// the same quarter in the order in which they were set.
@@ -71,11 +71,22 @@ public:
   void cancel_all() override;
 
 private:
-  enum class kind : std::uint8_t { free, actor, request, message, group };
+  enum class kind : std::uint8_t {
+    free,
+    actor,
+    request,
+    message,
+    question, // a delayed request: an actor that has ended refuses it
+    group
+  };
 
-  // Those that `cancel_timeouts` ends.
-  static bool of_an_actor(kind what) {
-    return what == kind::actor || what == kind::request;
+  // What `cancel_timeouts` ends is in two lists for each actor: its timeouts
+  // are searched, and its messages may be many. None: it is in neither.
+  static std::optional<caf::actor_id>
+  list_of(kind what, const caf::strong_actor_ptr& self) {
+    if (what == kind::actor || what == kind::request)
+      return self->id();
+    return what == kind::message ? std::optional{~self->id()} : std::nullopt;
   }
 
   struct group_message {

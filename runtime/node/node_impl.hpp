@@ -195,6 +195,7 @@ private:
   void tell_of_waiting(boot_time so_far);
   void say_goodbye();
   void stop_core();
+  void await_actors();
   void tell_of(const node_core& core, boot_time now);
   void log_all(const std::vector<log_line>& lines) const;
   std::optional<log_line> tell_of_drain(const node_core& core);

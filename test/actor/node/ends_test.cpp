@@ -257,3 +257,23 @@ TEST_CASE("ends: states are saved though the working directory is another",
   }
   CHECK(loaded == "saved");
 }
+
+TEST_CASE("ends: timers do not keep a partition that has ended",
+          "[actor][node]") {
+  bool to_itself = GENERATE(false, true);
+  caf::weak_actor_ptr actor;
+  node n;
+  region r = n.spawn_region("r",
+                            [&](partition* self) {
+                              actor = self->ctrl();
+                              self->delayed_send(to_itself ? caf::actor{self}
+                                                           : r.router(),
+                                                 1h, std::string{"k"}, 1);
+                              return mirror(self);
+                            },
+                            {.partitions = 1});
+  REQUIRE_FALSE(n.start());
+  REQUIRE(answers(n, r));
+  n.stop();
+  CHECK(eventually([&] { return !actor.lock(); }));
+}
