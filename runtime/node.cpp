@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <future>
+#include <tuple>
 #include <utility>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/scheduler.hpp>
 #include <troupe/cluster/text.hpp>
@@ -22,14 +24,28 @@ node::node(node_options options)
     : impl_(std::make_unique<impl>(std::move(options))) {
 }
 
-node::~node() = default;
+node::~node() {
+  if (impl_->is_forked()) // it would wait for threads that are not there
+    std::ignore = impl_.release();
+}
 
 failure node::start() {
+  if (impl_->is_forked())
+    return {errc::wrong_state,
+            "the node was made before a fork, and has lost its threads",
+            "fork first, then make the node"};
   return impl_->start();
 }
 
 void node::stop(stop_kind how) {
-  impl_->stop(how);
+  if (impl_->is_forked())
+    return;
+  const auto* by = handling_now();
+  if (by == nullptr || &by->home_system() != &system())
+    return impl_->stop(how);
+  logger().warn("node::stop in a partition would wait for itself: it counts as "
+                "request_stop");
+  request_stop(how);
 }
 
 failure node::left_behind() const {
@@ -184,7 +200,7 @@ region node::impl::host(const std::string& name, region_options options,
   auto known = regions_.find(name);
   bool was_hosted = known != regions_.end() && known->second.hosts;
   if (!region.hosts && was_hosted)
-    return {name, member_->plane().region(name, partitions).router};
+    return {name, member_->plane().find(name)->router};
   bool is_late = phase_ != phase::made; // else `start` checks it
   if (is_late && !flaw && region.hosts)
     flaw = check_region(region);

@@ -24,7 +24,9 @@ using event = proto::Event;
 /// member of the coordinator group, and the partitions it owns.
 ///
 /// Made, told its regions, started, and at the end stopped; once. Destroy it
-/// before `main` returns: CAF's actor system cannot end among statics.
+/// before `main` returns: CAF's actor system cannot end among statics. It is of
+/// no use behind a fork; until such a child calls exec or ends, it shares the
+/// ports and the lock of the data directory.
 ///
 /// Errors:  `start` says what is wrong and what to do; afterwards `wait` says
 ///          when the node must not go on, and why: then call `stop`.
@@ -90,6 +92,7 @@ public:
 
   /// Ends the node. A drain takes as long as its partitions need to move; what
   /// no other node can take is saved in its data directory, if it has one.
+  /// In one of its partitions this is `request_stop`.
   void stop(stop_kind how = stop_kind::drain);
 
   /// After a drain, while other nodes go on: whether it has left partitions

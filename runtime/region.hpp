@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -70,6 +71,9 @@ private:
   }
 
   troupe::router& at() const {
+    if (!router_)
+      throw std::logic_error{"this troupe::region is empty: it was copied or "
+                             "used before spawn_region gave it a value"};
     return *caf::actor_cast<troupe::router*>(router_);
   }
 

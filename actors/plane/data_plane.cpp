@@ -126,10 +126,10 @@ void data_plane::region_deleted(region_id id) {
 }
 
 void data_plane::spread(region_plane& plane, std::uint32_t partitions,
-                        bool if_deleted) {
+                        bool if_unused) {
   {
     std::unique_lock guard{regions_mutex_};
-    if (if_deleted && !plane.deleted)
+    if (if_unused && !plane.deleted && links_.load(std::memory_order_acquire))
       return;
     by_number_[slots_] = &plane;
     plane.slots.grow(partitions, slots_);

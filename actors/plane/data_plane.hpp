@@ -346,7 +346,8 @@ private:
   slot* find_slot(partition_key key, region_plane** plane = nullptr) {
     return find_slot(key.region.value, key.partition, plane);
   }
-  void spread(region_plane& plane, std::uint32_t partitions, bool if_deleted);
+  // `if_unused`: only if it is deleted, or this node not started.
+  void spread(region_plane& plane, std::uint32_t partitions, bool if_unused);
   slot* find_slot_numbered(std::uint32_t number);
   template <class F>
   void with_slot(partition_key key, F f);

@@ -89,7 +89,9 @@ errc router::send(caf::message what) {
 errc router::send_within(std::chrono::milliseconds limit,
                          const caf::message& what) {
   using namespace std::chrono_literals;
-  auto until = std::chrono::steady_clock::now() + limit;
+  constexpr std::chrono::milliseconds for_ever = std::chrono::years{100};
+  auto until =
+      std::chrono::steady_clock::now() + std::clamp(limit, 0ms, for_ever);
   for (std::chrono::nanoseconds pause = 1ms;;
        pause = std::min<std::chrono::nanoseconds>(2 * pause, 10ms)) {
     auto left = until - std::chrono::steady_clock::now();

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <unistd.h>
+
 #include <atomic>
 #include <condition_variable>
 #include <map>
@@ -46,6 +48,7 @@ public:
   ~impl() override;
 
   // -- life (node_start.cpp, node_reload.cpp, node_stop.cpp) ------------------
+  bool is_forked() const { return ::getpid() != process_; }
   failure start();
   void stop(stop_kind how);
   failure left_behind() const;
@@ -142,6 +145,7 @@ public:
       "troupe_durable_bytes_total",
       "written for durable partitions, those of other nodes too");
 
+  const ::pid_t process_ = ::getpid();
   std::string identity_path_; // absolute; empty: the directory is temporary
   std::string data_;          // directory
   std::atomic<bool> temporary_{false}; // regions may be spawned meanwhile
