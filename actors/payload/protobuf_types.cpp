@@ -1,6 +1,7 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 
 #include <array>
+#include <tuple>
 #include <typeinfo>
 #include <unordered_map>
 #include <utility>
@@ -122,13 +123,28 @@ TROUPE_IN_PLACE const pb::Message* as_protobuf(const caf::type_erased_tuple& xs,
                      : reinterpret_cast<const pb::Message*>(value + of.base);
 }
 
-std::size_t bytes_of_protobuf(const caf::type_erased_tuple& xs) {
+// Up to the first member that cannot travel.
+static std::size_t inspected_bytes(const caf::type_erased_tuple& xs,
+                                   std::size_t pos) {
+  payload_writer counter{payload_writer::purpose::count};
+  try {
+    std::ignore = xs.save(pos, counter);
+  } catch (...) { // here it need not travel
+  }
+  return counter.size();
+}
+
+std::size_t bytes_of_values(const caf::type_erased_tuple& xs) {
   std::size_t sum = 0;
   for (std::size_t pos = 0; pos < xs.size(); ++pos) {
     if (xs.type(pos).first == caf::type_nr<std::string>::value)
       sum += xs.get_as<std::string>(pos).size();
     else if (auto* msg = as_protobuf(xs, pos))
       sum += msg->ByteSizeLong();
+    else if (xs.type(pos).first == caf::type_nr<caf::message>::value)
+      sum += bytes_of_values(xs.get_as<caf::message>(pos));
+    else
+      sum += inspected_bytes(xs, pos);
   }
   return sum;
 }

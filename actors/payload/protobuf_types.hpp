@@ -42,8 +42,8 @@ make_payload_element(caf::strong_actor_ptr sender, caf::message_id mid,
 const google::protobuf::Message* as_protobuf(const caf::type_erased_tuple& xs,
                                              std::size_t pos);
 
-/// Of the protobuf messages and texts among them: quickly, unlike
-/// `payload_size`.
-std::size_t bytes_of_protobuf(const caf::type_erased_tuple& xs);
+/// About what they take: quickly, unlike `payload_size`, and whether their
+/// types are registered or not.
+std::size_t bytes_of_values(const caf::type_erased_tuple& xs);
 
 } // namespace troupe

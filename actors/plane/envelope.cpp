@@ -43,7 +43,7 @@ std::string_view key_of(const caf::mailbox_element& x) {
 std::size_t large_payload(const caf::mailbox_element& x) {
   if (exactly<wire_element>(x))
     return 0;
-  auto bytes = bytes_of_protobuf(x.content());
+  auto bytes = bytes_of_values(x.content());
   return bytes < 1024 ? 0 : bytes;
 }
 

@@ -46,8 +46,7 @@ caf::error after_acting(const caf::type_erased_tuple& answer);
 std::string_view key_of(const caf::mailbox_element& x);
 
 /// What a message that has not travelled counts for in mailboxes beside
-/// `element_bytes`: the size of its protobuf messages and texts from 1 KiB on,
-/// else 0.
+/// `element_bytes`: the size of its values from 1 KiB on, else 0.
 std::size_t large_payload(const caf::mailbox_element& x);
 
 /// The type of the payload's first element, as people call it.

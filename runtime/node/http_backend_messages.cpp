@@ -222,8 +222,8 @@ void http_backend::send(http::send_request request,
         out.epoch = answer.at;
         out.node = path.empty() ? "" : path.back();
         out.path = std::move(path);
-        bool is_large = !content.empty()
-                        && bytes_of_protobuf(content.content()) > 16 * 1024;
+        bool is_large =
+            !content.empty() && bytes_of_values(content.content()) > 16 * 1024;
         auto reply = [done, out = std::move(out), content] {
           done(with_answer(out, content));
         };

@@ -85,6 +85,27 @@ TEST_CASE(
   w.run();
 }
 
+TEST_CASE("overload: values of other types count by their size too",
+          "[actor][overload]") {
+  world w;
+  w.settings.mailbox_bytes_max = 1 << 20;
+  w.on(1).attach();
+  int done = 0;
+  w.place(1, epoch{5}, counter(done));
+  auto flood = [&](auto value) {
+    for (int i = 0; i < 100; ++i)
+      w.tell(1, std::string{"k"}, value);
+    CHECK(refused(w.on(1)) == 89);
+    w.run();
+  };
+  SECTION("of CAF") {
+    flood(std::vector<char>(100 << 10));
+  }
+  SECTION("of the program") {
+    flood(std::vector<std::int32_t>(25 << 10));
+  }
+}
+
 TEST_CASE("overload: what another actor of the partition left does not count",
           "[actor][overload]") {
   small_world w;
