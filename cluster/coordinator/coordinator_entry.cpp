@@ -394,6 +394,14 @@ coordinator::way_out coordinator::way_out_of(const builder& b,
   // handler that never returns. One that waits for its state may yet begin.
   if (a.stage == stage::starting)
     return late && fence && hangs ? way_out::fail : way_out::none;
+  // After a stop of all, the long wait is for states that no other disk has.
+  if (auto away = away_.restarting.find(a.owner);
+      away != away_.restarting.end() && b.map.rests() && !resting_ && a.keepers
+      && a.awaits_restart() && !b.map.is_up(a.owner)
+      && b.now - std::max(away->second, came_up_) > settings_.restart_grace
+      && std::ranges::any_of(a.keepers->nodes,
+                             [&](node_id id) { return b.map.is_up(id); }))
+    return way_out::forward;
   auto* owner = b.map.node(a.owner);
   if (a.stage != stage::pausing || !owner || owner->liveness != liveness::up)
     return way_out::none;
@@ -454,7 +462,11 @@ void coordinator::add_overdue(builder& b) {
       break;
     case way_out::forward: {
       if (b.map.region(key.region)->settings.durable()) {
-        fail(key, *a, "its owner does not give its state", true);
+        fail(key, *a,
+             b.map.is_up(a->owner)
+                 ? "its owner does not give its state"
+                 : "its owner is not back since all nodes stopped",
+             true);
         break; // whoever keeps it goes on
       }
       auto& row = *forward.add_rows();

@@ -80,3 +80,33 @@ TEST_CASE("stops: all stop in any order, and one is the only host of a region",
   for (auto& one : regions)
     CHECK(ask(one, 1, "alice") == 3);
 }
+
+TEST_CASE("stops: only states in memory wait long for the last node of all",
+          "[actor][durable][restart]") {
+  cluster c{3, GENERATE(range(1u, 6u))};
+  auto bank = c.spawn_region(
+      "bank", account, {.partitions = 6, .durability = durability::replicated});
+  auto cache = c.spawn_region("cache", account, {.partitions = 6});
+  c.settle();
+  c.run_for(3s);
+  cache.ask<Total>(1, "alice", add(5));
+  bank.ask<Total>(1, "alice", add(3));
+  c.stop(0);
+  if (GENERATE(false, true)) // node 0 is no keeper any more
+    bank.ask<Total>(1, "alice", add(0));
+  c.stop(1);
+  c.stop(2);
+  c.start(0);
+  c.start(1);
+  c.run_for(25s);
+  CHECK(bank.owner("alice") == 2);
+  c.run_for(15s);
+  for (partition_id p = 0; p < 6; ++p)
+    REQUIRE(bank.stage(p) == stage::running);
+  CHECK(bank.ask<Total>(0, "alice", add(1)).value() == 4);
+  c.run_for(5min);
+  c.start(2);
+  c.settle();
+  CHECK(ask(cache, 0, "alice") == 5);
+  CHECK(ask(bank, 2, "alice") == 4);
+}
