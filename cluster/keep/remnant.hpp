@@ -1,7 +1,7 @@
 #pragma once
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include <troupe/cluster/keep/outline.hpp>
@@ -27,11 +27,20 @@ struct remnant {
   /// it began on an earlier copy of its disk, and never ran.
   bool is_better(const remnant& than) const {
     return than.lacks_kept(*this)
-           || (!lacks_kept(than)
-               && std::pair{last, kept} > std::pair{than.last, than.kept});
+           || (!lacks_kept(than) && rank() > than.rank());
   }
 
 private:
+  // The first row of a start has no events. If there is no other, and it is not
+  // known to be kept, it must not outweigh rows that may have been answered.
+  std::tuple<row_name, row_name, row_name> rank() const {
+    auto worth = last;
+    for (auto end = ends.rbegin(); end != ends.rend(); ++end)
+      if (end->number + 1 == worth.number && end->epoch != worth.epoch)
+        worth = *end;
+    return {worth, last, kept};
+  }
+
   bool lacks_kept(const remnant& other) const {
     return !ends.empty() && other.kept > kept
            && std::ranges::none_of(ends, [&](row_name end) {

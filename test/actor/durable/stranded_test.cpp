@@ -152,7 +152,10 @@ TEST_CASE("stranded: a start that never ran does not make a copy the newest",
   };
   pay(1);
   c.copy_disk(4);
-  pay(10);
+  if (GENERATE(false, true))
+    pay(10);
+  else // node 5 has it, and does not know that it was answered
+    bank.ask<Total>(3, "alice", add(10));
   crash(5);
   pay(100);
   c.crash(4);
