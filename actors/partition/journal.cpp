@@ -222,6 +222,11 @@ bool journal::is_empty_command() const {
   return commands_ && events_.empty() && commands_->has_begun();
 }
 
+void journal::forget_command() {
+  if (commands_)
+    commands_->forget();
+}
+
 std::shared_ptr<void> journal::await_outlet() {
   if (!latch_)
     latch_ = std::make_shared<latch>(caf::weak_actor_ptr{owner_.ctrl()});
@@ -235,8 +240,7 @@ void journal::commit(const stream_place* place) {
   // One that has only sent something comes again if it is answered by an error.
   if (events_.empty()
       && (!latch_ || (place && !owner_.places().is_done(*place)))) {
-    if (commands_)
-      commands_->forget();
+    forget_command();
     passed_places_ = passed_places_ || place;
     if (latch_)
       write({});
@@ -262,8 +266,7 @@ bool journal::undo(const caf::actor_control_block* source,
                    caf::message_id mid) {
   if (undone_)
     return true;
-  if (commands_)
-    commands_->forget();
+  forget_command();
   bool sent = std::exchange(latch_, nullptr) != nullptr;
   if (events_.empty()) {
     if (sent) { // and will again: what was said meanwhile rests on nothing

@@ -77,6 +77,8 @@ public:
   std::optional<caf::message> known_answer(const caf::mailbox_element& what);
   /// It is a command that would take effect once, but has recorded nothing.
   bool is_empty_command() const;
+  /// The message that is handled will run again if it comes again.
+  void forget_command();
   /// Applies the event, and records it with the others of the same message.
   void record(const std::string& key, const google::protobuf::Message& event);
   /// The message is done: its events are written, all or none, with its place

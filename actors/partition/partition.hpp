@@ -517,6 +517,7 @@ private:
   void done_for(const node_start& router, std::size_t payload_bytes);
   void pong();
   bool refuse(caf::mailbox_element& x, const struct message_extra& extra);
+  void comes_again();
   bool answer_again(caf::mailbox_element& x);
   bool was_done(caf::mailbox_element& x, const message_extra& extra);
   partition_state state_to_hand_over();

@@ -317,6 +317,8 @@ partition::consume_routed(caf::mailbox_element& x) {
                      make_error(errc::handler_failed,
                                 "a command is left to a promise: what is "
                                 "recorded for it later may take effect twice"));
+      if (result == invoke_message_result::skipped && x.stages.size() >= 2)
+        comes_again();
       commit();
       if (place() && !mid.is_request())
         places().answered(source, mid, false);
@@ -359,6 +361,14 @@ partition::consume_routed(caf::mailbox_element& x) {
   }
   finish_if_idle();
   return result;
+}
+
+// The events of a message that is skipped do not say that it is done.
+void partition::comes_again() {
+  if (has_places())
+    aside_->place = nullptr;
+  if (region_->durable)
+    aside_->events->forget_command();
 }
 
 // A command that has taken effect gets the answer that it got. To a stream it
