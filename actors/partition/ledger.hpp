@@ -3,7 +3,10 @@
 #include <atomic>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <mutex>
+#include <optional>
+#include <utility>
 
 #include <boost/container/vector.hpp>
 #include <caf/actor_control_block.hpp>
@@ -96,7 +99,23 @@ public:
   list<tally> take_tallies();
 
 private:
-  list<request> requests_;
+  // Requests that were too many to be searched.
+  struct backlog {
+    using name = std::pair<std::uint64_t, const caf::actor_control_block*>;
+    struct entry {
+      std::uint64_t turn = 0;
+      request what;
+    };
+    std::multimap<name, entry> all;
+    std::uint64_t turns = 0;
+  };
+
+  void put_aside();
+  std::optional<request> take_earlier(const backlog::name& name);
+  void count();
+
+  list<request> requests_; // the latest, in their order
+  rare<backlog> earlier_;
   list<tally> tallies_;
   std::atomic<std::uint32_t> open_{0};
   small_mutex mutex_; // guards all but `open_`

@@ -1,5 +1,7 @@
 #include <test/catch.hpp>
 
+#include <algorithm>
+#include <random>
 #include <thread>
 #include <vector>
 
@@ -57,6 +59,33 @@ TEST_CASE("ledger: a request without an answer remembers its path", "[unit]") {
   x.returned(nullptr, request(2), make_path); // answered: that of 1 stays
   CHECK(asked == 1);
   CHECK(x.end(nullptr, request(1)).path.packed() == "\1\2");
+}
+
+TEST_CASE("ledger: many requests end in any order, and the rest in theirs",
+          "[unit]") {
+  std::mt19937 random{GENERATE(1u, 2u, 3u)};
+  ledger x;
+  x.wait_for_last();
+  std::vector<std::uint32_t> open; // by their seconds
+  auto id = [](std::uint32_t second) { return request(second * 7919 % 10007); };
+  for (std::uint32_t second = 1; second < 3000; ++second) {
+    x.begin(nullptr, id(second), second);
+    open.push_back(second);
+    auto one = static_cast<std::uint32_t>(1 + random() % second);
+    bool is_open = std::erase(open, one) > 0;
+    REQUIRE(x.has(nullptr, id(one)) == is_open);
+    auto ended = x.end(nullptr, id(one));
+    REQUIRE(ended.found == is_open);
+    REQUIRE(ended.last == open.empty());
+    REQUIRE(x.open() == open.size());
+  }
+  std::vector<std::uint32_t> taken;
+  for (auto before : {1500u, 3000u}) {
+    for (auto& one : x.take_open(before))
+      taken.push_back(one.began);
+    CHECK(x.open() == open.end() - std::ranges::lower_bound(open, before));
+  }
+  CHECK(taken == open);
 }
 
 TEST_CASE("ledger: tallies are kept for each start of a node", "[unit]") {
