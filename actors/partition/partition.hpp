@@ -352,6 +352,8 @@ private:
     ledger::list<ledger::request> broken; // with the promises of who throws now
     std::atomic<std::size_t> backlog{0};
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
+    std::int32_t lent = 0;       // `lent_` at the last look of its stop
+    std::uint8_t same_looks = 0; // at which that has not changed
     std::uint8_t turns = 0;      // that others have had since it is to stop
     std::uint8_t last_turns = 0; // and since it begins nothing of routers
     bool gives_turn = false;     // the last of them is not over
@@ -448,6 +450,7 @@ private:
   bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();
+  bool waits_for_lent();
   void on_marker(int turns);
   void grow_impatient();
   void on_impatient();
@@ -534,6 +537,8 @@ private:
   std::atomic<std::uint32_t> done_here_{0};
   // It is to stop, and begins no more then: see `time_left`. 0: it is not.
   std::atomic<std::uint32_t> last_ms_{0};
+  // Plain messages that promises or other actors have, between two messages.
+  std::atomic<std::int32_t> lent_{0};
   phase phase_ = phase::fresh;
   std::atomic<bool> killed_{false};
   std::atomic<bool> gone_{false};

@@ -247,7 +247,7 @@ void partition::on_go_on() {
   owed_.wait_for_last(false);
   aside_->stopped = aside_->saved_anew = aside_->overdue = aside_->drops =
       false;
-  aside_->turns = aside_->last_turns = 0;
+  aside_->turns = aside_->last_turns = aside_->same_looks = 0;
   if (region_->durable)
     aside_->events->goes_on();
   if (aside_->keys) // `before_stop` may have ended their work

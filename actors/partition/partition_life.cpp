@@ -215,6 +215,24 @@ void partition::take_up_unbegun() {
 
 static constexpr int turns_max = 16; // of what its handlers send to itself
 
+static constexpr auto look_at_lent = std::chrono::milliseconds{5};
+
+// A child may need this actor for what was handed on to it. But nobody waits
+// for the promise of a plain message, so it may be kept for ever.
+bool partition::waits_for_lent() {
+  constexpr auto patience = std::chrono::seconds{1};
+  auto now = lent_.load();
+  if (now <= 0 || (awaits_answer() && !plane().held_in_pauses(ctrl()).empty()))
+    return false;
+  auto& looks = aside_.own().same_looks;
+  if (std::exchange(aside_->lent, now) != now)
+    looks = 0;
+  if (looks == patience / look_at_lent || begins_no_more())
+    return false;
+  ++looks;
+  return true;
+}
+
 void partition::on_marker(int turns) {
   if (phase_ == phase::starting) {
     awaited_responses_.clear();
@@ -231,6 +249,10 @@ void partition::on_marker(int turns) {
   }
   if (phase_ != phase::running)
     return;
+  if (waits_for_lent())
+    return delayed_send(
+        this, look_at_lent,
+        partition_control{partition_control::kind::marker, {}, {}, turns});
   if (turns < turns_max && !mailbox().empty() && !begins_no_more())
     return enqueue(
         to_element({partition_control::kind::marker, {}, {}, turns + 1}),
@@ -388,6 +410,13 @@ bool partition::stays_for_state() {
 }
 
 void partition::call_before_stop() {
+  if (auto left = lent_.load(); left > 0)
+    tell_failure(
+        "its stop",
+        make_error(
+            errc::moved,
+            "it does not wait any longer for " + std::to_string(left)
+                + " plain messages that a promise or another actor has"));
   auto asked_last = last_request_id_;
   aside_->stops = true;
   if (aside_->stop)

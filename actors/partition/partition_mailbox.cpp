@@ -336,6 +336,10 @@ partition::consume_routed(caf::mailbox_element& x) {
   }
   // Who made a promise of it has it, whatever it says then.
   bool taken = x.stages.size() < 2;
+  if (!mid.is_request() && taken)
+    ++lent_;
+  else if (!mid.is_request())
+    voucher::set_plain(x.stages[x.stages.size() - 2], false);
   if (result == invoke_message_result::skipped && !taken) {
     if (mid.is_request())
       owed_.end(source, mid); // it will come again: nothing has been answered
@@ -469,6 +473,8 @@ TROUPE_IN_PLACE void partition::put_stages(caf::mailbox_element& x,
   }
   if (x.mid.is_request())
     voucher::open(x.stages[x.stages.size() - 2], x.sender, x.mid, acted);
+  else
+    voucher::set_plain(x.stages[x.stages.size() - 2], true);
 }
 
 void partition::take_off_stages(caf::mailbox_element& x) {

@@ -49,11 +49,21 @@ bool voucher::any_in(const caf::mailbox_element& x, const partition& by) {
   });
 }
 
+void voucher::set_plain(const caf::strong_actor_ptr& stage, bool is) {
+  of(stage).plain_.store(is, std::memory_order_relaxed);
+}
+
+void voucher::end_plain() {
+  if (plain_.load(std::memory_order_relaxed) && plain_.exchange(false))
+    --static_cast<partition*>(by_->get())->lent_;
+}
+
 // Copies of a promise share it.
 TROUPE_IN_PLACE caf::strong_actor_ptr
 voucher::redeem(caf::strong_actor_ptr stage) {
   auto& self = of(stage);
   self.open_.store(false, std::memory_order_relaxed);
+  self.end_plain();
   if (stage->strong_refs.load(std::memory_order_acquire) > 1)
     return self.by_;
   auto by = std::move(self.by_);
@@ -77,6 +87,7 @@ void voucher::close(const caf::strong_actor_ptr& stage) {
 }
 
 void voucher::on_destroy() {
+  end_plain();
   if (open_.load(std::memory_order_relaxed))
     static_cast<partition*>(by_->get())->nobody_answers(source_, mid_);
 }

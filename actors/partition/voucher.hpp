@@ -32,10 +32,13 @@ public:
   /// It was used, or never will be. Returns the partition.
   static caf::strong_actor_ptr redeem(caf::strong_actor_ptr stage);
 
-  /// It is for this request now; a plain message needs no more than `issue`.
+  /// It is for this request now.
   static void open(const caf::strong_actor_ptr& stage,
                    const caf::strong_actor_ptr& source, caf::message_id mid,
                    bool acted);
+  /// It is for a plain message now, or not any more. If it is used or dropped
+  /// meanwhile, the partition hears that this is done.
+  static void set_plain(const caf::strong_actor_ptr& stage, bool is);
   /// That of the partition which owes the message an answer; null: none does.
   static const caf::strong_actor_ptr* in(const caf::mailbox_element& x) {
     auto& stages = x.stages;
@@ -61,11 +64,13 @@ public:
 
 private:
   static voucher& of(const caf::strong_actor_ptr& stage);
+  void end_plain();
 
   caf::strong_actor_ptr by_;
   const caf::actor_control_block* source_ = nullptr; // compared only
   caf::message_id mid_;
   std::atomic<bool> open_{false}; // somebody waits for an answer
+  std::atomic<bool> plain_{false};
   bool acted_ = false;
   bool direct_ = false;
 };

@@ -41,6 +41,32 @@ caf::behavior opens_first(bank_partition* self) {
   };
 }
 
+// Lets its parent record each payment, one after the other.
+caf::behavior entity(caf::event_based_actor* self, const caf::actor& parent) {
+  return {[=](const Add& what) {
+    auto out = self->make_response_promise<Total>();
+    self->request(parent, 10s, what).await([=](const Total& x) mutable {
+      out.deliver(x);
+    });
+    return out;
+  }};
+}
+
+caf::behavior parent_of_entity(bank_partition* self) {
+  account(self);
+  return {
+      [=, child = self->spawn(entity, caf::actor{self})](const std::string&,
+                                                         const Add& what) {
+        return self->delegate(child, what);
+      },
+      [=](const Add& what) {
+        self->persist("alice", what);
+        return total(0);
+      },
+      tells_total(self),
+  };
+}
+
 } // namespace
 
 TEST_CASE("patterns: a message that records and is skipped runs again",
@@ -60,4 +86,49 @@ TEST_CASE("patterns: a message that records and is skipped runs again",
   }
   c.run_for(5s);
   CHECK(ask(bank, 0, "alice") == 111);
+}
+
+TEST_CASE("patterns: a move waits for plain messages that a child has",
+          "[actor][durable][patterns]") {
+  cluster c{3, GENERATE(1U, 2U, 3U)};
+  auto bank = c.spawn_region("bank", parent_of_entity, only_one());
+  c.settle();
+  c.run_for(3s);
+  for (int i = 0; i < 2000; ++i) // for some seconds
+    bank.tell(0, "alice", add(1));
+  auto next = (*bank.owner(0) + 1) % 3;
+  bank.move(0, next);
+  c.run_for(9s);
+  CHECK(bank.owner(0) == next);
+  CHECK(ask(bank, 0, "alice") == 2000);
+}
+
+TEST_CASE("patterns: the promise of a plain message holds a move for a second",
+          "[actor][durable][patterns]") {
+  cluster c{2};
+  const bool keeps = GENERATE(false, true);
+  auto r = c.spawn_region(
+      "r",
+      [=](stateful_partition<std::vector<caf::response_promise>>* self) {
+        return caf::behavior{[=](const std::string&, int) {
+                               if (auto promise = self->make_response_promise();
+                                   keeps)
+                                 self->state.push_back(promise);
+                               return caf::delegated<int>{};
+                             },
+                             [](const std::string&, bool) {},
+                             [](const std::string&, double x) { return x; }};
+      },
+      {.partitions = 1});
+  c.settle();
+  r.tell(0, "k", true);
+  r.tell(0, "k", 1);
+  r.tell(0, "k", 1.0);
+  c.settle();
+  auto first = *r.owner(0);
+  auto began = c.now();
+  r.move(0, 1 - first);
+  c.run_until([&] { return r.owner(0) == 1 - first; });
+  CHECK((c.now() - began) / 500ms == (keeps ? 2 : 0));
+  CHECK(logs(c, first, "for 1 plain") == keeps);
 }
