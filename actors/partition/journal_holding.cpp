@@ -20,7 +20,8 @@ bool journal::settled() {
 
 bool journal::has_more_to_say() {
   std::lock_guard guard{mutex_};
-  return owns_
+  bool has_begun = first_ > 0 && on_disk_ >= first_; // the map will say so
+  return (owns_ || (has_begun && number_ > first_))
          && (releases_ || !before_.empty()
              || (left_ < held_.size() && held_[left_].number <= number_));
 }

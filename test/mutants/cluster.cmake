@@ -1334,7 +1334,7 @@ mutant(output_for_a_stream_overtakes actor_durable
   actors/partition/journal_holding.cpp "before_.front().number < first"
   "before_.front().number <= first" "*overtakes nothing*")
 mutant(failure_is_told_before_last_words actor_durable
-  actors/partition/journal_holding.cpp "return owns_" "return false && owns_"
+  actors/partition/journal_holding.cpp "return (owns_" "return false && (owns_"
   "*nothing of earlier ones*")
 mutant(broken_promise_does_not_wait actor_durable
   actors/partition/partition_failures.cpp "to.source && holds()" "false"

@@ -132,3 +132,22 @@ TEST_CASE("patterns: the promise of a plain message holds a move for a second",
   CHECK((c.now() - began) / 500ms == (keeps ? 2 : 0));
   CHECK(logs(c, first, "for 1 plain") == keeps);
 }
+
+TEST_CASE("patterns: who quits at its first message has answered it",
+          "[actor][durable][patterns]") {
+  cluster c{3, GENERATE(1U, 2U, 3U)};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) -> caf::behavior {
+        account(self);
+        return {[=](const std::string& who, const Add& what) {
+          self->persist(who, what);
+          self->quit();
+          return total(self->state.money[who]);
+        }};
+      },
+      only_one());
+  c.settle();
+  for (int i = 1; i <= 10; ++i)
+    REQUIRE(bank.ask<Total>(0, "alice", add(1)).value() == i);
+}
