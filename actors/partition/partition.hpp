@@ -366,6 +366,7 @@ private:
     bool unstarted = false;      // `start` has failed, and comes again
     bool overdue = false;        // to stop: it waits for no answer any more
     bool saved_anew = false;     // in its stop, for a damaged disk
+    bool gathers = false;        // messages as a standby, and has said so
     bool drops = false;          // what came by no router, and has said so
   };
   struct collector;
@@ -428,6 +429,7 @@ private:
   }
   void on_begin();
   void on_follow(const std::function<void()>& what);
+  caf::invoke_message_result comes_to_standby(const caf::mailbox_element& x);
   void leave_standby(bool behind, const char* failure = "");
   void start_later();
   void start_again();

@@ -210,6 +210,24 @@ void partition::on_follow(const std::function<void()>& what) {
   }
 }
 
+// It may wait for months. Its timeout is set anew when it begins.
+caf::invoke_message_result
+partition::comes_to_standby(const caf::mailbox_element& x) {
+  constexpr std::size_t many = 256;
+  if (x.content().match_elements<caf::timeout_msg>()
+      && x.content().get_as<caf::timeout_msg>(0).type
+             == caf::receive_atom::value)
+    return caf::invoke_message_result::dropped;
+  if (get_normal_queue().cache().total_task_size() >= many
+      && !std::exchange(aside_.own().gathers, true))
+    tell_failure(
+        "a standby",
+        make_error(errc::handler_failed,
+                   "it gathers messages, which run when it takes over: "
+                   "join groups and subscribe in on_start"));
+  return caf::invoke_message_result::skipped;
+}
+
 // Nobody has sent it anything.
 void partition::leave_standby(bool behind, const char* failure) {
   phase_ = phase::done;

@@ -229,8 +229,8 @@ partition::consume_one(caf::mailbox_element& x) {
     else if (from && aside_ && (aside_->stopped || is_unsaved()))
       return invoke_message_result::consumed; // `before_stop` may have ended it
   }
-  if (!exits && waits_to_begin())
-    return invoke_message_result::skipped; // on_load and on_start come first
+  if (!exits && waits_to_begin()) // on_load and on_start come first
+    return epoch() ? invoke_message_result::skipped : comes_to_standby(x);
   if (!exits && must_wait())
     return invoke_message_result::skipped;
   if (!exits && stop_awaits() && !x.mid.is_response())

@@ -151,3 +151,38 @@ TEST_CASE("patterns: who quits at its first message has answered it",
   for (int i = 1; i <= 10; ++i)
     REQUIRE(bank.ask<Total>(0, "alice", add(1)).value() == i);
 }
+
+TEST_CASE(
+    "patterns: a standby gathers no timeouts, and tells of other messages",
+    "[actor][durable][patterns]") {
+  cluster c{2};
+  const bool is_sent_to = GENERATE(false, true);
+  auto timeouts = std::make_shared<int>();
+  auto bank = c.spawn_region(
+      "bank",
+      [=](bank_partition* self) {
+        auto next = [=]() -> caf::behavior {
+          return {[=](const std::string& who, const Add& x) {
+                    self->persist(who, x);
+                  },
+                  [](bool) {}, caf::after(10ms) >> [=] { ++*timeouts; }};
+        };
+        self->on_event([=](const std::string&, const Add&) {
+          self->become(next());
+          if (is_sent_to)
+            self->send(self, true);
+        });
+        return next();
+      },
+      only_one(true));
+  c.run_for(3s);
+  for (int i = 0; i < 300; ++i) {
+    bank.tell(0, "alice", add(1));
+    c.run_for(20ms);
+  }
+  CHECK(logs(c, 1 - *bank.owner(0), "gathers messages") == is_sent_to);
+  move_on(c, bank);
+  *timeouts = 0;
+  c.run_for(100ms);
+  CHECK(*timeouts > 5);
+}
