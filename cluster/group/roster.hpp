@@ -76,6 +76,10 @@ public:
     return id.value < next_id_ && find(id) == nullptr;
   }
 
+  bool has_had_only(member_id id) const {
+    return id.value == 1 && next_id_ == 2;
+  }
+
   void save(proto::GroupRoster& to) const;
   /// Nothing for what no member would write.
   static std::optional<roster> load(const proto::GroupRoster& from);

@@ -64,6 +64,18 @@ std::optional<link::refusal> engine::on_hello(const link::hello& from) {
               "member " + number
                   + " had another data directory; it might vote twice: remove "
                     "it, and let it join anew");
+  // A group's id is made of its founders' addresses.
+  if (row == nullptr && view_.leader.here && roster_.has_had_only(self_))
+    links_->post([this, number] {
+      end_by_itself({group_code::disk,
+                     "member " + number
+                         + " is of a group that was founded at this address "
+                           "before, and "
+                         + options_.data
+                         + " knows nothing of it: remove this member there, "
+                           "and let it join with an empty directory; or stop "
+                           "that group"});
+    });
   return std::nullopt; // one that is not known here may be newer than we know
 }
 
@@ -126,6 +138,10 @@ void engine::on_introduction(std::string request, std::string,
       out.set_error("the member is not ready; try again");
       return answer(out);
     }
+  }
+  if (!in.group().empty() && in.group() != group_bytes()) {
+    out.set_group(group_bytes());
+    return answer(out);
   }
   proto::GroupMemberCommand what;
   what.mutable_add()->set_address(in.address());

@@ -175,6 +175,8 @@ std::optional<refusal> engine::ask_to_join(const std::string& at) {
   request.set_address(address_);
   request.set_uuid(to_bytes(directory_->who().node_uuid));
   request.set_votes(options_.join_votes);
+  if (directory_->is_member())
+    request.set_group(group_bytes());
   auto answered =
       std::make_shared<std::promise<link::transport::introduction_result>>();
   links_->introduce(at, request.SerializeAsString(), std::chrono::seconds{10},
@@ -190,14 +192,19 @@ std::optional<refusal> engine::ask_to_join(const std::string& at) {
     return refusal{group_code::network, at + ": is no member of a group"};
   if (!said.error().empty())
     return refusal{group_code::network, at + ": " + said.error()};
-  if (said.id() == 0 || said.group().size() != group.size())
+  if ((said.id() == 0 && !directory_->is_member())
+      || said.group().size() != group.size())
     return refusal{group_code::network, at + ": is no member of a group"};
   std::copy(said.group().begin(), said.group().end(), group.begin());
   auto& who = directory_->who();
   if (directory_->is_member()
-      && (who.cluster != group || who.node.value != said.id()))
-    return refusal{group_code::network,
-                   at + ": belongs to another group than " + options_.data};
+      && (who.cluster != group || who.node.value != said.id())) {
+    auto text = at + ": belongs to another group than " + options_.data;
+    if (who.cluster != group)
+      links_->post(
+          [this, text] { warn(text + "; join with an empty directory"); });
+    return refusal{group_code::network, text};
+  }
   if (!directory_->is_member())
     if (auto ok = directory_->joined(group, member_id{said.id()}); !ok)
       return from_disk(ok.error());

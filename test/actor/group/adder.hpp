@@ -59,3 +59,14 @@ struct scratch {
   ~scratch() { std::filesystem::remove_all(path); }
   std::string path;
 };
+
+inline troupe::raft::group_options options_at(const std::string& data) {
+  using namespace std::chrono_literals;
+  troupe::raft::group_options out;
+  out.data = data;
+  out.listen = "127.0.0.1:0";
+  out.settings.tick = 10ms;
+  out.settings.heartbeat = 20ms;
+  out.settings.election = 100ms;
+  return out;
+}

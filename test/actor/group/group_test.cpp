@@ -21,20 +21,6 @@
 using namespace troupe::raft;
 using namespace std::chrono_literals;
 
-namespace {
-
-group_options options_at(const std::string& data) {
-  group_options out;
-  out.data = data;
-  out.listen = "127.0.0.1:0";
-  out.settings.tick = 10ms;
-  out.settings.heartbeat = 20ms;
-  out.settings.election = 100ms;
-  return out;
-}
-
-} // namespace
-
 TEST_CASE("group: alone, it takes commands, reads, snapshots, and starts again",
           "[actor][group]") {
   scratch files;
