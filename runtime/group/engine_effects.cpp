@@ -75,6 +75,16 @@ void engine::apply_one(log_index at, std::string_view command,
   try {
     if (!too_old_)
       return machine_->apply(at, command, done);
+  } catch (const unreadable_command&) {
+    // It goes on: old logs may have one that no member could ever read.
+    post([this](group_core&, boot_time) {
+      warn("this program cannot parse a command of the log, and leaves it out: "
+           "members that can have another state; start the release that wrote "
+           "it before the next snapshot");
+    });
+    if (done)
+      done->fail({group_code::rejected, "the command cannot be read"});
+    return;
   } catch (const not_understood& why) {
     too_old_ = true;
     end_by_itself({group_code::invalid,

@@ -119,7 +119,7 @@ private:
                                            std::string_view command) {
     if (!command_.ParseFromArray(command.data(),
                                  static_cast<int>(command.size())))
-      return rejected{"the command cannot be read"};
+      throw unreadable_command{};
     try {
       return machine_->apply(at, command_);
     } catch (const std::bad_alloc&) {

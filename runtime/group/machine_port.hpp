@@ -16,6 +16,9 @@ struct not_understood : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+/// What a `machine_port` throws for bytes that are no command to this program.
+struct unreadable_command : std::exception {};
+
 /// Who waits for the end of something.
 class completion {
 public:

@@ -33,6 +33,14 @@ private:
   std::once_flag once_;
 };
 
+template <class Command>
+struct counts_commands : adder {
+  using command = Command;
+  applied_result<result> apply(log_index at, const command& /*what*/) {
+    return adder::apply(at, number(1));
+  }
+};
+
 } // namespace
 
 TEST_CASE("mistakes: a founder without its directory leads no second group",
@@ -71,4 +79,24 @@ TEST_CASE(
   REQUIRE_FALSE(two.start());
   CHECK_THAT(warned.get(), has_text("join with an empty directory"));
   CHECK(one.view().members.size() == 1);
+}
+
+TEST_CASE("mistakes: a release that cannot parse a command says so",
+          "[actor][group]") {
+  using google::protobuf::BytesValue;
+  const scratch files;
+  auto options = options_at(files.path + "/m");
+  options.machine_thread = GENERATE(false, true);
+  {
+    group<counts_commands<BytesValue>> earlier{options};
+    REQUIRE_FALSE(earlier.start());
+    BytesValue no_text;
+    no_text.set_value("\xff");
+    REQUIRE(earlier.propose(no_text).get());
+  }
+  first_text warned;
+  options.on_warning = std::ref(warned);
+  group<counts_commands<google::protobuf::StringValue>> later{options};
+  REQUIRE_FALSE(later.start());
+  CHECK_THAT(warned.get(), has_text("cannot parse a command"));
 }
