@@ -36,6 +36,8 @@ public:
   cow_map& operator=(cow_map&&) noexcept = default;
 
   const Value* find(std::string_view key) const {
+    if (buckets_.empty())
+      return nullptr;
     auto& x = buckets_[place(key)].rows;
     if (!x)
       return nullptr;
@@ -45,6 +47,8 @@ public:
 
   /// True: there was none.
   bool assign(std::string_view key, Value value) {
+    if (buckets_.empty()) // it was moved from
+      *this = cow_map{};
     auto& x = own(place(key));
     auto i = x.find(key);
     if (i != x.end()) {
@@ -66,7 +70,7 @@ public:
     return true;
   }
 
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return buckets_.empty() ? 0 : size_; }
 
   /// In an order that depends on the keys alone.
   template <class F>

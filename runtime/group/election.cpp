@@ -201,14 +201,14 @@ std::shared_ptr<void> election::watch(watcher told) {
     std::lock_guard guard{mutex_};
     last = leader_;
     over = over_;
-    if (!over)
-      calls_.push_back([this, weak = std::weak_ptr{out}](elector&) {
-        if (auto to = weak.lock()) {
-          std::erase_if(watchers_, [](auto& x) { return x.expired(); });
-          watchers_.push_back(weak);
-          (*to)(leader());
-        }
-      });
+    // Of one that is over, for its next start.
+    calls_.push_back([this, weak = std::weak_ptr{out}](elector&) {
+      if (auto to = weak.lock()) {
+        std::erase_if(watchers_, [](auto& x) { return x.expired(); });
+        watchers_.push_back(weak);
+        (*to)(leader());
+      }
+    });
   }
   arrived_.notify_one();
   if (over)

@@ -4,6 +4,7 @@
 #include <future>
 #include <utility>
 
+#include <troupe/cluster/assert.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/one_line.hpp>
 
@@ -14,7 +15,14 @@ engine::engine(group_options options, std::unique_ptr<machine_port> machine)
     : options_(std::move(options)), machine_(std::move(machine)) {
 }
 
+// Whose `on_end` this thread is in: its end would wait for that.
+static thread_local const engine* tells_end = nullptr;
+
 engine::~engine() {
+  TROUPE_ASSERT(tells_end != this,
+                "the group of {} is destroyed in its on_end, perhaps by exit: "
+                "leave that to another thread",
+                options_.data);
   stop();
 }
 
@@ -258,8 +266,10 @@ void engine::end_by_itself(refusal why) {
   }
   end_.notify_one();
   links_->post([this] { finish(); });
+  tells_end = this;
   if (options_.on_end)
     options_.on_end(why);
+  tells_end = nullptr;
 }
 
 void engine::warn(const std::string& what) {
@@ -283,6 +293,8 @@ void engine::finish() {
 }
 
 void engine::stop() {
+  if (tells_end == this) // it is ending; the destructor does the rest
+    return;
   {
     std::lock_guard guard{mutex_};
     running_ = false;

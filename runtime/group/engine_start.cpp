@@ -148,7 +148,9 @@ std::optional<refusal> engine::ask_founders() {
 }
 
 std::optional<refusal> engine::join() {
-  auto until = boot_now() + options_.join_timeout;
+  auto now = boot_now();
+  auto until =
+      now + std::min<boot_time>(options_.join_timeout, boot_time::max() - now);
   std::optional<refusal> why;
   for (std::size_t i = 0;; ++i) {
     auto& at = options_.join[i % options_.join.size()];

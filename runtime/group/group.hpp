@@ -54,7 +54,7 @@ private:
 ///          but `stop`, the destructor (none may hold the last pointer to the
 ///          group), and what returns a future to wait for it. A refusal that is
 ///          known at once is told on the caller's thread, before the call
-///          returns.
+///          returns: try again later, not from that callback.
 template <machine M>
 class group {
 public:
@@ -71,6 +71,7 @@ public:
 
   /// Nothing: it is a member, and takes requests.
   std::optional<refusal> start() { return engine_.start(); }
+  /// With `machine_thread` it waits for the commands that this has been given.
   void stop() { engine_.stop(); }
 
   std::string address() const { return engine_.address(); }

@@ -48,7 +48,8 @@ struct group_options {
   std::uint64_t segment_bytes = 16u << 20;
 
   /// Told once, on a thread of the group's, when the member has come to an end
-  /// by itself: removed, or its disk failed. Empty: nobody is told.
+  /// by itself: removed, or its disk failed. Empty: nobody is told. It must not
+  /// destroy the group, as `exit` does with a static one.
   std::function<void(const refusal&)> on_end;
   /// Told, on the group's thread, what somebody has to mend while the member
   /// goes on: a link is refused, a snapshot fails. One line, the same at most

@@ -9,6 +9,8 @@
 
 #include <test/catch.hpp>
 
+#include <troupe/runtime/group/election.hpp>
+
 #include "adder.hpp"
 
 using namespace troupe::raft;
@@ -59,7 +61,10 @@ TEST_CASE("mistakes: a founder without its directory leads no second group",
     ; // it knows the members
   one.reset();
   std::filesystem::remove_all(first.data);
-  first.on_end = [&](const refusal& why) { ended(why.text()); };
+  first.on_end = [&](const refusal& why) {
+    one->stop(); // which does not wait for this
+    ended(why.text());
+  };
   REQUIRE_FALSE(one.emplace(first).start());
   CHECK_THAT(ended.get(), has_text("founded at this address before"));
 }
@@ -99,4 +104,38 @@ TEST_CASE("mistakes: a release that cannot parse a command says so",
   group<counts_commands<google::protobuf::StringValue>> later{options};
   REQUIRE_FALSE(later.start());
   CHECK_THAT(warned.get(), has_text("cannot parse a command"));
+}
+
+TEST_CASE("mistakes: the longest join_timeout asks more than once",
+          "[actor][group]") {
+  const scratch files;
+  group<adder> one{options_at(files.path + "/1")};
+  REQUIRE_FALSE(one.start());
+  group<adder> gone{options_at(files.path + "/gone")};
+  REQUIRE_FALSE(gone.start());
+  gone.stop();
+  auto second = options_at(files.path + "/2");
+  second.join = {gone.address(), one.address()};
+  second.join_timeout = troupe::boot_time::max();
+  CHECK_FALSE(group<adder>{second}.start());
+}
+
+TEST_CASE("election: who watches between a stop and a start is told",
+          "[actor][group]") {
+  const scratch files;
+  first_text told;
+  election_options options;
+  options.path = files.path + "/record";
+  options.self = member_id{1};
+  options.members = {options.self};
+  options.send = [](member_id, std::string_view) {};
+  election one{options};
+  REQUIRE_FALSE(one.start());
+  one.stop();
+  auto watching = one.watch([&](const leadership& now) {
+    if (now.leader)
+      told("a leader");
+  });
+  REQUIRE_FALSE(one.start());
+  CHECK(told.get() == "a leader");
 }

@@ -259,6 +259,17 @@ TEST_CASE("cow_map: any copy is a map of its own", "[unit][group]") {
   CHECK(*assigned.find("k") == 3);
 }
 
+TEST_CASE("cow_map: one that was moved from is empty", "[unit][group]") {
+  cow_map<int> x{GENERATE(0u, 4u)};
+  x.assign("k", 1);
+  auto taken = std::move(x);
+  CHECK(x.size() == 0);
+  CHECK_FALSE(x.erase("k"));
+  CHECK(x.assign("k", 2));
+  CHECK(x.size() == 1);
+  CHECK(*taken.find("k") == 1);
+}
+
 TEST_CASE("group: every code has a word and a next step", "[unit][group]") {
   for (int i = 0; i <= static_cast<int>(group_code::network); ++i) {
     auto why = static_cast<group_code>(i);
