@@ -433,6 +433,11 @@ void coordinator_actor::on(const stop_process& x) {
   ports_.stop_process(x.why);
 }
 
+void coordinator_actor::depart(departure::goal what) {
+  plane_.leaves_within(core_->config().settings.drain);
+  core_->depart(what);
+}
+
 void coordinator_actor::on(const departing& x) {
   ports_.goes_on_leaving(x);
 }

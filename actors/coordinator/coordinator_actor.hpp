@@ -20,6 +20,7 @@
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/keep/second_starts.hpp>
+#include <troupe/cluster/node/departure.hpp>
 #include <troupe/cluster/node/node_core.hpp>
 #include <troupe/cluster/node/peers.hpp>
 
@@ -62,6 +63,7 @@ public:
   // -- for tasks --------------------------------------------------------------
 
   node_core& core() { return *core_; }
+  void depart(departure::goal what);
   boot_time now() const { return clock_.now(); }
   void host(hosted_region region);
   /// A command for the leader, on behalf of a user of this node.

@@ -84,8 +84,8 @@ public:
   void on_start(std::function<void(troupe::epoch)> hook);
   /// Called when the actor is about to save and stop, its requests answered;
   /// not if its start is not over. If it throws, see `on_save`. The answers to
-  /// its own requests are awaited, within `stop_deadline`; nothing but their
-  /// handlers runs meanwhile.
+  /// its own requests are awaited, for what is left of `stop_deadline`. Neither
+  /// timers nor messages of routers begin meanwhile.
   void before_stop(std::function<void()> hook);
   /// The state to hand to the next owner. Without this hook the next owner
   /// starts empty. At most 1 GiB, which has to get there within `stop_deadline`
@@ -352,11 +352,12 @@ private:
     ledger::list<ledger::request> broken; // with the promises of who throws now
     std::atomic<std::size_t> backlog{0};
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
-    std::int32_t lent = 0;       // `lent_` at the last look of its stop
+    std::int32_t lent = -1;      // `lent_` at the last look of its stop
     std::uint8_t same_looks = 0; // at which that has not changed
     std::uint8_t turns = 0;      // that others have had since it is to stop
     std::uint8_t last_turns = 0; // and since it begins nothing of routers
     bool gives_turn = false;     // the last of them is not over
+    bool looks_soon = false;     // at `lent_`
     bool traps_exits = false;    // the program has a handler for them
     bool start_awaits = false;   // `start` has left requests that it awaits
     bool calls_back = false;     // one of them runs
@@ -452,7 +453,9 @@ private:
   bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();
-  bool waits_for_lent();
+  bool waits_for_lent() const;
+  void look_at_lent_soon();
+  void on_lent();
   void on_marker(int turns);
   void grow_impatient();
   void on_impatient();

@@ -17,6 +17,7 @@ struct partition_control {
     begin_again, // what on_start awaited has not come
     marker,      // nothing of a router comes after this: work up and stop
     impatient,   // what it has asked may wait until it has stopped
+    lent,        // a look at the plain messages that others have
     deadline,    // open requests are waited for no longer
     save_again,  // it could not before
     go_on,       // it could not save, and stays the owner

@@ -77,7 +77,7 @@ partition::answer_thrown(caf::mailbox_element& x, caf::message_id mid,
 
 // Called there too. What a durable one could not record has changed nothing.
 bool partition::ends_by_policy() const {
-  return region_->on_exception == exception_policy::restart
+  return region_->on_exception == exception_policy::restart && !stop_awaits()
          && (!region_->durable
              || code_of(error_of(std::current_exception()))
                     == errc::handler_failed);

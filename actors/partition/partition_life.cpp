@@ -67,6 +67,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   case kind::impatient:
     on_impatient();
     break;
+  case kind::lent:
+    on_lent();
+    break;
   case kind::deadline:
     on_deadline();
     break;
@@ -215,24 +218,6 @@ void partition::take_up_unbegun() {
 
 static constexpr int turns_max = 16; // of what its handlers send to itself
 
-static constexpr auto look_at_lent = std::chrono::milliseconds{5};
-
-// A child may need this actor for what was handed on to it. But nobody waits
-// for the promise of a plain message, so it may be kept for ever.
-bool partition::waits_for_lent() {
-  constexpr auto patience = std::chrono::seconds{1};
-  auto now = lent_.load();
-  if (now <= 0 || (awaits_answer() && !plane().held_in_pauses(ctrl()).empty()))
-    return false;
-  auto& looks = aside_.own().same_looks;
-  if (std::exchange(aside_->lent, now) != now)
-    looks = 0;
-  if (looks == patience / look_at_lent || begins_no_more())
-    return false;
-  ++looks;
-  return true;
-}
-
 void partition::on_marker(int turns) {
   if (phase_ == phase::starting) {
     awaited_responses_.clear();
@@ -249,10 +234,6 @@ void partition::on_marker(int turns) {
   }
   if (phase_ != phase::running)
     return;
-  if (waits_for_lent())
-    return delayed_send(
-        this, look_at_lent,
-        partition_control{partition_control::kind::marker, {}, {}, turns});
   if (turns < turns_max && !mailbox().empty() && !begins_no_more())
     return enqueue(
         to_element({partition_control::kind::marker, {}, {}, turns + 1}),
@@ -302,6 +283,8 @@ void partition::on_impatient() {
       awaited_responses_.remove_if([&](auto& one) { return one.first == id; });
     }
   }
+  if (stop_awaits() && plane().hurries())
+    aside_->overdue = true;
   finish_if_idle();
   tell_if_waiting();
   grow_impatient();
@@ -316,18 +299,58 @@ bool partition::awaits_answer() const {
   return !awaited_responses_.empty() || !multiplexed_responses_.empty();
 }
 
+// A child may need this actor for the plain messages that were handed on to it.
+// But nobody waits for their promises, so these may be kept for ever.
+static constexpr auto lent_step = std::chrono::milliseconds{5};
+static constexpr auto lent_looks_max = std::chrono::seconds{1} / lent_step;
+
+// One look behind the last of them: what the child has sent is in front of it.
+bool partition::waits_for_lent() const {
+  if (aside_ && (aside_->stopped || aside_->same_looks >= lent_looks_max))
+    return false;
+  return (lent_ > 0 || (aside_ && aside_->looks_soon)) && !plane().hurries();
+}
+
+void partition::look_at_lent_soon() {
+  if (std::exchange(aside_.own().looks_soon, true))
+    return;
+  delayed_send(this, lent_step,
+               partition_control{partition_control::kind::lent, {}});
+}
+
+void partition::on_lent() {
+  aside_->looks_soon = false;
+  if (phase_ != phase::closing)
+    return;
+  auto now = lent_.load();
+  bool is_same = std::exchange(aside_->lent, now) == now;
+  aside_->same_looks = is_same ? aside_->same_looks + 1 : 0;
+  if (!is_same)
+    look_at_lent_soon();
+  finish_if_idle();
+}
+
 bool partition::only_settles() const {
   return phase_ == phase::closing && region_->durable && !is_unsaved()
-         && (aside_->overdue || (owed_.open() == 0 && !awaits_answer()));
+         && (aside_->overdue
+             || (owed_.open() == 0 && !awaits_answer() && !waits_for_lent()));
 }
 
 // Also where the gate may have closed meanwhile: hooks wait for it.
 void partition::finish_if_idle() {
-  if (phase_ != phase::closing || getf(is_shutting_down_flag))
-    return; // of one that has quit nothing is saved
+  if (phase_ != phase::closing)
+    return;
+  if (getf(is_shutting_down_flag)) { // nothing is saved, but behind its hook
+    if (stop_awaits() && !region_->durable)
+      on_deadline();
+    return;
+  }
   bool is_late = aside_ && aside_->overdue;
-  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || is_unsaved()
-      || !is_kept())
+  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || is_unsaved())
+    return;
+  if (!is_late && waits_for_lent())
+    return look_at_lent_soon();
+  if (!is_kept())
     return;
   if (!gate_open())
     wait_for_gate();
@@ -339,7 +362,7 @@ void partition::finish_if_idle() {
 // memory would lack it. What routers have brought can go on to the next owner,
 // so the last turns are for the rest.
 bool partition::gives_turn() {
-  if (region_->durable || (aside_ && aside_->overdue) || stop_awaits())
+  if (region_->durable || (aside_ && aside_->overdue))
     return false;
   if (aside_ && aside_->gives_turn)
     return true;
@@ -440,6 +463,8 @@ void partition::finish() {
   try {
     if (aside_ && !aside_->stopped)
       call_before_stop();
+    if (stop_awaits() && plane().hurries())
+      aside_->overdue = true;
     if (stop_awaits() && awaits_answer() && !aside_->overdue)
       return;
     if (stop_awaits() && awaits_answer())

@@ -233,8 +233,8 @@ partition::consume_one(caf::mailbox_element& x) {
     return epoch() ? invoke_message_result::skipped : comes_to_standby(x);
   if (!exits && must_wait())
     return invoke_message_result::skipped;
-  if (!exits && stop_awaits() && !x.mid.is_response())
-    return invoke_message_result::skipped; // what it needs may be closed
+  if (!exits && stop_awaits() && x.mid.is_async() && x.sender.get() == ctrl())
+    return invoke_message_result::skipped; // what a timer needs may be closed
   // Each might record more, and the partition would never move.
   if (!exits && only_settles() && (aside_->overdue || !x.mid.is_response()))
     return invoke_message_result::skipped;

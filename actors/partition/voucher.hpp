@@ -39,6 +39,8 @@ public:
   /// It is for a plain message now, or not any more. If it is used or dropped
   /// meanwhile, the partition hears that this is done.
   static void set_plain(const caf::strong_actor_ptr& stage, bool is);
+  /// Nobody needs the partition for that message any more.
+  static void end_plain(const caf::strong_actor_ptr& x) { of(x).end_plain(); }
   /// That of the partition which owes the message an answer; null: none does.
   static const caf::strong_actor_ptr* in(const caf::mailbox_element& x) {
     auto& stages = x.stages;

@@ -307,6 +307,12 @@ public:
   boot_time lease_end() const {
     return boot_time{lease_end_.load(std::memory_order_acquire)};
   }
+  /// The node stops, and has so much time for all of its partitions. After a
+  /// third of it they wait neither for children nor for what their hooks ask.
+  void leaves_within(boot_time limit) {
+    hurries_from_ = (now() + limit / 3).count();
+  }
+  bool hurries() const { return now().count() >= hurries_from_; }
   const config& cfg() const { return config_; }
   /// There are durable partitions here. What CAF's clock sends for them later
   /// waits as what they send themselves.
@@ -432,6 +438,7 @@ private:
   std::atomic<link::transport*> links_{nullptr};
   std::atomic<bool> stopped_{false};
   std::atomic<std::int64_t> lease_end_{0};
+  std::atomic<std::int64_t> hurries_from_{boot_time::max().count()};
   std::array<caf::strong_actor_ptr, 8> gates_;
   std::shared_ptr<sender_table> senders_ = std::make_shared<sender_table>();
   plane_counters counters_;

@@ -50,6 +50,8 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
       return asker{*what}.refuse(make_error(errc::wrong_state, why));
   auto* owed = voucher::in(*what);
   auto sender = owed ? voucher::issuer(*owed) : what->sender;
+  if (owed)
+    voucher::end_plain(*owed);
   asker answer{*what};
   auto held = std::make_shared<held_parcel>(
       parcel{what->move_content_to_message(), {}, {}, std::move(answer)});

@@ -82,8 +82,8 @@ static void wait_for_relays(data_plane& plane, boot_time limit) {
 bool node::impl::leave(stop_kind how) {
   work_up_if_alone();
   member_->post([how](coordinator_actor& c) {
-    c.core().depart(how == stop_kind::drain ? departure::goal::leave
-                                            : departure::goal::restart);
+    c.depart(how == stop_kind::drain ? departure::goal::leave
+                                     : departure::goal::restart);
   });
   auto is = [this](departing::stage x) {
     return departing_ && departing_->now == x;

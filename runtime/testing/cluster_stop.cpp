@@ -40,8 +40,8 @@ bool cluster::impl::leave(std::size_t node, node::stop_kind how) {
   if (who.ended())
     return false;
   who.post([how](coordinator_actor& c) {
-    c.core().depart(how == node::stop_kind::drain ? departure::goal::leave
-                                                  : departure::goal::restart);
+    c.depart(how == node::stop_kind::drain ? departure::goal::leave
+                                           : departure::goal::restart);
   });
   auto goes = [&] { return !who.ended() && !who.left(); };
   auto relays = [&] { return !who.ended() && who.plane().relays_answers(); };

@@ -363,9 +363,11 @@ mutant(moves_wait_for_no_standby actor_durable
   cluster/coordinator/coordinator_keepers.cpp "*a.keepers, loads)"
   "*a.keepers, false)" "*no state travels*")
 mutant(owner_stops_before_all_is_kept actor_durable
-  actors/partition/partition_life.cpp "  if (!is_kept())
-" "  if (false)
-" "*before_stop*")
+  actors/partition/partition_life.cpp "!is_kept())
+    return;
+  saved_" "false)
+    return;
+  saved_" "*before_stop*")
 mutant(places_end_with_their_owner actor_durable actors/partition/journal.cpp
   "passed_places_ || place" "false" "*repeats no message*")
 mutant(oldest_remnant_is_taken actor_durable

@@ -2,9 +2,11 @@
 #include "one_partition.hpp"
 
 #include <functional>
+#include <stdexcept>
 #include <string>
 
 #include <caf/after.hpp>
+#include <caf/send.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -58,10 +60,9 @@ struct collecting {
 
 } // namespace
 
-TEST_CASE_METHOD(
-    collecting,
-    "before_stop: answers get into the state, and nothing else does",
-    "[actor][durable][hooks]") {
+TEST_CASE_METHOD(collecting,
+                 "before_stop: answers get into the state, and no timer does",
+                 "[actor][durable][hooks]") {
   whom = [](partition* self) { return self->spawn(late_echo, 300ms); };
   if (GENERATE(false, true))
     move_on(c, bank);
@@ -88,4 +89,79 @@ TEST_CASE_METHOD(collecting,
   CHECK(bank.owner(0) == 1 - first);
   CHECK(ask(bank, 0, "alice") == 1);
   CHECK(logs(c, first, "without the answer"));
+}
+
+TEST_CASE_METHOD(collecting, "before_stop: a child can hand in what it has",
+                 "[actor][durable][hooks]") {
+  whom = [](partition* self) {
+    return self->spawn([parent = caf::actor{self}] {
+      return caf::behavior{[=](const std::string& who, const Total&) {
+        caf::anon_send(parent, who, add(20));
+        return total(7);
+      }};
+    });
+  };
+  move_on(c, bank);
+  CHECK(ask(bank, 0, "alice") == 28);
+}
+
+TEST_CASE("before_stop: the handler of an answer cannot lose the state",
+          "[actor][durable][hooks]") {
+  const bool quits = GENERATE(false, true);
+  cluster c{2};
+  auto bank = c.spawn_region(
+      "bank",
+      [=](bank_partition* self) {
+        self->before_stop([=] {
+          self->request(self->spawn(late_echo, 1ms), 1s, std::string{}, Total{})
+              .then([=](const Total&) {
+                if (!quits)
+                  throw std::runtime_error{"no"};
+                self->quit();
+              });
+        });
+        return account(self);
+      },
+      {.partitions = 1, .on_exception = exception_policy::restart});
+  bank.ask<Total>(0, "alice", add(5));
+  c.settle();
+  move_on(c, bank);
+  CHECK(ask(bank, 0, "alice") == 5);
+}
+
+TEST_CASE("before_stop: the waits of many partitions do not use up a drain",
+          "[actor][durable][hooks]") {
+  const bool asks = GENERATE(false, true); // or keeps a promise
+  constexpr partition_id many = 200;
+  testing::cluster_options options;
+  options.settings.moves_max = 1;
+  cluster c{2, options};
+  auto bank = c.spawn_region(
+      "bank",
+      [=](bank_partition* self) -> caf::behavior {
+        account(self);
+        self->before_stop([=] {
+          if (asks)
+            self->request(self->spawn(late_echo, 2000ms), 5s, std::string{},
+                          Total{})
+                .then([](const Total&) {});
+        });
+        return {[=, kept = caf::response_promise{}](const std::string& who,
+                                                    const Add& what) mutable {
+                  self->persist(who, what);
+                  if (!asks)
+                    kept = self->make_response_promise();
+                },
+                [=](const std::string& who, const Total&) {
+                  return total(self->state.money[who]);
+                }};
+      },
+      {.partitions = many});
+  c.settle();
+  for (partition_id p = 0; p < many; ++p)
+    bank.tell(0, to_partition{p, "alice"}, add(1));
+  c.settle();
+  c.stop(1);
+  for (partition_id p = 0; p < many; ++p)
+    REQUIRE(bank.ask<Total>(0, to_partition{p, "alice"}, Total{}).value() == 1);
 }

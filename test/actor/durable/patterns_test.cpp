@@ -59,6 +59,13 @@ caf::behavior parent_of_entity(bank_partition* self) {
                                                          const Add& what) {
         return self->delegate(child, what);
       },
+      [=](const std::string&, bool) { // stands still for a while
+        auto mute = self->spawn([] {
+          return caf::behavior{[](bool) { return caf::delegated<bool>{}; }};
+        });
+        self->request(mute, 300ms, true)
+            .await([](bool) {}, [](const caf::error&) {});
+      },
       [=](const Add& what) {
         self->persist("alice", what);
         return total(0);
@@ -94,6 +101,8 @@ TEST_CASE("patterns: a move waits for plain messages that a child has",
   auto bank = c.spawn_region("bank", parent_of_entity, only_one());
   c.settle();
   c.run_for(3s);
+  if (GENERATE(false, true)) // they begin when it is stopping
+    bank.tell(0, "alice", true);
   for (int i = 0; i < 2000; ++i) // for some seconds
     bank.tell(0, "alice", add(1));
   auto next = (*bank.owner(0) + 1) % 3;
