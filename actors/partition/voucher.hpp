@@ -44,7 +44,8 @@ public:
   /// That of the partition which owes the message an answer; null: none does.
   static const caf::strong_actor_ptr* in(const caf::mailbox_element& x) {
     auto& stages = x.stages;
-    return stages.size() >= 2 && exactly<reply_gate>(*stages.back()->get())
+    return stages.size() >= 2 && stages.back() && stages[stages.size() - 2]
+                   && exactly<reply_gate>(*stages.back()->get())
                ? &stages[stages.size() - 2]
                : nullptr;
   }

@@ -30,6 +30,17 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
                          caf::execution_unit* ctx) {
   if (what->stages.empty())
     return;
+  // It has been elsewhere by CAF's own remoting, which no voucher survives.
+  if (!what->stages.back()) {
+    if (what->sender && what->mid.is_request())
+      what->sender->enqueue(
+          nullptr, what->mid.response_id(),
+          caf::make_message(make_error(errc::outcome_unknown,
+                                       "a partition cannot delegate through "
+                                       "CAF's middleman: use request")),
+          ctx);
+    return;
+  }
   bool acted = voucher::has_acted(what->stages.back());
   bool direct = voucher::is_direct(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));

@@ -362,3 +362,25 @@ TEST_CASE("mistakes: a partition without handlers is named",
     return one.cause().starts_with("it has no handlers");
   }));
 }
+
+TEST_CASE("mistakes: a request that was handed to CAF's remoting gets an error",
+          "[actor][durable][hooks]") {
+  cluster c{1};
+  auto afar = [](caf::event_based_actor* self) -> caf::behavior {
+    return {[=](int x) {
+      for (auto& stage : self->current_mailbox_element()->stages)
+        if (stage->id() == caf::invalid_actor_id) // as it comes off the wire
+          stage = nullptr;
+      return x;
+    }};
+  };
+  auto r = c.spawn_region(
+      "r",
+      [=](partition* self) -> caf::behavior {
+        return {[=](const std::string&, int x) {
+          return self->delegate(self->spawn(afar), x);
+        }};
+      },
+      only_one());
+  CHECK_THAT(r.request(0, "k", 1).error(), has_text("middleman"));
+}
