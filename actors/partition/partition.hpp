@@ -334,6 +334,7 @@ private:
     std::function<void(const key_changes&)> hook;
     std::shared_ptr<const key_weights> known; // to the hook
     bool told = false;                        // all, in this epoch
+    bool retries = false; // it has thrown, and its timer runs
   };
   // What few partitions have, and the others while they begin or end.
   struct aside {

@@ -12,6 +12,8 @@
 namespace troupe {
 
 void partition::on_keys(std::function<void(const key_changes&)> hook) {
+  if (phase_ == phase::running && !(aside_ && aside_->keys))
+    enqueue(to_element({partition_control::kind::keys, {}}), nullptr);
   aside_.own().keys = std::make_unique<listening>(
       listening{std::move(hook), std::make_shared<const key_weights>()});
 }
@@ -37,8 +39,11 @@ void partition::look_at_keys() {
     if (must_end())
       throw;
     hook_has_thrown("on_keys");
-    delayed_send(this, std::chrono::seconds{1},
-                 partition_control{partition_control::kind::keys, {}});
+    if (!std::exchange(aside_->keys->retries, true))
+      delayed_send(this, std::chrono::seconds{1},
+                   partition_control{partition_control::kind::keys, {}, [this] {
+                                       aside_->keys->retries = false;
+                                     }});
     return;
   }
   mine.known = std::move(now);

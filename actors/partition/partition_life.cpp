@@ -109,6 +109,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
       save_anew();
     break;
   case kind::keys:
+    if (what.call)
+      what.call();
     look_at_keys();
     break;
   case kind::end:

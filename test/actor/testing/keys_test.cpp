@@ -236,3 +236,30 @@ TEST_CASE("keys: regions are balanced by what their partitions have to do",
   c.settle();
   CHECK(beside() == 3); // there is as little to do in each
 }
+
+TEST_CASE(
+    "keys: a hook that is set late is called, and once a second if it throws",
+    "[actor][testing][keys]") {
+  cluster c{1};
+  int calls = 0;
+  auto r = c.spawn_region("r",
+                          [&](partition* self) -> caf::behavior {
+                            return {[&, self](const std::string&, int) {
+                              self->on_keys([&](const key_changes&) {
+                                ++calls;
+                                throw std::runtime_error{"not now"};
+                              });
+                            }};
+                          },
+                          {.partitions = 1});
+  r.ask(0, "k", 1);
+  c.run_for(10ms);
+  CHECK(calls == 1);
+  for (int i = 1; i < 20; ++i) {
+    r.set_keys(0, numbered(0, i));
+    c.run_for(10ms);
+  }
+  calls = 0;
+  c.run_for(3s);
+  CHECK(calls == 3);
+}
