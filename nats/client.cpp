@@ -22,12 +22,12 @@ client::client(client_options options)
 }
 
 client::~client() {
-  for (auto& one : publishers_)
-    if (auto left = one->flush(std::chrono::seconds{5}))
-      logger().warn(
-          "outlet: {} messages end with this process: no stream has taken "
-          "them; only those that a feed has caused are sent again",
-          left);
+  using namespace std::chrono;
+  auto until = steady_clock::now() + seconds{5};
+  for (auto& one : publishers_) {
+    one->flush(ceil<milliseconds>(until - steady_clock::now()));
+    one->tell_of_rest();
+  }
 }
 
 client::client(client&&) noexcept = default;
@@ -81,6 +81,11 @@ static failure check(const feed_options& what) {
   return {};
 }
 
+static failure empty_region() {
+  return {errc::invalid_setting, "this troupe::region is empty",
+          "pass what spawn_region has returned"};
+}
+
 // The partition that this process runs alone; none: a cluster runs all.
 static std::optional<partition_id> only_of(const region& what) {
   return caf::actor_cast<troupe::router*>(what.router())->only();
@@ -119,6 +124,8 @@ failure client::feed_from_queue(node& by, const region& to,
 failure client::feed(node& by, const region& to, feed_options options) {
   if (auto wrong = check(options))
     return wrong;
+  if (!to.router())
+    return empty_region();
   if (by.hosts(reader_of(to, options)))
     return {errc::conflict,
             "region '" + to.name() + "' has a feed of "
@@ -163,6 +170,9 @@ std::shared_ptr<nats::publisher>
 client::open_publisher(std::shared_ptr<outlet_tally> tally) {
   static std::mutex mutex; // a client moves, and this is rare
   std::lock_guard guard{mutex};
+  std::erase_if(publishers_, [](auto& one) { // each has threads and a socket
+    return one.use_count() == 1 && one->flush({}) == 0;
+  });
   return publishers_.emplace_back(
       nats::publisher::make(connection_->another(false), std::move(tally)));
 }
@@ -210,6 +220,8 @@ failure client::keys(const region& of, const keys_options& options) {
     return {errc::invalid_setting,
             "'" + options.bucket + "' is no name of a bucket",
             "name one that `nats kv ls` shows"};
+  if (!of.router())
+    return empty_region();
   auto* to = caf::actor_cast<troupe::router*>(of.router());
   to->keep_keys_of(std::make_shared<key_bucket>(
       connection_, options.bucket,

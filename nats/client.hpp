@@ -113,7 +113,7 @@ private:
 ///          server, or no stream, is no error: it is looked for until it is
 ///          there.
 /// Threads: any. The end of it waits up to five seconds for what outlets have
-///          taken.
+///          taken: so let it end after the node has stopped.
 class client {
 public:
   explicit client(client_options options = {});
@@ -135,7 +135,7 @@ public:
   publisher(const outlet_options& options);
 
   /// Has the region's keys named by a bucket, as by region::set_keys. On every
-  /// node that hosts the region.
+  /// node that hosts the region. A second call replaces the first.
   [[nodiscard]] failure keys(const region& of, const keys_options& options);
 
 private:

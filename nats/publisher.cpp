@@ -84,7 +84,17 @@ publisher::publisher(std::shared_ptr<connection> by,
   worker_.post([] {}); // a lack of threads shows here, not in a sender
 }
 
+void publisher::tell_of_rest() {
+  std::lock_guard guard{mutex_};
+  if (std::exchange(told_of_rest_, taken_) != taken_ && !open_.empty())
+    logger().warn(
+        "outlet: {} messages end with this process: no stream has taken "
+        "them; only those that a feed has caused are sent again",
+        open_.size());
+}
+
 publisher::~publisher() {
+  tell_of_rest(); // its client has ended before it
   auto& known = registry::get();
   std::lock_guard guard{known.mutex};
   known.all.erase(number_);

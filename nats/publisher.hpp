@@ -62,6 +62,8 @@ public:
   bool is_crowded() const { return crowded_.load(std::memory_order_relaxed); }
   /// Waits for all that was taken. Returns how many are not stored.
   std::size_t flush(std::chrono::milliseconds limit);
+  /// Logs how many are not stored, unless it has taken none since it did.
+  void tell_of_rest();
   /// Messages that were given up since the last call.
   std::size_t take_lost();
   /// One was not even taken.
@@ -124,6 +126,7 @@ private:
   bool again_ = false;   // from the first that is not stored
   std::string trouble_;  // the last that came back, and why
   std::size_t lost_ = 0; // see take_lost
+  std::uint64_t told_of_rest_ = 0; // `taken_` then
   told told_of_delay_{};
   told told_of_loss_{};
 

@@ -40,9 +40,11 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   auto& content = what->content();
   if (content.size() < 2 || !content.match_element<std::string>(0)) {
     if (!handle_system_message(*what, ctx, false))
-      asker{*what}.refuse(make_error(
-          errc::malformed_message, "a message to an outlet is (key, payload), "
-                                   "with a std::string first"));
+      refuse(
+          asker{*what},
+          {errc::malformed_message,
+           "a message to an outlet is (key, payload), with a std::string first",
+           {}});
     return;
   }
   if (const auto* by = handling_now(); by && by->holds() && !by->place())
