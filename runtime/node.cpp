@@ -134,6 +134,8 @@ node::impl::impl(node_options options)
       });
   if (options_.configure_caf)
     options_.configure_caf(config_);
+  if (caf::get_or(config_, "scheduler.max-threads", std::size_t{1}) == 0)
+    config_.set("scheduler.max-threads", 1); // as half of one processor
   system_ = std::make_unique<caf::actor_system>(config_);
   arrivals_.emplace(*system_);
   member_.emplace(*system_, *this);

@@ -9,6 +9,9 @@
 #include <stdexcept>
 #include <thread>
 
+#include <caf/actor_system_config.hpp>
+#include <caf/scheduler/abstract_coordinator.hpp>
+
 #include "http_client.hpp"
 #include "mirror.hpp"
 
@@ -84,4 +87,13 @@ TEST_CASE("embedding: a node does not start behind a fork", "[actor][node]") {
   int status = -1;
   REQUIRE(::waitpid(child, &status, 0) == child);
   CHECK(status == 0);
+}
+
+TEST_CASE("embedding: there is one worker at least", "[actor][node]") {
+  node_options options;
+  options.configure_caf = [](auto& cfg) {
+    cfg.set("scheduler.max-threads", 0);
+  };
+  node n{options};
+  CHECK(n.system().scheduler().num_workers() == 1);
 }
