@@ -20,6 +20,7 @@
 #include <troupe/actors/partition/ledger.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
 #include <troupe/actors/partition/places.hpp>
+#include <troupe/actors/partition/skipped_mail.hpp>
 #include <troupe/actors/plane/envelope.hpp>
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/cluster/handoff/intake.hpp>
@@ -346,6 +347,7 @@ private:
     std::unique_ptr<troupe::places> places;
     std::unique_ptr<listening> keys;
     std::unique_ptr<normal_queue::cache_type> put_off; // out of the mailbox
+    std::unique_ptr<skipped_mail> skipped;
     const stream_place* place = nullptr; // of the message that is handled
     std::uint32_t outgoing = 0;          // to outlets, by that message
     partition_state state; // the last owner's until it has begun, then its own
@@ -385,6 +387,9 @@ private:
     return region_->threads ? region_->threads : ctx;
   }
   void warm_to_run();
+  skipped_mail& skipped();
+  void sort_skipped(const caf::mailbox_element& x,
+                    caf::invoke_message_result result, bool awaited);
   static bool routed(const caf::mailbox_element& x);
   void enqueue_counted(caf::mailbox_element_ptr element, std::size_t payload,
                        bool ours, caf::execution_unit* ctx);
@@ -554,6 +559,7 @@ private:
   std::atomic<bool> has_places_{false};
   bool stalled_ = false; // something was skipped until the gate opens
   bool saved_ = false;   // its own state
+  bool has_skipped_ = false; // `aside::skipped`
   bool crowded_ = false;
 };
 

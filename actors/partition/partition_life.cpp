@@ -553,6 +553,8 @@ struct partition::collector {
 void partition::collect_mailbox(const caf::error& reason) {
   if (mailbox().closed())
     return;
+  if (has_skipped_)
+    skipped().give_back();
   mailbox().close();
   take_up_unbegun();
   get_normal_queue().flush_cache();

@@ -167,9 +167,13 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
   mailbox_visitor handle{this, handled, most};
   turn mine;
   for (;;) {
-    if (!stream_managers().empty() || !pending_stream_managers().empty())
+    if (!stream_managers().empty() || !pending_stream_managers().empty()) {
+      skipped().end();
       return super::resume(ctx, most);
-    mailbox().new_round(3, handle);
+    }
+    if (!has_skipped_ || !skipped().feeds())
+      mailbox().fetch_more();
+    mailbox().queue().new_round(3, handle);
     if (finalize())
       return caf::resumable::done;
     bool over = handled >= most;
@@ -184,16 +188,47 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
   }
 }
 
+skipped_mail& partition::skipped() {
+  if (!has_skipped_)
+    aside_.own().skipped = std::make_unique<skipped_mail>(get_normal_queue());
+  has_skipped_ = true;
+  return *aside_->skipped;
+}
+
+// Only while it runs as usual, messages wait for nothing but answers.
+[[gnu::noinline]] void
+partition::sort_skipped(const caf::mailbox_element& x,
+                        caf::invoke_message_result result, bool awaited) {
+  bool is_usual = phase_ == phase::running && !stalled_ && last_ms_ == 0;
+  if (result == caf::invoke_message_result::skipped)
+    skipped().skipped(x.mid, is_usual);
+  else if (!is_usual)
+    skipped().give_back();
+  else if (awaited_responses_.empty())
+    skipped().goes_on(awaited);
+  else
+    skipped().awaits(awaited_responses_.front().first);
+}
+
 // What was skipped is tried again when anything is consumed. CAF does that for
 // the same one of its two queues only.
 caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
+  bool awaited = !awaited_responses_.empty();
+  if (has_skipped_)
+    skipped().offered();
   auto result = consume_one(x);
+  if (has_skipped_
+      || (awaited
+          && get_normal_queue().cache().total_task_size()
+                 >= skipped_mail::many))
+    sort_skipped(x, result, awaited);
   if (result == caf::invoke_message_result::consumed) {
     if (begins_no_more() && !ending())
       put_off_unbegun();
     get_urgent_queue().flush_cache();
-    get_normal_queue().flush_cache();
   }
+  if (result != caf::invoke_message_result::skipped)
+    get_normal_queue().flush_cache();
   return result;
 }
 
