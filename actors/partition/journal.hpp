@@ -225,6 +225,7 @@ private:
   std::atomic<std::uint64_t> pauses_for_{0}; // this row
   std::atomic<bool> waits_{false};           // something does
   std::atomic<std::size_t> held_count_{0};
+  std::atomic<std::size_t> held_bytes_{0}; // about: each leaves with the mean
   std::atomic<std::size_t> late_count_{0};
   small_mutex mutex_;        // guards what follows
   fifo<held> before_;        // of `say_before`

@@ -28,6 +28,8 @@ bool journal::has_more_to_say() {
 
 bool journal::is_crowded() const {
   return held_count_.load(std::memory_order_relaxed) >= held_max
+         || held_bytes_.load(std::memory_order_relaxed)
+                >= to_->unkept_bytes_max()
          || pauses_for_.load(std::memory_order_relaxed)
                 > free_.load(std::memory_order_relaxed)
          || to_->is_crowded();
@@ -38,12 +40,31 @@ void journal::heard(const caf::mailbox_element& answer) {
     commands_->heard(answer);
 }
 
+static std::size_t bytes_of(const held_output& x) {
+  return std::visit(
+      [](auto& one) -> std::size_t {
+        if constexpr (requires { one.what; })
+          return large_payload(*one.what);
+        else if constexpr (requires { one.payload(); })
+          return one.payload().size();
+        else
+          return 0;
+      },
+      x);
+}
+
 void journal::say(held_output&& what) {
+  constexpr std::size_t unweighed = 8; // most partitions never hold more
+  auto bytes = held_count_.load(std::memory_order_relaxed) < unweighed
+                   ? 0
+                   : bytes_of(what);
   if (auto* answer = std::get_if<held_answer>(&what))
     heard(*answer->what);
   std::unique_lock guard{mutex_};
   held_.emplace_back(said_.load(std::memory_order_acquire), std::move(what));
   held_count_.store(held_.size() - left_, std::memory_order_relaxed);
+  if (bytes > 0)
+    held_bytes_ += bytes;
   waits_.store(true, std::memory_order_release);
   release(std::move(guard));
 }
@@ -101,6 +122,8 @@ void journal::release(std::unique_lock<small_mutex> guard,
       first = before_.front().number;
     if (first == never || first > free_.load())
       break;
+    if (auto bytes = held_bytes_.load(); bytes > 0 && !early)
+      held_bytes_ -= bytes / (held_.size() - left_);
     auto next =
         early ? before_.pop_front().what : std::move(held_[left_++].what);
     if (left_ * 2 > held_.size())

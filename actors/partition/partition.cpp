@@ -81,7 +81,7 @@ TROUPE_IN_PLACE void partition::deliver(envelope&& msg,
   auto* wire = exactly<wire_element>(*element);
   if (!wire)
     extra.large = large_payload(*element);
-  auto payload = wire ? wire->payload().size() : extra.large;
+  auto payload = wire ? wire->size() : extra.large;
   if (wire)
     wire->extra = std::move(extra);
   else if (extra.any())

@@ -547,7 +547,7 @@ envelope partition::rebuild(caf::mailbox_element& x) {
   auto stages = std::move(x.stages);
   if (auto* wire = exactly<wire_element>(x)) {
     out.element = wire->copy();
-    out.bytes += wire->key().size() + wire->payload().size();
+    out.bytes += wire->size();
   } else if (auto* extended = exactly<extended_element>(x)) {
     out.element = extended->take();
   } else {

@@ -169,7 +169,7 @@ std::optional<envelope> data_plane::send_message(env& here, node_id owner,
     sent = send_as(link::frame_class::reserved);
   if (sent == link::send_result::accepted) {
     counters_.sent.add(1);
-    msg.bytes = element_bytes + payload->size();
+    msg.bytes = element_bytes + key_of(element).size() + payload->size();
     here.messages.push_back(std::move(msg.element));
     return std::nullopt;
   }

@@ -213,7 +213,7 @@ errc data_plane::accept_locked(region_plane& to, partition_id p,
   msg.origin = config_.self;
   msg.bytes = element_bytes;
   if (auto* wire = exactly<wire_element>(*what))
-    msg.bytes += wire->key().size() + wire->payload().size();
+    msg.bytes += wire->size();
   msg.element = std::move(what);
   msg.place = std::move(place);
   bool stopped = false, crowded = false;

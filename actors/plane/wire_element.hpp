@@ -41,6 +41,9 @@ public:
     return {bytes() + key_size_, payload_size_};
   }
 
+  /// Of these two.
+  std::size_t size() const { return std::size_t{key_size_} + payload_size_; }
+
   /// Reads it, the first time. What is wrong with it; null: nothing.
   const caf::error* read() const;
 
@@ -92,7 +95,7 @@ inline message_extra* extra_of(caf::mailbox_element& x) {
 /// What the message counts for in mailboxes beside `element_bytes`.
 inline std::size_t counted_payload(const caf::mailbox_element& x) {
   if (auto* wire = exactly<wire_element>(x))
-    return wire->payload().size();
+    return wire->size();
   auto* extended = exactly<extended_element>(x);
   return extended ? extended->extra.large : 0;
 }
