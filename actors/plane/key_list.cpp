@@ -71,7 +71,7 @@ void key_list::spread_anew() {
   std::map<partition_id, caf::weak_actor_ptr> told;
   {
     std::lock_guard guard{mutex_};
-    told = listeners_;
+    told.swap(listeners_);
   }
   for (auto& [p, who] : told)
     if (auto to = caf::actor_cast<caf::strong_actor_ptr>(who))

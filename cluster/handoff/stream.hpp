@@ -358,6 +358,8 @@ private:
   template <class Pred, class Port>
   void drop_if(fifo<Message>& queue, Pred which, errc why, Port& port,
                bool charged) {
+    if (std::none_of(queue.begin(), queue.end(), which)) // as at most ticks
+      return;
     fifo<Message> kept;
     std::uint32_t behind = 0;
     for (auto& msg : queue) {
