@@ -86,7 +86,7 @@ public:
   /// Called when the actor is about to save and stop, its requests answered;
   /// not if its start is not over. If it throws, see `on_save`. The answers to
   /// its own requests are awaited, for what is left of `stop_deadline`. Neither
-  /// timers nor messages of routers begin meanwhile.
+  /// its messages to itself nor those of routers begin meanwhile.
   void before_stop(std::function<void()> hook);
   /// The state to hand to the next owner. Without this hook the next owner
   /// starts empty. At most 1 GiB, which has to get there within `stop_deadline`
@@ -361,6 +361,7 @@ private:
     std::uint8_t last_turns = 0; // and since it begins nothing of routers
     bool gives_turn = false;     // the last of them is not over
     bool looks_soon = false;     // at `lent_`
+    bool owes_look = false;      // when the answers are there
     bool traps_exits = false;    // the program has a handler for them
     bool start_awaits = false;   // `start` has left requests that it awaits
     bool calls_back = false;     // one of them runs

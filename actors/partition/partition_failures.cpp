@@ -221,8 +221,11 @@ void partition::could_not_save(const char* hook) {
 
 void partition::on_save_again() {
   if (auto was = unsaved::waits;
-      unsaved_.compare_exchange_strong(was, unsaved::no))
+      unsaved_.compare_exchange_strong(was, unsaved::no)) {
     finish_if_idle();
+    if (region_->durable)
+      grow_impatient();
+  }
 }
 
 // Whoever ends the wait decides what comes next. No state is saved under the

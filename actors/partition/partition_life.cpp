@@ -310,7 +310,8 @@ static constexpr auto lent_looks_max = std::chrono::seconds{1} / lent_step;
 bool partition::waits_for_lent() const {
   if (aside_ && (aside_->stopped || aside_->same_looks >= lent_looks_max))
     return false;
-  return (lent_ > 0 || (aside_ && aside_->looks_soon)) && !plane().hurries();
+  return (lent_ > 0 || (aside_ && (aside_->looks_soon || aside_->owes_look)))
+         && !plane().hurries();
 }
 
 void partition::look_at_lent_soon() {
@@ -321,7 +322,7 @@ void partition::look_at_lent_soon() {
 }
 
 void partition::on_lent() {
-  aside_->looks_soon = false;
+  aside_->looks_soon = aside_->owes_look = false;
   if (phase_ != phase::closing)
     return;
   auto now = lent_.load();
@@ -348,7 +349,12 @@ void partition::finish_if_idle() {
     return;
   }
   bool is_late = aside_ && aside_->overdue;
-  if ((!is_late && (owed_.open() > 0 || awaits_answer())) || is_unsaved())
+  bool waits = !is_late && (owed_.open() > 0 || awaits_answer());
+  // What has come meanwhile has its turn, as `gives_turn` does it for others.
+  if (waits && region_->durable && aside_->last_turns < turns_max
+      && !std::exchange(aside_->owes_look, true))
+    ++aside_->last_turns;
+  if (waits || is_unsaved())
     return;
   if (!is_late && waits_for_lent())
     return look_at_lent_soon();

@@ -4,6 +4,7 @@
 #include <functional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include <caf/after.hpp>
 #include <caf/send.hpp>
@@ -74,9 +75,16 @@ TEST_CASE_METHOD(collecting,
 TEST_CASE_METHOD(collecting,
                  "before_stop: a partition that pauses is not waited for",
                  "[actor][durable][hooks]") {
-  whom = [&](partition*) { return bank.router(first); };
-  move_on(c, bank);
-  CHECK(ask(bank, 0, "alice") == 1);
+  const bool throws = GENERATE(false, true);
+  whom = [&, again = !throws](partition*) mutable {
+    if (!std::exchange(again, true))
+      throw std::runtime_error{"not yet"};
+    return bank.router(first);
+  };
+  bank.move(0, 1 - first);
+  c.run_for(throws ? 1500ms : 500ms);
+  CHECK(bank.owner(0) == 1 - first);
+  CHECK(ask(bank, 0, "alice") == (throws ? 101 : 1)); // it went on meanwhile
   CHECK(logs(c, first, "without the answer"));
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <caf/after.hpp>
+#include <caf/send.hpp>
 #include <caf/skip.hpp>
 
 using namespace troupe;
@@ -194,4 +195,27 @@ TEST_CASE(
   *timeouts = 0;
   c.run_for(100ms);
   CHECK(*timeouts > 5);
+}
+
+TEST_CASE("patterns: what comes while a stopping actor awaits has its turn",
+          "[actor][durable][patterns]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](bank_partition* self) {
+        auto out = parent_of_entity(self);
+        self->set_default_handler(
+            [=](caf::scheduled_actor*,
+                caf::message_view&) -> caf::result<caf::message> {
+              self->send(self, std::string{"alice"}, true);
+              caf::anon_send(caf::actor{self}, add(5));
+              return caf::message{};
+            });
+        return out;
+      },
+      only_one());
+  c.run_for(3s);
+  bank.ask(0, "alice", 1.0);
+  move_on(c, bank);
+  CHECK(ask(bank, 0, "alice") == 5);
 }
