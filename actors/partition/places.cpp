@@ -66,7 +66,7 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
     return verdict::early;
   bool same = by == at.by && mid == at.mid; // it was skipped
   bool came_back = at.done.stored != 0 && what.stored > at.done.stored;
-  if (what.number == at.begun && !came_back && !same && open)
+  if (what.number <= at.begun && !came_back && !same && open)
     return verdict::open;
   if (!brake_.expired() && !(same && at.begun != 0))
     return verdict::braked;

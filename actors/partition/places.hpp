@@ -32,7 +32,7 @@ public:
   enum class verdict {
     begin,
     done,   // it was, with all that it did
-    open,   // it has begun, and is not answered
+    open,   // it, or a later one, has begun and is not answered
     early,  // the one before it is not done
     forgot, // the state that it had with the places is lost
     braked, // an outlet is crowded with what earlier ones have caused
