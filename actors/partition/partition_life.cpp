@@ -327,7 +327,7 @@ void partition::on_lent() {
     return;
   auto now = lent_.load();
   bool is_same = std::exchange(aside_->lent, now) == now;
-  aside_->same_looks = is_same ? aside_->same_looks + 1 : 0;
+  aside_->same_looks = is_same && !stalled_ ? aside_->same_looks + 1 : 0;
   if (!is_same)
     look_at_lent_soon();
   finish_if_idle();
