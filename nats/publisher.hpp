@@ -122,10 +122,10 @@ private:
   // By subject, the first that there was no stream or no room for: later ones
   // wait, or they would overtake it when there is.
   std::unordered_map<std::string, std::uint64_t> refused_;
-  bool sends_ = false;   // the worker is about to look for more
-  bool again_ = false;   // from the first that is not stored
-  std::string trouble_;  // the last that came back, and why
-  std::size_t lost_ = 0; // see take_lost
+  bool sends_ = false;             // the worker is about to look for more
+  bool again_ = false;             // from the first that is not stored
+  std::string trouble_;            // the last that came back, and why
+  std::size_t lost_ = 0;           // see take_lost
   std::uint64_t told_of_rest_ = 0; // `taken_` then
   told told_of_delay_{};
   told told_of_loss_{};

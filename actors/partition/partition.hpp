@@ -375,6 +375,7 @@ private:
     bool drops = false;          // what came by no router, and has said so
   };
   struct collector;
+  static constexpr int turns_max = 16; // of what its handlers send to itself
   enum class phase : std::uint8_t {
     fresh,
     starting, // on_start awaits something
@@ -467,6 +468,7 @@ private:
   void grow_impatient();
   void on_impatient();
   void tell_if_waiting();
+  void tell_unanswered() const;
   void on_deadline();
   void on_kill();
   void on_fence(const fence& f);
@@ -558,8 +560,8 @@ private:
   enum class unsaved : std::uint8_t { no, waits, goes_on };
   std::atomic<unsaved> unsaved_{unsaved::no};
   std::atomic<bool> has_places_{false};
-  bool stalled_ = false; // something was skipped until the gate opens
-  bool saved_ = false;   // its own state
+  bool stalled_ = false;     // something was skipped until the gate opens
+  bool saved_ = false;       // its own state
   bool has_skipped_ = false; // `aside::skipped`
   bool crowded_ = false;
 };

@@ -25,7 +25,7 @@ struct message_head {
   std::uint64_t request = 0;
   std::uint64_t sender = 0;
   std::uint32_t deadline_ms = 0;
-  std::string_view key; // valid as long as what it was read from
+  std::string_view key;       // valid as long as what it was read from
   std::string_view path = {}; // the same; see node_path::packed
 
   /// All but its path and place.

@@ -1253,7 +1253,7 @@ mutant(undoing_is_forgotten actor_durable actors/partition/journal.cpp
   "undone_ = true;" "" "*what on_keys recorded*")
 mutant(refused_message_counts_as_done actor_durable actors/partition/journal.cpp
   "!owner_.places().is_done(*place)" "false" "*is refused comes again*")
-mutant(busy_actor_never_moves actor_durable actors/partition/partition_life.cpp
+mutant(busy_actor_never_moves actor_durable actors/partition/partition_waits.cpp
   "phase_ == phase::closing && region_->durable" "false" "*without end*")
 mutant(quarantine_is_a_rest actor_durable
   cluster/coordinator/coordinator_leaves.cpp "a && !a->quarantined" "a"
@@ -1275,7 +1275,7 @@ mutant(own_address_speaks_for_all unit_bootstrap
   cluster/bootstrap/seed_names.cpp "2 * size >= one.found" "size > 0"
   "*only some nodes have*")
 mutant(second_steps_have_no_last_turns actor_testing
-  actors/partition/partition_life.cpp
+  actors/partition/partition_waits.cpp
   "  if (turns >= turns_max)" "  if (begins_no_more())" "*second steps*")
 mutant(what_has_waited_finds_the_link_full actor_testing
   actors/plane/data_plane_out.cpp
