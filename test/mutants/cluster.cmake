@@ -1398,3 +1398,12 @@ mutant(stop_waits_for_dead_keepers actor_durable
 mutant(rest_waits_for_dead_keepers actor_durable
   cluster/coordinator/coordinator_leaves.cpp "places.is_stuck(a) &&" "false &&"
   "durable stops: partitions that lack*")
+mutant(waits_use_up_a_drain actor_durable
+  actors/coordinator/coordinator_actor.cpp
+  "core_->config().settings.drain)" "std::chrono::hours{1})" "*use up a drain")
+mutant(who_quits_behind_before_stop_saves_nothing actor_durable
+  actors/partition/partition_waits.cpp
+  "stop_awaits() && !region_->durable" "false" "*cannot lose the state")
+mutant(awaited_answer_stays_among_the_skipped actor_testing
+  actors/partition/skipped_mail.cpp
+  "<= last_answer_" "== 0" "awaits: all of*")
