@@ -13,7 +13,8 @@
 
 #include "adder.hpp"
 
-using namespace troupe::raft;
+namespace troupe::raft {
+
 using namespace std::chrono_literals;
 using troupe::test::has_text;
 
@@ -139,3 +140,5 @@ TEST_CASE("election: who watches between a stop and a start is told",
   REQUIRE_FALSE(one.start());
   CHECK(told.get() == "a leader");
 }
+
+} // namespace troupe::raft
