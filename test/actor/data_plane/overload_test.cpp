@@ -17,8 +17,11 @@ world::behavior_function counter(int& done) {
 /// One node, of whose own senders so much may wait for a partition.
 struct small_world : world {
   int done = 0;
-  small_world() {
-    settings.mailbox_messages_max = 256;
+  explicit small_world(std::size_t bytes = 0) { // 0: it goes by their number
+    if (bytes > 0)
+      settings.mailbox_bytes_max = bytes;
+    else
+      settings.mailbox_messages_max = 256;
     on(1).attach();
     place(1, epoch{5}, counter(done));
   }
@@ -60,11 +63,8 @@ TEST_CASE(
     "overload: of large messages a mailbox takes so many bytes, from this "
     "node's senders too",
     "[actor][overload]") {
-  world w;
-  w.settings.mailbox_bytes_max = 1 << 20;
-  w.on(1).attach();
-  int done = 0;
-  w.place(1, epoch{5}, counter(done));
+  small_world w{1 << 20};
+  auto& done = w.done;
   auto& h = w.on(1);
   auto flood = [&] {
     auto before = refused(h);
@@ -87,11 +87,7 @@ TEST_CASE(
 
 TEST_CASE("overload: values of other types count by their size too",
           "[actor][overload]") {
-  world w;
-  w.settings.mailbox_bytes_max = 1 << 20;
-  w.on(1).attach();
-  int done = 0;
-  w.place(1, epoch{5}, counter(done));
+  small_world w{1 << 20};
   auto flood = [&](auto value) {
     for (int i = 0; i < 100; ++i)
       w.tell(1, std::string{"k"}, value);
