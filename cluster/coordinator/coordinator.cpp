@@ -235,7 +235,7 @@ void coordinator::track(boot_time now, partition_key key,
   reports_.changed(key, a);
   if (!a || a->stage != stage::running)
     heirs_.forget(key);
-  if (a && a->stage == stage::unassigned && !a->quarantined && !a->parked)
+  if (a && a->stage == stage::unassigned && !a->is_set_aside())
     work_[key.region].orphaned = true;
   if (a && a->stage == stage::running)
     if (auto* node = map.node(a->owner);

@@ -34,7 +34,7 @@ bool is_last_keeper(const shard_map& map, node_id id) {
     for (partition_id p = 0; p < region.partitions.size(); ++p)
       if (auto& a = region.partitions[p];
           a.keepers && a.keepers->nodes.size() == 1 && a.keepers->has(id)
-          && a.owner != id && !a.quarantined && !a.parked
+          && a.owner != id && !a.is_set_aside()
           && map.has_taker_beside(id, region, p))
         return true;
   return false;

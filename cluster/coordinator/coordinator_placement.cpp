@@ -166,7 +166,7 @@ bool coordinator::follows(plan_under_way& run, partition_key key,
   if (a->stage != stage::unassigned)
     return !planned || final_owner(*a) == planned;
   run.first = std::min(run.first, key.partition);
-  return a->quarantined || a->parked || planned;
+  return a->is_set_aside() || planned;
 }
 
 // The plan of the region: the one that is under way, or a new one. Null: there

@@ -135,13 +135,20 @@ public:
   }
   /// The node keeps what another one owns, and a third could have that instead.
   bool is_to_hand_on(node_id id, const assignment& a) const {
-    return a.keepers && a.keepers->has(id) && a.owner != id && !a.quarantined
-           && !a.parked && any_takes(*a.keepers);
+    return a.keepers && a.keepers->has(id) && a.owner != id && !a.is_set_aside()
+           && any_takes(*a.keepers);
+  }
+  /// Its next owner is to get the state from the node, and will start without
+  /// anybody's help.
+  bool is_to_give(node_id id, const assignment& a) const {
+    const bool spills = !a.keepers && region_.settings.spill != never_spills;
+    return a.source == id && !a.quarantined && (!a.parked || spills)
+           && !is_stuck(a);
   }
   /// The node has it on its disk, and all others that do go, or are down.
   static bool is_last(const node_map& nodes, node_id id, const assignment& a) {
-    if (!a.keepers) // in memory: what it has saved there, and could not load
-      return a.quarantined && a.source_epoch && a.source == id;
+    if (!a.keepers) // in memory: what it has saved there, and nobody loads
+      return a.is_set_aside() && a.source_epoch && a.source == id;
     return a.keepers->has(id)
            && std::ranges::all_of(a.keepers->nodes, [&](node_id other) {
                 return other == id || goes(nodes, other)

@@ -86,10 +86,16 @@ void partition_host::learn(partition_key key, const assignment& now) {
         if (!r.has_failed() || !r.failed->ahead)
           drop(key, r.received);
       }
-      r.now = {
-          now.owner,          now.owner_incarnation, now.epoch, now.target,
-          now.source,         now.source_epoch,      now.stage, now.quarantined,
-          is_in_next_log(now)};
+      r.now = {now.owner,
+               now.owner_incarnation,
+               now.epoch,
+               now.target,
+               now.source,
+               now.source_epoch,
+               now.stage,
+               now.quarantined,
+               now.parked && !now.keepers,
+               is_in_next_log(now)};
       auto* kept = state_of(r, now.source_epoch);
       if (kept
           && (stuck || (kept->problem() && now.stage == stage::unassigned)))
@@ -508,7 +514,7 @@ bool partition_host::drive_disk(partition_key key, record& r) {
   auto* kept = at ? state_of(r, at) : nullptr;
   if (!kept)
     return true;
-  if (now.quarantined && kept->ask_to_keep())
+  if ((now.quarantined || now.parked) && kept->ask_to_keep())
     effects_.push_back(keep_on_disk{key, at, kept->state()});
   bool used = leaves ? now.target != self_ && !now.in_next_log
                      : now.stage == stage::starting;

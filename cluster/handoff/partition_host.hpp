@@ -203,6 +203,7 @@ private:
     troupe::epoch source_epoch;
     troupe::stage stage = stage::unassigned;
     bool quarantined = false;
+    bool parked = false;      // and not durable
     bool in_next_log = false; // the next owner's own disk has the state
     friend bool operator==(const place&, const place&) = default;
   };

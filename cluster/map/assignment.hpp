@@ -55,6 +55,8 @@ struct assignment {
   rare<std::string> cause;         // of its move or assignment, until it runs
   rare<keeper_set> keepers;        // of a durable region, once it had an owner
 
+  /// It has no owner, and gets none for now.
+  bool is_set_aside() const { return quarantined || parked; }
   /// It has stopped, or is to stop, for its owner's restart.
   bool awaits_restart() const {
     return stage == troupe::stage::pausing && target == owner;

@@ -264,7 +264,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Keep& cmd) {
 command_result shard_map::on(apply_context& ctx, const proto::Park& cmd) {
   for (auto& row : cmd.rows()) {
     auto* a = find_row(row);
-    if (!a || a->stage != stage::unassigned || a->quarantined || a->parked)
+    if (!a || a->stage != stage::unassigned || a->is_set_aside())
       continue;
     auto& settings = region(region_id{row.region()})->settings;
     auto wants = wanted_by(settings.wants, row.partition());

@@ -158,10 +158,9 @@ std::optional<partition_id> first_movable(const node_core& core,
   for (auto p = from; p < region.partitions.size(); ++p) {
     auto& a = region.partitions[p];
     // Another's would start without its state if this node was gone.
-    bool is_here =
-        a.owner == self
-            ? !(saved && a.awaits_restart()) && has_taker(p)
-            : a.source == self && !a.quarantined && !places.is_stuck(a);
+    bool is_here = a.owner == self
+                       ? !(saved && a.awaits_restart()) && has_taker(p)
+                       : places.is_to_give(self, a);
     bool has_giver = !map.rests() || !a.awaits_restart() || map.is_up(a.owner);
     if ((has_host && is_here)
         || (region.settings.durable() && has_giver

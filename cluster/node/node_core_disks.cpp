@@ -169,7 +169,7 @@ void node_core::watch_stranded(boot_time now) {
   std::map<region_id, waiting> all;
   for (auto key : stranded(now, config_.settings.move_step)) {
     auto& a = *map_.find(key);
-    if (a.quarantined || a.parked)
+    if (a.is_set_aside())
       continue;
     ++all[key.region].partitions;
     if (a.keepers)

@@ -227,7 +227,7 @@ static void check_last_copies(session& with, const std::string& node) {
     std::size_t last = 0;
     for (auto& p : rows_of(read_region(with, name), "partitions")) {
       auto keepers = rows_of(p, "keepers");
-      // What a partition in memory has saved, and could not load.
+      // What a partition in memory has saved, and nobody loads.
       last += keepers.empty() && text_of(p, "state_on") == node;
       if (std::count(keepers.begin(), keepers.end(), node) == 0)
         continue;

@@ -150,8 +150,8 @@ struct partition_row {
   std::uint32_t weight = 1;
   bool quarantined = false;  // failed to start too often
   std::string failure = {};  // of its last start; empty: none since it ran
-  std::string state_on = {}; // quarantined, or durable and without an owner:
-                             // the node that keeps its state
+  std::string state_on = {}; // quarantined, parked, or durable and without
+                             // an owner: the node that keeps its state
   std::vector<std::string> keepers = {}; // durable: whose disks have it
   std::string learner = {};              // durable: whose disk gets it now
   std::string wants = {};                // the label that its node should have

@@ -255,7 +255,7 @@ std::optional<http::region_view> http_backend::region(std::string_view name) {
     row.weight = a.weight;
     row.quarantined = a.quarantined;
     bool waits = found->settings.durable() && a.stage == stage::unassigned;
-    if ((a.quarantined || waits) && a.source_epoch)
+    if ((a.is_set_aside() || waits) && a.source_epoch)
       row.state_on = name_of(a.source);
     if (a.keepers) {
       for (auto node : a.keepers->nodes) {

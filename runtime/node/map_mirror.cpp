@@ -270,11 +270,11 @@ bool map_mirror::is_needed(node_id id) const {
   return std::any_of(all.begin(), all.end(), [&](auto& one) {
     keeper_places places{nodes, one, now.full_nodes,
                          keepers_min(one, nodes, now.level)};
-    return std::any_of(
-        one.partitions.begin(), one.partitions.end(), [&](const assignment& a) {
-          return a.owner == id || (a.source == id && !a.quarantined)
-                 || places.is_to_hand_on(id, a);
-        });
+    return std::any_of(one.partitions.begin(), one.partitions.end(),
+                       [&](const assignment& a) {
+                         return a.owner == id || places.is_to_give(id, a)
+                                || places.is_to_hand_on(id, a);
+                       });
   });
 }
 

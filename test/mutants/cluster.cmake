@@ -1173,8 +1173,11 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
 mutant(who_leaves_takes_copies_along actor_durable cluster/node/departure.cpp
   "&& places.is_to_hand_on(self, a)" "&& false" "*keeps what others own*")
 mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
-  ": a.source == self &&" ": false &&"
+  ": places.is_to_give(self, a)" ": false"
   "*who leaves stays until*")
+mutant(who_leaves_waits_for_what_is_parked actor_durable
+  cluster/coordinator/keeper_places.hpp "!a.parked || spills" "true || spills"
+  cluster/node/departure.cpp "*parked by now*")
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (asked_in_ == stage_)" "if (true)"
   "*late answer to the intent*")

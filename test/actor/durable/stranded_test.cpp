@@ -196,3 +196,31 @@ TEST_CASE("stranded: a partition that is only parked does not begin empty",
   c.start(3);
   CHECK(ask(bank, 0, "alice") == 1);
 }
+
+TEST_CASE("stranded: who was to give the state of a partition that is parked "
+          "by now does not wait for its start",
+          "[actor][durable][stranded]") {
+  const testing::node_traits gpu{.labels = {{"gpu", "a"}}};
+  cluster c{5, {.nodes = {gpu, gpu}}};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .durability = durability::replicated,
+                              .wants = {{"0", "gpu=a"}},
+                              .spill = never_spills});
+  bank.ask<Total>(2, "alice", add(1));
+  c.settle();
+  c.run_for(10s);
+  auto owner = bank.owner(0).value();
+  auto next = 1 - owner;
+  auto keepers = bank.keepers(0);
+  auto third = std::ranges::max(keepers);
+  REQUIRE(keepers.size() == 3);
+  c.pause(next); // it counts as up, and says nothing of its disk
+  c.crash(owner);
+  c.run_until([&] { return bank.owner(0) == next; });
+  c.crash(next);
+  c.run_until([&] { return !bank.owner(0); });
+  auto since = c.now();
+  c.stop(third);
+  CHECK(c.now() - since < cluster_settings{}.drain / 2);
+}

@@ -39,3 +39,24 @@ TEST_CASE("mirror: a copy of a region stays as it was", "[actor][node]") {
   CHECK(mirror.owned()[node_id{1}]["r"] == 500);
   CHECK(mirror.owned()[node_id{2}]["r"] == 499);
 }
+
+TEST_CASE("mirror: a node is needed for a state until its partition is parked",
+          "[actor][node]") {
+  region_record record;
+  record.id = region_id{1};
+  record.settings.name = "r";
+  record.settings.partitions = 1;
+  record.settings.spill = never_spills;
+  record.partitions.resize(1, log_index{1});
+  record.partitions.change(0).source = node_id{1};
+  map_mirror mirror;
+  auto is_needed = [&] {
+    mirror.update(record);
+    return mirror.is_needed(node_id{1});
+  };
+  CHECK(is_needed());
+  record.partitions.change(0).parked = true;
+  CHECK_FALSE(is_needed());
+  record.settings.spill = std::chrono::seconds{5}; // nobody else has it then
+  CHECK(is_needed());
+}

@@ -128,3 +128,26 @@ TEST_CASE("wishes: a node goes at once though nobody may take what it has",
   CHECK(c.w.time().now() - from < 5s);
   c.reach([&] { return c.w.leader() && parked(c) == 4; });
 }
+
+TEST_CASE("wishes: the state of a partition that was parked on its way "
+          "outlives the process that has it",
+          "[sim][wishes]") {
+  auto options = wishing(5, never_spills); // 1 and 4 have the label
+  options.region.wants = {{{0, 0}, "kind=a"}};
+  cluster c{options};
+  c.send_all(2);
+  c.calm();
+  auto& giver = c.node(c.owner(0));
+  auto& taker = c.w.node(5 - giver.id().value);
+  c.w.set_intent(giver.id(), proto::INTENT_DRAIN);
+  c.reach([&] { return c.w.leader() && c.owner(0) == taker.id(); });
+  taker.stay_away();
+  taker.crash();
+  c.reach([&] { return c.w.leader() && c.row(0).parked; });
+  c.w.run_for(1s);
+  giver.announce_restart(500ms);
+  c.w.run_for(5s);
+  taker.start();
+  c.reach([&] { return c.w.leader() && c.row(0).stage == stage::running; });
+  CHECK(c.w.reg().started_whole(c.key(0)));
+}
