@@ -144,8 +144,8 @@ void journal::check_room(const std::string& key,
   // stop that does could never leave that disk.
   constexpr std::size_t reserved_for_hooks = 4u << 10;
   auto in_hook = [this] {
-    return owner_.phase_ < partition::phase::running || owner_.aside_->stops
-           || owner_.stop_awaits();
+    return owner_.phase_ < partition::phase::running
+           || owner_.aside_->stopping.in_hook || owner_.stop_awaits();
   };
   auto refuse = [](const std::string& whose) {
     throw refusal_thrown{

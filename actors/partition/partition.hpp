@@ -21,6 +21,7 @@
 #include <troupe/actors/partition/partition_context.hpp>
 #include <troupe/actors/partition/places.hpp>
 #include <troupe/actors/partition/skipped_mail.hpp>
+#include <troupe/actors/partition/stop_progress.hpp>
 #include <troupe/actors/plane/envelope.hpp>
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/cluster/handoff/intake.hpp>
@@ -354,25 +355,13 @@ private:
     fifo<intake<envelope>::parcel> left;  // not begun, in order
     ledger::list<ledger::request> broken; // with the promises of who throws now
     std::atomic<std::size_t> backlog{0};
+    stop_progress stopping;
     std::uint32_t callbacks = 0; // of `when_kept`, still to come
-    std::int32_t lent = -1;      // `lent_` at the last look of its stop
-    std::uint8_t same_looks = 0; // at which that has not changed
-    std::uint8_t turns = 0;      // that others have had since it is to stop
-    std::uint8_t last_turns = 0; // and since it begins nothing of routers
-    bool gives_turn = false;     // the last of them is not over
-    bool looks_soon = false;     // at `lent_`
-    bool owes_look = false;      // when the answers are there
     bool traps_exits = false;    // the program has a handler for them
     bool start_awaits = false;   // `start` has left requests that it awaits
     bool calls_back = false;     // one of them runs
-    bool stops = false;          // `stop` runs
-    bool stopped = false;        // `stop` has been called
-    bool stop_awaits = false;    // answers to what it has asked
     bool unstarted = false;      // `start` has failed, and comes again
-    bool overdue = false;        // to stop: it waits for no answer any more
-    bool saved_anew = false;     // in its stop, for a damaged disk
     bool gathers = false;        // messages as a standby, and has said so
-    bool drops = false;          // what came by no router, and has said so
   };
   struct collector;
   static constexpr int turns_max = 16; // of what its handlers send to itself
@@ -449,6 +438,7 @@ private:
     return phase_ == phase::fresh
            || (phase_ == phase::starting && awaited_responses_.empty());
   }
+  void remind(boot_time after, partition_control what);
   void begin_no_more_after(boot_time span);
   boot_time time_left() const;
   /// With the half step that is left for the state.
@@ -457,7 +447,7 @@ private:
     return last_ms_.load(std::memory_order_relaxed) != 0
            && (time_left() <= boot_time{0} || stop_awaits());
   }
-  bool stop_awaits() const { return aside_ && aside_->stop_awaits; }
+  bool stop_awaits() const { return aside_ && aside_->stopping.hook_awaits; }
   bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();

@@ -36,6 +36,7 @@ struct partition_control {
   troupe::fence asked{};
   std::function<void()> call{};
   int turns = 0; // that the marker has let others go first
+  troupe::epoch set_in{}; // of a timer: it ends with that epoch
 };
 
 } // namespace troupe

@@ -185,8 +185,7 @@ void partition::start_later() {
     awaited_responses_.clear();
   aside_.own().unstarted = true;
   aside_->start_awaits = false;
-  delayed_send(this, pause,
-               partition_control{partition_control::kind::begin_again, {}});
+  remind(pause, {partition_control::kind::begin_again, {}});
 }
 
 // Its state may be here alone, so it does not end if the hook throws.
@@ -215,8 +214,7 @@ void partition::could_not_save(const char* hook) {
   hook_has_thrown(hook);
   unsaved_ = unsaved::waits;
   plane().report({partition_report::kind::unsaved, key_, epoch_});
-  delayed_send(this, pause,
-               partition_control{partition_control::kind::save_again, {}});
+  remind(pause, {partition_control::kind::save_again, {}});
 }
 
 void partition::on_save_again() {
@@ -248,9 +246,7 @@ void partition::on_go_on() {
   last_ms_ = 0;
   take_up_unbegun();
   owed_.wait_for_last(false);
-  aside_->stopped = aside_->saved_anew = aside_->overdue = aside_->drops =
-      false;
-  aside_->turns = aside_->last_turns = aside_->same_looks = 0;
+  aside_->stopping = {};
   if (region_->durable)
     aside_->events->goes_on();
   if (aside_->keys) // `before_stop` may have ended their work

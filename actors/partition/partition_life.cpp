@@ -24,6 +24,8 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   using caf::invoke_message_result;
   if (killed_ && !ending())
     on_kill();
+  if (what.set_in && what.set_in != epoch())
+    return invoke_message_result::consumed;
   bool needs_lease = what.what == kind::begin || what.what == kind::begin_again
                      || what.what == kind::marker || what.what == kind::deadline
                      || what.what == kind::save_again
@@ -81,10 +83,10 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     finish_if_idle();
     break;
   case kind::turn_over:
-    aside_->gives_turn = false;
-    if (aside_->last_turns > 0 && !awaited_responses_.empty()
+    aside_->stopping.gives_turn = false;
+    if (aside_->stopping.last_turns > 0 && !awaited_responses_.empty()
         && has_leftovers())
-      --aside_->last_turns; // they have not had it
+      --aside_->stopping.last_turns; // they have not had it
     [[fallthrough]];
   case kind::answered:
     finish_if_idle();
@@ -113,6 +115,11 @@ caf::invoke_message_result partition::control(const partition_control& what) {
     break;
   }
   return invoke_message_result::consumed;
+}
+
+void partition::remind(boot_time after, partition_control what) {
+  what.set_in = epoch();
+  delayed_send(this, after, std::move(what));
 }
 
 bool partition::has_leftovers() {
@@ -235,7 +242,7 @@ void partition::on_marker(int turns) {
         nullptr);
   phase_ = phase::closing;
   if (turns > 0)
-    aside_.own().turns = static_cast<std::uint8_t>(turns);
+    aside_.own().stopping.turns = static_cast<std::uint8_t>(turns);
   // What has been open for that long already may never be answered, unless this
   // actor awaits an answer itself.
   auto patience = static_cast<std::uint32_t>(
@@ -246,9 +253,8 @@ void partition::on_marker(int turns) {
   finish_if_idle();
   if (phase_ != phase::closing)
     return;
-  delayed_send(this,
-               std::clamp(time_to_end(), boot_time{0}, region_->stop_deadline),
-               partition_control{partition_control::kind::deadline, {}});
+  remind(std::clamp(time_to_end(), boot_time{0}, region_->stop_deadline),
+         {partition_control::kind::deadline, {}});
   if (region_->durable)
     grow_impatient();
 }
@@ -257,7 +263,7 @@ void partition::on_deadline() {
   if (phase_ != phase::closing)
     return;
   answer(owed_.take_open(), moved_first());
-  aside_.own().overdue = true;
+  aside_.own().stopping.overdue = true;
   if (!is_unsaved() && is_kept())
     finish();
 }
@@ -299,10 +305,10 @@ void partition::save_anew() {
 // It may be the last that has what the disks have lost, and a state that is not
 // written when the next owner begins never is.
 bool partition::stays_for_state() {
-  if (!region_->durable || !aside_->save || aside_->stopped
+  if (!region_->durable || !aside_->save || aside_->stopping.hook_done
       || !aside_->events->is_lost())
     return false;
-  if (!std::exchange(aside_->saved_anew, true))
+  if (!std::exchange(aside_->stopping.saved_anew, true))
     save_anew();
   return time_to_end() > boot_time{0} || !is_kept();
 }
@@ -316,12 +322,12 @@ void partition::call_before_stop() {
             "it does not wait any longer for " + std::to_string(left)
                 + " plain messages that a promise or another actor has"));
   auto asked_last = last_request_id_;
-  aside_->stops = true;
+  aside_->stopping.in_hook = true;
   if (aside_->stop)
     aside_->stop();
-  aside_->stops = false;
-  aside_->stopped = true;
-  aside_->stop_awaits = last_request_id_ != asked_last;
+  aside_->stopping.in_hook = false;
+  aside_->stopping.hook_done = true;
+  aside_->stopping.hook_awaits = last_request_id_ != asked_last;
   if (region_->durable)
     aside_->events->ends();
   else
@@ -336,11 +342,11 @@ void partition::finish() {
   handling_scope scope{this};
   const char* hook = "before_stop";
   try {
-    if (aside_ && !aside_->stopped)
+    if (aside_ && !aside_->stopping.hook_done)
       call_before_stop();
     if (stop_awaits() && plane().hurries())
-      aside_->overdue = true;
-    if (stop_awaits() && awaits_answer() && !aside_->overdue)
+      aside_->stopping.overdue = true;
+    if (stop_awaits() && awaits_answer() && !aside_->stopping.overdue)
       return;
     if (stop_awaits() && awaits_answer())
       tell_unanswered();
@@ -348,7 +354,7 @@ void partition::finish() {
     if (aside_)
       aside_->state = state_to_hand_over();
   } catch (...) {
-    aside_->stops = aside_->stop_awaits = false;
+    aside_->stopping.in_hook = aside_->stopping.hook_awaits = false;
     if (must_end())
       throw;
     return could_not_save(hook);

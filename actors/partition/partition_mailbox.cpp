@@ -261,7 +261,7 @@ partition::consume_one(caf::mailbox_element& x) {
       quit(why);
     else if (aside_ && aside_->traps_exits)
       exits = false; // a message like others
-    else if (from && aside_ && (aside_->stopped || is_unsaved()))
+    else if (from && aside_ && (aside_->stopping.hook_done || is_unsaved()))
       return invoke_message_result::consumed; // `before_stop` may have ended it
   }
   if (!exits && waits_to_begin()) // on_load and on_start come first
@@ -271,11 +271,12 @@ partition::consume_one(caf::mailbox_element& x) {
   if (!exits && stop_awaits() && x.mid.is_async() && x.sender.get() == ctrl())
     return invoke_message_result::skipped; // what a timer needs may be closed
   // Each might record more, and the partition would never move.
-  if (!exits && only_settles() && (aside_->overdue || !x.mid.is_response()))
+  if (!exits && only_settles()
+      && (aside_->stopping.overdue || !x.mid.is_response()))
     return invoke_message_result::skipped;
   if (!exits && !region_->durable && has_no_time_for_turns()
       && !x.mid.is_response()) {
-    if (!std::exchange(aside_.own().drops, true))
+    if (!std::exchange(aside_.own().stopping.drops, true))
       tell_failure("its stop",
                    make_error(errc::moved, "no time is left for what was sent "
                                            "to the actor itself"));

@@ -21,8 +21,8 @@ void partition::tell_unanswered() const {
 void partition::grow_impatient() {
   if ((region_->durable || stop_awaits()) && phase_ == phase::closing
       && !is_unsaved())
-    delayed_send(this, std::chrono::milliseconds{100},
-                 partition_control{partition_control::kind::impatient, {}});
+    remind(std::chrono::milliseconds{100},
+           {partition_control::kind::impatient, {}});
 }
 
 // Partitions that pause may ask each other, or themselves: routers hold that
@@ -44,7 +44,7 @@ void partition::on_impatient() {
     }
   }
   if (stop_awaits() && plane().hurries())
-    aside_->overdue = true;
+    aside_->stopping.overdue = true;
   finish_if_idle();
   tell_if_waiting();
   grow_impatient();
@@ -66,26 +66,30 @@ static constexpr auto lent_looks_max = std::chrono::seconds{1} / lent_step;
 
 // One look behind the last of them: what the child has sent is in front of it.
 bool partition::waits_for_lent() const {
-  if (aside_ && (aside_->stopped || aside_->same_looks >= lent_looks_max))
+  if (aside_
+      && (aside_->stopping.hook_done
+          || aside_->stopping.same_looks >= lent_looks_max))
     return false;
-  return (lent_ > 0 || (aside_ && (aside_->looks_soon || aside_->owes_look)))
+  return (lent_ > 0
+          || (aside_
+              && (aside_->stopping.looks_soon || aside_->stopping.owes_look)))
          && !plane().hurries();
 }
 
 void partition::look_at_lent_soon() {
-  if (std::exchange(aside_.own().looks_soon, true))
+  if (std::exchange(aside_.own().stopping.looks_soon, true))
     return;
-  delayed_send(this, lent_step,
-               partition_control{partition_control::kind::lent, {}});
+  remind(lent_step, {partition_control::kind::lent, {}});
 }
 
 void partition::on_lent() {
-  aside_->looks_soon = aside_->owes_look = false;
+  aside_->stopping.looks_soon = aside_->stopping.owes_look = false;
   if (phase_ != phase::closing)
     return;
   auto now = lent_.load();
-  bool is_same = std::exchange(aside_->lent, now) == now;
-  aside_->same_looks = is_same && !stalled_ ? aside_->same_looks + 1 : 0;
+  bool is_same = std::exchange(aside_->stopping.lent, now) == now;
+  aside_->stopping.same_looks =
+      is_same && !stalled_ ? aside_->stopping.same_looks + 1 : 0;
   if (!is_same)
     look_at_lent_soon();
   finish_if_idle();
@@ -93,7 +97,7 @@ void partition::on_lent() {
 
 bool partition::only_settles() const {
   return phase_ == phase::closing && region_->durable && !is_unsaved()
-         && (aside_->overdue
+         && (aside_->stopping.overdue
              || (owed_.open() == 0 && !awaits_answer() && !waits_for_lent()));
 }
 
@@ -106,12 +110,12 @@ void partition::finish_if_idle() {
       on_deadline();
     return;
   }
-  bool is_late = aside_ && aside_->overdue;
+  bool is_late = aside_ && aside_->stopping.overdue;
   bool waits = !is_late && (owed_.open() > 0 || awaits_answer());
   // What has come meanwhile has its turn, as `gives_turn` does it for others.
-  if (waits && region_->durable && aside_->last_turns < turns_max
-      && !std::exchange(aside_->owes_look, true))
-    ++aside_->last_turns;
+  if (waits && region_->durable && aside_->stopping.last_turns < turns_max
+      && !std::exchange(aside_->stopping.owes_look, true))
+    ++aside_->stopping.last_turns;
   if (waits || is_unsaved())
     return;
   if (!is_late && waits_for_lent())
@@ -128,20 +132,21 @@ void partition::finish_if_idle() {
 // memory would lack it. What routers have brought can go on to the next owner,
 // so the last turns are for the rest.
 bool partition::gives_turn() {
-  if (region_->durable || (aside_ && aside_->overdue))
+  if (region_->durable || (aside_ && aside_->stopping.overdue))
     return false;
-  if (aside_ && aside_->gives_turn)
+  if (aside_ && aside_->stopping.gives_turn)
     return true;
   if ((mailbox().empty() && !has_leftovers()) || has_no_time_for_turns())
     return false;
-  if (aside_.own().turns >= turns_max && !begins_no_more())
+  if (aside_.own().stopping.turns >= turns_max && !begins_no_more())
     begin_no_more_after(boot_time{0});
-  auto& turns = begins_no_more() ? aside_->last_turns : aside_->turns;
+  auto& turns =
+      begins_no_more() ? aside_->stopping.last_turns : aside_->stopping.turns;
   if (turns >= turns_max)
     return false;
   ++turns;
   enqueue(to_element({partition_control::kind::turn_over, {}}), nullptr);
-  return aside_->gives_turn = true;
+  return aside_->stopping.gives_turn = true;
 }
 
 } // namespace troupe

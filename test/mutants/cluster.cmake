@@ -1410,3 +1410,6 @@ mutant(who_quits_behind_before_stop_saves_nothing actor_durable
 mutant(awaited_answer_stays_among_the_skipped actor_testing
   actors/partition/skipped_mail.cpp
   "<= last_answer_" "== 0" "awaits: all of*")
+mutant(timers_outlive_a_rollback actor_partition
+  actors/partition/partition_life.cpp "what.set_in = epoch();" ""
+  "*no timer of a stop*")

@@ -345,6 +345,53 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
 
+TEST_CASE("partition: no timer of a stop that was rolled back is the next "
+          "one's",
+          "[actor][partition]") {
+  world w;
+  int saves = 0;
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([&]() -> std::string {
+      ++saves;
+      throw std::runtime_error("no room");
+    });
+    auto open = std::make_shared<caf::response_promise>();
+    return {[=](const std::string&, int) {
+              return *open = self->make_response_promise();
+            },
+            [=](bool) { open->deliver(1); }};
+  });
+  auto pass = [&](std::chrono::milliseconds span) {
+    for (w.run(); span > 0ms; span -= 100ms) {
+      w.pass(100ms);
+      w.run();
+    }
+  };
+  w.pause(1, epoch{5});
+  pass(5500ms);
+  auto self = w.on(1).actors[epoch{5}];
+  w.route(stage::starting, 1, epoch{7});
+  REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
+  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+  w.on(1).actors[epoch{7}] = self;
+  w.run();
+  w.route(stage::running, 1, epoch{7});
+  SECTION("it tries to save once a second") {
+    saves = 0;
+    w.pause(1, epoch{7});
+    pass(3200ms);
+    CHECK(saves == 4);
+  }
+  SECTION("a request has all of its time") {
+    w.ask(1, std::string{"a"}, 1);
+    w.pause(1, epoch{7});
+    pass(9s);
+    caf::anon_send(caf::actor_cast<caf::actor>(self), true);
+    w.run();
+    CHECK(w.answers == lines{"1"});
+  }
+}
+
 TEST_CASE("partition: nothing is saved between a rollback and its news",
           "[actor][partition]") {
   world w;
