@@ -33,6 +33,7 @@ public:
                   nullptr);
   }
 
+  bool tells(const caf::actor& who) const { return who_ == who; }
   bool has_ended() const { return who_->getf(is_cleaned_up_flag); }
   /// Nothing is told any more.
   void let_go() { who_ = nullptr; }

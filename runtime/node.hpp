@@ -143,6 +143,7 @@ public:
   /// the order of their numbers: the cluster's, and those of this node alone,
   /// which include a dead letter for each message that reached nobody. While it
   /// has 4096 to handle it misses what comes: those numbers are left out.
+  /// A second call for the same actor changes nothing.
   void subscribe(const caf::actor& who);
 
   class impl; // the parts; for `runtime/` alone

@@ -64,7 +64,10 @@ std::vector<log_line> event_feed::take_lines(boot_time now, bool all) {
 void event_feed::subscribe(caf::actor_system& sys, const caf::actor& who) {
   auto teller = make_plain_actor<event_subscriber>(sys, who);
   std::lock_guard guard{mutex_};
-  subscribers_.push_back(std::move(teller));
+  if (std::ranges::none_of(subscribers_, [&](auto& one) {
+        return static_cast<event_subscriber*>(one->get())->tells(who);
+      }))
+    subscribers_.push_back(std::move(teller));
 }
 
 void event_feed::drop_ended() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -88,7 +89,11 @@ public:
   void post(std::function<void(coordinator_actor&)> f) {
     member_->post(std::move(f));
   }
-  void subscribe(caf::actor who) { subscribers_.push_back(std::move(who)); }
+  void subscribe(caf::actor who) {
+    if (std::find(subscribers_.begin(), subscribers_.end(), who)
+        == subscribers_.end())
+      subscribers_.push_back(std::move(who));
+  }
   /// Whoever sends plain messages for the test.
   const caf::actor& sender() const { return sender_; }
 

@@ -371,7 +371,8 @@ TEST_CASE("node: subscribers get the cluster's events without gaps",
   few.partitions = 16;
   n.spawn_region("r", doubler, few);
   caf::scoped_actor self{n.system()};
-  n.subscribe(caf::actor_cast<caf::actor>(self->ctrl()));
+  for (int times = GENERATE(1, 2); times > 0; --times)
+    n.subscribe(caf::actor_cast<caf::actor>(self->ctrl()));
   REQUIRE_FALSE(n.start());
   int running = 0;
   std::map<bool, std::vector<std::uint64_t>> seen;

@@ -138,9 +138,11 @@ TEST_CASE("testing: actors of the test's own send in a node's system",
   auto logs = c.spawn_region("log", logger, {.partitions = 4});
   auto seen = std::make_shared<std::vector<event>>();
   auto got = std::make_shared<std::string>();
-  c.subscribe(1, c.system(1).spawn([seen](caf::event_based_actor*) {
+  auto hears = c.system(1).spawn([seen](caf::event_based_actor*) {
     return caf::behavior{[seen](const event& x) { seen->push_back(x); }};
-  }));
+  });
+  for (int times = GENERATE(1, 2); times > 0; --times)
+    c.subscribe(1, hears);
   c.settle();
   auto router = logs.router(1);
   c.system(1).spawn([=](caf::event_based_actor* self) {
