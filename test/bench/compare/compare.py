@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 
+import against
 import report
 from rows import BUSY, ROWS
 from systems import SYSTEMS, Failure, Stage, say
@@ -24,7 +25,9 @@ def arguments():
                         default=",".join(x.name for x in SYSTEMS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=1.5)
-    parser.add_argument("--json", action="store_true")
+    output = parser.add_mutually_exclusive_group()
+    output.add_argument("--json", action="store_true")
+    output.add_argument("--against")
     out = parser.parse_args()
     out.only = out.only.split(",")
     out.systems = out.systems.split(",")
@@ -101,6 +104,9 @@ def main():
     scratch = tempfile.mkdtemp(prefix="troupe-compare.")
     runs = []
     try:
+        if wanted.against:
+            against.print_ratios(wanted)
+            return 0
         measure(wanted, installed(wanted), scratch, runs)
     except Failure as why:
         say(f"compare/run: {why}")
