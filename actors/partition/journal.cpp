@@ -188,8 +188,7 @@ void journal::append(const std::string& key,
       throw refusal_thrown{errc::message_too_large,
                            "no start could read the event: it may have "
                            "messages inside of messages "
-                               + std::to_string(protobuf_depth_max)
-                               + " deep, and 100 within a group"};
+                               + std::to_string(protobuf_depth_max) + " deep"};
   } catch (...) {
     events_.resize(before);
     throw;

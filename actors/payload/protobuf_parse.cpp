@@ -3,6 +3,7 @@
 #include <atomic>
 #include <climits>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -63,6 +64,28 @@ const pb::FieldDescriptor* field_of(const pb::Message& msg, int number) {
   return own ? own : msg.GetReflection()->FindKnownExtensionByNumber(number);
 }
 
+// Of the field whose tag was read last: what is behind its length, or between
+// the two tags of a group. `in` reads `all`.
+std::optional<std::string_view> take_value(pb::io::CodedInputStream& in,
+                                           std::uint32_t tag,
+                                           std::string_view all) {
+  auto at = [&] { return static_cast<std::size_t>(in.CurrentPosition()); };
+  if (wire::GetTagWireType(tag) == wire::WIRETYPE_START_GROUP) {
+    auto begin = at();
+    if (!wire::SkipField(&in, tag))
+      return std::nullopt;
+    auto end = at() - pb::io::CodedOutputStream::VarintSize32(tag);
+    return all.substr(begin, end - begin);
+  }
+  int size = 0;
+  if (!in.ReadVarintSizeAsInt(&size))
+    return std::nullopt;
+  auto begin = at();
+  if (!in.Skip(size))
+    return std::nullopt;
+  return all.substr(begin, at() - begin);
+}
+
 // Strings and messages by reflection, which looks at no bytes; all other fields
 // together by the parser of the type.
 bool merge(std::string_view bytes, pb::Message& to, int depth) {
@@ -79,33 +102,31 @@ bool merge(std::string_view bytes, pb::Message& to, int depth) {
     if (tag == 0)
       break;
     auto* field = field_of(to, wire::GetTagFieldNumber(tag));
-    auto type = field ? field->type() : pb::FieldDescriptor::TYPE_GROUP;
-    bool known = type == pb::FieldDescriptor::TYPE_STRING
-                 || type == pb::FieldDescriptor::TYPE_MESSAGE;
+    auto type = field ? field->type() : pb::FieldDescriptor::TYPE_BYTES;
+    bool is_string = type == pb::FieldDescriptor::TYPE_STRING;
+    bool known = is_string || (field && field->message_type());
     if (!known
-        || wire::GetTagWireType(tag) != wire::WIRETYPE_LENGTH_DELIMITED) {
+        || wire::GetTagWireType(tag)
+               != wire::WireTypeForFieldType(
+                   static_cast<wire::FieldType>(type))) {
       if (!wire::SkipField(&in, tag))
         return false;
       auto end = static_cast<std::size_t>(in.CurrentPosition());
       others += bytes.substr(begin, end - begin);
       continue;
     }
-    int size = 0;
-    if (!in.ReadVarintSizeAsInt(&size))
+    auto value = take_value(in, tag, bytes);
+    if (!value)
       return false;
-    auto value = bytes.substr(static_cast<std::size_t>(in.CurrentPosition()),
-                              static_cast<std::size_t>(size));
-    if (!in.Skip(size))
-      return false;
-    if (type == pb::FieldDescriptor::TYPE_STRING) {
+    if (is_string) {
       if (field->is_repeated())
-        fields->AddString(&to, field, std::string{value});
+        fields->AddString(&to, field, std::string{*value});
       else
-        fields->SetString(&to, field, std::string{value});
+        fields->SetString(&to, field, std::string{*value});
     } else {
       auto* inner = field->is_repeated() ? fields->AddMessage(&to, field)
                                          : fields->MutableMessage(&to, field);
-      if (!merge(value, *inner, depth + 1))
+      if (!merge(*value, *inner, depth + 1))
         return false;
     }
   }
@@ -138,13 +159,8 @@ bool may_be_deeper(std::string_view bytes, const pb::Descriptor& type,
         return true;
       continue;
     }
-    int size = 0;
-    if (!in.ReadVarintSizeAsInt(&size))
-      return true;
-    auto inner = bytes.substr(static_cast<std::size_t>(in.CurrentPosition()),
-                              static_cast<std::size_t>(size));
-    if (may_be_deeper(inner, *field->message_type(), levels - 1)
-        || !in.Skip(size))
+    auto inner = take_value(in, tag, bytes);
+    if (!inner || may_be_deeper(*inner, *field->message_type(), levels - 1))
       return true;
   }
   return false;

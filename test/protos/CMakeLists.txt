@@ -13,6 +13,7 @@ foreach(schema ${schemas})
   list(APPEND generated ${files})
 endforeach()
 add_library(troupe_test_protos STATIC ${generated})
+set_target_properties(troupe_test_protos PROPERTIES UNITY_BUILD OFF)
 target_include_directories(troupe_test_protos SYSTEM PUBLIC ${out})
 target_link_libraries(troupe_test_protos PUBLIC
   troupe_options protobuf::libprotobuf)

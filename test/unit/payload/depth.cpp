@@ -49,7 +49,7 @@ TEST_CASE("too deep is what cannot be read, also in groups and extensions",
   const auto* empty = factory.GetPrototype(link);
 
   bool in_group = GENERATE(true, false);
-  int most = in_group ? 100 : troupe::protobuf_depth_max;
+  int most = troupe::protobuf_depth_max;
   int levels = GENERATE_COPY(most - 5, most + 5);
   CAPTURE(in_group, levels);
   std::unique_ptr<pb::Message> chain{empty->New()};

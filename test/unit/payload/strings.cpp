@@ -3,6 +3,7 @@
 
 #include <google/protobuf/struct.pb.h>
 
+#include <test/protos/legacy.pb.h>
 #include <troupe/actors/payload/protobuf_parse.hpp>
 
 using namespace payload_test;
@@ -59,6 +60,19 @@ TEST_CASE("strings of messages inside of others do too", "[unit][payload]") {
   CHECK(all.at(latin).string_value() == latin);
   CHECK(all.at("n").number_value() == 1.5);
   CHECK(all.at("l").list_value().values(0).bool_value());
+}
+
+TEST_CASE("and those inside of a group", "[unit][payload]") {
+  troupe::test::Legacy x;
+  x.mutable_item()->set_count(3);
+  x.mutable_item()->mutable_tree()->set_text(latin);
+  x.add_texts("behind");
+  auto bytes = x.SerializeAsString();
+  troupe::test::Legacy y;
+  REQUIRE(troupe::parse_protobuf(bytes, y));
+  CHECK(y.item().tree().text() == latin);
+  CHECK(y.SerializeAsString() == bytes);
+  CHECK_FALSE(troupe::parse_protobuf(bytes.substr(0, bytes.find('\x14')), y));
 }
 
 TEST_CASE("60 lists in each other are read", "[unit][payload]") {
