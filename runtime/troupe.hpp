@@ -11,6 +11,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/actors/payload/packed_state.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/runtime/node.hpp>

@@ -1,7 +1,5 @@
 #include "accounts.hpp"
 
-#include <stdexcept>
-
 #include <troupe/actors/error.hpp>
 
 static accounts::letter_name name_of(const bank::Letter& letter) {
@@ -44,16 +42,11 @@ std::string accounts::save() const {
   }
   for (auto& [name, letter] : letters)
     *out.add_letters() = letter;
-  std::string bytes;
-  if (!out.SerializeToString(&bytes)) // none would replace all events
-    throw std::length_error{"the accounts take more than 2 GiB"};
-  return bytes;
+  return troupe::pack_state(out);
 }
 
 void accounts::load(std::string_view bytes) {
-  bank::State in;
-  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    throw std::runtime_error{"the saved state is none of a bank"};
+  auto in = troupe::unpack_state<bank::State>(bytes);
   for (auto& row : in.accounts()) {
     auto& has = all[row.name()];
     has.cents = row.cents();

@@ -1,7 +1,6 @@
 #include "counter.hpp"
 
 #include <cstdint>
-#include <stdexcept>
 
 #include <troupe/actors/error.hpp>
 
@@ -25,16 +24,11 @@ std::string counter_state::save() const {
     row.set_key(key);
     *row.mutable_total() = total;
   }
-  std::string bytes;
-  if (!out.SerializeToString(&bytes)) // none would replace all events
-    throw std::length_error{"the totals take more than 2 GiB"};
-  return bytes;
+  return troupe::pack_state(out);
 }
 
 void counter_state::load(std::string_view bytes) {
-  counter::State in;
-  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    throw std::runtime_error{"the saved state is none of a counter"};
+  auto in = troupe::unpack_state<counter::State>(bytes);
   for (auto& row : in.totals())
     totals[row.key()] = row.total();
 }

@@ -1,7 +1,5 @@
 #include "cart.hpp"
 
-#include <stdexcept>
-
 namespace {
 
 cart::State to_message(const cart_state& state, bool with_orders) {
@@ -40,13 +38,10 @@ cart::Content content_of(const cart_state::cart& cart) {
 caf::behavior make_cart(troupe::stateful_partition<cart_state>* self,
                         bool saves_orders) {
   self->on_save([=] {
-    return to_message(self->state, saves_orders).SerializeAsString();
+    return troupe::pack_state(to_message(self->state, saves_orders));
   });
   self->on_load([=](std::string_view bytes) {
-    cart::State saved;
-    if (!saved.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-      throw std::runtime_error{"the saved state is none of carts"};
-    self->state = from_message(saved);
+    self->state = from_message(troupe::unpack_state<cart::State>(bytes));
   });
   return {
       [=](const std::string& customer, const cart::Add& add) {

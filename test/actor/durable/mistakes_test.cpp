@@ -169,6 +169,46 @@ TEST_CASE("mistakes: a state that protobuf would not read replaces no events",
     CHECK(ask(bank, 0, "alice") == 20);
 }
 
+TEST_CASE("mistakes: a packed state has whatever events have brought",
+          "[actor][durable][hooks]") {
+  cluster c{1, {.saves_at_once = true}};
+  struct forest {
+    Tree all;
+  };
+  int loads = 0;
+  auto trees = c.spawn_region(
+      "trees",
+      [&](stateful_partition<forest>* self) -> caf::behavior {
+        self->on_event([=](const std::string&, const Tree& one) {
+          *self->state.all.add_children() = one;
+        });
+        self->on_save([=] { return pack_state(self->state.all); });
+        self->on_load([=, &loads](std::string_view saved) {
+          self->state.all = unpack_state<Tree>(saved);
+          loads += self->state.all.children_size();
+        });
+        return {[=](const std::string& key, const Tree& one) {
+                  self->persist(key, one);
+                  return true;
+                },
+                [=](const std::string&, int i) {
+                  return self->state.all.children().at(i).SerializeAsString();
+                }};
+      },
+      only_one());
+  auto levels = GENERATE(1, 150, 999, 1000);
+  auto one = nested(levels);
+  one.set_text("M\xc3");
+  trees.ask<bool>(0, "a", one);
+  c.run_for(1s);
+  CHECK(logs(c, 0, "more than 1000 deep") == (levels == 1000));
+  crash_owner(c, trees);
+  CHECK(trees.ask<std::string>(0, "a", 0) == one.SerializeAsString());
+  CHECK(loads == (levels < 1000 ? 1 : 0)); // else its event has stayed
+  CHECK_THROWS_WITH(unpack_state<Tree>("\x0a\x7f"),
+                    "the saved state is no troupe.test.Tree");
+}
+
 TEST_CASE("mistakes: an event that no start could read is refused",
           "[actor][durable][hooks]") {
   cluster c{1};

@@ -112,7 +112,7 @@ TEST_CASE("a saved state that does not load is kept until somebody mends it, "
   auto refused = x.send("Get").body();
   CAPTURE(refused.dump());
   CHECK(refused["error"] == "no_owner");
-  CHECK(refused["detail"].get<std::string>().find("none of a counter")
+  CHECK(refused["detail"].get<std::string>().find("is no counter.State")
         != std::string::npos);
   CHECK(refused["hint"].get<std::string>().find("troupectl move counter")
         != std::string::npos);
@@ -120,7 +120,7 @@ TEST_CASE("a saved state that does not load is kept until somebody mends it, "
   auto again = x.move();
   CAPTURE(again.output);
   CHECK(again.status == 1);
-  CHECK(again.output.find("none of a counter") != std::string::npos);
+  CHECK(again.output.find("is no counter.State") != std::string::npos);
 
   auto ctl = [&](const char* what) {
     return run({TROUPECTL_PATH, "--addr", x.other->http, what, x.owner->name},
