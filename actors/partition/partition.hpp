@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <typeinfo>
 #include <utility>
 #include <vector>
 
@@ -127,7 +128,13 @@ public:
     events().takers().add(
         event::default_instance(),
         [f](const std::string& key, const google::protobuf::Message& what) {
-          f(key, static_cast<const event&>(what));
+          if (typeid(what) == typeid(event)) {
+            f(key, static_cast<const event&>(what));
+          } else { // a DynamicMessage
+            event copy;
+            static_cast<google::protobuf::Message&>(copy).CopyFrom(what);
+            f(key, std::as_const(copy));
+          }
         });
   }
   /// Applies the event, by `on_event`, and records it. Returns at once: the

@@ -6,6 +6,8 @@
 #include <new>
 #include <utility>
 
+#include <google/protobuf/dynamic_message.h>
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -423,4 +425,26 @@ TEST_CASE("mistakes: a request that was handed to CAF's remoting gets an error",
       },
       only_one());
   CHECK_THAT(r.request(0, "k", 1).error(), has_text("middleman"));
+}
+
+TEST_CASE("mistakes: an event need not be of the generated class",
+          "[actor][durable][hooks]") {
+  google::protobuf::DynamicMessageFactory factory;
+  std::unique_ptr<google::protobuf::Message> event{
+      factory.GetPrototype(Add::descriptor())->New()};
+  event->CopyFrom(add(7));
+  cluster c{1};
+  auto bank = c.spawn_region(
+      "bank",
+      [&](bank_partition* self) {
+        caf::message_handler on{[&, self](const std::string& who, int) {
+          self->persist(who, *event);
+          return total(self->state.money[who]);
+        }};
+        return caf::behavior{on.or_else(account(self))};
+      },
+      only_one());
+  CHECK(bank.ask<Total>(0, "alice", 1).value() == 7);
+  crash_owner(c, bank);
+  CHECK(ask(bank, 0, "alice") == 7);
 }
