@@ -3,7 +3,9 @@
 #include <atomic>
 #include <climits>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -31,6 +33,7 @@ using wire = pb::internal::WireFormatLite;
 
 std::atomic<pb::LogHandler*> log_to = nullptr; // null: it is silent
 thread_local std::string* utf8_complaint = nullptr;
+thread_local bool reads_any_string = false;
 
 // "String field 'NAME' contains ...": without NDEBUG it says so of these too,
 // and reads them all the same.
@@ -41,17 +44,29 @@ bool is_of_proto2(const std::string& complaint) {
   return field && field->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO2;
 }
 
+// There is one for each field at most.
+bool is_new(const std::string& complaint) {
+  static std::mutex mutex;
+  static auto& said =
+      *new std::set<std::string>; // statics may parse as they end
+  std::lock_guard guard{mutex};
+  return said.insert(complaint).second;
+}
+
 // Protobuf writes a line for each string that is not UTF-8, where it is sent
-// and where it is read. What strings hold is their user's business; everything
-// else is logged as before.
+// and where it is read. That matters only where reading fails for it.
 void log_the_rest(pb::LogLevel level, const char* file, int line,
                   const std::string& text) {
-  if (text.find("contains invalid UTF-8") == std::string::npos) {
-    if (auto* handler = log_to.load())
-      handler(level, file, line, text);
-  } else if (utf8_complaint && utf8_complaint->empty() && !is_of_proto2(text)) {
-    *utf8_complaint = text;
+  if (text.find("contains invalid UTF-8") != std::string::npos) {
+    if (reads_any_string || is_of_proto2(text))
+      return;
+    if (utf8_complaint && utf8_complaint->empty())
+      *utf8_complaint = text;
+    if (text.find("when parsing") == std::string::npos || !is_new(text))
+      return;
   }
+  if (auto* handler = log_to.load())
+    handler(level, file, line, text);
 }
 
 [[maybe_unused]] const bool listens = [] {
@@ -185,11 +200,12 @@ utf8_watch::~utf8_watch() {
 TROUPE_IN_PLACE bool parse_protobuf(std::string_view bytes, pb::Message& to) {
   if (bytes.size() > INT_MAX)
     return false;
-  bool is_first = utf8_complaint && utf8_complaint->empty();
+  struct meanwhile {
+    meanwhile() { reads_any_string = true; }
+    ~meanwhile() { reads_any_string = false; }
+  } lenient;
   if (to.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return true;
-  if (is_first) // these strings are read all the same
-    utf8_complaint->clear();
   to.Clear();
   return merge(bytes, to, 1);
 }

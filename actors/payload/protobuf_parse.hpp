@@ -40,7 +40,8 @@ private:
 };
 
 /// Gives what protobuf itself logs to `handler`, unless the program has set one
-/// of its own. Lines about strings that are not UTF-8 go nowhere.
+/// of its own. Of strings that are not UTF-8 it hears where the program's own
+/// parsing fails for one, once for each field.
 void log_protobuf_to(google::protobuf::LogHandler* handler);
 
 } // namespace troupe

@@ -9,10 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <google/protobuf/source_context.pb.h>
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/sinks/ostream_sink.h>
 #include <spdlog/spdlog.h>
 
+#include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/runtime/line_output.hpp>
 #include <troupe/runtime/logger.hpp>
 
@@ -106,4 +108,24 @@ TEST_CASE("line output: what protobuf says goes into the log, but for strings "
   logger().sinks().pop_back();
   CHECK(said.str().find("protobuf: a field is missing") != std::string::npos);
   CHECK(said.str().find("UTF-8") == std::string::npos);
+}
+
+TEST_CASE("line output: a field for which the program's own parsing fails is "
+          "named once",
+          "[actor][node]") {
+  keep_messages_harmless();
+  std::ostringstream said;
+  logger().sinks().push_back(
+      std::make_shared<spdlog::sinks::ostream_sink_mt>(said));
+  google::protobuf::SourceContext x;
+  x.set_file_name("caf\xe9");
+  auto bytes = x.SerializeAsString();
+  CHECK(parse_protobuf(bytes, x));
+  CHECK(said.str().empty());
+  CHECK_FALSE(x.ParseFromString(bytes));
+  auto first = said.str();
+  CHECK_FALSE(x.ParseFromString(bytes));
+  logger().sinks().pop_back();
+  CHECK(first.find("SourceContext.file_name") != std::string::npos);
+  CHECK(said.str() == first);
 }
