@@ -1,3 +1,4 @@
+add_subdirectory(json)
 add_subdirectory(payload)
 add_subdirectory(feed)
 # Two units: what each message passes is compiled together, and so is the rest.

@@ -65,7 +65,9 @@ struct outlet_options {
   /// subject cannot have become `%2A`. Without `{{key}}` it goes into the
   /// header `troupe-key`.
   std::string subject{};
-  bool json = false; // instead of protobuf's own form
+  /// Instead of protobuf's own form. Bytes of strings that are not UTF-8 become
+  /// U+FFFD, extensions are left out, and a group of proto2 is refused.
+  bool json = false;
   /// So long a message is sent again until a stream has it. Then it is given
   /// up, which only requests hear of. Of a durable region that handles a feed's
   /// message none is: the partition waits. What a stream refuses for good is

@@ -10,6 +10,7 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <troupe/actors/json/json_form.hpp>
 #include <troupe/actors/payload/values.hpp>
 #include <troupe/actors/payload/writer.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -61,20 +62,15 @@ message_from_json(std::string_view full_name, std::string_view json) {
 }
 
 payload_result<std::string> message_to_json(const pb::Message& msg) {
-  if (!msg.IsInitialized()) // protobuf would throw
-    return payload_error{payload_error_kind::malformed,
-                         "this " + std::string{msg.GetDescriptor()->full_name()}
-                             + " lacks " + msg.InitializationErrorString()};
   pb::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  std::string result;
-  auto status = pb::util::MessageToJsonString(msg, &result, options);
-  if (!status.ok())
-    return payload_error{payload_error_kind::unsupported_type,
-                         "no JSON for this "
-                             + std::string{msg.GetDescriptor()->full_name()}
-                             + ": " + std::string{status.message()}};
-  return result;
+  auto [text, remark] = json_form_of(msg, options);
+  if (text)
+    return std::move(*text);
+  return payload_error{msg.IsInitialized()
+                           ? payload_error_kind::unsupported_type
+                           : payload_error_kind::malformed,
+                       "this " + msg.GetTypeName() + ' ' + remark};
 }
 
 caf::mailbox_element_ptr

@@ -11,7 +11,7 @@ install(TARGETS
   troupe_placement
   troupe_coordinator
   troupe_bootstrap troupe_cluster_link troupe_cluster
-  troupe_payload troupe_actors troupe_feeds
+  troupe_json troupe_payload troupe_actors troupe_feeds
   troupe_group_core troupe_group
   troupe_metrics troupe_config troupe_log troupe_tls troupe_link troupe_http
   troupe_node_options troupe_runtime

@@ -3,4 +3,5 @@ if(NOT TARGET troupe_metrics)
                    ${PROJECT_BINARY_DIR}/runtime/metrics)
 endif()
 troupe_library(troupe_http troupe_text troupe_config troupe_proto troupe_metrics
-               troupe_tls Boost::headers nlohmann_json::nlohmann_json Threads::Threads)
+               troupe_json troupe_tls
+               Boost::headers nlohmann_json::nlohmann_json Threads::Threads)

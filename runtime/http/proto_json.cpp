@@ -47,26 +47,20 @@ result<std::string> proto_from_json(const std::string& type,
   return message->SerializeAsString();
 }
 
-result<std::string> proto_to_json(const std::string& type,
-                                  std::string_view bytes) {
+json_form proto_to_json(const std::string& type, std::string_view bytes) {
   auto message = make(type);
   if (!message)
-    return unknown_type(type);
+    return {{}, unknown_type(type).detail};
   if (!message->ParsePartialFromString(std::string(bytes)))
-    return api_error{api_errc::wrong_message,
-                     "the answer's bytes are no " + type};
-  if (!message->IsInitialized()) // protobuf would throw
-    return api_error{api_errc::wrong_message,
-                     "the answer, a " + type + ", lacks "
-                         + message->InitializationErrorString()};
+    return {{},
+            "the answer has a string that is not UTF-8 or more than 100 "
+            "levels, or its bytes are no "
+                + type};
   pb::util::JsonPrintOptions options;
   options.always_print_primitive_fields = true;
-  std::string out;
-  auto status = pb::util::MessageToJsonString(*message, &out, options);
-  if (!status.ok())
-    return api_error{api_errc::wrong_message,
-                     "the answer, a " + type + ", has no JSON form: "
-                         + std::string(status.message())};
+  auto out = json_form_of(*message, options);
+  if (!out.remark.empty())
+    out.remark = "the answer, a " + type + ", " + out.remark;
   return out;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/actors/json/json_form.hpp>
 #include <troupe/runtime/http/api_error.hpp>
 
 #include <string>
@@ -14,10 +15,8 @@ namespace troupe::http {
 result<std::string> proto_from_json(const std::string& type,
                                     std::string_view json);
 
-/// The reverse. Fields at their defaults are written too.
-///
-/// Errors: `unknown_type`; `wrong_message` when the bytes do not parse.
-result<std::string> proto_to_json(const std::string& type,
-                                  std::string_view bytes);
+/// The reverse. Fields at their defaults are written too, and the remark is a
+/// sentence.
+json_form proto_to_json(const std::string& type, std::string_view bytes);
 
 } // namespace troupe::http

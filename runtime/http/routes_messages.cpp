@@ -84,10 +84,11 @@ api_answer send_answer(const send_reply& x, send_mode mode) {
   std::string message = "null";
   auto detail = x.detail;
   if (!x.type.empty()) {
-    if (auto text = proto_to_json(x.type, x.payload))
+    auto [text, remark] = proto_to_json(x.type, x.payload);
+    if (text)
       message = std::move(*text);
-    else
-      detail = text.error().detail;
+    if (!remark.empty())
+      detail = std::move(remark);
   }
   json rest{{"node", name_json(x.node)},
             {"partition", x.partition},

@@ -56,6 +56,16 @@ TEST_CASE("JSON that is no message of the type is refused", "[unit][payload]") {
   CHECK(err.text.find("troupe.test.Sub") != std::string::npos);
 }
 
+TEST_CASE("JSON loses nothing behind a byte that is not UTF-8",
+          "[unit][payload]") {
+  Add x;
+  x.set_counter("caf\xe9 au lait");
+  (*x.mutable_tags())["\xe9t\xe9"] = 1;
+  CHECK(
+      std::get<std::string>(troupe::message_to_json(x))
+      == "{\"counter\":\"caf\ufffd au lait\",\"tags\":{\"\ufffdt\ufffd\":1}}");
+}
+
 TEST_CASE("what has no JSON form is refused", "[unit][payload]") {
   google::protobuf::Any any;
   any.set_type_url("type.googleapis.com/no.such.Type");

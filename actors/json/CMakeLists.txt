@@ -1,0 +1,1 @@
+troupe_library(troupe_json troupe_text protobuf::libprotobuf)

@@ -1,0 +1,115 @@
+#include <troupe/actors/json/json_form.hpp>
+
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include <troupe/cluster/text.hpp>
+
+namespace troupe {
+
+namespace {
+
+namespace pb = google::protobuf;
+
+const pb::Message& inner(const pb::Message& x, const pb::FieldDescriptor* field,
+                         int i) {
+  const auto& fields = *x.GetReflection();
+  return field->is_repeated() ? fields.GetRepeatedMessage(x, field, i)
+                              : fields.GetMessage(x, field);
+}
+
+pb::Message& inner(pb::Message& x, const pb::FieldDescriptor* field, int i) {
+  const auto& fields = *x.GetReflection();
+  return field->is_repeated() ? *fields.MutableRepeatedMessage(&x, field, i)
+                              : *fields.MutableMessage(&x, field);
+}
+
+/// Notes what JSON will lack of a message. Makes the strings of one that is not
+/// const readable.
+class json_review {
+public:
+  template <class Message>
+  void look_at(Message& x) {
+    const auto& fields = *x.GetReflection();
+    if (!fields.GetUnknownFields(x).empty())
+      remark_ = "is shown without a field of " + x.GetTypeName()
+                + " that this node does not know";
+    std::vector<const pb::FieldDescriptor*> set;
+    fields.ListFields(x, &set);
+    for (const auto* field : set)
+      if (field->is_extension())
+        remark_ = "is shown without the extension " + field->full_name();
+      else if (field->type() == pb::FieldDescriptor::TYPE_GROUP)
+        group_ = field;
+      else
+        look_at_values(x, field);
+  }
+
+  const std::string& remark() const { return remark_; }
+  const pb::FieldDescriptor* group() const { return group_; }
+  bool has_bad_string() const { return has_bad_string_; }
+
+private:
+  template <class Message>
+  void look_at_values(Message& x, const pb::FieldDescriptor* field) {
+    const bool is_string = field->type() == pb::FieldDescriptor::TYPE_STRING;
+    if (!is_string && field->message_type() == nullptr)
+      return;
+    auto size =
+        field->is_repeated() ? x.GetReflection()->FieldSize(x, field) : 1;
+    for (int i = 0; i < size; ++i)
+      if (is_string)
+        look_at_string(x, field, i);
+      else
+        look_at(inner(x, field, i));
+  }
+
+  template <class Message>
+  void look_at_string(Message& x, const pb::FieldDescriptor* field, int i) {
+    const auto& fields = *x.GetReflection();
+    auto text = field->is_repeated() ? fields.GetRepeatedString(x, field, i)
+                                     : fields.GetString(x, field);
+    if (pb::internal::IsStructurallyValidUTF8(text))
+      return;
+    has_bad_string_ = true;
+    remark_ = "has bytes that are not UTF-8 in " + field->full_name();
+    if constexpr (!std::is_const_v<Message>) {
+      text = for_people(text, std::string::npos);
+      if (field->is_repeated())
+        fields.SetRepeatedString(&x, field, i, text);
+      else
+        fields.SetString(&x, field, text);
+    }
+  }
+
+  bool has_bad_string_ = false;
+  std::string remark_;
+  const pb::FieldDescriptor* group_ = nullptr;
+};
+
+} // namespace
+
+json_form json_form_of(const pb::Message& x,
+                       const pb::util::JsonPrintOptions& options) {
+  if (!x.IsInitialized()) // protobuf would throw
+    return {{}, "lacks " + x.InitializationErrorString()};
+  json_review review;
+  review.look_at(x);
+  if (const auto* group = review.group())
+    return {{}, "has no JSON form: " + group->full_name() + " is a group"};
+  std::unique_ptr<pb::Message> copy;
+  if (review.has_bad_string()) {
+    copy.reset(x.New());
+    copy->CopyFrom(x);
+    review.look_at(*copy);
+  }
+  std::string text;
+  auto status = pb::util::MessageToJsonString(copy ? *copy : x, &text, options);
+  if (!status.ok())
+    return {{}, "has no JSON form: " + std::string{status.message()}};
+  return {std::move(text), review.remark()};
+}
+
+} // namespace troupe
