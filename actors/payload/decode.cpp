@@ -106,11 +106,13 @@ private:
       return malformed("a protobuf message is cut off");
     auto msg = take_message(name);
     if (!msg)
-      return payload_error{kind::unknown_type,
-                           "no protobuf type " + std::string{name}
-                               + " is linked into this process"};
+      return payload_error{
+          kind::unknown_type,
+          "no protobuf type " + std::string{name}
+              + " is linked into the program of the node that received it"};
     if (!parse_protobuf(raw, *msg))
-      return malformed("the bytes are no " + std::string{name});
+      return malformed("the bytes are no " + std::string{name} + " of at most "
+                       + std::to_string(protobuf_depth_max) + " levels");
     to.append(payload_value{std::move(msg)});
     return std::nullopt;
   }
