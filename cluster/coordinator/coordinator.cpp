@@ -281,14 +281,22 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
   look_at_nodes(now, map);
   bool planned_change = false;
   for (auto& event : what.events) {
+    stopped_.hear(event, map);
     auto kind = event.kind();
     planned_change = planned_change || kind == proto::EVENT_KIND_NODE_UP
                      || kind == proto::EVENT_KIND_NODE_LEFT;
-    if (kind == proto::EVENT_KIND_NODE_UP)
+    if (kind == proto::EVENT_KIND_NODE_UP) {
       came_up_ = now;
-    if (kind == proto::EVENT_KIND_NODE_INTENT)
-      for (auto& [id, region] : map.regions())
-        work_[id].urgent = true;
+      spread_.clear(); // tries may have been spent on it
+    }
+    if (kind != proto::EVENT_KIND_NODE_INTENT)
+      continue;
+    for (auto& [id, region] : map.regions())
+      work_[id].urgent = true;
+    // It asks again when all is on its disk.
+    if (auto* node = map.node(node_id{event.node()});
+        node && node->intent == intent::restart)
+      forget_leave(node->id);
   }
   if (planned_change)
     nodes_changed_ = now;

@@ -15,6 +15,7 @@
 #include <troupe/cluster/coordinator/heirs.hpp>
 #include <troupe/cluster/coordinator/keeper_look.hpp>
 #include <troupe/cluster/coordinator/levelling.hpp>
+#include <troupe/cluster/coordinator/long_stops.hpp>
 #include <troupe/cluster/coordinator/move_traffic.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
 #include <troupe/cluster/coordinator/node_reports.hpp>
@@ -177,6 +178,8 @@ public:
   /// No node has come, and no region changed, for a while.
   bool is_settled(boot_time now) const;
 
+  const long_stops& stopped() const { return stopped_; }
+
 private:
   struct queued {
     command_origin from;
@@ -321,6 +324,7 @@ private:
   partitions_under_way under_way_;
   heirs heirs_;
   levelling levelling_;
+  long_stops stopped_;
   parking parking_;
   relapses relapses_;
   failed_starts failed_starts_;

@@ -94,7 +94,8 @@ void coordinator::add_down(builder& b, const node_record& node,
                            const char* cause, command_origin asked_by) {
   if (node.liveness == liveness::up && node.intent != intent::restart
       && awaits_return(b.map, node.id))
-    add_intent(b, node, proto::INTENT_RESTART, "stopped");
+    add_intent(b, node, proto::INTENT_RESTART,
+               node.intent == intent::drain ? long_stops::cause : "stopped");
   auto& cmd = *b.add(asked_by).mutable_node_down();
   cmd.set_node(node.id.value);
   cmd.set_incarnation(node.incarnation.value);
@@ -242,7 +243,7 @@ bool coordinator::is_at_rest(const builder& b) const {
          p-- > 0;) {
       auto& a = record.partitions[p];
       if (!b.map.is_up(a.owner)
-          || (places.is_stuck(a) && has_had_time({region, p})))
+          || (places.is_stuck(a, stopped_) && has_had_time({region, p})))
         continue;
       if (!a.awaits_restart() || reports_.holder_of({region, p}, a) != a.owner)
         return false;

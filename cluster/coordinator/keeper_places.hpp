@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/coordinator/long_stops.hpp>
 #include <troupe/cluster/fit.hpp>
 #include <troupe/cluster/map/keepers_min.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
@@ -122,13 +123,14 @@ public:
     return now.nodes.size() < least && any_takes(now);
   }
   /// It can neither record nor start until somebody starts a node.
-  bool is_stuck(const assignment& a) const {
+  bool is_stuck(const assignment& a, const long_stops& stopped) const {
     if (!a.keepers)
       return false;
     auto& all = a.keepers->nodes;
     auto there = std::ranges::count_if(all, [&](node_id id) {
       auto i = nodes_.find(id);
-      return i != nodes_.end() && i->second.is_member() && !is_lost(i->second);
+      return i != nodes_.end() && i->second.is_member() && !is_lost(i->second)
+             && !stopped.has(i->second);
     });
     return std::cmp_less(there, std::min(least_, all.size()))
            && !any_takes(*a.keepers);
@@ -140,10 +142,11 @@ public:
   }
   /// Its next owner is to get the state from the node, and will start without
   /// anybody's help.
-  bool is_to_give(node_id id, const assignment& a) const {
+  bool is_to_give(node_id id, const assignment& a,
+                  const long_stops& stopped = {}) const {
     const bool spills = !a.keepers && region_.settings.spill != never_spills;
     return a.source == id && !a.quarantined && (!a.parked || spills)
-           && !is_stuck(a);
+           && !is_stuck(a, stopped);
   }
   /// The node has it on its disk, and all others that do go, or are down.
   static bool is_last(const node_map& nodes, node_id id, const assignment& a) {

@@ -53,27 +53,34 @@ bool is_alone(const node_core& core) {
 template <class Pred>
 bool any_returns(const node_core& core, Pred pred) {
   return any_beside(core, [&](auto& node) {
-    return node.intent == intent::restart && pred(node);
+    return node.intent == intent::restart && !core.stopped().has(node)
+           && pred(node);
   });
 }
 
 bool is_last(const node_core& core) {
-  return is_alone(core) && !any_returns(core, [](auto&) { return true; });
+  auto is_awaited = [](auto& x) { return x.intent == intent::restart; };
+  return is_alone(core) && !any_beside(core, is_awaited);
 }
 
-// All other nodes that run are drained, whether they are to end or not.
+// Nothing more is to come from nodes that are drained, whether they are to end
+// or not.
 bool others_are_empty(const node_core& core) {
-  if (any_other(core, [](auto& x) { return x.intent != intent::drain; })
-      || any_returns(core, [](auto&) { return true; }))
+  auto& map = core.map();
+  auto* self = map.node(core.config().self);
+  if (self == nullptr || any_returns(core, [](auto&) { return true; }))
     return false;
-  auto self = core.config().self;
-  auto is_own = [&](auto& a) {
-    return !a.owner || (a.owner == self && a.stage != stage::starting);
-  };
-  return std::ranges::all_of(core.map().regions(), [&](auto& kv) {
-    auto& rows = kv.second.partitions;
-    return std::all_of(rows.begin(), rows.end(), is_own);
-  });
+  for (auto& [id, region] : map.regions()) {
+    keeper_places places{map.nodes(), region, {}, map.keepers_min(region)};
+    for (partition_id p = 0; p < region.partitions.size(); ++p)
+      if (auto& a = region.partitions[p];
+          a.owner == self->id
+              ? a.stage == stage::starting
+                    && !places.is_stuck(a, core.stopped())
+              : map.is_up(a.owner) && map.can_take(region, p, *self))
+        return false;
+  }
+  return true;
 }
 
 bool leads(const node_core& core) {
@@ -122,11 +129,17 @@ std::uint32_t owned(const node_core& core, const region_record& region,
       }));
 }
 
-// Durable partitions need not be waited for: they are on the disks.
-bool owns_in_memory(const node_core& core) {
-  return std::ranges::any_of(core.map().regions(), [&](auto& kv) {
-    return !kv.second.settings.durable() && owned(core, kv.second, false) > 0;
-  });
+// Restarts have taken the majority along, and states in memory cannot be saved
+// before they bring it back.
+bool awaits_majority(boot_time now, const node_core& core) {
+  auto& times = core.config().settings;
+  auto without = now - core.lease_end();
+  return without >= 0s && without < std::min(times.restart_grace, times.drain)
+         && any_returns(core, [](auto&) { return true; })
+         && std::ranges::any_of(core.map().regions(), [&](auto& kv) {
+              return !kv.second.settings.durable()
+                     && owned(core, kv.second, true) > 0;
+            });
 }
 
 std::uint32_t last_copies(const node_core& core) {
@@ -155,15 +168,22 @@ std::optional<partition_id> first_movable(const node_core& core,
            || any_returns(core,
                           [&](auto& x) { return map.can_take(region, p, x); });
   };
+  // Copies come from an owner.
+  auto has_giver = [&](const assignment& a, partition_id p) {
+    if (!a.awaits_restart() || map.is_up(a.owner))
+      return true;
+    auto* owner = map.node(a.owner);
+    return !map.rests()
+           && (!owner || !core.stopped().has(*owner) || has_taker(p));
+  };
   for (auto p = from; p < region.partitions.size(); ++p) {
     auto& a = region.partitions[p];
     // Another's would start without its state if this node was gone.
     bool is_here = a.owner == self
                        ? !(saved && a.awaits_restart()) && has_taker(p)
-                       : places.is_to_give(self, a);
-    bool has_giver = !map.rests() || !a.awaits_restart() || map.is_up(a.owner);
+                       : places.is_to_give(self, a, core.stopped());
     if ((has_host && is_here)
-        || (region.settings.durable() && has_giver
+        || (region.settings.durable() && has_giver(a, p)
             && places.is_to_hand_on(self, a)))
       return p;
   }
@@ -209,6 +229,11 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   if (now < look_at_)
     return std::nullopt;
   look_at_ = now + pause_after(core.map().partitions());
+  if (awaits_majority(now, core)) {
+    woke_at_ = now;
+    if (stage_ == stage::saying)
+      until_ = now + patience;
+  }
   switch (stage_) {
   case stage::saying:
     return say(now, core);
@@ -265,7 +290,7 @@ void departure::stood_still(boot_time now, boot_time span) {
 void departure::begin(stage next, boot_time now, boot_time limit) {
   stage_ = next;
   until_ = now + limit;
-  again_at_ = look_at_ = now;
+  again_at_ = look_at_ = busy_at_ = now;
   reply_.reset();
 }
 
@@ -351,7 +376,7 @@ void departure::say_intent(boot_time now, node_core& core) {
   cmd.set_node(core.config().self.value);
   cmd.set_intent(goal_ == goal::leave ? proto::INTENT_DRAIN
                                       : proto::INTENT_RESTART);
-  cmd.set_cause("stop");
+  cmd.set_cause(last_ ? long_stops::cause : "stop");
   cmd.set_ends(true);
   cmd.set_incarnation(core.config().started.value);
   send(now, core, std::move(what));
@@ -390,7 +415,6 @@ std::optional<departing> departure::not_let_go(boot_time now,
   refused_at_ = log_index{refused ? reply_->index() : 0};
   if (!stay_until_)
     stay_until_ = now + core.config().settings.drain;
-  busy_at_ = now;
   begin(stage::staying, now, *stay_until_ - now);
   return std::nullopt;
 }
@@ -448,12 +472,9 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
   }
   if (!seen || !others_are_empty(core))
     busy_at_ = now;
-  if (in_time && now - busy_at_ >= idle_max && save_as_last(now, core))
+  if ((!seen || others_go) && in_time && now - busy_at_ < idle_max)
     return std::nullopt;
-  if ((!seen || others_go) && in_time)
-    return std::nullopt;
-  if (!cut_off(now, core) && (is_last(core) || owns_in_memory(core))
-      && save_as_last(now, core))
+  if (!cut_off(now, core) && save_as_last(now, core))
     return std::nullopt;
   return is_last(core) ? end_as_last(core) : end(core, false);
 }
@@ -497,8 +518,7 @@ std::optional<departing> departure::hand_over(boot_time now, node_core& core) {
   for (auto& [id, region] : core.map().regions())
     kept += owned(core, region, saved);
   // No other node may take them, or the others have crashed since.
-  if (kept > 0 && ((complete_ && owns_in_memory(core)) || is_last(core))
-      && save_as_last(now, core))
+  if (kept > 0 && (complete_ || is_last(core)) && save_as_last(now, core))
     return std::nullopt;
   if (kept > 0 && is_last(core))
     return end_as_last(core);
@@ -534,6 +554,15 @@ std::optional<departing> departure::ask(boot_time now, node_core& core) {
     auto out = end(core, !any_movable(core));
     out.votes = true;
     return out;
+  }
+  // A rest was called off, and what it had saved for that runs again.
+  if (goal_ == goal::restart || core.host().alive() == 0)
+    busy_at_ = now;
+  if (auto runs = now - busy_at_;
+      (runs >= idle_max || (runs >= 1s && !any_movable(core)))
+      && save_as_last(now, core)) {
+    core.withdraw(std::exchange(command_, 0));
+    return std::nullopt;
   }
   if (now >= until_) {
     refused_ = reply_ ? reply_->detail() : "no leader let it go in time";

@@ -64,9 +64,9 @@ public:
 
   void clients_gone() { clients_gone_ = true; }
 
-  /// It waits for others to take its partitions.
-  bool gives_away() const {
-    return goal_ == goal::leave && stage_ == stage::emptying;
+  /// It goes for long, and waits for its partitions to end.
+  bool empties() const {
+    return (goal_ == goal::leave || last_) && stage_ == stage::emptying;
   }
 
   /// It has asked to be let go: the map shows it up no more when it may.
@@ -111,9 +111,9 @@ private:
   stage stage_ = stage::saying;
   std::optional<boot_time> until_;      // the stage's end at the latest
   std::optional<boot_time> stay_until_; // the same of `staying`, in all
-  boot_time busy_at_{0};                // staying: others had something to give
+  boot_time busy_at_{0};                // waiting could still change something
   boot_time look_at_{0};                // all partitions, next
-  boot_time woke_at_{0};                // from its last pause
+  boot_time woke_at_{0};                // from a pause, or a wait for restarts
   int times_undone_ = 0;                // what was given away came back
   std::uint64_t command_ = 0;           // under way; 0: none
   stage asked_in_{};                    // the stage that it is of

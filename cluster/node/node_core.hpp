@@ -129,6 +129,7 @@ public:
   const outage_set& outages() const { return outages_; }
   /// The same of those whose disks are full, in order.
   const std::vector<node_id>& full_nodes() const { return full_nodes_; }
+  const long_stops& stopped() const { return coordinator_.stopped(); }
   const failed_starts& starts_that_failed() const {
     return coordinator_.starts_that_failed();
   }
@@ -187,6 +188,8 @@ public:
   std::uint64_t command(boot_time now, proto::CommandRequest request);
   /// The same, with the next tick.
   std::uint64_t ask(boot_time now, proto::CommandRequest request);
+  /// It is not sent again, and its answer goes to nobody.
+  void withdraw(std::uint64_t command) { commands_.erase(command); }
   /// The process is to end in order. Each step that concerns it is `departing`.
   void depart(departure::goal goal) { departure_.emplace(goal); }
   /// After `serves_nobody`.

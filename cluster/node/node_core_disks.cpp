@@ -93,7 +93,7 @@ void node_core::give_up_starts_without_room(boot_time now) {
 // They could not move. The node would end with them after the time `drain`,
 // unannounced: if it takes the majority along, other nodes could save nothing.
 void node_core::give_up_stuck(boot_time now) {
-  if (!departure_ || !departure_->gives_away() || now < look_at_stuck_)
+  if (!departure_ || !departure_->empties() || now < look_at_stuck_)
     return;
   look_at_stuck_ = now + config_.settings.move_step;
   auto before = std::exchange(stuck_, {});
@@ -102,7 +102,7 @@ void node_core::give_up_stuck(boot_time now) {
                          map_.keepers_min(region)};
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
       auto& a = region.partitions[p];
-      if (a.owner != config_.self || !places.is_stuck(a))
+      if (a.owner != config_.self || !places.is_stuck(a, stopped()))
         continue;
       stuck_.insert(id);
       if (before.contains(id))

@@ -1158,7 +1158,7 @@ mutant(refused_wish_is_not_said_again sim_cluster cluster/node/departure.cpp
   "if (in_time && seen && refused_at_ && may_leave(core)) {" "if (false) {"
   "*does once one of them stays*")
 mutant(last_node_waits_for_no_restart sim_cluster cluster/node/departure.cpp
-  "return is_alone(core) && !any_returns(core, [](auto&) { return true; });"
+  "return is_alone(core) && !any_beside(core, is_awaited);"
   "return is_alone(core);" "*the last node that serves gives*")
 mutant(restart_of_the_only_other_host_is_not_waited_for sim_cluster
   cluster/node/departure.cpp "return map.can_host(region, x);" "return false;"
@@ -1173,7 +1173,7 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
 mutant(who_leaves_takes_copies_along actor_durable cluster/node/departure.cpp
   "&& places.is_to_hand_on(self, a)" "&& false" "*keeps what others own*")
 mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
-  ": places.is_to_give(self, a)" ": false"
+  ": places.is_to_give(self, a, core.stopped())" ": false"
   "*who leaves stays until*")
 mutant(who_leaves_waits_for_what_is_parked actor_durable
   cluster/coordinator/keeper_places.hpp "!a.parked || spills" "true || spills"
@@ -1399,7 +1399,7 @@ mutant(stop_waits_for_dead_keepers actor_durable
   cluster/node/node_core_disks.cpp "before.contains(id)" "false"
   "durable stops: partitions that lack*")
 mutant(rest_waits_for_dead_keepers actor_durable
-  cluster/coordinator/coordinator_leaves.cpp "places.is_stuck(a) &&" "false &&"
+  cluster/coordinator/coordinator_leaves.cpp "places.is_stuck(a, stopped_) &&" "false &&"
   "durable stops: partitions that lack*")
 mutant(waits_use_up_a_drain actor_durable
   actors/coordinator/coordinator_actor.cpp

@@ -184,3 +184,24 @@ TEST_CASE("a drain remarks on a vote that the majority needs", "[chaos]") {
          != std::string::npos)
         == (nodes == 2));
 }
+
+TEST_CASE("the only node that may own a partition stops in order, and its "
+          "keepers do not wait for it",
+          "[chaos][durable]") {
+  cluster c{{3, 1, {"--durable", "--set", "restart_grace=600s"}}};
+  c[0].flags.insert(c[0].flags.end(), {"--label", "gpu=yes"});
+  c.start();
+  REQUIRE(c[0].post("/v1/regions/counter",
+                    R"({"wants": {"0": "gpu=yes"}, "spill": "never"})")
+              .good());
+  c.wait_balanced();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(3); }));
+  REQUIRE(add_three(c[1]).good());
+  for (std::size_t i = 0; i < 3; ++i) {
+    c[i].child.signal(SIGTERM);
+    CHECK(c[i].child.wait(seconds{50}) == 0);
+  }
+  CHECK_THAT(c[0].child.output(), has_text("no other node takes is saved"));
+  c.start();
+  CHECK(add_three(c[1]).body()["message"]["total"] == "6");
+}

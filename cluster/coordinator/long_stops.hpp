@@ -1,0 +1,44 @@
+#pragma once
+
+#include <map>
+
+#include <troupe/cluster/map/shard_map.hpp>
+
+namespace troupe {
+
+/// Nodes that were stopped with partitions on their disks. The map keeps these
+/// for them as for a restart, but nobody is about to start them.
+///
+/// Only an event tells the two apart. Who has missed it takes the node for one
+/// that restarts, and waits longer.
+///
+/// In:      the events of the map.
+/// Threads: none of its own.
+class long_stops {
+public:
+  /// Of such a node's intent to restart.
+  static constexpr const char* cause = "stop without a taker";
+
+  void hear(const proto::Event& event, const shard_map& map) {
+    if (event.kind() != proto::EVENT_KIND_NODE_INTENT)
+      return;
+    const node_id id{event.node()};
+    if (const auto* node = map.node(id);
+        node != nullptr && event.cause() == cause)
+      stopped_[id] = node->incarnation;
+    else
+      stopped_.erase(id);
+  }
+
+  /// It has ended, and stays away.
+  bool has(const node_record& node) const {
+    auto found = stopped_.find(node.id);
+    return found != stopped_.end() && found->second == node.incarnation
+           && node.liveness == liveness::down;
+  }
+
+private:
+  std::map<node_id, incarnation> stopped_;
+};
+
+} // namespace troupe

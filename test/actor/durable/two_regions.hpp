@@ -1,0 +1,77 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+#include "accounts.hpp"
+
+namespace troupe::test {
+
+/// A durable region and one in memory, with money in each partition that runs.
+class two_regions : public testing::cluster {
+public:
+  two_regions(const testing::cluster_options& how, region_options durable,
+              region_options in_memory)
+      : cluster{how.nodes.size(), how},
+        traits_(how.nodes),
+        regions_{spawn_region("bank", account, replicated(std::move(durable))),
+                 spawn_region("cache", account, std::move(in_memory))} {
+    settle();
+    for (const auto& one : regions_)
+      for (partition_id p = 0; p < one.partitions(); ++p)
+        if (one.owner(p)) {
+          one.ask<Total>(0, to_partition{p, "alice"}, add(3));
+          paid_.emplace_back(one, p);
+        }
+    run_for(std::chrono::milliseconds{1500});
+  }
+
+  const testing::region& bank() const { return regions_[0]; }
+
+  /// None runs into the limit `drain`, or waits for `restart_grace`.
+  void stop_in_turn(const std::vector<std::size_t>& nodes) {
+    for (auto node : nodes) {
+      CAPTURE(node);
+      auto began = now();
+      stop(node);
+      CHECK(now() - began < cluster_settings{}.restart_grace);
+    }
+  }
+
+  /// Starts all, or others in their place.
+  void check_money() {
+    std::vector<testing::node_traits> left;
+    std::size_t any = 0;
+    for (std::size_t node = 0; node < size(); ++node)
+      try {
+        if (!running(node))
+          start(node);
+        any = node;
+      } catch (const std::logic_error&) {
+        left.push_back(traits_.at(node));
+      }
+    for (const auto& one : left)
+      add_node(one);
+    settle();
+    for (const auto& [region, p] : paid_) {
+      CAPTURE(region.name(), p);
+      CHECK(region.ask<Total>(any, to_partition{p, "alice"}, Total{}).value()
+            == 3);
+    }
+  }
+
+private:
+  static region_options replicated(region_options x) {
+    x.durability = durability::replicated;
+    return x;
+  }
+
+  std::vector<testing::node_traits> traits_;
+  std::array<testing::region, 2> regions_;
+  std::vector<std::pair<testing::region, partition_id>> paid_;
+};
+
+} // namespace troupe::test

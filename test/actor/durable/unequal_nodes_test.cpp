@@ -1,0 +1,116 @@
+// Stops among nodes that cannot all take each other's partitions.
+#include <test/sim/seeds.hpp>
+
+#include <algorithm>
+#include <numeric>
+#include <random>
+
+#include "two_regions.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+using namespace std::chrono_literals;
+
+namespace {
+
+testing::node_traits special() {
+  return {.roles = {"vault"}, .labels = {{"gpu", "a"}}};
+}
+
+region_options by_role(std::uint32_t partitions = 1) {
+  return {.partitions = partitions, .roles = {"vault"}};
+}
+
+region_options by_wish(std::uint32_t partitions = 1) {
+  return {.partitions = partitions,
+          .wants = {{"0", "gpu=a"}},
+          .spill = never_spills};
+}
+
+} // namespace
+
+TEST_CASE("unequal: the only owner of a durable partition lets others save",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {special(), {}, {}}},
+                GENERATE(by_role(), by_wish()),
+                {.partitions = 3}};
+  c.stop_in_turn(GENERATE(std::vector<std::size_t>{2, 0, 1},
+                          std::vector<std::size_t>{0, 1, 2}));
+  c.check_money();
+}
+
+TEST_CASE("unequal: who saves as the last host gives up what lacks a keeper",
+          "[actor][durable][restart]") {
+  two_regions c{
+      {.nodes = {special(), {}, {.roles = {"vault"}}}}, by_role(), by_wish(2)};
+  c.stop(2);
+  c.restart(0);
+  c.run_for(2500ms);
+  c.stop_in_turn({0, 1});
+  c.check_money();
+}
+
+TEST_CASE("unequal: what runs again while its node asks to leave is saved",
+          "[actor][durable][restart]") {
+  two_regions c{
+      {.seed = GENERATE(range(1U, 6U)), .nodes = {{}, {}, special()}},
+      {.partitions = 1, .wants = {{"0", "no=such"}}, .spill = never_spills},
+      by_wish()};
+  c.stop(0, node::stop_kind::restart);
+  c.stop(1);
+  c.start(0);
+  c.stop_in_turn({2});
+  c.check_money();
+}
+
+TEST_CASE("unequal: the last host does not wait for a node that is drained",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {{}, {}, special()}}, by_role(), by_role()};
+  c.drain(1);
+  c.stop_in_turn({2});
+  c.check_money();
+}
+
+TEST_CASE("unequal: nobody waits for the return of a node that was stopped",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {special(), {}, {.weight = 0}}}, {}, by_role()};
+  c.stop_in_turn({0, 1});
+  c.check_money();
+}
+
+TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {{}, {}, {}}}, {.partitions = 1}, {.partitions = 4}};
+  c.stop(2);
+  c.stop(0, node::stop_kind::restart);
+  c.run_for(5s);
+  auto began = c.now();
+  if (GENERATE(false, true)) {
+    c.start(0);
+    c.stop(1, GENERATE(node::stop_kind::drain, node::stop_kind::restart));
+    c.check_money();
+  } else {
+    c.stop(1);
+    CHECK(c.now() - began < cluster_settings{}.restart_grace);
+  }
+}
+
+TEST_CASE("unequal: copies spread to a zone as soon as that is back",
+          "[actor][durable][restart]") {
+  const testing::node_traits west{.labels = {{"zone", "west"}}};
+  two_regions c{
+      {.seed = GENERATE(range(1U, 6U)), .nodes = {west, {}, west, west}},
+      {.partitions = 6},
+      {.partitions = 4}};
+  c.bank().move(1, 2);
+  c.pause(1);
+  for (int i = 0; i < 32; ++i) {
+    for (partition_id p = 0; p < 6; ++p)
+      c.bank().tell(0, to_partition{p, "bob"}, add(1));
+    c.run_for(250ms);
+  }
+  c.resume(1);
+  c.run_for(60s);
+  for (partition_id p = 0; p < 6; ++p)
+    CHECK(std::ranges::count(c.bank().keepers(p), 1) == 1);
+}
