@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/coordinator/entry_builder.hpp>
 #include <troupe/cluster/coordinator/giving_way.hpp>
 
 namespace troupe {
@@ -237,10 +238,14 @@ void coordinator::track(boot_time now, partition_key key,
     heirs_.forget(key);
   if (a && a->stage == stage::unassigned && !a->is_set_aside())
     work_[key.region].orphaned = true;
-  if (a && a->stage == stage::running)
-    if (auto* node = map.node(a->owner);
-        node && node->intent == intent::restart)
-      next_restarts_ = boot_time{0}; // it has to stop again
+  // No plan has put it there, and the last one may be over.
+  if (a && a->cause && *a->cause == more_events)
+    work_[key.region].unbalanced = true;
+  auto* owner = a && a->stage == stage::running ? map.node(a->owner) : nullptr;
+  if (owner && owner->intent == intent::drain)
+    work_[key.region].urgent = true;
+  if (owner && owner->intent == intent::restart)
+    next_restarts_ = boot_time{0}; // it has to stop again
 }
 
 void coordinator::applied(boot_time now, const troupe::applied& what,
