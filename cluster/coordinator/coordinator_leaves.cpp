@@ -164,8 +164,10 @@ void coordinator::add_leaves(builder& b) {
         owns_nothing(b.map, id)
         && (rests || !node || node->intent == intent::restart
             || !(awaits_return(b.map, id) || is_last_keeper(b.map, id)));
-    if (empty && needed.contains(id))
+    if (empty && needed.contains(id)) { // the rest may have begun for its vote
+      rests = rests || (resting_ && !majority_without(b.map, b.members, id));
       continue;
+    }
     if (empty)
       leaving_.insert(id);
     else
@@ -217,7 +219,7 @@ void coordinator::add_leaves(builder& b) {
   // Not one that waits for people, or for a program that has its region.
   auto waits_for_disk = [&](auto& one) {
     auto* a = b.map.find(one.first);
-    return a && !a->quarantined
+    return a && !a->is_set_aside()
            && !b.map.region(one.first.region)->hosts.empty();
   };
   if (b.map.rests() && !rests

@@ -1259,7 +1259,7 @@ mutant(refused_message_counts_as_done actor_durable actors/partition/journal.cpp
 mutant(busy_actor_never_moves actor_durable actors/partition/partition_waits.cpp
   "phase_ == phase::closing && region_->durable" "false" "*without end*")
 mutant(quarantine_is_a_rest actor_durable
-  cluster/coordinator/coordinator_leaves.cpp "a && !a->quarantined" "a"
+  cluster/coordinator/coordinator_leaves.cpp "a && !a->is_set_aside()" "a"
   "*keep the cluster at rest*")
 mutant(direct_answer_does_not_wait actor_durable
   actors/partition/direct_request.cpp "x.mid.is_request() &&" "false &&"

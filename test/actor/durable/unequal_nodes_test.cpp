@@ -95,6 +95,40 @@ TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
   }
 }
 
+TEST_CASE("unequal: a rest is not called off for a drained node that runs",
+          "[actor][durable][restart]") {
+  auto in = [](const char* zone, std::uint32_t weight = 100) {
+    return testing::node_traits{.labels = {{"zone", zone}}, .weight = weight};
+  };
+  two_regions c{{.nodes = {in("east"), in("west"), in("west", 0)}},
+                {.partitions = 4},
+                {.partitions = 4}};
+  c.drain(2);
+  c.add_node();
+  c.stop_in_turn({1, 0});
+  CHECK(std::ranges::count(c.events(), "called off", &event::cause) == 0);
+  c.stop_in_turn({3});
+  c.check_money();
+}
+
+TEST_CASE("unequal: a parked partition does not make a rest last",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {{}, {}, {}}}, by_wish(), {.partitions = 3}};
+  c.bank().move(0, 1);
+  c.settle();
+  c.stop(1);
+  c.run_for(40s);
+  c.stop(2);
+  c.check_money();
+  REQUIRE_FALSE(c.bank().owner(0));
+  auto before = static_cast<std::ptrdiff_t>(c.events().size());
+  c.stop(2, node::stop_kind::restart);
+  c.run_for(cluster_settings{}.restart_grace + 2s);
+  CHECK(std::ranges::count(c.events().begin() + before, c.events().end(),
+                           "did not return from its restart", &event::cause)
+        == 1);
+}
+
 TEST_CASE("unequal: copies spread to a zone as soon as that is back",
           "[actor][durable][restart]") {
   const testing::node_traits west{.labels = {{"zone", "west"}}};
