@@ -311,8 +311,17 @@ coordinator::add_assignments(builder& b, const region_record& region,
 
 move_traffic coordinator::count_traffic(const shard_map& map) const {
   move_traffic out{settings_.moves_max};
+  std::map<region_id, keeper_places> places;
+  // It would keep its room until somebody starts a node.
+  auto is_stuck = [&](region_id id, const assignment& a) {
+    auto& region = *map.region(id);
+    if (!places.contains(id))
+      places.emplace(
+          id, keeper_places{map.nodes(), region, {}, map.keepers_min(region)});
+    return places.at(id).is_stuck(a, stopped_);
+  };
   for (auto& [key, step] : under_way_.moving())
-    if (auto* a = map.find(key))
+    if (auto* a = map.find(key); a && !(a->keepers && is_stuck(key.region, *a)))
       out.add(a->owner, final_owner(*a), {.moves = 1});
   for (auto& [from, said] : reports_.by_node())
     for (auto& [to, partitions] : said.lingering)

@@ -95,6 +95,16 @@ TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
   }
 }
 
+TEST_CASE("unequal: starts that lack a keeper hold up no other moves",
+          "[actor][durable][restart]") {
+  testing::cluster_options how{.seed = GENERATE(range(1U, 6U)),
+                               .nodes = {{}, {}, {}}};
+  how.settings.moves_max = 1;
+  two_regions c{how, {.partitions = 2, .copies_min = 3}, {.partitions = 2}};
+  c.stop_in_turn({1, 0});
+  c.check_money();
+}
+
 TEST_CASE("unequal: a rest is not called off for a drained node that runs",
           "[actor][durable][restart]") {
   auto in = [](const char* zone, std::uint32_t weight = 100) {
