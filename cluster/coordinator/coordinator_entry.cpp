@@ -409,8 +409,10 @@ coordinator::way_out coordinator::way_out_of(const builder& b,
     auto* target = b.map.node(a.target);
     if (!target || target->liveness != liveness::up)
       return way_out::back;
-    if (!late)
-      return way_out::none;
+    if (!late) // who asks to leave does not wait as long
+      return leaves_.contains(a.target) && b.now - since > settings_.move_step
+                 ? way_out::back
+                 : way_out::none;
     // Else its state is still on the way, and the owner has it.
     return fence && hangs ? way_out::forward : way_out::back;
   }

@@ -121,6 +121,26 @@ TEST_CASE("unequal: a rest is not called off for a drained node that runs",
   c.check_money();
 }
 
+TEST_CASE("unequal: a long pause does not keep the node that it leads to",
+          "[actor][durable][restart]") {
+  testing::cluster c{3};
+  auto slow = c.spawn_region(
+      "slow",
+      [](stateful_partition<caf::response_promise>* self) -> caf::behavior {
+        return {[=](const std::string&, int) {
+          return self->state = self->make_response_promise();
+        }};
+      },
+      {.partitions = 1});
+  c.settle();
+  auto owner = slow.owner(0).value_or(0);
+  slow.request(owner, "a", 1);
+  slow.move(0, (owner + 1) % 3);
+  auto began = c.now();
+  c.stop((owner + 1) % 3);
+  CHECK(c.now() - began < cluster_settings{}.move_step + 2s);
+}
+
 TEST_CASE("unequal: a parked partition does not make a rest last",
           "[actor][durable][restart]") {
   two_regions c{{.nodes = {{}, {}, {}}}, by_wish(), {.partitions = 3}};
