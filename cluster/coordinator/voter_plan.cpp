@@ -236,7 +236,9 @@ next_member_change(const shard_map& map, const raft::configuration& members,
       continue;
     if (enough_without(id))
       return member_change{change_op::remove, id};
-    missed = true;
+    // One voter would be left for a successor that may never come.
+    missed = missed || !leaving.contains(id)
+             || !keeps_vote(map, members, id, leaving, true);
   }
   if (missed)
     return demote([&](node_id x) { return !group.serves(x); });

@@ -78,6 +78,13 @@ TEST_CASE("unequal: nobody waits for the return of a node that was stopped",
   c.check_money();
 }
 
+TEST_CASE("unequal: the votes do not all go to one node that hosts nothing",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {special(), {}, {}, {}}}, by_role(), by_role()};
+  c.stop_in_turn({0, 2, 1, 3});
+  c.check_money();
+}
+
 TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
           "[actor][durable][restart]") {
   two_regions c{{.nodes = {{}, {}, {}}}, {.partitions = 1}, {.partitions = 4}};
