@@ -185,3 +185,75 @@ TEST_CASE("unequal: copies spread to a zone as soon as that is back",
   for (partition_id p = 0; p < 6; ++p)
     CHECK(std::ranges::count(c.bank().keepers(p), 1) == 1);
 }
+
+namespace {
+
+/// Draws nodes and regions. Node 0 can host every region.
+class unequal_draw {
+public:
+  explicit unequal_draw(std::uint64_t seed) : luck_(seed) {}
+
+  std::uint32_t below(std::size_t n) {
+    return static_cast<std::uint32_t>(luck_() % n);
+  }
+
+  testing::cluster_options nodes() {
+    testing::cluster_options out{.seed = luck_()};
+    out.nodes.resize(3 + below(4));
+    for (auto& one : out.nodes) {
+      const bool is_first = &one == out.nodes.data();
+      if (is_first || below(2) == 0)
+        one.roles = special().roles;
+      if (below(3) == 0)
+        one.labels = special().labels;
+      if (!is_first && below(7) == 0)
+        one.weight = 0;
+      one.reserved = !is_first && below(6) == 0;
+    }
+    if (below(4) == 0)
+      out.settings.moves_max = 1;
+    return out;
+  }
+
+  region_options region() {
+    auto partitions = 1 + below(6);
+    auto out = below(2) == 0 ? by_wish(partitions)
+                             : region_options{.partitions = partitions};
+    if (below(3) == 0)
+      out.roles = special().roles;
+    return out;
+  }
+
+  std::vector<std::size_t> order(std::size_t nodes) {
+    std::vector<std::size_t> out(nodes);
+    std::iota(out.begin(), out.end(), 0);
+    std::ranges::shuffle(out, luck_);
+    return out;
+  }
+
+private:
+  std::mt19937_64 luck_;
+};
+
+} // namespace
+
+TEST_CASE("unequal: all stop in any order, soon, and lose nothing",
+          "[actor][durable][restart]") {
+  for (auto seed : sim::seeds_of("TROUPE_STOPS", 100, 20)) {
+    INFO("TROUPE_STOPS_SEED=" << seed << " runs this one alone");
+    unequal_draw draw{seed};
+    auto durable = draw.region();
+    auto how = draw.nodes();
+    auto disks = std::ranges::count_if(how.nodes, [&](const auto& one) {
+      return one.weight > 0 && std::ranges::includes(one.roles, durable.roles);
+    });
+    durable.copies_min =
+        std::min(1 + draw.below(3), static_cast<std::uint32_t>(disks));
+    two_regions c{how, durable, draw.region()};
+    for (auto node : draw.order(c.size())) {
+      c.stop_in_turn({node});
+      c.run_for(1ms * draw.below(draw.below(2) == 0 ? 20 : 2000));
+    }
+    c.check_money();
+  }
+}
