@@ -25,6 +25,16 @@ fit fit_of(const region_record& region, partition_id p,
   return node ? fit_of(*node, wanted_by(region.settings.wants, p)) : fit::last;
 }
 
+bool is_stuck(const shard_map& map, partition_key key,
+              const long_stops& stopped) {
+  auto& region = *map.region(key.region);
+  auto& a = region.partitions[key.partition];
+  auto is_up = [&](node_id id) { return map.is_up(id); };
+  return a.keepers && !std::ranges::all_of(a.keepers->nodes, is_up)
+         && keeper_places{map.nodes(), region, {}, map.keepers_min(region)}
+                .is_stuck(a, stopped);
+}
+
 } // namespace
 
 // Whether a region may be given its first owners, or be balanced: at once when
@@ -311,17 +321,10 @@ coordinator::add_assignments(builder& b, const region_record& region,
 
 move_traffic coordinator::count_traffic(const shard_map& map) const {
   move_traffic out{settings_.moves_max};
-  std::map<region_id, keeper_places> places;
-  // It would keep its room until somebody starts a node.
-  auto is_stuck = [&](region_id id, const assignment& a) {
-    auto& region = *map.region(id);
-    if (!places.contains(id))
-      places.emplace(
-          id, keeper_places{map.nodes(), region, {}, map.keepers_min(region)});
-    return places.at(id).is_stuck(a, stopped_);
-  };
   for (auto& [key, step] : under_way_.moving())
-    if (auto* a = map.find(key); a && !(a->keepers && is_stuck(key.region, *a)))
+    if (auto* a = map.find(key); a && is_stuck(map, key, stopped_))
+      out.add_stuck();
+    else if (a)
       out.add(a->owner, final_owner(*a), {.moves = 1});
   for (auto& [from, said] : reports_.by_node())
     for (auto& [to, partitions] : said.lingering)
@@ -388,6 +391,8 @@ coordinator::add_moves(builder& b, const region_record& region,
       again = std::min(again, until);
       return true;
     }
+    if (!b.moves->has_room_for_stuck() && is_stuck(b.map, key, stopped_))
+      return true;
     // No copy is made ahead for a node that lacks a link.
     bool is_heir = to == planned || reports_.missing_link(b.map, key, planned);
     if ((is_heir && awaits_copy(b, key, to))

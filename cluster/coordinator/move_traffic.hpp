@@ -37,6 +37,10 @@ public:
     if (to != from)
       grow(nodes_[to]);
   }
+  /// One that lacks keepers until somebody starts a node. It takes room from
+  /// its like alone.
+  void add_stuck() { ++stuck_; }
+  bool has_room_for_stuck() const { return stuck_ < moves_max_; }
   /// More are to go that way.
   void plan(node_id from, node_id to) { planned_[from].insert(to); }
 
@@ -58,6 +62,7 @@ private:
   }
 
   std::uint32_t moves_max_;
+  std::uint32_t stuck_ = 0;
   std::map<node_id, load> nodes_;
   std::map<std::pair<node_id, node_id>, load> ways_; // by (from, to)
   std::map<node_id, std::set<node_id>> planned_;     // by where they are

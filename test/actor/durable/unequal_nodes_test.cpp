@@ -85,6 +85,22 @@ TEST_CASE("unequal: the votes do not all go to one node that hosts nothing",
   c.check_money();
 }
 
+TEST_CASE("unequal: a drain stops few of the partitions that could not start",
+          "[actor][durable][restart]") {
+  testing::cluster_options how{.nodes = {{}, {}, {}}};
+  how.settings.moves_max = 1;
+  two_regions c{how, {.partitions = 12, .copies_min = 3}, {.partitions = 1}};
+  c.crash(2);
+  c.run_for(3s);
+  c.drain(0);
+  c.run_for(8s);
+  int running = 0;
+  for (partition_id p = 0; p < 12; ++p)
+    if (c.bank().owner(p) == 0 && c.bank().stage(p) == stage::running)
+      ++running;
+  CHECK(running >= 3);
+}
+
 TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
           "[actor][durable][restart]") {
   two_regions c{{.nodes = {{}, {}, {}}}, {.partitions = 1}, {.partitions = 4}};
