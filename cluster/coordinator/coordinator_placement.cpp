@@ -292,6 +292,12 @@ coordinator::add_assignments(builder& b, const region_record& region,
       }
       to = other;
     }
+    // It would hold up the stop that has just given it up.
+    if (auto* node = b.map.node(to); node && node->intent != intent::none
+                                     && is_stuck(b.map, key, stopped_)) {
+      leave();
+      continue;
+    }
     proto::PartitionRow row;
     set_row(row, key, a, to);
     // What a durable partition has is on a disk, and comes back with it.

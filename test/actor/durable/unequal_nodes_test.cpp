@@ -101,6 +101,24 @@ TEST_CASE("unequal: a drain stops few of the partitions that could not start",
   CHECK(running >= 3);
 }
 
+TEST_CASE("unequal: what a stop has given up does not come back to it",
+          "[actor][durable][restart]") {
+  auto durable = by_wish(4);
+  durable.roles = special().roles;
+  two_regions c{{.seed = GENERATE(range(1U, 13U)),
+                 .delay_max = 8ms,
+                 .disk_delay_max = 8ms,
+                 .nodes = {special(), {.roles = {"vault"}}, {}}},
+                durable,
+                {.partitions = 3}};
+  c.stop(0);
+  for (partition_id p = 0; p < 4; ++p)
+    c.bank().tell(2, to_partition{p, "bob"}, add(1));
+  c.run_for(2s);
+  c.stop_in_turn({1, 2});
+  c.check_money();
+}
+
 TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
           "[actor][durable][restart]") {
   two_regions c{{.nodes = {{}, {}, {}}}, {.partitions = 1}, {.partitions = 4}};
