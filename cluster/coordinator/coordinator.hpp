@@ -260,6 +260,8 @@ private:
                    const std::set<node_id>& unfit,
                    const std::map<node_id, std::size_t>& given) const;
   bool is_early(const builder&, queued&);
+  bool goes_on_at_keeper(const builder&, partition_key,
+                         const assignment&) const;
   way_out way_out_of(const builder&, partition_key, const assignment&,
                      boot_time since) const;
   void add_placement(builder&);

@@ -382,6 +382,23 @@ enum class coordinator::way_out {
   forward   // without its state, or with that of a durable one's keepers
 };
 
+// Of a durable partition that waits for its owner. A node that was stopped is
+// waited for because of states that no other disk has.
+bool coordinator::goes_on_at_keeper(const builder& b, partition_key key,
+                                    const assignment& a) const {
+  auto is_up = [&](node_id id) { return b.map.is_up(id); };
+  auto away = away_.restarting.find(a.owner);
+  if (away == away_.restarting.end() || resting_ || is_up(a.owner)
+      || std::ranges::none_of(a.keepers->nodes, is_up))
+    return false;
+  if (b.map.rests()) // all were, and are coming back
+    return b.now - std::max(away->second, came_up_) > settings_.restart_grace;
+  auto* owner = b.map.node(a.owner);
+  return owner && stopped_.has(*owner)
+         && b.map.has_taker_beside(a.owner, *b.map.region(key.region),
+                                   key.partition);
+}
+
 coordinator::way_out coordinator::way_out_of(const builder& b,
                                              partition_key key,
                                              const assignment& a,
@@ -394,13 +411,7 @@ coordinator::way_out coordinator::way_out_of(const builder& b,
   // handler that never returns. One that waits for its state may yet begin.
   if (a.stage == stage::starting)
     return late && fence && hangs ? way_out::fail : way_out::none;
-  // After a stop of all, the long wait is for states that no other disk has.
-  if (auto away = away_.restarting.find(a.owner);
-      away != away_.restarting.end() && b.map.rests() && !resting_ && a.keepers
-      && a.awaits_restart() && !b.map.is_up(a.owner)
-      && b.now - std::max(away->second, came_up_) > settings_.restart_grace
-      && std::ranges::any_of(a.keepers->nodes,
-                             [&](node_id id) { return b.map.is_up(id); }))
+  if (a.keepers && a.awaits_restart() && goes_on_at_keeper(b, key, a))
     return way_out::forward;
   auto* owner = b.map.node(a.owner);
   if (a.stage != stage::pausing || !owner || owner->liveness != liveness::up)
@@ -467,7 +478,7 @@ void coordinator::add_overdue(builder& b) {
         fail(key, *a,
              b.map.is_up(a->owner)
                  ? "its owner does not give its state"
-                 : "its owner is not back since all nodes stopped",
+                 : "its owner is not back since it was stopped",
              true);
         break; // whoever keeps it goes on
       }

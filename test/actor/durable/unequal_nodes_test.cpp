@@ -119,6 +119,16 @@ TEST_CASE("unequal: what a stop has given up does not come back to it",
   c.check_money();
 }
 
+TEST_CASE("unequal: a replacement takes the durable partitions at once",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {special(), {}, {}, {}}}, by_wish(), by_wish()};
+  c.stop(0);
+  auto next = c.add_node(special());
+  c.run_for(3s);
+  CHECK(c.bank().owner(0) == next);
+  c.check_money();
+}
+
 TEST_CASE("unequal: a stop waits for the majority that a restart brings back",
           "[actor][durable][restart]") {
   two_regions c{{.nodes = {{}, {}, {}}}, {.partitions = 1}, {.partitions = 4}};
