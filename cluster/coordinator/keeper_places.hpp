@@ -129,8 +129,8 @@ public:
     auto& all = a.keepers->nodes;
     auto there = std::ranges::count_if(all, [&](node_id id) {
       auto i = nodes_.find(id);
-      return i != nodes_.end() && i->second.is_member() && !is_lost(i->second)
-             && !stopped.has(i->second);
+      return i != nodes_.end() && i->second.is_member()
+             && !is_lost(i->second, stopped);
     });
     return std::cmp_less(there, std::min(least_, all.size()))
            && !any_takes(*a.keepers);
@@ -149,19 +149,21 @@ public:
            && !is_stuck(a, stopped);
   }
   /// The node has it on its disk, and all others that do go, or are down.
-  static bool is_last(const node_map& nodes, node_id id, const assignment& a) {
+  static bool is_last(const node_map& nodes, node_id id, const assignment& a,
+                      const long_stops& stopped = {}) {
     if (!a.keepers) // in memory: what it has saved there, and nobody loads
       return a.is_set_aside() && a.source_epoch && a.source == id;
     return a.keepers->has(id)
            && std::ranges::all_of(a.keepers->nodes, [&](node_id other) {
                 return other == id || goes(nodes, other)
-                       || is_lost(nodes.at(other));
+                       || is_lost(nodes.at(other), stopped);
               });
   }
 
 private:
-  static bool is_lost(const node_record& node) {
-    return node.liveness == liveness::down && node.intent != intent::restart;
+  static bool is_lost(const node_record& node, const long_stops& stopped) {
+    return node.liveness == liveness::down
+           && (node.intent != intent::restart || stopped.has(node));
   }
 
   const node_map& nodes_;

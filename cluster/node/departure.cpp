@@ -58,11 +58,6 @@ bool any_returns(const node_core& core, Pred pred) {
   });
 }
 
-bool is_last(const node_core& core) {
-  auto is_awaited = [](auto& x) { return x.intent == intent::restart; };
-  return is_alone(core) && !any_beside(core, is_awaited);
-}
-
 // Nothing more is to come from nodes that are drained, whether they are to end
 // or not.
 bool others_are_empty(const node_core& core) {
@@ -108,6 +103,15 @@ bool is_saved(const node_core& core) {
   return core.host().alive() == 0 && unsaved(core) == 0;
 }
 
+// Who was stopped matters only while its vote is needed to save something.
+bool is_last(const node_core& core) {
+  auto is_awaited = [&](auto& x) {
+    return x.intent == intent::restart
+           && !(core.stopped().has(x) && is_saved(core));
+  };
+  return is_alone(core) && !any_beside(core, is_awaited);
+}
+
 // A partition that was handed over has not begun. It may need this disk for its
 // first row, or this vote: that is so when all restart at once.
 bool any_is_handed_over(const node_core& core) {
@@ -146,7 +150,8 @@ std::uint32_t last_copies(const node_core& core) {
   std::uint32_t out = 0;
   for (auto& [id, region] : core.map().regions())
     for (auto& a : region.partitions)
-      out += keeper_places::is_last(core.map().nodes(), core.config().self, a);
+      out += keeper_places::is_last(core.map().nodes(), core.config().self, a,
+                                    core.stopped());
   return out;
 }
 

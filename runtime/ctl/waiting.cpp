@@ -219,7 +219,7 @@ static void check_last_copies(session& with, const std::string& node) {
   for (auto& one : rows_of(with.get("/v1/nodes"), "nodes"))
     if (auto state = text_of(one, "status");
         !state.starts_with("drain") && state != "stopped" && state != "left"
-        && state != "down")
+        && state != "down" && state != "restarting")
       stay.insert(text_of(one, "name"));
   for (auto& region : rows_of(with.get("/v1/regions"), "regions")) {
     auto name = text_of(region, "region");

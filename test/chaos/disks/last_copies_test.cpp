@@ -205,3 +205,22 @@ TEST_CASE("the only node that may own a partition stops in order, and its "
   c.start();
   CHECK(add_three(c[1]).body()["message"]["total"] == "6");
 }
+
+TEST_CASE("a node that was stopped with a partition is none that goes on",
+          "[chaos][durable]") {
+  cluster c{{3, 4, {"--durable", "--set", "restart_grace=600s"}}};
+  auto& keeper = start_with_one_keeper(c);
+  auto& owner = c.add();
+  owner.flags.insert(owner.flags.end(), {"--label", "gpu=yes"});
+  owner.start();
+  c.wait_settled();
+  REQUIRE(c[0].post("/v1/regions/counter",
+                    R"({"wants": {"0-3": "gpu=yes"}, "spill": "never"})")
+              .good());
+  c.wait_balanced();
+  REQUIRE(eventually(seconds{30}, [&] { return c[0].all_have_keepers(2); }));
+  owner.child.signal(SIGTERM);
+  CHECK(owner.child.wait(seconds{50}) == 0);
+  keeper.child.signal(SIGTERM);
+  CHECK(keeper.child.wait(seconds{50}) == 1);
+}
