@@ -294,6 +294,7 @@ void departure::stood_still(boot_time now, boot_time span) {
 
 void departure::begin(stage next, boot_time now, boot_time limit) {
   stage_ = next;
+  is_current_ = false;
   until_ = now + limit;
   again_at_ = look_at_ = busy_at_ = now;
   reply_.reset();
@@ -348,7 +349,7 @@ bool departure::answered(const proto::CommandReply& reply) {
   if (command_ == 0 || reply.id() != command_)
     return false;
   command_ = 0;
-  if (asked_in_ == stage_) // else it says nothing of what is wanted now
+  if (is_current_) // else it says nothing of what is wanted now
     reply_ = reply;
   again_at_.reset();
   return true;
@@ -369,7 +370,7 @@ bool departure::cut_off(boot_time now, const node_core& core) const {
 
 void departure::send(boot_time now, node_core& core,
                      proto::CommandRequest what) {
-  asked_in_ = stage_;
+  is_current_ = true;
   command_ = core.ask(now, std::move(what));
 }
 

@@ -116,7 +116,7 @@ private:
   boot_time woke_at_{0};                // from a pause, or a wait for restarts
   int times_undone_ = 0;                // what was given away came back
   std::uint64_t command_ = 0;           // under way; 0: none
-  stage asked_in_{};                    // the stage that it is of
+  bool is_current_ = false;             // no stage has begun since
   std::optional<proto::CommandReply> reply_; // to the last one
   std::optional<boot_time> again_at_;        // the next one; none: see reply_
   bool clients_gone_ = false;

@@ -1179,7 +1179,7 @@ mutant(who_leaves_waits_for_what_is_parked actor_durable
   cluster/coordinator/keeper_places.hpp "!a.parked || spills" "true || spills"
   cluster/node/departure.cpp "*parked by now*")
 mutant(late_answer_counts_for_the_next_question unit_node
-  cluster/node/departure.cpp "if (asked_in_ == stage_)" "if (true)"
+  cluster/node/departure.cpp "if (is_current_)" "if (true)"
   "*late answer to the intent*")
 mutant(vote_is_left_to_who_has_just_died unit_node cluster/raft/driver.cpp
   "has_answered(id, pursued_->round)" "has_answered(id, 0)"

@@ -20,8 +20,9 @@ bool ended(const lab& l) {
   });
 }
 
-void answer(lab& l, const proto::CommandRequest& to) {
+void answer(lab& l, const proto::CommandRequest& to, errc code = errc::none) {
   proto::CommandReply reply;
+  reply.set_code(static_cast<std::uint32_t>(code));
   reply.set_id(to.id());
   l.core->receive(l.now, node_id{2}, frame_kind::command_reply,
                   reply.SerializeAsString());
@@ -287,4 +288,24 @@ TEST_CASE("node: a pause of its own does not end a drain", "[unit][node]") {
   for (int i = 0; i < 300; ++i) // now nobody answers
     l.pass(10ms);
   CHECK(l.count<departing>() == 1);
+}
+
+TEST_CASE(
+    "node: a late refusal of its drain does not keep the last from saving",
+    "[unit][node]") {
+  lab l;
+  l.running();
+  l.core->depart(departure::goal::leave);
+  l.pass(10ms);
+  l.pass(60ms);
+  auto drain = l.commands().at(0);
+  l.run(down(2));
+  l.run(down(3));
+  l.pass(10ms);
+  answer(l, drain, errc::conflict);
+  l.pass(10ms);
+  l.pass(60ms);
+  CHECK_FALSE(ended(l));
+  CHECK(l.commands().back().map().set_intent().intent()
+        == proto::INTENT_RESTART);
 }
