@@ -112,6 +112,19 @@ bool is_last(const node_core& core) {
   return is_alone(core) && !any_beside(core, is_awaited);
 }
 
+// With a state in memory: it has to stop there, and then here.
+bool any_comes(const node_core& core) {
+  auto self = core.config().self;
+  return std::ranges::any_of(core.map().regions(), [&](auto& kv) {
+    auto& rows = kv.second.partitions;
+    return !kv.second.settings.durable()
+           && std::any_of(rows.begin(), rows.end(), [&](auto& a) {
+                return a.stage == stage::pausing && a.target == self
+                       && a.owner != self;
+              });
+  });
+}
+
 // A partition that was handed over has not begun. It may need this disk for its
 // first row, or this vote: that is so when all restart at once.
 bool any_is_handed_over(const node_core& core) {
@@ -409,7 +422,8 @@ void departure::begin_emptying(boot_time now, const node_core& core) {
   auto& times = core.config().settings;
   begin(stage::emptying, now,
         goal_ == goal::leave ? boot_time{times.drain}
-                             : times.stop_deadline + times.move_step);
+                             : (any_comes(core) ? 2 : 1)
+                                   * (times.stop_deadline + times.move_step));
 }
 
 std::optional<departing> departure::not_let_go(boot_time now,

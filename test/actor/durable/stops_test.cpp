@@ -110,3 +110,29 @@ TEST_CASE("stops: only states in memory wait long for the last node of all",
   CHECK(ask(cache, 0, "alice") == 5);
   CHECK(ask(bank, 2, "alice") == 4);
 }
+
+TEST_CASE("stops: a restart has time for a slow partition that is on its way",
+          "[actor][durable][restart]") {
+  cluster c{3};
+  auto bank = c.spawn_region(
+      "bank",
+      [](stateful_partition<accounts>* self) {
+        self->before_stop([=] { // it waits for its timeout
+          auto deaf = self->spawn<caf::linked>(
+              [](caf::stateful_actor<caf::response_promise>* child) {
+                return caf::behavior{[=](int) {
+                  return child->state = child->make_response_promise();
+                }};
+              });
+          self->request(deaf, 9s, 1).then([](int) {}, [](caf::error&) {});
+        });
+        return account(self);
+      },
+      {.partitions = 1});
+  bank.ask<Total>(0, "alice", add(3));
+  auto next = (*bank.owner(0) + 1) % 3;
+  bank.move(0, next);
+  c.restart(next);
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == 3);
+}
