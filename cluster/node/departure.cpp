@@ -482,7 +482,7 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
 std::optional<departing> departure::stay(boot_time now, node_core& core) {
   bool only_votes = core.config().weight == 0 && unsaved(core) == 0;
   bool others_go =
-      any_other(core, [](auto& x) { return x.intent == intent::drain; })
+      any_other(core, [](auto& x) { return x.intent != intent::none; })
       || (!only_votes && any_returns(core, [](auto&) { return true; }));
   bool seen = core.applied() >= refused_at_;
   bool in_time = !cut_off(now, core) && now < until_;

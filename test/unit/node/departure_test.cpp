@@ -309,3 +309,25 @@ TEST_CASE(
   CHECK(l.commands().back().map().set_intent().intent()
         == proto::INTENT_RESTART);
 }
+
+TEST_CASE("node: who only votes stays while another one saves",
+          "[unit][node]") {
+  lab l{nullptr, incarnation{1}, 0, 0};
+  l.running();
+  auto at = l.core->map().find(here)->epoch;
+  give_away(l);
+  l.core->actor_stopped(l.now, here, at, partition_state{});
+  auto saves = intend(proto::INTENT_RESTART);
+  saves.mutable_commands(0)->mutable_set_intent()->set_node(2);
+  l.run(saves);
+  l.core->depart(departure::goal::leave);
+  l.pass(10ms);
+  l.pass(60ms);
+  answer(l, l.commands().at(0), errc::conflict);
+  for (int i = 0; i < 10; ++i)
+    l.pass(10ms);
+  CHECK_FALSE(ended(l));
+  l.run(down(2));
+  l.pass(10ms);
+  CHECK(ended(l));
+}

@@ -29,7 +29,7 @@ struct node_lab {
   /// Its disk holds the map of three founders, or this one at index 1.
   explicit node_lab(const shard_map* given = nullptr,
                     incarnation started = incarnation{1},
-                    std::uint64_t time_ms = 0) {
+                    std::uint64_t time_ms = 0, std::uint32_t weight = 100) {
     std::vector<founder> founders;
     start.index = log_index{1};
     start.term = raft::term{1};
@@ -50,6 +50,7 @@ struct node_lab {
     config.seed = 1;
     config.name = "n1";
     config.time_ms = time_ms;
+    config.weight = weight;
     node_recovered disk;
     disk.log.snapshot = start;
     disk.log.hard = {raft::term{1}, {}, start.index};
