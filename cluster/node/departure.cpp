@@ -575,6 +575,9 @@ std::optional<departing> departure::ask(boot_time now, node_core& core) {
     out.votes = true;
     return out;
   }
+  // Its successor may have become a voter only since it asks.
+  if (leads(core) && now >= again_at_ && core.hand_over())
+    again_at_ = now + core.config().settings.election_max;
   // A rest was called off, and what it had saved for that runs again.
   if (goal_ == goal::restart || core.host().alive() == 0)
     busy_at_ = now;

@@ -136,3 +136,18 @@ TEST_CASE("stops: a restart has time for a slow partition that is on its way",
   c.settle();
   CHECK(ask(bank, 0, "alice") == 3);
 }
+
+TEST_CASE("stops: a leader goes though the other voters are drained",
+          "[actor][durable][restart]") {
+  cluster c{3};
+  c.spawn_region("bank", account, {.partitions = 2});
+  c.settle();
+  c.add_node();
+  c.run_for(3s);
+  auto leader = *c.leader();
+  c.drain((leader + 1) % 3);
+  c.drain((leader + 2) % 3);
+  auto began = c.now();
+  c.stop(leader);
+  CHECK(c.now() - began < 5s);
+}
