@@ -465,7 +465,7 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
     say_intent(now, core);
   }
   // Who comes back from a restart needs its vote.
-  bool needed = is_alone(core) && !is_last(core);
+  bool needed = is_alone(core) && any_returns(core, [](auto&) { return true; });
   complete_ = shows_intent(core) && !any_movable(core) && !needed;
   if (!complete_ && !cut_off(now, core) && now < until_)
     return std::nullopt;

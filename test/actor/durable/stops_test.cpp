@@ -151,3 +151,19 @@ TEST_CASE("stops: a leader goes though the other voters are drained",
   c.stop(leader);
   CHECK(c.now() - began < 5s);
 }
+
+TEST_CASE("stops: the empty one of two does not leave with the only vote",
+          "[actor][durable][restart]") {
+  cluster c{2};
+  auto bank = c.spawn_region("bank", account, {.partitions = 1});
+  bank.ask<Total>(0, "alice", add(3));
+  c.drain(0);
+  c.stop(1);
+  auto began = c.now();
+  c.stop(0);
+  CHECK(c.now() - began < 5s);
+  c.start(0);
+  c.start(1);
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == 3);
+}
