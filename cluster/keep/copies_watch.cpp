@@ -151,6 +151,11 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
                  : is_silent(one.node, long_ago);
     return (spares_slow && paces_.is_slow(one.node)) || holds_up(of, one);
   };
+  auto has_slow = [&](const part& of) {
+    return std::ranges::any_of(of.copies, [&](auto& one) {
+      return paces_.is_slow(one.node) && !gone(one.node);
+    });
+  };
   // It would take rows until its node finds no room for anything else.
   auto is_to_be_relieved = [&](const part& of, const copy& one) {
     auto is_unfit = [&](const copy& x) {
@@ -175,7 +180,12 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     auto stuck = std::ranges::count_if(part.copies, [&](auto& one) {
       return one.node != part.learner && holds_up(part, one);
     });
-    part.too_few = stuck > part.extra;
+    // Or than one whose node waits for it to go.
+    auto going = std::ranges::count_if(part.copies, [&](auto& one) {
+      return has_slow(part) && one.node != part.learner && !holds_up(part, one)
+             && !paces_.is_slow(one.node) && gone(one.node);
+    });
+    part.too_few = stuck + going > part.extra;
     spare(now, key, part);
     for (auto& copy : part.copies) {
       if (copy.parked)
@@ -188,7 +198,8 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     // An owner that starts from another's state may be its own learner.
     finding what{key, {}, part.learns && part.on_disk == part.last.number};
     what.of = part.last.epoch;
-    bool spares_slow = !part.too_few && stuck == 0 && full_keepers(part) == 0;
+    bool spares_slow =
+        !part.too_few && stuck + going == 0 && full_keepers(part) == 0;
     for (auto& copy : part.copies) {
       bool level = copy.now == copy::stage::level;
       // It was not waited for while its disk was slow.

@@ -1318,7 +1318,7 @@ mutant(drain_leaves_one_zone actor_durable
   cluster/coordinator/coordinator_keepers.cpp "return successor &&"
   "return false && successor &&" "*in one zone*")
 mutant(slow_learner_never_needed actor_durable cluster/keep/copies_watch.cpp
-  "stuck > part.extra" "0 > part.extra" "*slow disk is waited for*")
+  "stuck + going > part.extra" "0 > part.extra" "*slow disk is waited for*")
 mutant(keeper_goes_for_its_owner unit_coordinator
   cluster/coordinator/coordinator_keepers.cpp "if (last > wanted ||" "if (true ||"
   "*owner that goes*")

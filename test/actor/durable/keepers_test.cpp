@@ -393,7 +393,14 @@ TEST_CASE("durable: a slow disk is waited for when another keeper is lost",
   }
   for (auto end = c.now() + 3s; c.now() < end; c.run_for(50ms))
     write();
-  c.crash(lost);
+  if (GENERATE(true, false)) {
+    c.crash(lost);
+  } else { // it waits until the slow one keeps the partition
+    c.drain(lost);
+    for (auto since = c.now(); c.now() < since + 20s; write())
+      if (c.now() > since + 3s)
+        REQUIRE(std::ranges::count(bank.keepers(0), slow) == 1);
+  }
   auto began = c.now();
   auto had = sum;
   write();
