@@ -352,7 +352,12 @@ bool departure::save_as_last(boot_time now, const node_core& core) {
   return true;
 }
 
-departing departure::end_as_last(const node_core& core) {
+departing departure::end_as_last(boot_time now, node_core& core) {
+  // The rest that it has saved for may be called off before the process ends.
+  if (std::ranges::any_of(core.map().regions(), [&](auto& kv) {
+        return owned(core, kv.second, false) > 0;
+      }))
+    core.retire(now);
   last_ = true;
   kept_ = unsaved(core);
   return end(core, true);
@@ -405,7 +410,7 @@ std::optional<departing> departure::say(boot_time now, node_core& core) {
   if (!until_)
     until_ = now + patience;
   if (goal_ == goal::leave && is_last(core) && !save_as_last(now, core))
-    return end_as_last(core);
+    return end_as_last(now, core);
   if (shows_intent(core)) {
     begin_emptying(now, core);
     return std::nullopt;
@@ -445,7 +450,7 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
   // Nobody else could take it: what finds room is saved.
   if (core.states_refused() > 0 && is_last(core)) {
     if (core.host().alive() == 0 && core.states_open() == 0)
-      return end_as_last(core);
+      return end_as_last(now, core);
   } else if (core.states_refused() > 0) {
     goal_ = goal::leave;
     last_ = false;
@@ -496,7 +501,7 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
     return std::nullopt;
   if (!cut_off(now, core) && save_as_last(now, core))
     return std::nullopt;
-  return is_last(core) ? end_as_last(core) : end(core, false);
+  return is_last(core) ? end_as_last(now, core) : end(core, false);
 }
 
 // So that nobody waits for an election when this node has gone. A leader that
@@ -541,7 +546,7 @@ std::optional<departing> departure::hand_over(boot_time now, node_core& core) {
   if (kept > 0 && (complete_ || is_last(core)) && save_as_last(now, core))
     return std::nullopt;
   if (kept > 0 && is_last(core))
-    return end_as_last(core);
+    return end_as_last(now, core);
   kept_ = kept;
   // They run until the process ends: their next owners wait for the lease.
   if (kept_ > 0)

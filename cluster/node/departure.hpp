@@ -100,7 +100,7 @@ private:
   void send(boot_time now, node_core& core, proto::CommandRequest what);
   void say_intent(boot_time now, node_core& core);
   departing end(const node_core& core, bool in_order);
-  departing end_as_last(const node_core& core);
+  departing end_as_last(boot_time now, node_core& core);
   bool save_as_last(boot_time now, const node_core& core);
 
   bool any_movable(const node_core& core);

@@ -243,7 +243,7 @@ public:
 
   testing::cluster_options nodes() {
     testing::cluster_options out{.seed = luck_()};
-    out.nodes.resize(3 + below(4));
+    out.nodes.resize(2 + below(5));
     for (auto& one : out.nodes) {
       const bool is_first = &one == out.nodes.data();
       if (is_first || below(2) == 0)

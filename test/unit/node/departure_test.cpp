@@ -331,3 +331,16 @@ TEST_CASE("node: who only votes stays while another one saves",
   l.pass(10ms);
   CHECK(ended(l));
 }
+
+TEST_CASE("node: the last one begins nothing once it has ended",
+          "[unit][node]") {
+  lab l;
+  l.running();
+  stop_for_restart(l);
+  l.run(down(2));
+  l.run(down(3));
+  l.core->depart(departure::goal::leave);
+  l.pass(10ms);
+  REQUIRE(ended(l));
+  CHECK(said_last(l));
+}
