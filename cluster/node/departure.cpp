@@ -18,11 +18,15 @@ using namespace std::chrono_literals;
 // Of a leader's answer to the wish to go, in all.
 constexpr boot_time patience = 15s;
 constexpr boot_time hand_over_max = 2s;
-constexpr boot_time ask_max = 12s;
 // Others that own nothing any more are gone by then, if they are to end.
 constexpr boot_time idle_max = 5s;
 // So often it begins again because somebody took back its wish to go.
 constexpr int undone_max = 3;
+
+// Until it is let go. The partitions of all others may have to stop for that.
+boot_time ask_max(const node_core& core) {
+  return 12s + core.config().settings.stop_deadline;
+}
 
 bool is(const proto::CommandReply& reply, errc code) {
   return static_cast<errc>(reply.code()) == code;
@@ -528,7 +532,7 @@ std::optional<departing> departure::hand_over(boot_time now, node_core& core) {
   }
   // It may take the majority along for long: then the others save first.
   if (last_ && complete_ && !is_alone(core)) {
-    begin(stage::asking, now, ask_max);
+    begin(stage::asking, now, ask_max(core));
     return std::nullopt;
   }
   if (goal_ == goal::restart) {
@@ -551,7 +555,7 @@ std::optional<departing> departure::hand_over(boot_time now, node_core& core) {
   // They run until the process ends: their next owners wait for the lease.
   if (kept_ > 0)
     return end(core, false);
-  begin(stage::asking, now, ask_max);
+  begin(stage::asking, now, ask_max(core));
   return std::nullopt;
 }
 

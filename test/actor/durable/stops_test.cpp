@@ -9,6 +9,25 @@ using namespace troupe::test;
 using namespace std::chrono_literals;
 using testing::cluster;
 
+namespace {
+
+auto stops_in(std::chrono::seconds span) {
+  return [span](stateful_partition<accounts>* self) {
+    self->before_stop([=] { // it waits for its timeout
+      auto deaf = self->spawn<caf::linked>(
+          [](caf::stateful_actor<caf::response_promise>* child) {
+            return caf::behavior{[=](int) {
+              return child->state = child->make_response_promise();
+            }};
+          });
+      self->request(deaf, span, 1).then([](int) {}, [](caf::error&) {});
+    });
+    return account(self);
+  };
+}
+
+} // namespace
+
 TEST_CASE("stops: the last host of a region saves it, though other nodes run",
           "[actor][durable][restart]") {
   testing::cluster_options options{.nodes = {{.roles = {"vault"}}, {}, {}}};
@@ -114,21 +133,7 @@ TEST_CASE("stops: only states in memory wait long for the last node of all",
 TEST_CASE("stops: a restart has time for a slow partition that is on its way",
           "[actor][durable][restart]") {
   cluster c{3};
-  auto bank = c.spawn_region(
-      "bank",
-      [](stateful_partition<accounts>* self) {
-        self->before_stop([=] { // it waits for its timeout
-          auto deaf = self->spawn<caf::linked>(
-              [](caf::stateful_actor<caf::response_promise>* child) {
-                return caf::behavior{[=](int) {
-                  return child->state = child->make_response_promise();
-                }};
-              });
-          self->request(deaf, 9s, 1).then([](int) {}, [](caf::error&) {});
-        });
-        return account(self);
-      },
-      {.partitions = 1});
+  auto bank = c.spawn_region("bank", stops_in(9s), {.partitions = 1});
   bank.ask<Total>(0, "alice", add(3));
   auto next = (*bank.owner(0) + 1) % 3;
   bank.move(0, next);
@@ -164,6 +169,22 @@ TEST_CASE("stops: the empty one of two does not leave with the only vote",
   CHECK(c.now() - began < 5s);
   c.start(0);
   c.start(1);
+  c.settle();
+  CHECK(ask(bank, 0, "alice") == 3);
+}
+
+TEST_CASE("stops: who takes the majority along waits for others' slow stops",
+          "[actor][durable][restart]") {
+  testing::cluster_options options;
+  options.settings.stop_deadline = 20s;
+  cluster c{3, options};
+  auto bank = c.spawn_region("bank", stops_in(18s), {.partitions = 1});
+  bank.ask<Total>(0, "alice", add(3));
+  auto owner = *bank.owner(0);
+  for (std::size_t i = 1; i <= 3; ++i)
+    c.stop((owner + i) % 3);
+  for (std::size_t node = 0; node < 3; ++node)
+    c.start(node);
   c.settle();
   CHECK(ask(bank, 0, "alice") == 3);
 }
