@@ -163,12 +163,6 @@ TEST_CASE("a node that only the leader does not reach is said to run",
 TEST_CASE("every node names two others that have no link", "[chaos][cluster]") {
   cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
   c.start();
-  auto* leader = c.leader();
-  REQUIRE(leader);
-  std::vector<std::string> others;
-  for (std::size_t i = 0; i < 3; ++i)
-    if (&c[i] != leader)
-      others.push_back(c[i].host());
   auto all_say = [&](bool it) {
     for (std::size_t i = 0; i < 3; ++i)
       if (it
@@ -178,9 +172,24 @@ TEST_CASE("every node names two others that have no link", "[chaos][cluster]") {
     return true;
   };
   CHECK(all_say(false));
-  c.net().cut(others[0], others[1]);
-  c.net().cut(others[1], others[0]);
-  CHECK(eventually(seconds{30}, [&] { return all_say(true); }));
-  c.net().heal();
-  CHECK(eventually(seconds{30}, [&] { return all_say(false); }));
+  // A leader that stalls is followed by one of the two, to which the other one
+  // is down. Then two others are cut.
+  bool said = false;
+  for (int tries = 0; tries < 3 && !said; ++tries) {
+    c.wait_settled();
+    auto* leader = c.leader();
+    REQUIRE(leader);
+    std::vector<std::string> others;
+    for (std::size_t i = 0; i < 3; ++i)
+      if (&c[i] != leader)
+        others.push_back(c[i].host());
+    c.net().cut(others[0], others[1]);
+    c.net().cut(others[1], others[0]);
+    said = eventually(seconds{30}, [&] { return all_say(true); });
+    INFO(c[0].get("/v1/health").text);
+    REQUIRE((said || c.leader() != leader));
+    c.net().heal();
+    REQUIRE(eventually(seconds{30}, [&] { return all_say(false); }));
+  }
+  CHECK(said);
 }
