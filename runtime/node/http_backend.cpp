@@ -8,6 +8,7 @@
 #include <troupe/cluster/map/unmet_wishes.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/http/problems.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/process_metrics.hpp>
 #include <troupe/runtime/node/quorum_watch.hpp>
