@@ -35,7 +35,7 @@ struct partition_control {
   kind what{};
   troupe::fence asked{};
   std::function<void()> call{};
-  int turns = 0; // that the marker has let others go first
+  int turns = 0;          // that the marker has let others go first
   troupe::epoch set_in{}; // of a timer: it ends with that epoch
 };
 
