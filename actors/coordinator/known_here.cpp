@@ -210,8 +210,11 @@ void coordinator_actor::wish_for_keepers() {
     for (auto id : one.missed)
       if ((next ? *next : *a->keepers).has(id))
         core_->waits_for_disk(now(), one.key, id);
-    if (!next)
+    if (!next) {
+      if (!one.heirs.empty() && one.of == a->epoch)
+        core_->cannot_read(now(), one.key, one.heirs, events->damaged_nodes());
       continue;
+    }
     auto& row = *request.mutable_map()->mutable_keep()->add_rows();
     row.set_region(one.key.region.value);
     row.set_partition(one.key.partition);

@@ -449,7 +449,8 @@ void journal::begin(const partition_state& from,
   this->load(from, load);
   if (!durable())
     return;
-  if (from.present && to_->last_row(owner_.key()) != row_name{last_, number_})
+  if (from.present
+      && (to_->last_row(owner_.key()) != row_name{last_, number_} || is_lost()))
     to_->write_state(owner_.key(), {last_, number_}, from.bytes, true);
   write_first();
 }

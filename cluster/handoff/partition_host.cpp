@@ -352,6 +352,19 @@ void partition_host::give_up(record& r, std::string why) {
   fail(r, r.now.epoch, std::move(why), true);
 }
 
+static const char* text_of(partition_host::lack what) {
+  switch (what) {
+  case partition_host::lack::room:
+    return "its node has too little room on its disk";
+  case partition_host::lack::keepers:
+    return "its node stops while too few keepers run";
+  case partition_host::lack::rows:
+    return "its node cannot read events that a keeper lacks";
+  default:
+    return "its node has links to fewer disks than copies_min";
+  }
+}
+
 void partition_host::set_life(partition_key key, record& r, life next) {
   alive_ += (next != life::none) - (r.actor != life::none);
   r.actor = next;
@@ -359,10 +372,7 @@ void partition_host::set_life(partition_key key, record& r, life next) {
     r.killed = false;
     if (auto why = std::exchange(r.lacks, lack::none);
         why != lack::none && mine(r) && !r.has_failed())
-      give_up(r, why == lack::room ? "its node has too little room on its disk"
-                 : why == lack::keepers
-                     ? "its node stops while too few keepers run"
-                     : "its node has links to fewer disks than copies_min");
+      give_up(r, text_of(why));
   }
   if (next != life::stopping)
     r.unsaved = false;

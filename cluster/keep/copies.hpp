@@ -238,6 +238,7 @@ private:
   void end_fill(filling& from, part& of, copy& whom);
   bool is_flooded(const stream& to) const;
   void spare(boot_time now, partition_key key, part& of);
+  static std::vector<node_id> heirs(boot_time now, const part& of);
   bool is_full(node_id node) const;
   std::ptrdiff_t full_keepers(const part& of) const;
   void look_at_room(partition_key key, const part& of);

@@ -1,6 +1,8 @@
 // How an owner sends a node the rows that it lacks.
 #include <troupe/cluster/keep/copies.hpp>
 
+#include <algorithm>
+
 namespace troupe::keep {
 
 // With more on its way to a node, gaps wait: new rows go behind it.
@@ -54,8 +56,14 @@ void copies::fill(const gap& what,
   auto& to = streams_[what.node];
   to.fills = false;
   if (!rows) {
-    if (auto* copy = who_lacks(what))
+    if (auto* copy = who_lacks(what)) {
       leave(copy->away, *copy, copy::stage::unread);
+      // An earlier copy of its disk has less than it has said.
+      auto end = std::ranges::find(what.has, parts_.find(what.key)->last.epoch,
+                                   &row_name::epoch);
+      copy->kept =
+          end == what.has.end() ? 0 : std::min(copy->kept, end->number);
+    }
     return;
   }
   auto& all = to.read.emplace_back(filling{what, std::move(*rows)});

@@ -103,6 +103,22 @@ void copies::spare(boot_time now, partition_key key, part& of) {
   }
 }
 
+// Rows that are not kept are neither mended nor replaced by a state. Others
+// are, within the time that is given here as a rule.
+std::vector<node_id> copies::heirs(boot_time now, const part& of) {
+  auto lacks_for_good = [&](const copy& one) {
+    return one.now == copy::stage::unread
+           && now - one.away > std::chrono::seconds{3};
+  };
+  std::vector<node_id> out;
+  if (of.too_few && std::ranges::any_of(of.copies, lacks_for_good))
+    for (auto& one : of.copies)
+      if (one.node != of.learner && one.kept > 0 && one.kept >= of.kept
+          && (one.now == copy::stage::level || one.now == copy::stage::unread))
+        out.push_back(one.node);
+  return out;
+}
+
 bool copies::is_full(node_id node) const {
   return std::ranges::binary_search(room_.full, node);
 }
@@ -151,9 +167,15 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
                  : is_silent(one.node, long_ago);
     return (spares_slow && paces_.is_slow(one.node)) || holds_up(of, one);
   };
-  auto has_slow = [&](const part& of) {
-    return std::ranges::any_of(of.copies, [&](auto& one) {
-      return paces_.is_slow(one.node) && !gone(one.node);
+  // A slow disk is better than one whose node waits for it to go.
+  auto going_beside_slow = [&](const part& of) -> std::ptrdiff_t {
+    if (std::ranges::none_of(of.copies, [&](auto& one) {
+          return paces_.is_slow(one.node) && !gone(one.node);
+        }))
+      return 0;
+    return std::ranges::count_if(of.copies, [&](auto& one) {
+      return one.node != of.learner && !holds_up(of, one)
+             && !paces_.is_slow(one.node) && gone(one.node);
     });
   };
   // It would take rows until its node finds no room for anything else.
@@ -180,11 +202,7 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     auto stuck = std::ranges::count_if(part.copies, [&](auto& one) {
       return one.node != part.learner && holds_up(part, one);
     });
-    // Or than one whose node waits for it to go.
-    auto going = std::ranges::count_if(part.copies, [&](auto& one) {
-      return has_slow(part) && one.node != part.learner && !holds_up(part, one)
-             && !paces_.is_slow(one.node) && gone(one.node);
-    });
+    auto going = going_beside_slow(part);
     part.too_few = stuck + going > part.extra;
     spare(now, key, part);
     for (auto& copy : part.copies) {
@@ -220,6 +238,8 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
     if (part.listed && what.missed.empty() && !what.level && !what.refuses)
       return;
     part.told = now;
+    if (stuck > 0)
+      what.heirs = heirs(now, part);
     out.push_back(std::move(what));
   });
   for (auto& [node, to] : streams_) {

@@ -17,6 +17,9 @@ struct finding {
   node_id refuses = {}; // a keeper: it has kept more, or knows of a later owner
   bool ahead = false;   // that one has rows which the start would cut off
   troupe::epoch of = {}; // the actor that has recorded last
+  /// Answers wait for a node to get rows that the owner cannot read. These
+  /// keepers have all that is kept, and could go on in its place.
+  std::vector<node_id> heirs = {};
 };
 
 /// So many others have the partition, or are getting it, that a copy on this

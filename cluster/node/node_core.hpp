@@ -89,6 +89,10 @@ public:
   /// Answers of a partition here, or its start or stop, wait for a keeper that
   /// cannot be given up. Said each second for as long as that is so.
   void waits_for_disk(boot_time now, partition_key key, node_id keeper);
+  /// They wait for rows that this node cannot read. As in `keep::finding`.
+  void cannot_read(boot_time now, partition_key key,
+                   const std::vector<node_id>& heirs,
+                   const std::set<node_id>& damaged);
   /// The keeper has events that the start at this epoch lacks: it is to start
   /// instead.
   void gives_way(boot_time now, partition_key key, epoch at, node_id keeper);

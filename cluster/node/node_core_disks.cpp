@@ -51,6 +51,18 @@ void node_core::waits_for_disk(boot_time now, partition_key key,
   local_event(now, event);
 }
 
+// Without a sound copy elsewhere, the actor has the only one.
+void node_core::cannot_read(boot_time now, partition_key key,
+                            const std::vector<node_id>& heirs,
+                            const std::set<node_id>& damaged) {
+  if (std::ranges::none_of(heirs, [&](node_id id) {
+        return map_.is_up(id) && !damaged.contains(id);
+      }))
+    return;
+  host_.steps_down(key, partition_host::lack::rows);
+  pump(now);
+}
+
 void node_core::gives_way(boot_time now, partition_key key, epoch at,
                           node_id keeper) {
   host_.gives_way(key, at, keeper,

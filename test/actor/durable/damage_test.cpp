@@ -193,3 +193,69 @@ TEST_CASE("damage: a copy of long ago, which nobody can mend, is deleted",
   c.run_until([&] { return bank.disks(0).size() == 2; }, 10s);
   CHECK(!keeps_any(bank, out));
 }
+
+TEST_CASE("damage: an owner that cannot read what a needed keeper lacks gives "
+          "way",
+          "[actor][durable]") {
+  auto copies_min = GENERATE(2u, 3u);
+  bool others_may_own = GENERATE(true, false);
+  CAPTURE(copies_min, others_may_own);
+  testing::cluster_options with;
+  with.nodes = {{.labels = {{"suits", "yes"}}}};
+  cluster c{5, with};
+  auto options = only_one();
+  options.copies_min = copies_min;
+  options.wants = {{"0", "suits=yes"}};
+  if (!others_may_own)
+    options.spill = never_spills;
+  auto bank =
+      c.spawn_region("bank", GENERATE(&account, &without_states), options);
+  c.settle();
+  deposit(bank, 0);
+  auto others = bank.keepers(0);
+  std::erase(others, 0);
+  others.resize(4 - copies_min);
+  for (auto node : others)
+    c.crash(node);
+  auto open = bank.request(0, "a0", add(0));
+  c.run_for(10ms);
+  REQUIRE(!open.ready());
+  c.damage_disk(0);
+  for (auto node : others)
+    c.start(node);
+  mends(c, 0);
+  c.settle();
+  deposit(bank, 0);
+  restart_all(c);
+  CHECK(all_have(bank, 0, 2));
+}
+
+TEST_CASE("damage: an owner whose actor has the only good copy stays",
+          "[actor][durable]") {
+  cluster c{3};
+  auto bank = c.spawn_region("bank", account, only_one());
+  c.settle();
+  auto owner = bank.owner(0).value();
+  auto others = {(owner + 1) % 3, (owner + 2) % 3};
+  for (auto node : others)
+    c.copy_disk(node);
+  deposit(bank, owner);
+  for (auto node : others)
+    c.crash(node);
+  bank.request(owner, "a0", add(0));
+  c.run_for(10ms);
+  c.damage_disk(owner);
+  bool restored = GENERATE(true, false);
+  for (auto node : others) {
+    if (restored)
+      c.restore_disk(node);
+    c.start(node);
+    if (!restored)
+      c.damage_disk(node);
+  }
+  c.run_for(30s);
+  REQUIRE(c.is_damaged(owner));
+  bank.set_copies_min(1);
+  mends(c, owner);
+  CHECK(all_have(bank, owner, 1));
+}
