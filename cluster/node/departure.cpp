@@ -4,16 +4,17 @@
 #include <functional>
 #include <utility>
 
-#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/map/pause_after.hpp>
 #include <troupe/cluster/node/node_core.hpp>
+#include <troupe/cluster/node/standing.hpp>
 
 namespace troupe {
 
 namespace {
 
 using namespace std::chrono_literals;
+using namespace standing;
 
 // Of a leader's answer to the wish to go, in all.
 constexpr boot_time patience = 15s;
@@ -30,215 +31,6 @@ boot_time ask_max(const node_core& core) {
 
 bool is(const proto::CommandReply& reply, errc code) {
   return static_cast<errc>(reply.code()) == code;
-}
-
-template <class Pred>
-bool any_beside(const node_core& core, Pred pred) {
-  auto& nodes = core.map().nodes();
-  return std::any_of(nodes.begin(), nodes.end(), [&](auto& kv) {
-    return kv.first != core.config().self && pred(kv.second);
-  });
-}
-
-// Of those that are up.
-template <class Pred>
-bool any_other(const node_core& core, Pred pred) {
-  return any_beside(core, [&](auto& node) {
-    return node.liveness == liveness::up && pred(node);
-  });
-}
-
-bool is_alone(const node_core& core) {
-  return !any_other(core, [](auto&) { return true; });
-}
-
-// Some other node is about to restart, or away for it: until the leader gives
-// it up, it is expected to take partitions again, and to vote.
-template <class Pred>
-bool any_returns(const node_core& core, Pred pred) {
-  return any_beside(core, [&](auto& node) {
-    return node.intent == intent::restart && !core.stopped().has(node)
-           && pred(node);
-  });
-}
-
-// Nothing more is to come from nodes that are drained, whether they are to end
-// or not.
-bool others_are_empty(const node_core& core) {
-  auto& map = core.map();
-  auto* self = map.node(core.config().self);
-  if (self == nullptr || any_returns(core, [](auto&) { return true; }))
-    return false;
-  for (auto& [id, region] : map.regions()) {
-    keeper_places places{map.nodes(), region, {}, map.keepers_min(region)};
-    for (partition_id p = 0; p < region.partitions.size(); ++p)
-      if (auto& a = region.partitions[p];
-          a.owner == self->id
-              ? a.stage == stage::starting
-                    && !places.is_stuck(a, core.stopped())
-              : map.is_up(a.owner) && map.can_take(region, p, *self))
-        return false;
-  }
-  return true;
-}
-
-bool leads(const node_core& core) {
-  return core.leadership().leader == core.config().self;
-}
-
-// How much of what the map gives to this node is not on its disk: what runs
-// here, what found no room, and what would start here after it has gone.
-std::uint32_t unsaved(const node_core& core) {
-  auto self = core.config().self;
-  std::uint32_t out = 0;
-  for (auto& [id, region] : core.map().regions())
-    for (partition_id p = 0; p < region.partitions.size(); ++p) {
-      auto& a = region.partitions[p];
-      bool comes = a.stage == stage::pausing && a.target == self;
-      bool waits = a.awaits_restart()
-                   && a.owner_incarnation == core.config().started
-                   && core.host().is_on_disk({id, p}, a.epoch);
-      out += (a.owner == self || comes) && !waits;
-    }
-  return out;
-}
-
-bool is_saved(const node_core& core) {
-  return core.host().alive() == 0 && unsaved(core) == 0;
-}
-
-// Who was stopped matters only while its vote is needed to save something.
-bool is_last(const node_core& core) {
-  auto is_awaited = [&](auto& x) {
-    return x.intent == intent::restart
-           && !(core.stopped().has(x) && is_saved(core));
-  };
-  return is_alone(core) && !any_beside(core, is_awaited);
-}
-
-// With a state in memory: it has to stop there, and then here.
-bool any_comes(const node_core& core) {
-  auto self = core.config().self;
-  return std::ranges::any_of(core.map().regions(), [&](auto& kv) {
-    auto& rows = kv.second.partitions;
-    return !kv.second.settings.durable()
-           && std::any_of(rows.begin(), rows.end(), [&](auto& a) {
-                return a.stage == stage::pausing && a.target == self
-                       && a.owner != self;
-              });
-  });
-}
-
-// A partition that was handed over has not begun. It may need this disk for its
-// first row, or this vote: that is so when all restart at once.
-bool any_is_handed_over(const node_core& core) {
-  return std::ranges::any_of(core.map().regions(), [](auto& kv) {
-    auto& rows = kv.second.partitions;
-    return kv.second.settings.durable()
-           && std::any_of(rows.begin(), rows.end(),
-                          [](auto& a) { return a.is_handed_over(); });
-  });
-}
-
-// But for those that wait on this disk until the node is back, if all that ran
-// here `is_saved`.
-std::uint32_t owned(const node_core& core, const region_record& region,
-                    bool saved) {
-  return static_cast<std::uint32_t>(std::count_if(
-      region.partitions.begin(), region.partitions.end(), [&](auto& a) {
-        return a.owner == core.config().self && !(saved && a.awaits_restart());
-      }));
-}
-
-// Restarts have taken the majority along, and states in memory cannot be saved
-// before they bring it back.
-bool awaits_majority(boot_time now, const node_core& core) {
-  auto& times = core.config().settings;
-  auto without = now - core.lease_end();
-  return without >= 0s && without < std::min(times.restart_grace, times.drain)
-         && any_returns(core, [](auto&) { return true; })
-         && std::ranges::any_of(core.map().regions(), [&](auto& kv) {
-              return !kv.second.settings.durable()
-                     && owned(core, kv.second, true) > 0;
-            });
-}
-
-std::uint32_t last_copies(const node_core& core) {
-  std::uint32_t out = 0;
-  for (auto& [id, region] : core.map().regions())
-    for (auto& a : region.partitions)
-      out += keeper_places::is_last(core.map().nodes(), core.config().self, a,
-                                    core.stopped());
-  return out;
-}
-
-// The first partition here that another node could take, now or when it is
-// back, or its copy; until it runs it.
-std::optional<partition_id> first_movable(const node_core& core,
-                                          const region_record& region,
-                                          partition_id from, bool saved) {
-  auto& map = core.map();
-  auto self = core.config().self;
-  keeper_places places{map.nodes(), region, core.full_nodes(),
-                       map.keepers_min(region)};
-  bool has_host =
-      map.has_host_beside(self, region)
-      || any_returns(core, [&](auto& x) { return map.can_host(region, x); });
-  auto has_taker = [&](partition_id p) {
-    return region.settings.spill != never_spills
-           || map.has_taker_beside(self, region, p)
-           || any_returns(core,
-                          [&](auto& x) { return map.can_take(region, p, x); });
-  };
-  // Copies come from an owner.
-  auto has_giver = [&](const assignment& a, partition_id p) {
-    if (!a.awaits_restart() || map.is_up(a.owner))
-      return true;
-    auto* owner = map.node(a.owner);
-    return !map.rests()
-           && (!owner || !core.stopped().has(*owner) || has_taker(p));
-  };
-  for (auto p = from; p < region.partitions.size(); ++p) {
-    auto& a = region.partitions[p];
-    // Another's would start without its state if this node was gone.
-    bool is_here = a.owner == self
-                       ? !(saved && a.awaits_restart()) && has_taker(p)
-                       : places.is_to_give(self, a, core.stopped());
-    if ((has_host && is_here)
-        || (region.settings.durable() && has_giver(a, p)
-            && places.is_to_hand_on(self, a)))
-      return p;
-  }
-  return std::nullopt;
-}
-
-// The map would not refuse the wish to leave: there is something to give away,
-// and who takes it.
-bool may_leave(const node_core& core) {
-  auto& map = core.map();
-  auto* self = map.node(core.config().self);
-  return self != nullptr
-         && std::any_of(map.regions().begin(), map.regions().end(),
-                        [&](auto& kv) {
-                          return map.can_host(kv.second, *self)
-                                 && map.has_host_beside(self->id, kv.second);
-                        });
-}
-
-bool is_gone(const node_core& core) {
-  auto* self = core.map().node(core.config().self);
-  return self == nullptr || self->liveness == liveness::left;
-}
-
-// Whether the voters that stay are enough. A node alone takes nothing away.
-bool quorum_without(const node_core& core) {
-  auto& voters = core.members().voters;
-  auto stay = std::count_if(voters.begin(), voters.end(), [&](node_id id) {
-    auto* node = core.map().node(id);
-    return id != core.config().self && node != nullptr && node->available();
-  });
-  return voters.size() <= 1
-         || static_cast<std::size_t>(stay) >= voters.size() / 2 + 1;
 }
 
 } // namespace

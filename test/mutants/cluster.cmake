@@ -744,7 +744,7 @@ mutant(older_releases_get_what_they_cannot_read unit_coordinator
   "entry.command.mutable_node_up()->clear_reserved();" ";"
   "*wishes wait for the end of the upgrade*")
 mutant(who_leaves_waits_for_what_nobody_takes sim_cluster
-  cluster/node/departure.cpp "&& has_taker(p)" "&& (has_taker(p) || true)"
+  cluster/node/standing.cpp "&& has_taker(p)" "&& (has_taker(p) || true)"
   "*though nobody may take*")
 
 # States and actors of a host.
@@ -1149,7 +1149,7 @@ mutant(wish_to_go_is_said_once sim_cluster cluster/node/departure.cpp
 mutant(who_is_refused_later_does_not_stay sim_cluster
   cluster/node/departure.cpp
   "return not_let_go(now, core); // all others go by now"
-  "return end(false);"
+  "return end(core, false);"
   "*taken back when all others drain*")
 mutant(cut_off_node_waits_for_a_majority sim_cluster cluster/node/departure.cpp
   "return now - heard > 2 * core.config().settings.election_max + 1s;"
@@ -1157,11 +1157,11 @@ mutant(cut_off_node_waits_for_a_majority sim_cluster cluster/node/departure.cpp
 mutant(refused_wish_is_not_said_again sim_cluster cluster/node/departure.cpp
   "if (in_time && seen && refused_at_ && may_leave(core)) {" "if (false) {"
   "*does once one of them stays*")
-mutant(last_node_waits_for_no_restart sim_cluster cluster/node/departure.cpp
+mutant(last_node_waits_for_no_restart sim_cluster cluster/node/standing.cpp
   "return is_alone(core) && !any_beside(core, is_awaited);"
   "return is_alone(core);" "*the last node that serves gives*")
 mutant(restart_of_the_only_other_host_is_not_waited_for sim_cluster
-  cluster/node/departure.cpp "return map.can_host(region, x);" "return false;"
+  cluster/node/standing.cpp "return map.can_host(region, x);" "return false;"
   "*waits for the restart of the only one*")
 mutant(departure_does_not_look_back sim_cluster cluster/node/departure.cpp
   "if (complete_ && !still && times_undone_ < undone_max) {" "if (false) {"
@@ -1170,14 +1170,14 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
   cluster/coordinator/coordinator_entry.cpp
   "if (!anew && was_thought_to_restart(node))" "if (false)"
   "*is not asked for another*")
-mutant(who_leaves_takes_copies_along actor_durable cluster/node/departure.cpp
+mutant(who_leaves_takes_copies_along actor_durable cluster/node/standing.cpp
   "&& places.is_to_hand_on(self, a)" "&& false" "*keeps what others own*")
-mutant(who_leaves_takes_states_along unit_node cluster/node/departure.cpp
+mutant(who_leaves_takes_states_along unit_node cluster/node/standing.cpp
   ": places.is_to_give(self, a, core.stopped())" ": false"
   "*who leaves stays until*")
 mutant(who_leaves_waits_for_what_is_parked actor_durable
   cluster/coordinator/keeper_places.hpp "!a.parked || spills" "true || spills"
-  cluster/node/departure.cpp "*parked by now*")
+  cluster/node/standing.cpp "*parked by now*")
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (is_current_)" "if (true)"
   "*late answer to the intent*")
