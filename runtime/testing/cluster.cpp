@@ -96,6 +96,10 @@ void cluster::stop(std::size_t node, node::stop_kind how) {
   impl_->stop(node, how);
 }
 
+void cluster::request_stop(std::size_t node, node::stop_kind how) {
+  impl_->request_stop(node, how);
+}
+
 void cluster::restart(std::size_t node, std::chrono::nanoseconds downtime) {
   impl_->stop(node, node::stop_kind::restart);
   impl_->run_for(downtime);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -8,6 +9,7 @@
 #include <troupe/runtime/testing/cluster.hpp>
 #include <troupe/runtime/testing/process.hpp>
 #include <troupe/runtime/testing/region.hpp>
+#include <troupe/runtime/testing/stopping.hpp>
 
 namespace troupe::testing {
 
@@ -58,6 +60,7 @@ public:
   std::size_t index_of(node_id id) const;
   void start(std::size_t node);
   void end(std::size_t node, bool in_order, std::string why);
+  void request_stop(std::size_t node, node::stop_kind how);
   void stop(std::size_t node, node::stop_kind how);
   std::size_t add_node(node_traits traits);
   /// RUNS until the leader answered.
@@ -95,6 +98,7 @@ public:
   std::map<std::string, hosted_region> regions_;
   std::vector<std::unique_ptr<machine>> machines_;
   std::vector<std::unique_ptr<process>> ended_; // handles to them may be left
+  std::map<std::size_t, stopping> stops_; // under way, by node
   std::vector<event> events_;
   std::uint64_t last_event_ = 0;
   std::vector<testing::lost_message> letters_;
@@ -102,7 +106,7 @@ public:
   bool running_ = false; // inside a step
 
 private:
-  bool leave(std::size_t node, node::stop_kind how);
+  void go_on_stopping();
   void leave_for_good(std::size_t node, process& who);
   std::string unrest_of(process& who, process& lead);
   std::string unrest_of_regions(process& lead);

@@ -144,6 +144,7 @@ void cluster::impl::end(std::size_t node, bool in_order, std::string why) {
   auto& m = at(node);
   auto& who = live(node);
   m.ended = std::move(why);
+  stops_.erase(node);
   // Whoever asked has ended with it, but the test wants to know.
   for (auto& one : std::exchange(m.asked, {}))
     if (!one->content)

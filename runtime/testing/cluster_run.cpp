@@ -78,6 +78,7 @@ bool cluster::impl::run_while(const std::function<bool()>& goes_on,
   while (goes_on()) {
     if (!step(until))
       return !goes_on();
+    go_on_stopping();
     if (time_.now() != std::exchange(instant, time_.now()))
       steps = 0;
     else if (++steps > steps_at_once_max)
@@ -156,6 +157,8 @@ std::string cluster::impl::unrest_of_regions(process& lead) {
 }
 
 std::string cluster::impl::unrest() {
+  if (!stops_.empty())
+    return at(stops_.begin()->first).name + " has not stopped yet";
   auto* lead = leader();
   if (!lead)
     return "there is no leader";
