@@ -225,6 +225,7 @@ private:
                          const char* cause);
   static void add_down(builder&, const node_record&, const char* cause,
                        command_origin asked_by = {});
+  bool other_vote_goes(const builder&, node_id than) const;
   bool is_at_rest(const builder& b) const;
   bool has_work() const;
   void add_requests(builder&);

@@ -9,14 +9,9 @@ namespace troupe {
 
 namespace {
 
-// Whether a node has given all away that others can take. What waits for its
-// restart is its own. The last partitions go last: those are looked at first.
-bool owns_nothing(const shard_map& map, node_id id) {
-  auto gives = [&](auto& kv) {
-    return kv.first != id && kv.second.available();
-  };
-  if (std::none_of(map.nodes().begin(), map.nodes().end(), gives))
-    return true;
+// But for what waits for its restart. The last partitions go last: those are
+// looked at first.
+bool runs_nothing(const shard_map& map, node_id id) {
   auto& regions = map.regions();
   for (auto i = regions.rbegin(); i != regions.rend(); ++i)
     for (auto p = i->second.partitions.size(); p-- > 0;)
@@ -25,6 +20,14 @@ bool owns_nothing(const shard_map& map, node_id id) {
           && a.stage != stage::unassigned)
         return false;
   return true;
+}
+
+// Whether a node has given all away that others can take.
+bool owns_nothing(const shard_map& map, node_id id) {
+  auto takes = [&](auto& kv) {
+    return kv.first != id && kv.second.available();
+  };
+  return std::ranges::none_of(map.nodes(), takes) || runs_nothing(map, id);
 }
 
 // It has become that since it asked to leave, as a partition failed elsewhere.
@@ -124,6 +127,16 @@ std::set<node_id> coordinator::needed_disks(const builder& b) const {
   return out;
 }
 
+// Until it has, nobody can tell whether a majority stays without this one.
+bool coordinator::other_vote_goes(const builder& b, node_id than) const {
+  return std::ranges::binary_search(b.members.voters, than)
+         && std::ranges::any_of(b.members.voters, [&](node_id id) {
+              return id != than && leaving_.contains(id)
+                     && !keeps_vote(b.map, b.members, id, leaving_,
+                                    is_settled(b.now));
+            });
+}
+
 // Who has given everything away is let go: out of the group, or, if nobody can
 // take its vote, as one that is down. If it takes the majority along, whatever
 // still ran would be caught without a lease, and lost with its process: so all
@@ -178,15 +191,20 @@ void coordinator::add_leaves(builder& b) {
       continue;
     }
     if (!keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now))
-        && !awaits_return(b.map, id)) {
-      bool last = b.members.voters.size() == 1;
-      if (is_member(b.members, id) && !last) {
+        && !awaits_return(b.map, id) && !stopped_.stops(*node)) {
+      if (is_member(b.members, id) && voters.size() > 1) {
         others_go = true;
         continue;
       }
+      // What has come since, and nobody takes, it saves by itself.
+      if (voters != std::vector{id} && !node->lacks_disk()
+          && !runs_nothing(b.map, id))
+        continue;
       auto& cmd = *b.add(origin).mutable_node_left();
       cmd.set_node(id.value);
       cmd.set_incarnation(node->incarnation.value);
+    } else if (other_vote_goes(b, id)) {
+      others_go = true;
     } else if (!majority_without(b.map, b.members, id)) {
       last_vote = one;
     } else if (!std::exchange(others_go, true)) { // one at a time

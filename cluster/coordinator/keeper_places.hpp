@@ -132,8 +132,9 @@ public:
       return i != nodes_.end() && i->second.is_member()
              && !is_lost(i->second, stopped);
     });
+    const bool gets_no_learner = a.awaits_restart() && !a.keepers->learner;
     return std::cmp_less(there, std::min(least_, all.size()))
-           && !any_takes(*a.keepers);
+           && (gets_no_learner || !any_takes(*a.keepers));
   }
   /// The node keeps what another one owns, and a third could have that instead.
   bool is_to_hand_on(node_id id, const assignment& a) const {

@@ -30,11 +30,15 @@ public:
       stopped_.erase(id);
   }
 
+  /// It has said so, and may still run.
+  bool stops(const node_record& node) const {
+    auto found = stopped_.find(node.id);
+    return found != stopped_.end() && found->second == node.incarnation;
+  }
+
   /// It has ended, and stays away.
   bool has(const node_record& node) const {
-    auto found = stopped_.find(node.id);
-    return found != stopped_.end() && found->second == node.incarnation
-           && node.liveness == liveness::down;
+    return node.liveness != liveness::up && stops(node);
   }
 
 private:

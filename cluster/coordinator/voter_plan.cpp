@@ -51,7 +51,8 @@ public:
     return std::any_of(map_.nodes().begin(), map_.nodes().end(), [&](auto& kv) {
       auto& [id, node] = kv;
       bool comes = node.liveness == liveness::joining;
-      bool may_vote = !forgets(id) && (hosts(node) || !settled_);
+      bool may_vote =
+          !forgets(id) && (hosts(node) || (!settled_ && !has_said(node)));
       return !contains(members_.voters, id) && !goes(id)
              && (comes || (serves(id) && may_vote))
              && node.intent == intent::none;
@@ -127,6 +128,11 @@ private:
   bool could_vote(const node_record& x) const {
     return x.is_member() && !forgets(x.id) && is_host(x);
   }
+  bool has_said(const node_record& x) const {
+    return std::ranges::all_of(map_.regions(), [&](auto& region) {
+      return region.second.has_host(x.id);
+    });
+  }
   bool is_host(const node_record& x) const {
     return std::ranges::any_of(map_.regions(), [&](auto& region) {
       return shard_map::can_host(region.second, x);
@@ -150,7 +156,13 @@ private:
 
 bool keeps_vote(const shard_map& map, const raft::configuration& members,
                 node_id id, const std::set<node_id>& leaving, bool settled) {
-  return contains(members.voters, id) && members.voters.size() == 3
+  if (!contains(members.voters, id))
+    return false;
+  if (members.voters.size() == 1)
+    return std::ranges::any_of(map.nodes(), [&](auto& kv) {
+      return kv.first != id && kv.second.is_member();
+    });
+  return members.voters.size() == 3
          && !group_view{map, members, leaving, settled}.any_successor();
 }
 
@@ -204,6 +216,7 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   std::optional<node_id> candidate; // from the zone with the fewest voters
   for (auto id : members.learners)
     if (group.fit(id) && caught_up.count(id) != 0
+        && map.node(id)->intent != intent::restart
         && (!candidate || group.neighbours(id) < group.neighbours(*candidate)))
       candidate = id;
   if (good < target && candidate)

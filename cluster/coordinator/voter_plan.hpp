@@ -30,7 +30,8 @@ next_member_change(const shard_map& map, const raft::configuration& members,
 
 /// Whether a voter that stops keeps its vote. One of three does if nobody can
 /// take its place: with two voters left, the loss of one disk would end the
-/// cluster. Who is gone for good is forgotten by command.
+/// cluster. So does the only one, while there are other members. Who is gone
+/// for good is forgotten by command.
 bool keeps_vote(const shard_map& map, const raft::configuration& members,
                 node_id id, const std::set<node_id>& leaving, bool settled);
 

@@ -120,11 +120,14 @@ departing departure::end(const node_core& core, bool in_order) {
       && std::binary_search(voters.begin(), voters.end(), core.config().self);
   out.kept = kept_;
   out.any_unsaved = unsaved(core) > 0;
+  out.alone =
+      !any_other(core, [](auto& x) { return x.intent == intent::none; });
   // Others may have come since it took itself for the last one.
-  if ((goal_ == goal::leave || last_) && !core.map().rests()
-      && any_other(core, [](auto& x) { return x.intent == intent::none; }))
+  if ((goal_ == goal::leave || last_) && !core.map().rests() && !out.alone)
     out.last_copies = last_copies(core);
   out.refused = refused_;
+  out.only_vote = voters == std::vector{core.config().self};
+  out.any_saved = awaits_return(core.map(), core.config().self);
   // It does not wait for who crashed: for `crash_grace` such a node counts as
   // up, and then nobody knows whether it comes back.
   if (last_ && !out.votes && is_alone(core))
@@ -136,10 +139,15 @@ departing departure::end(const node_core& core, bool in_order) {
 
 // Nobody takes what is left: it is saved here, as for a restart. Without
 // a disk that only calls the hooks, so nobody else may be told to wait for it.
+// One that runs nothing says the same, for others may have to save before it
+// goes.
 bool departure::save_as_last(boot_time now, const node_core& core) {
+  bool has_reason =
+      core.host().alive() > 0
+      || (stage_ == stage::staying && refused_at_ && !is_alone(core));
   if ((!core.config().keeps_disk
        && any_beside(core, std::mem_fn(&node_record::is_member)))
-      || core.host().alive() == 0 || goal_ == goal::restart
+      || !has_reason || goal_ == goal::restart
       || (core.states_refused() > 0 && !is_last(core)))
     return false;
   goal_ = goal::restart;
@@ -254,7 +262,10 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
     return departing{departing::stage::no_room};
   }
   complete_ = shows_intent(core) && is_saved(core);
-  if ((complete_ && !any_is_handed_over(core)) || now >= until_)
+  // What is durable loses nothing, and no majority is about to return.
+  bool in_vain = last_ && cut_off(now, core) && !has_unsaved_memory(core)
+                 && !any_returns(core, [](auto&) { return true; });
+  if ((complete_ && !any_is_handed_over(core)) || in_vain || now >= until_)
     begin(stage::handing_over, now, hand_over_max);
   return std::nullopt;
 }
@@ -281,7 +292,8 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
 // it is the one that the others give to, and lets them finish. If one of them
 // stays after all, or comes back from a restart, it can.
 std::optional<departing> departure::stay(boot_time now, node_core& core) {
-  bool only_votes = core.config().weight == 0 && unsaved(core) == 0;
+  bool only_votes =
+      (core.config().weight == 0 || core.map().rests()) && unsaved(core) == 0;
   bool others_go =
       any_other(core, [](auto& x) { return x.intent != intent::none; })
       || (!only_votes && any_returns(core, [](auto&) { return true; }));
@@ -368,8 +380,12 @@ std::optional<departing> departure::ask(boot_time now, node_core& core) {
   // Another start of this node, or a leader that saw it go.
   bool granted =
       reply_ && (is(*reply_, errc::none) || is(*reply_, errc::conflict));
-  if (is_gone(core) || granted)
+  if (is_gone(core) || granted) {
+    last_ =
+        last_
+        || (!is_gone(core) && leads(core) && core.members().voters.size() == 1);
     return end(core, true);
+  }
   // The majority has gone: it has nothing left, and is let go when it is back.
   if (cut_off(now, core)) {
     auto out = end(core, !any_movable(core));

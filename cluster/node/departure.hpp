@@ -36,6 +36,9 @@ struct departing {
   std::string refused{}; // why the leader would not have it go
   std::string down{};    // who finds no leader before the last one is back:
                          // it alone has a vote
+  bool alone = false;    // no other node goes on
+  bool only_vote = false; // no other has one
+  bool any_saved = false; // and waits for its return
 };
 
 /// How a node that is to stop goes in order: it says so, gives its partitions

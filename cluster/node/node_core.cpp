@@ -383,6 +383,11 @@ void node_core::change_members(boot_time now) {
   if (leadership_.role != raft::role::leader || !leadership_.caught_up
       || now < next_members_)
     return;
+  // That a majority stays without it was seen with these voters.
+  if (proposed_
+      && std::ranges::any_of(proposed_->what.entry.commands(),
+                             &proto::MapCommand::has_node_down))
+    return;
   auto status = raft_.status();
   std::set<node_id> caught_up;
   for (auto& [id, match] : status.matches)

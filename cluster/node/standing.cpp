@@ -22,10 +22,10 @@ bool others_are_empty(const node_core& core) {
     keeper_places places{map.nodes(), region, {}, map.keepers_min(region)};
     for (partition_id p = 0; p < region.partitions.size(); ++p)
       if (auto& a = region.partitions[p];
-          a.owner == self->id
-              ? a.stage == stage::starting
-                    && !places.is_stuck(a, core.stopped())
-              : map.is_up(a.owner) && map.can_take(region, p, *self))
+          (a.owner == self->id
+               ? a.stage == stage::starting
+               : map.is_up(a.owner) && map.can_take(region, p, *self))
+          && !places.is_stuck(a, core.stopped()))
         return false;
   }
   return true;
@@ -35,19 +35,33 @@ bool leads(const node_core& core) {
   return core.leadership().leader == core.config().self;
 }
 
-std::uint32_t unsaved(const node_core& core) {
+static std::uint32_t unsaved(const node_core& core, region_id id,
+                             const region_record& region) {
   auto self = core.config().self;
   std::uint32_t out = 0;
-  for (auto& [id, region] : core.map().regions())
-    for (partition_id p = 0; p < region.partitions.size(); ++p) {
-      auto& a = region.partitions[p];
-      bool comes = a.stage == stage::pausing && a.target == self;
-      bool waits = a.awaits_restart()
-                   && a.owner_incarnation == core.config().started
-                   && core.host().is_on_disk({id, p}, a.epoch);
-      out += (a.owner == self || comes) && !waits;
-    }
+  for (partition_id p = 0; p < region.partitions.size(); ++p) {
+    auto& a = region.partitions[p];
+    bool comes = a.stage == stage::pausing && a.target == self;
+    bool waits = a.awaits_restart()
+                 && a.owner_incarnation == core.config().started
+                 && core.host().is_on_disk({id, p}, a.epoch);
+    out += (a.owner == self || comes) && !waits;
+  }
   return out;
+}
+
+std::uint32_t unsaved(const node_core& core) {
+  std::uint32_t out = 0;
+  for (auto& [id, region] : core.map().regions())
+    out += unsaved(core, id, region);
+  return out;
+}
+
+bool has_unsaved_memory(const node_core& core) {
+  return std::ranges::any_of(core.map().regions(), [&](auto& kv) {
+    return !kv.second.settings.durable()
+           && unsaved(core, kv.first, kv.second) > 0;
+  });
 }
 
 bool is_saved(const node_core& core) {

@@ -50,6 +50,9 @@ std::uint32_t unsaved(const node_core& core);
 
 bool is_saved(const node_core& core);
 
+/// Some of that is not durable.
+bool has_unsaved_memory(const node_core& core);
+
 /// Who was stopped matters only while its vote is needed to save something.
 bool is_last(const node_core& core);
 

@@ -118,24 +118,24 @@ bool node::impl::leave(stop_kind how) {
     return false;
   }
   auto& end = *departing_;
-  auto goes_on = [&](auto& one) {
-    return one.first != identity_.node && one.second.liveness == liveness::up
-           && one.second.intent == intent::none;
-  };
-  if (end.last && end.in_order && std::ranges::any_of(mirror_.nodes(), goes_on))
+  if (end.last && !end.alone && end.any_saved)
     logger().info("{}: what no other node takes is saved in {}", identity_.name,
                   data_);
-  else if (end.last && (temporary_ || end.kept == 0))
+  else if (end.last && end.alone && (temporary_ || end.kept == 0))
     logger().info("{}: the last node that runs: {}", identity_.name,
                   temporary_ ? "what it has ends with it"
                              : "what it has is saved in " + data_);
-  else if (end.last)
+  else if (end.last && end.alone)
     logger().error("{}: the last node that runs, and no room in {}: {} "
                    "partitions end without their state",
                    identity_.name, data_, end.kept);
   else if (end.votes && mirror_.voters_up_beside(identity_.node) < 2)
     logger().info("{}: no majority of the voters runs without it: what others "
                   "have is saved there, and goes on when one more is back",
+                  identity_.name);
+  if (end.only_vote && !end.alone)
+    logger().warn("{}: it has the only vote: the other nodes find no leader "
+                  "before it is started again",
                   identity_.name);
   if (!end.down.empty())
     logger().warn("{}: no other node runs; who comes back finds no leader "

@@ -1,5 +1,5 @@
 // Stops of nodes that cannot give everything away.
-#include "accounts.hpp"
+#include "two_regions.hpp"
 
 #include <algorithm>
 #include <array>
@@ -187,4 +187,56 @@ TEST_CASE("stops: who takes the majority along waits for others' slow stops",
     c.start(node);
   c.settle();
   CHECK(ask(bank, 0, "alice") == 3);
+}
+
+TEST_CASE("stops: an only host that runs nothing lets others save first",
+          "[actor][durable][restart]") {
+  cluster c{2, {.nodes = {{}, {.weight = 0}}}};
+  auto cache = c.spawn_region("cache", account, {.partitions = 1});
+  c.settle();
+  REQUIRE(cache.ask<Total>(0, "alice", add(3)).value() == 3);
+  auto third = c.add_node({.roles = {"vault"}, .weight = 0});
+  c.settle();
+  cache.set_roles({"vault"});
+  c.run_for(3s);
+  REQUIRE(cache.owner(0) == 0);
+  for (std::size_t node : {std::size_t{1}, third, std::size_t{0}})
+    c.stop(node);
+  for (std::size_t node = 0; node < c.size(); ++node)
+    c.start(node);
+  c.settle();
+  CHECK(ask(cache, 0, "alice") == 3);
+}
+
+TEST_CASE("stops: a drain that is taken back at any time loses nothing",
+          "[actor][durable][restart]") {
+  for (auto after = 100ms; after < 300ms; after += 4ms) {
+    CAPTURE(after.count());
+    two_regions c{{.delay_max = 8ms, .disk_delay_max = 8ms, .nodes = {{}, {}}},
+                  {.partitions = 1},
+                  {.partitions = 6}};
+    c.request_stop(1);
+    c.run_for(after);
+    try {
+      c.undrain(1);
+    } catch (const testing::refused&) {
+      continue; // it has gone
+    }
+    c.stop(0);
+    c.run_until([&] { return !c.running(1); });
+    c.check_money();
+  }
+}
+
+TEST_CASE("stops: nobody waits for a partition that lacks keepers to move",
+          "[actor][durable][restart]") {
+  two_regions c{{.nodes = {{}, {}, {}}},
+                {.partitions = 3, .copies_min = 3},
+                {.partitions = 1}};
+  c.stop(2);
+  c.pay(0);
+  c.run_for(650ms);
+  c.drain(0);
+  c.stop_in_turn({1});
+  c.check_money();
 }

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstdint>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -24,7 +25,7 @@ public:
       for (partition_id p = 0; p < one.partitions(); ++p)
         if (one.owner(p)) {
           one.ask<Total>(0, to_partition{p, "alice"}, add(3));
-          paid_.emplace_back(one, p);
+          paid_.push_back({one, p, {}});
         }
     run_for(std::chrono::milliseconds{1500});
   }
@@ -39,6 +40,13 @@ public:
       stop(node);
       CHECK(now() - began < cluster_settings{}.restart_grace);
     }
+  }
+
+  /// Pays into each partition through this node, and does not wait.
+  void pay(std::size_t by) {
+    for (auto& one : paid_)
+      one.later.push_back(
+          one.region.request(by, to_partition{one.partition, "alice"}, add(1)));
   }
 
   /// Starts all, or others in their place.
@@ -56,14 +64,33 @@ public:
     for (const auto& one : left)
       add_node(one);
     settle();
-    for (const auto& [region, p] : paid_) {
-      CAPTURE(region.name(), p);
-      CHECK(region.ask<Total>(any, to_partition{p, "alice"}, Total{}).value()
-            == 3);
-    }
+    for (const auto& one : paid_)
+      check(one, any);
   }
 
 private:
+  struct paid {
+    testing::region region;
+    partition_id partition;
+    std::vector<testing::answer> later;
+  };
+
+  static void check(const paid& what, std::size_t by) {
+    CAPTURE(what.region.name(), what.partition);
+    std::int64_t least = 3;
+    std::int64_t unknown = 0;
+    for (const auto& one : what.later) {
+      least += one.ok() ? 1 : 0;
+      unknown += one.code() == errc::outcome_unknown ? 1 : 0;
+    }
+    auto has =
+        what.region
+            .ask<Total>(by, to_partition{what.partition, "alice"}, Total{})
+            .value();
+    CHECK(has >= least);
+    CHECK(has <= least + unknown);
+  }
+
   static region_options replicated(region_options x) {
     x.durability = durability::replicated;
     return x;
@@ -71,7 +98,7 @@ private:
 
   std::vector<testing::node_traits> traits_;
   std::array<testing::region, 2> regions_;
-  std::vector<std::pair<testing::region, partition_id>> paid_;
+  std::vector<paid> paid_;
 };
 
 } // namespace troupe::test

@@ -296,6 +296,40 @@ TEST_CASE("voters: one of three that stops keeps its vote, unless another can "
   }
 }
 
+TEST_CASE(
+    "voters: one that has said what it hosts is not taken for a successor",
+    "[unit][coordinator]") {
+  group g{4};
+  g.host(1, 3, 100);
+  auto keeps = [&] {
+    return keeps_vote(g.map, g.members, node_id{2}, {node_id{2}}, false);
+  };
+  CHECK_FALSE(keeps());
+  g.host(4, 4, 0);
+  CHECK(keeps());
+}
+
+TEST_CASE("voters: the only one does not leave members behind",
+          "[unit][coordinator]") {
+  group g{2};
+  g.members.voters = {node_id{1}};
+  g.kill(2);
+  CHECK(keeps_vote(g.map, g.members, node_id{1}, {node_id{1}}, true));
+}
+
+TEST_CASE("voters: who is about to restart gets no vote",
+          "[unit][coordinator]") {
+  group g{4};
+  proto::MapEntry entry;
+  auto& wish = *entry.add_commands()->mutable_set_intent();
+  wish.set_node(4);
+  wish.set_intent(proto::INTENT_RESTART);
+  g.map.apply(log_index{++g.at}, entry);
+  g.kill(3);
+  g.settle(1);
+  CHECK(g.members.learners == std::vector{node_id{4}});
+}
+
 TEST_CASE("voters: who has no disk of its own, or hosts nothing, does not vote",
           "[unit][coordinator]") {
   group g{6};
