@@ -268,6 +268,17 @@ public:
     return out;
   }
 
+  two_regions cluster() {
+    auto durable = region();
+    auto how = nodes();
+    auto disks = std::ranges::count_if(how.nodes, [&](const auto& one) {
+      return one.weight > 0 && std::ranges::includes(one.roles, durable.roles);
+    });
+    durable.copies_min =
+        std::min(1 + below(3), static_cast<std::uint32_t>(disks));
+    return {how, durable, region()};
+  }
+
   std::vector<std::size_t> order(std::size_t nodes) {
     std::vector<std::size_t> out(nodes);
     std::iota(out.begin(), out.end(), 0);
@@ -286,18 +297,30 @@ TEST_CASE("unequal: all stop in any order, soon, and lose nothing",
   for (auto seed : sim::seeds_of("TROUPE_STOPS", 100, 20)) {
     INFO("TROUPE_STOPS_SEED=" << seed << " runs this one alone");
     unequal_draw draw{seed};
-    auto durable = draw.region();
-    auto how = draw.nodes();
-    auto disks = std::ranges::count_if(how.nodes, [&](const auto& one) {
-      return one.weight > 0 && std::ranges::includes(one.roles, durable.roles);
-    });
-    durable.copies_min =
-        std::min(1 + draw.below(3), static_cast<std::uint32_t>(disks));
-    two_regions c{how, durable, draw.region()};
+    auto c = draw.cluster();
     for (auto node : draw.order(c.size())) {
       c.stop_in_turn({node});
       c.run_for(1ms * draw.below(draw.below(2) == 0 ? 20 : 2000));
     }
+    c.check_money();
+  }
+}
+
+TEST_CASE("unequal: stops that overlap under load lose nothing",
+          "[actor][durable][restart]") {
+  for (auto seed : sim::seeds_of("TROUPE_STOPS", 100, 20)) {
+    INFO("TROUPE_STOPS_SEED=" << seed << " runs this one alone");
+    unequal_draw draw{seed};
+    auto c = draw.cluster();
+    auto all = draw.order(c.size());
+    for (auto node : all) {
+      c.pay(all.back());
+      c.request_stop(node);
+      c.run_for(1ms * draw.below(draw.below(2) == 0 ? 20 : 300));
+    }
+    auto runs = [&](auto node) { return c.running(node); };
+    c.run_until([&] { return std::ranges::none_of(all, runs); },
+                cluster_settings{}.restart_grace);
     c.check_money();
   }
 }
