@@ -133,7 +133,7 @@ bool node::impl::leave(stop_kind how) {
     logger().info("{}: no majority of the voters runs without it: what others "
                   "have is saved there, and goes on when one more is back",
                   identity_.name);
-  if (end.only_vote && !end.alone)
+  if (end.last && end.only_vote && !end.alone)
     logger().warn("{}: it has the only vote: the other nodes find no leader "
                   "before it is started again",
                   identity_.name);
