@@ -33,10 +33,10 @@ struct departing {
   bool any_unsaved = false; // of those that it owns
   /// Partitions on its disk that none of the nodes which go on has a copy of.
   std::uint32_t last_copies = 0;
-  std::string refused{}; // why the leader would not have it go
-  std::string down{};    // who finds no leader before the last one is back:
-                         // it alone has a vote
-  bool alone = false;    // no other node goes on
+  std::string refused{};  // why the leader would not have it go
+  std::string down{};     // who finds no leader before the last one is back:
+                          // it alone has a vote
+  bool alone = false;     // no other node goes on
   bool only_vote = false; // no other has one
   bool any_saved = false; // and waits for its return
 };

@@ -154,7 +154,8 @@ public:
   void stop(std::size_t node, node::stop_kind how = node::stop_kind::drain);
   /// As a signal: the node stops while the cluster runs, beside others or under
   /// load. The first request counts.
-  void request_stop(std::size_t node, node::stop_kind how = node::stop_kind::drain);
+  void request_stop(std::size_t node,
+                    node::stop_kind how = node::stop_kind::drain);
   /// RUNS: stops it with an announcement, so that it keeps its partitions, and
   /// starts it again after `downtime`.
   void restart(std::size_t node, std::chrono::nanoseconds downtime = {});

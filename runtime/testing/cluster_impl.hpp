@@ -98,7 +98,7 @@ public:
   std::map<std::string, hosted_region> regions_;
   std::vector<std::unique_ptr<machine>> machines_;
   std::vector<std::unique_ptr<process>> ended_; // handles to them may be left
-  std::map<std::size_t, stopping> stops_; // under way, by node
+  std::map<std::size_t, stopping> stops_;       // under way, by node
   std::vector<event> events_;
   std::uint64_t last_event_ = 0;
   std::vector<testing::lost_message> letters_;

@@ -36,7 +36,8 @@ bool stopping::waits(boot_time now) {
   case stage::goes:
     return !left;
   case stage::says_goodbye: // which says that all that was taken is seen to
-    return now < until_ && left && left->in_order && who_.links().outgoing() > 0;
+    return now < until_ && left && left->in_order
+           && who_.links().outgoing() > 0;
   }
   return false;
 }

@@ -8,7 +8,8 @@
 
 namespace troupe::testing {
 
-/// What the thread of `node::stop` does, in steps: so several nodes can be at it.
+/// What the thread of `node::stop` does, in steps: so several nodes can be at
+/// it.
 class stopping {
 public:
   stopping(process& who, node::stop_kind how, boot_time now);
