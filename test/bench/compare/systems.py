@@ -13,7 +13,7 @@ import urllib.error
 import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "raft_peers"))
+sys.path.append(os.path.join(HERE, "..", "raft_peers"))
 
 from process import Failure, Process, free_ports, say, wait_for  # noqa: E402
 from rows import BASIC, LARGE, NODES, PARTITIONS, ROWS
