@@ -221,6 +221,15 @@ private:
   void add_nodes(builder&);
   std::set<node_id> needed_disks(const builder& b) const;
   void add_leaves(builder&);
+  struct leave_round;
+  leave_round begin_leaves(const builder&) const;
+  void add_leave(builder&, node_id, leave_round&);
+  void add_left(builder&, const node_record&);
+  void add_stopped(builder&, node_id);
+  void add_last_vote(builder&, node_id);
+  bool any_is_about_to_ask(const builder&) const;
+  bool any_disk_is_awaited(const shard_map&) const;
+  bool stays_voter(const builder&, node_id) const;
   static void add_intent(builder&, const node_record&, proto::Intent,
                          const char* cause);
   static void add_down(builder&, const node_record&, const char* cause,

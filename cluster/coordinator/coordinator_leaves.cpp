@@ -43,6 +43,14 @@ bool is_last_keeper(const shard_map& map, node_id id) {
   return false;
 }
 
+// What it was given since it asked goes first, and what it saved for a rest
+// that was called off.
+bool has_given_all(const shard_map& map, const node_record& node, bool rests) {
+  return owns_nothing(map, node.id)
+         && (rests || node.intent == intent::restart
+             || !(awaits_return(map, node.id) || is_last_keeper(map, node.id)));
+}
+
 // So no majority stays: the last three voters remain members.
 template <class Pred>
 bool all_but_one(const shard_map& map, const raft::configuration& members,
@@ -127,15 +135,25 @@ std::set<node_id> coordinator::needed_disks(const builder& b) const {
   return out;
 }
 
+bool coordinator::stays_voter(const builder& b, node_id id) const {
+  return keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now));
+}
+
 // Until it has, nobody can tell whether a majority stays without this one.
 bool coordinator::other_vote_goes(const builder& b, node_id than) const {
   return std::ranges::binary_search(b.members.voters, than)
          && std::ranges::any_of(b.members.voters, [&](node_id id) {
-              return id != than && leaving_.contains(id)
-                     && !keeps_vote(b.map, b.members, id, leaving_,
-                                    is_settled(b.now));
+              return id != than && leaving_.contains(id) && !stays_voter(b, id);
             });
 }
+
+// What one look at all who ask to leave finds.
+struct coordinator::leave_round {
+  bool rests = false;       // partitions are to be saved where they are
+  std::set<node_id> needed; // see `needed_disks`
+  node_id last_vote;        // it goes when nobody else is about to
+  bool others_go = false;
+};
 
 // Who has given everything away is let go: out of the group, or, if nobody can
 // take its vote, as one that is down. If it takes the majority along, whatever
@@ -148,102 +166,110 @@ void coordinator::add_leaves(builder& b) {
   if (!leaves_.empty() || b.map.rests())
     next_leaves_ =
         b.now + std::min(4 * pause_after(b.map.partitions()), pause_max);
-  auto& voters = b.members.voters;
-  auto serve = std::count_if(voters.begin(), voters.end(), [&](node_id id) {
-    auto* node = b.map.node(id);
-    return (node && node->liveness == liveness::up)
-           || starting_nodes_.count(id) != 0;
+  auto round = begin_leaves(b);
+  for (auto i = leaves_.begin(); i != leaves_.end();)
+    add_leave(b, i++->first, round);
+  if (round.last_vote && !round.others_go && !any_is_about_to_ask(b)) {
+    round.rests = true;
+    add_last_vote(b, round.last_vote);
+  }
+  if (std::exchange(resting_, round.rests) != round.rests)
+    next_restarts_ = next_overdue_ = boot_time{0};
+  if (b.map.rests() && !resting_ && !any_disk_is_awaited(b.map))
+    b.add().mutable_rest()->set_begins(false);
+}
+
+coordinator::leave_round coordinator::begin_leaves(const builder& b) const {
+  auto serve = std::ranges::count_if(b.members.voters, [&](node_id id) {
+    return b.map.is_up(id) || starting_nodes_.contains(id);
   });
+  leave_round out;
   // Nothing starts before most of them are back.
-  bool rests = 2 * static_cast<std::size_t>(serve) <= voters.size()
-               && (b.map.rests() || b.map.level() < 2);
-  auto last_vote = leaves_.end(); // it goes when nobody else is about to
-  bool others_go = false;
-  auto needed = needed_disks(b);
+  out.rests = 2 * serve <= std::ssize(b.members.voters)
+              && (b.map.rests() || b.map.level() < 2);
+  out.needed = needed_disks(b);
   auto is_done = [&](auto& node) {
     return leaves_.contains(node.id) && owns_nothing(b.map, node.id);
   };
-  if (!leaves_.empty() && (resting_ || !needed.empty()))
-    rests = rests || all_but_one(b.map, b.members, is_done);
-  if (!needed.empty() && is_at_rest(b))
-    needed.clear();
-  for (auto i = leaves_.begin(); i != leaves_.end();) {
-    auto one = i++;
-    auto& [id, origin] = *one;
-    auto* node = b.map.node(id);
-    // What it was given since it asked goes first, and what it saved for a rest
-    // that was called off.
-    bool empty =
-        owns_nothing(b.map, id)
-        && (rests || !node || node->intent == intent::restart
-            || !(awaits_return(b.map, id) || is_last_keeper(b.map, id)));
-    if (empty && needed.contains(id)) { // the rest may have begun for its vote
-      rests = rests || (resting_ && !majority_without(b.map, b.members, id));
-      continue;
-    }
-    if (empty)
-      leaving_.insert(id);
-    else
-      for (auto& [number, region] : b.map.regions())
-        work_[number].urgent = true;
-    if (!node || !empty) {
-      others_go = true;
-      continue;
-    }
-    if (!keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now))
-        && !awaits_return(b.map, id) && !stopped_.stops(*node)) {
-      if (is_member(b.members, id) && voters.size() > 1) {
-        others_go = true;
-        continue;
-      }
-      // What has come since, and nobody takes, it saves by itself.
-      if (voters != std::vector{id} && !node->lacks_disk()
-          && !runs_nothing(b.map, id))
-        continue;
-      auto& cmd = *b.add(origin).mutable_node_left();
-      cmd.set_node(id.value);
-      cmd.set_incarnation(node->incarnation.value);
-    } else if (other_vote_goes(b, id)) {
-      others_go = true;
-    } else if (!majority_without(b.map, b.members, id)) {
-      last_vote = one;
-    } else if (!std::exchange(others_go, true)) { // one at a time
-      add_down(b, *node, "stopped", origin);
-      forget_leave(id);
-    }
+  if (!leaves_.empty() && (resting_ || !out.needed.empty()))
+    out.rests = out.rests || all_but_one(b.map, b.members, is_done);
+  if (!out.needed.empty() && is_at_rest(b))
+    out.needed.clear();
+  return out;
+}
+
+void coordinator::add_leave(builder& b, node_id id, leave_round& round) {
+  auto* node = b.map.node(id);
+  if (!node || !has_given_all(b.map, *node, round.rests)) {
+    for (auto& [number, region] : b.map.regions())
+      work_[number].urgent = true;
+    round.others_go = true;
+    return;
   }
-  // Who drains may be about to ask: without a majority nobody could let it go.
+  bool takes_majority = !majority_without(b.map, b.members, id);
+  if (round.needed.contains(id)) { // the rest may have begun for its vote
+    round.rests = round.rests || (resting_ && takes_majority);
+    return;
+  }
+  leaving_.insert(id);
+  bool stays_member =
+      stays_voter(b, id) || awaits_return(b.map, id) || stopped_.stops(*node);
+  bool group_changes_first =
+      stays_member ? other_vote_goes(b, id)
+                   : is_member(b.members, id) && b.members.voters.size() > 1;
+  if (group_changes_first)
+    round.others_go = true;
+  else if (!stays_member)
+    add_left(b, *node);
+  else if (takes_majority)
+    round.last_vote = id;
+  else if (!std::exchange(round.others_go, true)) // one at a time
+    add_stopped(b, id);
+}
+
+// What has come since it asked, and nobody takes, it saves by itself.
+void coordinator::add_left(builder& b, const node_record& node) {
+  if (b.members.voters != std::vector{node.id} && !node.lacks_disk()
+      && !runs_nothing(b.map, node.id))
+    return;
+  auto& cmd = *b.add(leaves_.at(node.id)).mutable_node_left();
+  cmd.set_node(node.id.value);
+  cmd.set_incarnation(node.incarnation.value);
+}
+
+void coordinator::add_stopped(builder& b, node_id id) {
+  add_down(b, *b.map.node(id), "stopped", leaves_.at(id));
+  forget_leave(id);
+}
+
+void coordinator::add_last_vote(builder& b, node_id id) {
+  if (!is_at_rest(b))
+    return;
+  if (b.map.level() >= 2)
+    b.add().mutable_rest()->set_begins(true);
+  add_stopped(b, id);
+}
+
+// Who drains may be: without a majority nobody could let it go.
+bool coordinator::any_is_about_to_ask(const builder& b) const {
   constexpr boot_time soon = std::chrono::milliseconds{500};
-  others_go = others_go
-              || (b.now - wished_at_ < soon
-                  && std::any_of(b.map.nodes().begin(), b.map.nodes().end(),
-                                 [&](auto& kv) {
-                                   return kv.second.liveness == liveness::up
-                                          && kv.second.intent == intent::drain
-                                          && leaves_.count(kv.first) == 0;
-                                 }));
-  if (last_vote != leaves_.end()) {
-    rests = rests || !others_go;
-    if (!others_go && is_at_rest(b)) {
-      auto [id, origin] = *last_vote;
-      if (b.map.level() >= 2)
-        b.add().mutable_rest()->set_begins(true);
-      add_down(b, *b.map.node(id), "stopped", origin);
-      forget_leave(id);
-    }
-  }
-  if (std::exchange(resting_, rests) != rests)
-    next_restarts_ = next_overdue_ = boot_time{0};
+  return b.now - wished_at_ < soon
+         && std::ranges::any_of(b.map.nodes(), [&](auto& kv) {
+              return kv.second.liveness == liveness::up
+                     && kv.second.intent == intent::drain
+                     && !leaves_.contains(kv.first);
+            });
+}
+
+bool coordinator::any_disk_is_awaited(const shard_map& map) const {
   // Not one that waits for people, or for a program that has its region.
   auto waits_for_disk = [&](auto& one) {
-    auto* a = b.map.find(one.first);
+    auto* a = map.find(one.first);
     return a && !a->is_set_aside()
-           && !b.map.region(one.first.region)->hosts.empty();
+           && !map.region(one.first.region)->hosts.empty();
   };
-  if (b.map.rests() && !rests
-      && std::ranges::none_of(under_way_.stranded(), waits_for_disk)
-      && away_.restarting.empty() && !awaits_return(b.map))
-    b.add().mutable_rest()->set_begins(false);
+  return std::ranges::any_of(under_way_.stranded(), waits_for_disk)
+         || !away_.restarting.empty() || awaits_return(map);
 }
 
 // No partition runs, and what each had is on its owner's disk. The last ones

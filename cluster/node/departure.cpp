@@ -264,7 +264,7 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
   complete_ = shows_intent(core) && is_saved(core);
   // What is durable loses nothing, and no majority is about to return.
   bool in_vain = last_ && cut_off(now, core) && !has_unsaved_memory(core)
-                 && !any_returns(core, [](auto&) { return true; });
+                 && !any_returns(core);
   if ((complete_ && !any_is_handed_over(core)) || in_vain || now >= until_)
     begin(stage::handing_over, now, hand_over_max);
   return std::nullopt;
@@ -277,7 +277,7 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
     say_intent(now, core);
   }
   // Who comes back from a restart needs its vote.
-  bool needed = is_alone(core) && any_returns(core, [](auto&) { return true; });
+  bool needed = is_alone(core) && any_returns(core);
   complete_ = shows_intent(core) && !any_movable(core) && !needed;
   if (!complete_ && !cut_off(now, core) && now < until_)
     return std::nullopt;
@@ -296,7 +296,7 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
       (core.config().weight == 0 || core.map().rests()) && unsaved(core) == 0;
   bool others_go =
       any_other(core, [](auto& x) { return x.intent != intent::none; })
-      || (!only_votes && any_returns(core, [](auto&) { return true; }));
+      || (!only_votes && any_returns(core));
   bool seen = core.applied() >= refused_at_;
   bool in_time = !cut_off(now, core) && now < until_;
   if (in_time && seen && refused_at_ && may_leave(core)) {

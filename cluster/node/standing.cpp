@@ -9,6 +9,10 @@ namespace troupe::standing {
 
 using namespace std::chrono_literals;
 
+bool any_returns(const node_core& core) {
+  return any_returns(core, [](auto&) { return true; });
+}
+
 bool is_alone(const node_core& core) {
   return !any_other(core, [](auto&) { return true; });
 }
@@ -16,7 +20,7 @@ bool is_alone(const node_core& core) {
 bool others_are_empty(const node_core& core) {
   auto& map = core.map();
   auto* self = map.node(core.config().self);
-  if (self == nullptr || any_returns(core, [](auto&) { return true; }))
+  if (self == nullptr || any_returns(core))
     return false;
   for (auto& [id, region] : map.regions()) {
     keeper_places places{map.nodes(), region, {}, map.keepers_min(region)};
@@ -109,7 +113,7 @@ bool awaits_majority(boot_time now, const node_core& core) {
   auto& times = core.config().settings;
   auto without = now - core.lease_end();
   return without >= 0s && without < std::min(times.restart_grace, times.drain)
-         && any_returns(core, [](auto&) { return true; })
+         && any_returns(core)
          && std::ranges::any_of(core.map().regions(), [&](auto& kv) {
               return !kv.second.settings.durable()
                      && owned(core, kv.second, true) > 0;

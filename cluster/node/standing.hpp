@@ -36,6 +36,8 @@ bool any_returns(const node_core& core, Pred pred) {
   });
 }
 
+bool any_returns(const node_core& core);
+
 bool is_alone(const node_core& core);
 
 /// Nothing more is to come from nodes that are drained, whether they are to end

@@ -431,12 +431,12 @@ mutant(state_is_given_up_too_soon unit_coordinator
   "node.liveness == liveness::up && !said && (sees(id) || !long_ago)" "false")
 mutant(node_is_let_go_with_its_partitions unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp
-  "owns_nothing(b.map, id)" "true")
+  "owns_nothing(map, node.id)" "true")
 mutant(two_voters_are_enough sim_cluster cluster/coordinator/voter_plan.cpp
   "members.voters.size() == 3" "false" "*any one disk is lost*")
 mutant(majority_goes_before_all_is_saved sim_cluster
   cluster/coordinator/coordinator_leaves.cpp
-  "!others_go && is_at_rest(b)" "!others_go"
+  "!is_at_rest(b)" "false"
   "*takes long to stop*")
 mutant(old_disk_is_believed_to_be_the_newest sim_cluster
   cluster/node/node_core_commands.cpp "raft_.restarted(with);" ""
@@ -1389,7 +1389,7 @@ mutant(loss_is_accepted_before_a_newcomer_tells actor_durable
   "*just come up*")
 mutant(needed_keeper_goes_first unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp
-  "empty && needed.contains(id)" "false"
+  "round.needed.contains(id)" "false"
   "*goes once partitions rest")
 mutant(owner_keeps_old_copies_min actor_durable
   actors/coordinator/coordinator_actor.cpp
