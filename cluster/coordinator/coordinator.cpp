@@ -53,8 +53,8 @@ void coordinator::retire() {
     refuse(one.from, "leadership was lost before it began");
   for (auto& [node, one] : std::exchange(starting_nodes_, {}))
     refuse(one.from, "leadership was lost");
-  for (auto& [node, origin] : std::exchange(leaves_, {}))
-    refuse(origin, "leadership was lost");
+  for (auto& [node, one] : std::exchange(leaves_, {}))
+    refuse(one.from, "leadership was lost");
   leaving_.clear();
   look_.reset();
   reports_ = {};

@@ -398,7 +398,11 @@ private:
   boot_time came_up_{0};                     // any node, last
   boot_time regions_changed_{0};             // any of them, last
   log_index nodes_at_;                       // the map of any change of nodes
-  std::map<node_id, command_origin> leaves_; // who waits to be let go
+  struct wish_to_leave {
+    command_origin from;
+    boot_time since;
+  };
+  std::map<node_id, wish_to_leave> leaves_;  // who waits to be let go
   std::set<node_id> leaving_;                // of them, who has given all away
   boot_time wished_at_{0};                   // when the last of them asked
   bool resting_ = false; // one of them takes the majority along

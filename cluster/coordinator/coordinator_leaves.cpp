@@ -135,8 +135,12 @@ std::set<node_id> coordinator::needed_disks(const builder& b) const {
   return out;
 }
 
+// Its successor may never come up, or catch up.
 bool coordinator::stays_voter(const builder& b, node_id id) const {
-  return keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now));
+  constexpr boot_time patience = std::chrono::seconds{5};
+  return keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now))
+         || (is_one_of_three(b.members, id)
+             && b.now - leaves_.at(id).since > patience);
 }
 
 // Until it has, nobody can tell whether a majority stays without this one.
@@ -232,13 +236,13 @@ void coordinator::add_left(builder& b, const node_record& node) {
   if (b.members.voters != std::vector{node.id} && !node.lacks_disk()
       && !runs_nothing(b.map, node.id))
     return;
-  auto& cmd = *b.add(leaves_.at(node.id)).mutable_node_left();
+  auto& cmd = *b.add(leaves_.at(node.id).from).mutable_node_left();
   cmd.set_node(node.id.value);
   cmd.set_incarnation(node.incarnation.value);
 }
 
 void coordinator::add_stopped(builder& b, node_id id) {
-  add_down(b, *b.map.node(id), "stopped", leaves_.at(id));
+  add_down(b, *b.map.node(id), "stopped", leaves_.at(id).from);
   forget_leave(id);
 }
 

@@ -121,8 +121,8 @@ void coordinator::request(boot_time now, command_origin from,
       break;
     }
     if (leaves_.count(from.node) == 0)
-      wished_at_ = now;
-    leaves_[from.node] = from;
+      leaves_[from.node].since = wished_at_ = now;
+    leaves_[from.node].from = from;
     drop_plans(); // it gets nothing any more
     break;
   }

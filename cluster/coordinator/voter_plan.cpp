@@ -154,6 +154,10 @@ private:
 
 } // namespace
 
+bool is_one_of_three(const raft::configuration& members, node_id id) {
+  return members.voters.size() == 3 && contains(members.voters, id);
+}
+
 bool keeps_vote(const shard_map& map, const raft::configuration& members,
                 node_id id, const std::set<node_id>& leaving, bool settled) {
   if (!contains(members.voters, id))
@@ -162,7 +166,7 @@ bool keeps_vote(const shard_map& map, const raft::configuration& members,
     return std::ranges::any_of(map.nodes(), [&](auto& kv) {
       return kv.first != id && kv.second.is_member();
     });
-  return members.voters.size() == 3
+  return is_one_of_three(members, id)
          && !group_view{map, members, leaving, settled}.any_successor();
 }
 
@@ -244,14 +248,11 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   bool missed = false;
   for (auto id : voters) {
     if (!group.goes(id) || id == leader || voters.size() == 1
-        || (leaving.count(id) != 0
-            && keeps_vote(map, members, id, leaving, settled)))
+        || (leaving.contains(id) && is_one_of_three(members, id)))
       continue;
     if (enough_without(id))
       return member_change{change_op::remove, id};
-    // One voter would be left for a successor that may never come.
-    missed = missed || !leaving.contains(id)
-             || !keeps_vote(map, members, id, leaving, true);
+    missed = true;
   }
   if (missed)
     return demote([&](node_id x) { return !group.serves(x); });

@@ -28,6 +28,9 @@ next_member_change(const shard_map& map, const raft::configuration& members,
                    const std::set<node_id>& leaving,
                    const std::set<node_id>& silent = {}, bool settled = true);
 
+/// If such a voter leaves, it loses its vote only when a fourth one has one.
+bool is_one_of_three(const raft::configuration& members, node_id id);
+
 /// Whether a voter that stops keeps its vote. One of three does if nobody can
 /// take its place: with two voters left, the loss of one disk would end the
 /// cluster. So does the only one, while there are other members. Who is gone

@@ -1413,3 +1413,13 @@ mutant(awaited_answer_stays_among_the_skipped actor_testing
 mutant(timers_outlive_a_rollback actor_partition
   actors/partition/partition_life.cpp "what.set_in = epoch();" ""
   "*no timer of a stop*")
+mutant(vote_goes_before_its_successor unit_coordinator cluster/coordinator/voter_plan.cpp
+  "leaving.contains(id) && is_one_of_three(members, id)"
+  "leaving.contains(id) && keeps_vote(map, members, id, leaving, settled)"
+  "voters: one of three that stops*")
+mutant(successor_is_awaited_for_ever unit_coordinator
+  cluster/coordinator/coordinator_leaves.cpp "is_one_of_three(b.members, id)" "false"
+  "*waits for a successor*")
+mutant(voter_stops_while_the_group_changes unit_coordinator
+  cluster/coordinator/coordinator_leaves.cpp "other_vote_goes(b, id)" "false"
+  "*about to lose one")

@@ -127,3 +127,25 @@ TEST_CASE("node: a founder that only sends gives up its lead and its vote for "
     return now["voters"].size() == 3 && now["node"]["role"] == "learner";
   }));
 }
+
+TEST_CASE("node: three voters stay three if one stops beside who only sends",
+          "[actor][node]") {
+  std::deque<node> all;
+  for (std::string name : {"a", "b", "c", "sender"}) {
+    auto options = with_http(name);
+    if (!all.empty())
+      options.join = {all[0].address()};
+    auto& one = all.emplace_back(options);
+    if (name == "sender")
+      one.proxy_region("r");
+    else
+      one.spawn_region("r", twice);
+    REQUIRE_FALSE(one.start());
+  }
+  auto hosts_vote = [&] {
+    return status(all[1])["voters"] == json{"a", "b", "c"};
+  };
+  REQUIRE(eventually(hosts_vote));
+  all[0].stop();
+  CHECK(hosts_vote());
+}

@@ -8,6 +8,8 @@
 
 #include <troupe/cluster/coordinator/voter_plan.hpp>
 
+#include "words.hpp"
+
 using namespace troupe;
 using namespace std::chrono_literals;
 
@@ -248,8 +250,11 @@ TEST_CASE("voters: one of three that stops keeps its vote, unless another can "
     g.settle(1);
     CHECK(g.members.voters == std::vector{node_id{1}, node_id{3}, node_id{4}});
   }
-  SECTION("none can") {
-    g.kill(4);
+  SECTION("none can, or not yet") {
+    if (GENERATE(false, true))
+      g.kill(4);
+    else
+      g.caught_up.erase(node_id{4});
     g.settle(1);
     CHECK(g.members.voters == std::vector{node_id{1}, node_id{2}, node_id{3}});
   }
@@ -386,4 +391,40 @@ TEST_CASE("voters: one that was forgotten stays while it may make the majority",
   }
   g.settle(1);
   CHECK(g.members.voters.size() == voters);
+}
+
+TEST_CASE("voters: one of three waits for a successor, but not for long",
+          "[unit][coordinator]") {
+  coordinator_lab l{4};
+  l.members.voters.pop_back();
+  l.members.learners = {node_id{4}};
+  l.intend(2, proto::INTENT_DRAIN);
+  l.run();
+  ask_to_leave(l, 2);
+  l.run_for(4s);
+  CHECK(l.map.is_up(node_id{2}));
+  ask_to_leave(l, 2);
+  l.run_for(2s);
+  CHECK(l.map.node(node_id{2})->liveness == liveness::down);
+}
+
+TEST_CASE("voters: none stops with its vote while another is about to lose one",
+          "[unit][coordinator]") {
+  coordinator_lab l{4};
+  l.intend(4, proto::INTENT_DRAIN);
+  proto::MapEntry entry;
+  auto& stops = *entry.add_commands()->mutable_set_intent();
+  stops.set_node(3);
+  stops.set_intent(proto::INTENT_RESTART);
+  stops.set_cause(long_stops::cause);
+  l.apply(entry);
+  l.run();
+  ask_to_leave(l, 4);
+  l.run_for(100ms);
+  ask_to_leave(l, 3);
+  l.run_for(1s);
+  CHECK(l.map.is_up(node_id{3}));
+  std::erase(l.members.voters, node_id{4});
+  l.run_for(1s);
+  CHECK_FALSE(l.map.is_up(node_id{3}));
 }
