@@ -70,7 +70,8 @@ public:
   region proxy_region(const std::string& name, region_options options = {});
 
   /// A strategy of the user's own, for regions that name it. Every node has to
-  /// add the same one, before `start`.
+  /// add the same one, before `start`. While it throws or its answer is wrong,
+  /// the region gets no new owners; it is asked again after 1 to 30 s.
   void add_strategy(const std::string& name, placement_function place);
 
   // -- life -------------------------------------------------------------------

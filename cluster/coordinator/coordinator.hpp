@@ -21,6 +21,7 @@
 #include <troupe/cluster/coordinator/node_reports.hpp>
 #include <troupe/cluster/coordinator/parking.hpp>
 #include <troupe/cluster/coordinator/partitions_under_way.hpp>
+#include <troupe/cluster/coordinator/plan_retries.hpp>
 #include <troupe/cluster/coordinator/region_loads.hpp>
 #include <troupe/cluster/coordinator/relapses.hpp>
 #include <troupe/cluster/coordinator/slow_keepers.hpp>
@@ -361,6 +362,7 @@ private:
     log_index idle_version;
     boot_time idle_until{0};
     std::optional<plan_under_way> plan;
+    plan_retries retries;
 
     bool is_open() const { return orphaned || unbalanced || urgent; }
     void plan_anew() {

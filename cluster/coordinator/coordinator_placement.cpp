@@ -67,7 +67,10 @@ void coordinator::add_placement(builder& b) {
       from = regions.begin();
     auto& [id, region] = *from;
     next_region_ = id;
-    bool open = work_[id].is_open();
+    auto& work = work_[id];
+    if (!work.is_open() && work.retries.begin(b.now))
+      work.orphaned = work.unbalanced = true;
+    bool open = work.is_open();
     if (open && (added == regions_an_entry || seen++ == regions_looked_at))
       return;
     if (open)
@@ -192,14 +195,16 @@ auto coordinator::current_plan(builder& b, const region_record& region)
     other[node] += weight;
   auto result = plan_for(region, b.map, other);
   if (auto* refused = std::get_if<placement_refusal>(&result)) {
-    // Skipped until something changes.
     work.is_balanced();
     work.orphaned = false;
+    if (!work.retries.failed(b.now))
+      return nullptr;
     auto& made = *b.add().mutable_plan_made();
     made.set_region(region.settings.name);
     made.set_problem(refused->text);
     return nullptr;
   }
+  work.retries = {};
   auto& run = *(work.plan = plan_under_way{});
   auto& plan = std::get<placement_plan>(result);
   run.owners = std::move(plan.owners);

@@ -1423,3 +1423,6 @@ mutant(successor_is_awaited_for_ever unit_coordinator
 mutant(voter_stops_while_the_group_changes unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp "other_vote_goes(b, id)" "false"
   "*about to lose one")
+mutant(failed_strategy_is_left_alone actor_durable
+  cluster/coordinator/coordinator_placement.cpp "work.retries.begin(b.now)" "false"
+  "*fails for a while*")

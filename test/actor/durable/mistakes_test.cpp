@@ -1,6 +1,7 @@
 // Mistakes of a program that must not cost it what was acknowledged.
 #include "one_partition.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 #include <new>
@@ -447,4 +448,35 @@ TEST_CASE("mistakes: an event need not be of the generated class",
   CHECK(bank.ask<Total>(0, "alice", 1).value() == 7);
   crash_owner(c, bank);
   CHECK(ask(bank, 0, "alice") == 7);
+}
+
+TEST_CASE("durable: a strategy that fails for a while is asked again",
+          "[actor][durable]") {
+  bool fails = false;
+  int failures = 0;
+  testing::cluster_options how;
+  how.strategies["first"] = [&](const placement_input& in) {
+    if (fails) {
+      ++failures;
+      throw std::runtime_error{"its table cannot be read"};
+    }
+    return std::vector{
+        std::ranges::find_if(in.nodes, &placement_node::eligible)->id};
+  };
+  testing::cluster c{3, how};
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1,
+                              .strategy = "first",
+                              .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s); // there are three copies
+  bank.ask<Total>(1, "alice", add(3));
+  fails = true;
+  c.crash(0);
+  c.run_for(2min);
+  REQUIRE_FALSE(bank.owner(0));
+  CHECK(failures < 20);
+  fails = false;
+  c.run_for(31s);
+  CHECK(ask(bank, 1, "alice") == 3);
 }
