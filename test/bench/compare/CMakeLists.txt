@@ -29,6 +29,14 @@ target_include_directories(bench_envelope SYSTEM PUBLIC ${out})
 target_link_libraries(bench_envelope PUBLIC protobuf::libprotobuf)
 
 troupe_peer(troupe bench_envelope troupe_runtime)
+if(NOT TROUPE_SANITIZE) # the one row that takes no times
+  set_target_properties(bench_compare_troupe PROPERTIES EXCLUDE_FROM_ALL FALSE)
+  add_test(NAME compare_reports
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR}
+            --only idle --systems troupe --rounds 1)
+  set_tests_properties(compare_reports PROPERTIES
+    LABELS chaos TIMEOUT ${time_limit} PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")
+endif()
 troupe_peer(asio bench_envelope Boost::headers)
 troupe_peer(http Boost::headers)
 if(CAF_IO_LIBRARY)
