@@ -257,7 +257,8 @@ std::vector<caf::actor> coordinator_actor::shut_down() {
       out.push_back(one.actor);
     }
   actors_.clear();
-  failed_.clear();
+  for (auto& [key, actor] : std::exchange(failed_, {}))
+    partition_of(actor).abandon();
   quit();
   return out;
 }

@@ -68,7 +68,11 @@ struct held_word { // to an actor on another node
   caf::mailbox_element_ptr what;
 };
 
+struct held_letter { // to an outlet
+  std::function<void(bool may_leave)> send;
+};
+
 using held_output = std::variant<held_answer, held_bytes, held_message,
-                                 held_word, std::function<void()>>;
+                                 held_word, held_letter, std::function<void()>>;
 
 } // namespace troupe::keep

@@ -158,6 +158,8 @@ public:
   /// The map says that the partition runs here: nobody else goes on without
   /// what is on this disk.
   void owns();
+  /// There is a new one, or the actor was killed: what is kept may have waited.
+  void look_at_lease();
 
 private:
   static constexpr std::size_t held_max = 65536;
@@ -232,6 +234,7 @@ private:
   std::list<late_row> late_; // given to the disk in order
   bool writes_ = false;      // one thread at a time
   bool releases_ = false;    // one thread at a time
+  bool awaits_lease_ = false;
   bool owns_ = false;
   std::uint64_t on_disk_ = 0;
   std::uint64_t first_ = 0; // row with which it began

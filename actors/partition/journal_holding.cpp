@@ -8,6 +8,7 @@
 #include <troupe/actors/member/scribe.hpp>
 #include <troupe/actors/partition/commands.hpp>
 #include <troupe/actors/partition/partition.hpp>
+#include <troupe/actors/plane/data_plane.hpp>
 
 namespace troupe::keep {
 
@@ -100,6 +101,12 @@ void journal::owns() {
   release(std::move(guard));
 }
 
+void journal::look_at_lease() {
+  std::unique_lock guard{mutex_};
+  if (std::exchange(awaits_lease_, false))
+    release(std::move(guard));
+}
+
 void journal::forget_left() {
   held_.erase(held_.begin(), held_.nth(std::exchange(left_, 0)));
   if (held_.empty() && held_.capacity() > held_.static_capacity) {
@@ -122,6 +129,15 @@ void journal::release(std::unique_lock<small_mutex> guard,
       first = before_.front().number;
     if (first == never || first > free_.load())
       break;
+    bool speaks = owner_.may_speak();
+    if (!speaks && !early && !owner_.killed_) { // [INV-GATE-1]
+      if (std::exchange(awaits_lease_, true))
+        break;
+      guard.unlock();
+      owner_.plane().stalled(owner_.ctrl());
+      guard.lock();
+      continue; // it may have come meanwhile
+    }
     if (auto bytes = held_bytes_.load(); bytes > 0 && !early)
       held_bytes_ -= bytes / (held_.size() - left_);
     auto next =
@@ -130,7 +146,7 @@ void journal::release(std::unique_lock<small_mutex> guard,
       forget_left();
     guard.unlock();
     // It ends without the lock: what ends with it may come back here.
-    owner_.let_out(held_output{std::move(next)}, ctx);
+    owner_.let_out(held_output{std::move(next)}, speaks, ctx);
     guard.lock();
   }
   releases_ = false;

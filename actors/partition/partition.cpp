@@ -118,10 +118,14 @@ void partition::begin() {
 
 void partition::kill() {
   killed_.store(true);
+  if (region_->durable) // its handler may be blocked by what waits
+    aside_->events->look_at_lease();
   enqueue(to_element({partition_control::kind::kill, {}}), nullptr);
 }
 
 void partition::gate_opened() {
+  if (region_->durable)
+    aside_->events->look_at_lease();
   enqueue(to_element({partition_control::kind::gate_opened, {}}), nullptr);
 }
 

@@ -251,7 +251,7 @@ private:
   const char* blocks_itself(const caf::mailbox_element& what) const;
   void say(keep::held_output&& what) { aside_->events->say(std::move(what)); }
   // By the journal, any thread.
-  void let_out(keep::held_output&& what, caf::execution_unit* ctx);
+  void let_out(keep::held_output&& what, bool speaks, caf::execution_unit* ctx);
   void has_begun();
   void finish_soon();
   /// Its rows cannot be read: a new state is to take their place.
@@ -330,6 +330,8 @@ private:
   bool lease_holds() const;
   /// The lease is not over: what it says may leave the node.
   bool may_speak() const;
+  /// What `waits` in the journal needs the lease only when it leaves.
+  bool may_send(bool waits) const { return waits ? !killed_ : may_speak(); }
   /// For what it sends to an outlet now: see outlet::parcel.
   std::string name_outgoing();
   std::shared_ptr<void> await_outlet();

@@ -318,8 +318,8 @@ void partition::replace_rows() {
 }
 
 // Of a partition that was lost meanwhile nobody hears any more.
-void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
-  bool speaks = may_speak();
+void partition::let_out(keep::held_output&& what, bool speaks,
+                        caf::execution_unit* ctx) {
   if (auto* call = std::get_if<std::function<void()>>(&what)) {
     if (!killed_) // else it may rest on rows that are undone [INV-KEEP-9]
       (*call)();
@@ -327,6 +327,8 @@ void partition::let_out(keep::held_output&& what, caf::execution_unit* ctx) {
     reply_gate::send(ctrl(), std::move(answer->what), speaks, ctx);
   } else if (auto* bytes = std::get_if<keep::held_bytes>(&what)) {
     reply_gate::send(*this, *bytes, speaks);
+  } else if (auto* letter = std::get_if<keep::held_letter>(&what)) {
+    letter->send(speaks);
   } else if (auto* word = std::get_if<keep::held_word>(&what)) {
     if (speaks)
       remote_sender::of(word->to)->send(*word->what, epoch());

@@ -125,7 +125,7 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
     by = as_partition(earlier ? earlier : what->sender);
   }
   bool waits = by && by->holds(); // first: one that is given up holds nothing
-  if (by && !by->may_speak())
+  if (by && !by->may_send(waits))
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
   if (waits) {

@@ -32,7 +32,7 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
   if (from) {
     at = from->epoch();
     bool waits = from->holds(); // first: one that is given up holds nothing
-    if (!from->may_speak() && !what->mid.is_response())
+    if (!from->may_send(waits) && !what->mid.is_response())
       return; // answers passed the gate already
     if (!what->mid.is_response() && waits)
       return from->say(keep::held_word{ctrl(), std::move(what)});

@@ -66,21 +66,21 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   }
   if (!by)
     return leave(std::move(held->what));
-  // What is awaited would be the same from the next owner.
-  auto send = [self = caf::strong_actor_ptr{ctrl()}, this, by, held] {
+  auto send = [self = caf::strong_actor_ptr{ctrl()}, this, by,
+               held](bool may_leave) {
     if (!held->what.awaited && by->has_places() && is_crowded())
       held->what.brake = by->places().brake();
-    if (held->what.awaited || by->may_speak())
+    if (may_leave)
       return leave(std::move(held->what));
     refuse(std::move(held->what.answer),
            {errc::not_owner, "the partition that sends it has no lease", {}});
   };
-  if (held->what.awaited)
-    by->aside_->events->say_before(std::move(send));
+  if (held->what.awaited) // it would be the same from the next owner
+    by->aside_->events->say_before([send = std::move(send)] { send(true); });
   else if (by->holds())
-    by->say(std::function<void()>{std::move(send)});
+    by->say(keep::held_letter{std::move(send)});
   else
-    send();
+    send(by->may_speak());
 }
 
 } // namespace troupe

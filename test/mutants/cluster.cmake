@@ -1426,3 +1426,5 @@ mutant(voter_stops_while_the_group_changes unit_coordinator
 mutant(failed_strategy_is_left_alone actor_durable
   cluster/coordinator/coordinator_placement.cpp "work.retries.begin(b.now)" "false"
   "*fails for a while*")
+mutant(output_ends_with_a_lease actor_durable actors/partition/journal_holding.cpp
+  "!speaks && !early" "false" "*between two leases*")

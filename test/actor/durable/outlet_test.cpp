@@ -232,8 +232,49 @@ TEST_CASE("outlet: it hears of what stays for want of a lease",
   b.all.run_for(100ms);
   b.all.isolate(owner);
   b.all.run_for(3s);
+  b.all.slow_disk(owner, 0s);
+  b.all.heal();
+  b.all.run_for(5s);
   CHECK(b.mail->on_their_way.empty());
   CHECK(b.mail->unsent == 2);
+}
+
+TEST_CASE("durable: what is kept between two leases leaves with the second",
+          "[actor][durable][outlet]") {
+  testing::cluster_options how;
+  how.settings.crash_grace = 1min;
+  cluster c{3, how};
+  auto mail = std::make_shared<post>();
+  auto fees = c.spawn_region("fees", account, {.partitions = 1});
+  auto bank = c.spawn_region(
+      "bank",
+      [=](stateful_partition<accounts>* self) {
+        auto out = caf::actor_cast<caf::actor>(
+            make_plain_actor<way_out>(self->system(), mail));
+        account(self);
+        return caf::behavior{[=](const std::string& who, const Add& what) {
+          self->persist(who, what);
+          self->send(fees.router(self->system()), who, add(1));
+          self->send(out, who, what);
+          return total(self->state.money[who]);
+        }};
+      },
+      {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *bank.owner(0);
+  c.slow_disk(owner, 2s);
+  auto paid = bank.request(owner, "alice", add(5));
+  c.run_for(100ms);
+  c.slow_disk(owner, 0s);
+  c.isolate(owner);
+  c.run_for(3s);
+  CHECK(mail->on_their_way.empty());
+  c.heal();
+  c.run_for(3s);
+  CHECK(paid.ok());
+  CHECK(mail->on_their_way.size() == 1);
+  CHECK(ask(fees, owner, "alice") == 1);
 }
 
 TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
