@@ -20,10 +20,14 @@ public:
   group_view(const shard_map& map, const raft::configuration& members,
              const std::set<node_id>& leaving, bool settled)
       : map_(map), members_(members), leaving_(leaving), settled_(settled) {
-    any_disk_ =
-        std::any_of(map.nodes().begin(), map.nodes().end(), [](auto& x) {
-          return x.second.liveness == liveness::up && !x.second.lacks_disk();
-        });
+    // The last voter that stops still leads when the map shows it down.
+    any_disk_ = std::ranges::any_of(map.nodes(), [&](auto& kv) {
+      auto& [id, node] = kv;
+      return node.liveness == liveness::up
+                 ? !node.lacks_disk()
+                 : node.keeps_disk && contains(members.voters, id)
+                       && !majority_without(map, members, id);
+    });
     find_thirds();
     find_witness();
   }

@@ -1428,3 +1428,5 @@ mutant(failed_strategy_is_left_alone actor_durable
   "*fails for a while*")
 mutant(output_ends_with_a_lease actor_durable actors/partition/journal_holding.cpp
   "!speaks && !early" "false" "*between two leases*")
+mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_plan.cpp
+  "node.keeps_disk &&" "false &&" "*to none without")

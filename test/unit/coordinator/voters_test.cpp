@@ -428,3 +428,21 @@ TEST_CASE("voters: none stops with its vote while another is about to lose one",
   l.run_for(1s);
   CHECK_FALSE(l.map.is_up(node_id{3}));
 }
+
+TEST_CASE("voters: the last one with a disk leaves its vote to none without",
+          "[unit][coordinator]") {
+  group g{2};
+  proto::MapEntry entry;
+  for (std::uint64_t id : {1, 2}) {
+    auto& up = *entry.add_commands()->mutable_node_up();
+    up.set_node(id);
+    up.set_incarnation(1);
+    up.set_lease_ms(1000);
+    up.set_keeps_disk(id == 1);
+  }
+  g.map.apply(log_index{++g.at}, entry);
+  g.settle(1);
+  g.kill(1);
+  g.settle(1);
+  CHECK(g.members.voters == std::vector{node_id{1}});
+}
