@@ -230,6 +230,7 @@ private:
   void add_last_vote(builder&, node_id);
   bool any_is_about_to_ask(const builder&) const;
   bool any_disk_is_awaited(const shard_map&) const;
+  bool majority_is_in_doubt(const builder&, node_id without);
   bool stays_voter(const builder&, node_id) const;
   static void add_intent(builder&, const node_record&, proto::Intent,
                          const char* cause);
@@ -403,6 +404,7 @@ private:
   struct wish_to_leave {
     command_origin from;
     boot_time since;
+    boot_time ready = boot_time::max(); // since nothing else holds it up
   };
   std::map<node_id, wish_to_leave> leaves_;  // who waits to be let go
   std::set<node_id> leaving_;                // of them, who has given all away

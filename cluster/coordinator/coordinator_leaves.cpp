@@ -9,6 +9,9 @@ namespace troupe {
 
 namespace {
 
+// How long who leaves waits for other voters.
+constexpr boot_time voters_patience = std::chrono::seconds{5};
+
 // But for what waits for its restart. The last partitions go last: those are
 // looked at first.
 bool runs_nothing(const shard_map& map, node_id id) {
@@ -137,10 +140,9 @@ std::set<node_id> coordinator::needed_disks(const builder& b) const {
 
 // Its successor may never come up, or catch up.
 bool coordinator::stays_voter(const builder& b, node_id id) const {
-  constexpr boot_time patience = std::chrono::seconds{5};
   return keeps_vote(b.map, b.members, id, leaving_, is_settled(b.now))
          || (is_one_of_three(b.members, id)
-             && b.now - leaves_.at(id).since > patience);
+             && b.now - leaves_.at(id).since > voters_patience);
 }
 
 // Until it has, nobody can tell whether a majority stays without this one.
@@ -149,6 +151,22 @@ bool coordinator::other_vote_goes(const builder& b, node_id than) const {
          && std::ranges::any_of(b.members.voters, [&](node_id id) {
               return id != than && leaving_.contains(id) && !stays_voter(b, id);
             });
+}
+
+// A voter that the map shows up may have died, or be about to end without
+// asking. Soon the map says so, and then partitions are saved first.
+bool coordinator::majority_is_in_doubt(const builder& b, node_id without) {
+  auto& ready = leaves_.at(without).ready;
+  ready = std::min(ready, b.now);
+  auto is_sure = [&](node_id id) {
+    auto* node = b.map.node(id);
+    return id != without && b.map.is_up(id) && detector_.last_heard(id) >= ready
+           && (node->intent != intent::restart || stopped_.stops(*node));
+  };
+  auto& voters = b.members.voters;
+  return b.now - ready <= voters_patience + settings_.lease
+         && std::ranges::binary_search(voters, without)
+         && 2 * std::ranges::count_if(voters, is_sure) <= std::ssize(voters);
 }
 
 // What one look at all who ask to leave finds.
@@ -227,7 +245,8 @@ void coordinator::add_leave(builder& b, node_id id, leave_round& round) {
     add_left(b, *node);
   else if (takes_majority)
     round.last_vote = id;
-  else if (!std::exchange(round.others_go, true)) // one at a time
+  else if (!std::exchange(round.others_go, true) // one at a time
+           && !majority_is_in_doubt(b, id))
     add_stopped(b, id);
 }
 

@@ -1430,3 +1430,5 @@ mutant(output_ends_with_a_lease actor_durable actors/partition/journal_holding.c
   "!speaks && !early" "false" "*between two leases*")
 mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_plan.cpp
   "node.keeps_disk &&" "false &&" "*to none without")
+mutant(voters_that_are_up_stay actor_durable cluster/coordinator/coordinator_leaves.cpp
+  "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")

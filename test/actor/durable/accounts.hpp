@@ -63,4 +63,10 @@ inline std::int64_t ask(const testing::region& accounts, std::size_t node,
   return accounts.ask<Total>(node, who, Total{}).value();
 }
 
+inline void start_all(testing::cluster& c) {
+  for (std::size_t node = 0; node < c.size(); ++node)
+    c.start(node);
+  c.settle();
+}
+
 } // namespace troupe::test

@@ -15,12 +15,6 @@ void crash_all(cluster& c) {
     c.crash(node);
 }
 
-void start_all(cluster& c) {
-  for (std::size_t node = 0; node < c.size(); ++node)
-    c.start(node);
-  c.settle();
-}
-
 auto count_failed(const cluster& c) {
   return std::ranges::count(c.events(), proto::EVENT_KIND_PARTITION_FAILED,
                             &event::kind);

@@ -202,9 +202,7 @@ TEST_CASE("stops: an only host that runs nothing lets others save first",
   REQUIRE(cache.owner(0) == 0);
   for (std::size_t node : {std::size_t{1}, third, std::size_t{0}})
     c.stop(node);
-  for (std::size_t node = 0; node < c.size(); ++node)
-    c.start(node);
-  c.settle();
+  start_all(c);
   CHECK(ask(cache, 0, "alice") == 3);
 }
 
@@ -239,4 +237,37 @@ TEST_CASE("stops: nobody waits for a partition that lacks keepers to move",
   c.drain(0);
   c.stop_in_turn({1});
   c.check_money();
+}
+
+TEST_CASE("stops: all is saved though a voter has died unnoticed",
+          "[actor][durable][restart]") {
+  testing::for_each_seed(1, 8, [](std::uint64_t seed) {
+    cluster c{3, {.seed = seed, .nodes = {{}, {}, {.weight = 0}}}};
+    auto cache = c.spawn_region("cache", account, {.partitions = 1});
+    cache.ask<Total>(0, "alice", add(3));
+    c.run_for(2s);
+    c.crash(2);
+    c.stop(seed % 2);
+    c.stop(1 - seed % 2);
+    start_all(c);
+    CHECK(ask(cache, 0, "alice") == 3);
+  });
+}
+
+TEST_CASE("stops: all is saved though a voter is about to restart",
+          "[actor][durable][restart]") {
+  cluster c{3};
+  auto cache = c.spawn_region("cache", account, {.partitions = 1});
+  auto slow = c.spawn_region("slow", stops_in(2s), {.partitions = 1});
+  cache.ask<Total>(0, "alice", add(3));
+  c.settle();
+  auto last = *cache.owner(0);
+  auto restarts = *slow.owner(0);
+  REQUIRE(last != restarts);
+  c.request_stop(restarts, node::stop_kind::restart);
+  c.stop(3 - last - restarts);
+  c.run_until([&] { return !c.running(restarts); });
+  c.stop(last);
+  start_all(c);
+  CHECK(ask(cache, 0, "alice") == 3);
 }
