@@ -29,6 +29,11 @@ boot_time ask_max(const node_core& core) {
   return 12s + core.config().settings.stop_deadline;
 }
 
+// No election explains a longer time without a leader.
+boot_time election_span(const node_core& core) {
+  return 2 * core.config().settings.election_max + 1s;
+}
+
 bool is(const proto::CommandReply& reply, errc code) {
   return static_cast<errc>(reply.code()) == code;
 }
@@ -64,9 +69,7 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   case stage::retiring:
     return retire(now, core);
   case stage::lingering:
-    if (now >= until_)
-      return end(core, complete_ && core.host().alive() == 0);
-    return std::nullopt;
+    return linger(now, core);
   case stage::asking:
     return ask(now, core);
   case stage::ended:
@@ -115,9 +118,7 @@ departing departure::end(const node_core& core, bool in_order) {
   out.in_order = in_order;
   out.last = last_;
   auto& voters = core.members().voters;
-  out.votes =
-      voters.size() > 1
-      && std::binary_search(voters.begin(), voters.end(), core.config().self);
+  out.votes = voters.size() > 1 && votes(core);
   out.kept = kept_;
   out.any_unsaved = unsaved(core) > 0;
   out.alone =
@@ -184,10 +185,9 @@ bool departure::shows_intent(const node_core& core) const {
                 == (goal_ == goal::leave ? intent::drain : intent::restart);
 }
 
-// For so long that no election explains it.
 bool departure::cut_off(boot_time now, const node_core& core) const {
   auto heard = std::max({core.lease_end(), core.started_at(), woke_at_});
-  return now - heard > 2 * core.config().settings.election_max + 1s;
+  return now - heard > election_span(core);
 }
 
 void departure::send(boot_time now, node_core& core,
@@ -374,6 +374,23 @@ std::optional<departing> departure::retire(boot_time now,
   // needs the quorum that would go with this node.
   begin(stage::lingering, now, core.config().settings.stabilisation);
   return std::nullopt;
+}
+
+// So does their saving. But its own partitions wait for `restart_grace` alone.
+std::optional<departing> departure::linger(boot_time now,
+                                           const node_core& core) {
+  auto& times = core.config().settings;
+  if (core.leadership().leader)
+    busy_at_ = now;
+  auto longest = std::min(times.stop_deadline + times.move_step,
+                          times.restart_grace / 2 - times.stabilisation);
+  bool is_needed =
+      complete_ && votes(core) && now < *until_ + longest
+      && now - busy_at_ <= election_span(core)
+      && any_other(core, [](auto& x) { return x.intent == intent::restart; });
+  if (now < until_ || is_needed)
+    return std::nullopt;
+  return end(core, complete_ && core.host().alive() == 0);
 }
 
 std::optional<departing> departure::ask(boot_time now, node_core& core) {

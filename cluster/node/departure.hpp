@@ -99,6 +99,7 @@ private:
   std::optional<departing> stay(boot_time now, node_core& core);
   std::optional<departing> hand_over(boot_time now, node_core& core);
   std::optional<departing> retire(boot_time now, const node_core& core);
+  std::optional<departing> linger(boot_time now, const node_core& core);
   std::optional<departing> ask(boot_time now, node_core& core);
   void send(boot_time now, node_core& core, proto::CommandRequest what);
   void say_intent(boot_time now, node_core& core);

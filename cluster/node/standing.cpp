@@ -39,6 +39,10 @@ bool leads(const node_core& core) {
   return core.leadership().leader == core.config().self;
 }
 
+bool votes(const node_core& core) {
+  return std::ranges::binary_search(core.members().voters, core.config().self);
+}
+
 static std::uint32_t unsaved(const node_core& core, region_id id,
                              const region_record& region) {
   auto self = core.config().self;

@@ -46,6 +46,8 @@ bool others_are_empty(const node_core& core);
 
 bool leads(const node_core& core);
 
+bool votes(const node_core& core);
+
 /// How much of what the map gives to this node is not on its disk: what runs
 /// here, what found no room, and what would start here after it has gone.
 std::uint32_t unsaved(const node_core& core);

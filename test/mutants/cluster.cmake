@@ -1142,8 +1142,10 @@ mutant(leader_goes_without_handing_over sim_cluster cluster/node/departure.cpp
 mutant(leadership_is_handed_over_once sim_cluster cluster/node/departure.cpp
   ": core.config().settings.tick);" ": hand_over_max);"
   "*are told to stop at once*")
-mutant(vote_goes_while_others_need_it sim_cluster cluster/node/departure.cpp
-  "if (quorum_without(core))" "if (true)" "*told to restart at once*")
+mutant(vote_goes_while_others_need_it actor_durable cluster/node/departure.cpp
+  "if (quorum_without(core))" "if (true)" "*who saves slowly")
+mutant(vote_goes_while_others_save actor_durable cluster/node/departure.cpp
+  " || is_needed" "" "*who saves slowly")
 mutant(wish_to_go_is_said_once sim_cluster cluster/node/departure.cpp
   "if (!shows_intent(core)) {" "if (false) {" "*wish is taken back*")
 mutant(who_is_refused_later_does_not_stay sim_cluster
@@ -1152,7 +1154,7 @@ mutant(who_is_refused_later_does_not_stay sim_cluster
   "return end(core, false);"
   "*taken back when all others drain*")
 mutant(cut_off_node_waits_for_a_majority sim_cluster cluster/node/departure.cpp
-  "return now - heard > 2 * core.config().settings.election_max + 1s;"
+  "return now - heard > election_span(core);"
   "return false;" "*cannot reach the others*")
 mutant(refused_wish_is_not_said_again sim_cluster cluster/node/departure.cpp
   "if (in_time && seen && refused_at_ && may_leave(core)) {" "if (false) {"

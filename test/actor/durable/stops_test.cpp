@@ -271,3 +271,20 @@ TEST_CASE("stops: all is saved though a voter is about to restart",
   start_all(c);
   CHECK(ask(cache, 0, "alice") == 3);
 }
+
+TEST_CASE("stops: when all restart, a majority stays for who saves slowly",
+          "[actor][durable][restart]") {
+  testing::for_each_seed(1, 6, [](std::uint64_t seed) {
+    cluster c{3 + seed % 3, seed};
+    auto cache = c.spawn_region("cache", stops_in(6s), {.partitions = 1});
+    cache.ask<Total>(0, "alice", add(3));
+    auto began = c.now();
+    for (std::size_t one = 0; one < c.size(); ++one)
+      c.request_stop(one, node::stop_kind::restart);
+    for (std::size_t one = 0; one < c.size(); ++one)
+      c.run_until([&] { return !c.running(one); });
+    CHECK(c.now() - began < 10s);
+    start_all(c);
+    CHECK(ask(cache, 0, "alice") == 3);
+  });
+}
