@@ -457,10 +457,15 @@ failure node::impl::wait_until_joined() {
       tell_of_waiting(boot_now() - began);
   }
   std::unique_lock guard{mutex_};
-  // A newcomer is a member already: only once it is up can it leave.
-  if (entry_->admitted() && stop_asked_ == static_cast<int>(stop_kind::drain))
-    changed_.wait_for(guard, std::chrono::seconds{5},
-                      [&] { return mirror_.state().joined || broken_; });
+  // It asks to be up as soon as it finds a leader, and would then look as if it
+  // had crashed. A newcomer is a member already: only once it is up can it
+  // leave.
+  if (stop_asked_ != static_cast<int>(stop_kind::now)) {
+    auto is_up = [&] { return mirror_.state().joined || broken_; };
+    changed_.wait_for(guard, std::chrono::seconds{1}, is_up);
+    if (entry_->admitted() || mirror_.state().leadership.leader)
+      changed_.wait_for(guard, std::chrono::seconds{4}, is_up);
+  }
   if (broken_)
     return *broken_;
   if (!mirror_.state().joined)
