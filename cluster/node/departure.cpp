@@ -24,6 +24,8 @@ constexpr boot_time idle_max = 5s;
 // So often it begins again because somebody took back its wish to go.
 constexpr int undone_max = 3;
 
+constexpr auto no_majority = "no majority of the voters answers";
+
 // Until it is let go. The partitions of all others may have to stop for that.
 boot_time ask_max(const node_core& core) {
   return 12s + core.config().settings.stop_deadline;
@@ -238,7 +240,7 @@ void departure::begin_emptying(boot_time now, const node_core& core) {
 std::optional<departing> departure::not_let_go(boot_time now,
                                                const node_core& core) {
   bool refused = reply_ && is(*reply_, errc::conflict);
-  refused_ = refused ? reply_->detail() : "no majority of the voters answers";
+  refused_ = refused ? reply_->detail() : no_majority;
   if (goal_ == goal::restart)
     return end(core, false);
   refused_at_ = log_index{refused ? reply_->index() : 0};
@@ -307,7 +309,9 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
     busy_at_ = now;
   if ((!seen || others_go) && in_time && now - busy_at_ < idle_max)
     return std::nullopt;
-  if (!cut_off(now, core) && save_as_last(now, core))
+  if (cut_off(now, core))
+    refused_ = no_majority;
+  else if (save_as_last(now, core))
     return std::nullopt;
   return is_last(core) ? end_as_last(now, core) : end(core, false);
 }
@@ -401,7 +405,9 @@ std::optional<departing> departure::ask(boot_time now, node_core& core) {
     last_ =
         last_
         || (!is_gone(core) && leads(core) && core.members().voters.size() == 1);
-    return end(core, true);
+    auto out = end(core, true);
+    out.let_go = true;
+    return out;
   }
   // The majority has gone: it has nothing left, and is let go when it is back.
   if (cut_off(now, core)) {

@@ -39,6 +39,7 @@ struct departing {
   bool alone = false;     // no other node goes on
   bool only_vote = false; // no other has one
   bool any_saved = false; // and waits for its return
+  bool let_go = false;    // by a leader
 };
 
 /// How a node that is to stop goes in order: it says so, gives its partitions

@@ -210,6 +210,8 @@ private:
   bool wait_for(std::chrono::milliseconds limit, std::function<bool()> check);
   void work_up_if_alone();
   bool leave(stop_kind how);
+  void tell_of_saved(const departing& end) const;
+  void tell_of_unsaved(const departing& end) const;
 
   enum class phase { made, starting, started, stopping, stopped };
   std::atomic<phase> phase_{phase::made};

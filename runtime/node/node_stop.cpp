@@ -117,8 +117,17 @@ bool node::impl::leave(stop_kind how) {
                      identity_.name);
     return false;
   }
-  auto& end = *departing_;
-  if (end.last && !end.alone && end.any_saved)
+  tell_of_saved(*departing_);
+  tell_of_unsaved(*departing_);
+  return departing_->in_order;
+}
+
+void node::impl::tell_of_saved(const departing& end) const {
+  if (temporary_ && end.any_saved && !(end.last && end.alone))
+    logger().warn("{}: it has no data directory: the states of its partitions "
+                  "end with it; drain such nodes before the others stop",
+                  identity_.name);
+  else if (end.last && !end.alone && end.any_saved)
     logger().info("{}: what no other node takes is saved in {}", identity_.name,
                   data_);
   else if (end.last && end.alone && (temporary_ || end.kept == 0))
@@ -129,7 +138,8 @@ bool node::impl::leave(stop_kind how) {
     logger().error("{}: the last node that runs, and no room in {}: {} "
                    "partitions end without their state",
                    identity_.name, data_, end.kept);
-  else if (end.votes && mirror_.voters_up_beside(identity_.node) < 2)
+  else if (end.let_go && end.votes
+           && mirror_.voters_up_beside(identity_.node) < 2)
     logger().info("{}: no majority of the voters runs without it: what others "
                   "have is saved there, and goes on when one more is back",
                   identity_.name);
@@ -141,6 +151,9 @@ bool node::impl::leave(stop_kind how) {
     logger().warn("{}: no other node runs; who comes back finds no leader "
                   "before {} is started again: {}",
                   identity_.name, identity_.name, end.down);
+}
+
+void node::impl::tell_of_unsaved(const departing& end) const {
   auto is_durable = [](auto& region) { return region.settings.durable(); };
   auto* kept = std::ranges::any_of(mirror_.regions(), is_durable)
                    ? "; durable ones go on from their keepers' disks"
@@ -151,7 +164,10 @@ bool node::impl::leave(stop_kind how) {
   else if (!end.in_order && end.any_unsaved && !end.refused.empty())
     logger().warn("{}: ends with all that it owns: {}{}", identity_.name,
                   end.refused, kept);
-  return end.in_order;
+  else if (!end.in_order && end.any_unsaved)
+    logger().warn("{}: not all partitions have saved in time: these end as in "
+                  "a crash{}",
+                  identity_.name, kept);
 }
 
 failure node::impl::left_behind() const {

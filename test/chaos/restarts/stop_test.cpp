@@ -237,4 +237,25 @@ TEST_CASE(
   c[0].child.signal(SIGTERM);
   CHECK(c[0].child.wait(seconds{20}) == 0);
   CHECK(says(c[0].child.output(), "no majority of the voters answers"));
+  CHECK_FALSE(says(c[0], "is saved"));
+}
+
+TEST_CASE("cluster: a node without a disk that stops last says what is lost, "
+          "and is not missed",
+          "[chaos][cluster]") {
+  cluster c{{1, 12, {}}};
+  c.start();
+  auto& light = c.add();
+  light.data.clear();
+  light.start();
+  c.wait_balanced();
+  for (auto* node : c.running()) {
+    node->child.signal(SIGTERM);
+    REQUIRE(node->child.wait(seconds{90}) == 0);
+  }
+  INFO(light.child.output());
+  CHECK((says(light, "end with it") || says(light, "ends with")));
+  c[0].start();
+  CHECK(eventually(seconds{30}, [&] { return c[0].ready(); }));
+  CHECK(c[0].voters() == 1);
 }
