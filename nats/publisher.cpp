@@ -89,7 +89,7 @@ void publisher::tell_of_rest() {
   if (std::exchange(told_of_rest_, taken_) != taken_ && !open_.empty())
     logger().warn(
         "outlet: {} messages end with this process: no stream has taken "
-        "them; only those that a feed has caused are sent again",
+        "them; only what a feed has caused in a durable region is sent again",
         open_.size());
 }
 
