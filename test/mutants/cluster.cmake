@@ -1159,12 +1159,12 @@ mutant(cut_off_node_waits_for_a_majority sim_cluster cluster/node/departure.cpp
 mutant(refused_wish_is_not_said_again sim_cluster cluster/node/departure.cpp
   "if (in_time && seen && refused_at_ && may_leave(core)) {" "if (false) {"
   "*does once one of them stays*")
-mutant(last_node_waits_for_no_restart sim_cluster cluster/node/standing.cpp
+mutant(last_node_waits_for_no_restart actor_durable cluster/node/standing.cpp
   "return is_alone(core) && !any_beside(core, is_awaited);"
-  "return is_alone(core);" "*the last node that serves gives*")
-mutant(restart_of_the_only_other_host_is_not_waited_for sim_cluster
+  "return is_alone(core);" "*the only taker*")
+mutant(restart_of_the_only_other_host_is_not_waited_for actor_durable
   cluster/node/standing.cpp "return map.can_host(region, x);" "return false;"
-  "*waits for the restart of the only one*")
+  "*the only taker*")
 mutant(departure_does_not_look_back sim_cluster cluster/node/departure.cpp
   "if (complete_ && !still && times_undone_ < undone_max) {" "if (false) {"
   "*drain is taken back when it has nothing left*")
@@ -1217,9 +1217,9 @@ mutant(what_is_under_way_is_looked_at_too_late unit_coordinator
   cluster/coordinator/coordinator_entry.cpp
   "next_overdue_ = b.full() ? b.now :" "next_overdue_ ="
   "*all of very many partitions*")
-mutant(voter_goes_whose_vote_is_needed sim_cluster
+mutant(voter_goes_whose_vote_is_needed unit_coordinator
   cluster/coordinator/voter_plan.cpp
-  "if (enough_without(id))" "if (true)" "*another one goes*")
+  "if (enough_without(id))" "if (true)" "*whose vote the others need*")
 mutant(standby_that_loads_is_ready unit_coordinator
   cluster/coordinator/node_reports.hpp "!loading.contains(key)" "true"
   cluster/coordinator/node_reports.cpp "stand-ins*")

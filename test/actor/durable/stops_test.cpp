@@ -288,3 +288,22 @@ TEST_CASE("stops: when all restart, a majority stays for who saves slowly",
     CHECK(ask(cache, 0, "alice") == 3);
   });
 }
+
+TEST_CASE("stops: a drain waits for the only taker, which restarts",
+          "[actor][durable][restart]") {
+  const testing::node_traits host{.roles = {"cache"}};
+  cluster c{GENERATE(2U, 3U), {.nodes = {host, host}}};
+  auto cache =
+      c.spawn_region("cache", account, {.partitions = 1, .roles = {"cache"}});
+  c.spawn_region("shared", account, {.partitions = 1});
+  cache.ask<Total>(0, "alice", add(3));
+  c.settle();
+  auto goes = *cache.owner(0);
+  auto takes = 1 - goes;
+  c.stop(takes, node::stop_kind::restart);
+  c.request_stop(goes);
+  c.run_for(3s);
+  c.start(takes);
+  c.run_until([&] { return !c.running(goes); });
+  CHECK(ask(cache, takes, "alice") == 3);
+}
