@@ -173,6 +173,7 @@ class Nats:
     def __init__(self, program, folder):
         self.port = free_ports(1)[0]
         host = "127.0.0.2"  # nobody else takes the port there while it is away
+        self.address = host, self.port
         self.url = f"nats://{host}:{self.port}"
         self.command = [program, "-a", host, "-p", str(self.port), "-js",
                         "-sd", os.path.join(folder, "nats")]
@@ -182,6 +183,10 @@ class Nats:
     def start(self):
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def listens(self):
+        with socket.socket() as line:
+            return line.connect_ex(self.address) == 0
 
     def kill(self):
         self.process.kill()

@@ -2,6 +2,7 @@
 #include <nats/nats.h>
 
 #include <chrono>
+#include <iostream>
 #include <string>
 #include <thread>
 #include <utility>
@@ -18,8 +19,10 @@ int publish(const char* server, int count, int customers, int rate) {
   natsOptions_SetMaxReconnect(options, -1);
   natsOptions_SetReconnectWait(options, 100);
   if (natsConnection_Connect(&connection, options) != NATS_OK
-      || natsConnection_JetStream(&streams, connection, nullptr) != NATS_OK)
+      || natsConnection_JetStream(&streams, connection, nullptr) != NATS_OK) {
+    std::cerr << "orders: no connection to NATS; is nats-server running?\n";
     return 1;
+  }
   // Not `*`: a customer's name may have dots.
   for (auto [name, subject] :
        {std::pair{"ORDERS", "orders.>"}, std::pair{"RECEIPTS", "receipts.>"}}) {
