@@ -50,6 +50,8 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   if (now < look_at_)
     return std::nullopt;
   look_at_ = now + pause_after(core.map().partitions());
+  if (!until_ && core.leadership().leader) // its lease may be about to return
+    woke_at_ = now;
   if (awaits_majority(now, core)) {
     woke_at_ = now;
     if (stage_ == stage::saying)

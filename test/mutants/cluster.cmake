@@ -1434,3 +1434,5 @@ mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_pla
   "node.keeps_disk &&" "false &&" "*to none without")
 mutant(voters_that_are_up_stay actor_durable cluster/coordinator/coordinator_leaves.cpp
   "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")
+mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
+  "!until_ && core.leadership().leader" "false" "*only just back")

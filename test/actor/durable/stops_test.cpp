@@ -307,3 +307,23 @@ TEST_CASE("stops: a drain waits for the only taker, which restarts",
   c.run_until([&] { return !c.running(goes); });
   CHECK(ask(cache, takes, "alice") == 3);
 }
+
+TEST_CASE("stops: a restart saves though the majority is only just back",
+          "[actor][durable][restart]") {
+  testing::for_each_seed(1, 40, [](std::uint64_t seed) {
+    cluster c{2, {.seed = seed, .delay_max = 10ms}};
+    auto cache = c.spawn_region("cache", account, {.partitions = 1});
+    cache.ask<Total>(0, "alice", add(3));
+    auto owner = *cache.owner(0);
+    auto ups = [&] {
+      return std::ranges::count(c.events(), proto::EVENT_KIND_NODE_UP,
+                                &event::kind);
+    };
+    auto before = ups();
+    c.restart(1 - owner, 4s);
+    c.run_until([&] { return ups() > before; });
+    c.restart(owner);
+    c.settle();
+    CHECK(ask(cache, 0, "alice") == 3);
+  });
+}
