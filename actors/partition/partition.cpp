@@ -145,6 +145,14 @@ bool partition::may_speak() const {
   return !killed_ && (region_->keep_running || plane.now() < plane.lease_end());
 }
 
+partition::leaves partition::message_leaves() const {
+  bool waits = holds(); // first: one that is given up holds nothing
+  if (!waits && may_speak())
+    return leaves::now;
+  return !killed_ && (waits || (region_->durable && !gone())) ? leaves::later
+                                                              : leaves::never;
+}
+
 TROUPE_IN_PLACE bool
 partition::end_request(const caf::actor_control_block* source,
                        caf::message_id mid, node_path* path,

@@ -330,8 +330,9 @@ private:
   bool lease_holds() const;
   /// The lease is not over: what it says may leave the node.
   bool may_speak() const;
-  /// What `waits` in the journal needs the lease only when it leaves.
-  bool may_send(bool waits) const { return waits ? !killed_ : may_speak(); }
+  /// Of a message that it sends now. `later`: give it to `say`.
+  enum class leaves : std::uint8_t { now, later, never };
+  leaves message_leaves() const;
   /// For what it sends to an outlet now: see outlet::parcel.
   std::string name_outgoing();
   std::shared_ptr<void> await_outlet();

@@ -332,6 +332,8 @@ void partition::let_out(keep::held_output&& what, bool speaks,
   } else if (auto* word = std::get_if<keep::held_word>(&what)) {
     if (speaks)
       remote_sender::of(word->to)->send(*word->what, epoch());
+    else
+      remote_sender::of(word->to)->refuse(*word->what);
   } else {
     auto& message = std::get<keep::held_message>(what);
     if (speaks)

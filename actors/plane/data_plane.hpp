@@ -294,6 +294,7 @@ public:
   /// Sends a plain message to an actor there.
   void send_word(const remote_sender& to, epoch at,
                  const caf::mailbox_element& what);
+  void refuse_word(const caf::mailbox_element& what, errc why);
 
   /// An answer to the request is on its way to who asked: its timeout, if it
   /// has one, goes.

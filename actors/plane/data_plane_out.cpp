@@ -339,6 +339,10 @@ void data_plane::send_word(const remote_sender& to, epoch at,
       return;
     why = errc::overloaded;
   }
+  refuse_word(what, why);
+}
+
+void data_plane::refuse_word(const caf::mailbox_element& what, errc why) {
   const auto* from = as_partition(what.sender);
   drop_word({from ? from->region() : "",
              from ? from->number() : 0,

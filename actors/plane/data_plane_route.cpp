@@ -124,11 +124,11 @@ errc data_plane::accept_at(region_plane& to, partition_id p,
       earlier = voucher::issuer(*owed);
     by = as_partition(earlier ? earlier : what->sender);
   }
-  bool waits = by && by->holds(); // first: one that is given up holds nothing
-  if (by && !by->may_send(waits))
+  auto leaves = by ? by->message_leaves() : partition::leaves::now;
+  if (leaves == partition::leaves::never)
     return refuse(*what, to, errc::not_owner,
                   "the lease of the partition that sends it is over");
-  if (waits) {
+  if (leaves == partition::leaves::later) {
     if (const auto* why = by->blocks_itself(*what))
       return refuse(*what, to, errc::wrong_state, why);
     bool acted = false;

@@ -25,19 +25,23 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
             errc::outcome_unknown,
             "a sender on another node takes messages, but cannot answer")),
         ctx);
-  epoch at;
   auto* from = as_partition(what->sender);
   if (!from && !what->mid.is_response()) // as by anon_send
     from = const_cast<partition*>(handling_now());
-  if (from) {
-    at = from->epoch();
-    bool waits = from->holds(); // first: one that is given up holds nothing
-    if (!from->may_send(waits) && !what->mid.is_response())
-      return; // answers passed the gate already
-    if (!what->mid.is_response() && waits)
-      return from->say(keep::held_word{ctrl(), std::move(what)});
-  }
-  send(*what, at);
+  // Answers have passed the gate already.
+  auto leaves = from && !what->mid.is_response() ? from->message_leaves()
+                                                 : partition::leaves::now;
+  if (leaves == partition::leaves::later)
+    from->say(keep::held_word{ctrl(), std::move(what)});
+  else if (leaves == partition::leaves::never)
+    refuse(*what);
+  else
+    send(*what, from ? from->epoch() : epoch{});
+}
+
+void remote_sender::refuse(const caf::mailbox_element& what) const {
+  if (sender_ != 0)
+    plane_.refuse_word(what, errc::not_owner);
 }
 
 void remote_sender::send(const caf::mailbox_element& what, epoch at) const {

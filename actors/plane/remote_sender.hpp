@@ -45,6 +45,8 @@ public:
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override;
   /// What a partition said at this epoch, and may leave.
   void send(const caf::mailbox_element& what, epoch at) const;
+  /// It may not: a dead letter.
+  void refuse(const caf::mailbox_element& what) const;
   void on_destroy() override;
   const char* name() const override { return "troupe.remote_sender"; }
 

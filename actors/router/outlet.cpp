@@ -77,10 +77,11 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
   };
   if (held->what.awaited) // it would be the same from the next owner
     by->aside_->events->say_before([send = std::move(send)] { send(true); });
-  else if (by->holds())
+  else if (auto leaves = by->message_leaves();
+           leaves == partition::leaves::later)
     by->say(keep::held_letter{std::move(send)});
   else
-    send(by->may_speak());
+    send(leaves == partition::leaves::now);
 }
 
 } // namespace troupe

@@ -1436,3 +1436,5 @@ mutant(voters_that_are_up_stay actor_durable cluster/coordinator/coordinator_lea
   "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")
 mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
   "!until_ && core.leadership().leader" "false" "*only just back")
+mutant(timers_end_with_a_lease actor_durable actors/partition/partition.cpp
+  "region_->durable && !gone()" "false" "*between two leases*")

@@ -239,8 +239,9 @@ TEST_CASE("outlet: it hears of what stays for want of a lease",
   CHECK(b.mail->unsent == 2);
 }
 
-TEST_CASE("durable: what is kept between two leases leaves with the second",
+TEST_CASE("durable: what is due between two leases leaves with the second",
           "[actor][durable][outlet]") {
+  auto delay = GENERATE(0s, 2s); // of timers, or else of the disk
   testing::cluster_options how;
   how.settings.crash_grace = 1min;
   cluster c{3, how};
@@ -254,8 +255,8 @@ TEST_CASE("durable: what is kept between two leases leaves with the second",
         account(self);
         return caf::behavior{[=](const std::string& who, const Add& what) {
           self->persist(who, what);
-          self->send(fees.router(self->system()), who, add(1));
-          self->send(out, who, what);
+          self->delayed_send(fees.router(self->system()), delay, who, add(1));
+          self->delayed_send(out, delay, who, what);
           return total(self->state.money[who]);
         }};
       },
@@ -263,7 +264,7 @@ TEST_CASE("durable: what is kept between two leases leaves with the second",
   c.settle();
   c.run_for(2s);
   auto owner = *bank.owner(0);
-  c.slow_disk(owner, 2s);
+  c.slow_disk(owner, 2s - delay);
   auto paid = bank.request(owner, "alice", add(5));
   c.run_for(100ms);
   c.slow_disk(owner, 0s);
@@ -275,6 +276,38 @@ TEST_CASE("durable: what is kept between two leases leaves with the second",
   CHECK(paid.ok());
   CHECK(mail->on_their_way.size() == 1);
   CHECK(ask(fees, owner, "alice") == 1);
+}
+
+TEST_CASE("durable: what a lost actor has for a subscriber is a dead letter",
+          "[actor][durable][outlet]") {
+  cluster c{3};
+  auto news = c.spawn_region(
+      "news",
+      [](partition* self) {
+        return caf::behavior{[=](const std::string&, const Add& what) {
+          self->delayed_send(
+              caf::actor_cast<caf::actor>(self->current_sender()), 2s, what);
+        }};
+      },
+      {.partitions = 1,
+       .durability = GENERATE(durability::none, durability::replicated)});
+  c.settle();
+  c.run_for(2s);
+  auto owner = *news.owner(0);
+  int heard = 0;
+  auto reader =
+      c.system((owner + 1) % 3).spawn([&](caf::event_based_actor* self) {
+        self->send(news.router(self->system()), std::string{"alice"}, add(1));
+        return caf::behavior{[&](const Add&) { ++heard; }};
+      });
+  c.run_for(100ms);
+  c.isolate(owner);
+  c.run_for(3s);
+  c.heal();
+  c.settle();
+  CHECK(heard == 0);
+  REQUIRE(c.dead_letters().size() == 1);
+  CHECK(c.dead_letters()[0].what.why == errc::not_owner);
 }
 
 TEST_CASE("outlet: what nobody outside caused leaves when its events are kept",
