@@ -227,6 +227,7 @@ private:
   void add_leave(builder&, node_id, leave_round&);
   void add_left(builder&, const node_record&);
   void add_stopped(builder&, node_id);
+  void add_vote(builder&, node_id, leave_round&);
   void add_last_vote(builder&, node_id);
   bool any_is_about_to_ask(const builder&) const;
   bool any_disk_is_awaited(const shard_map&) const;

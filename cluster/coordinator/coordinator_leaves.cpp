@@ -154,7 +154,7 @@ bool coordinator::other_vote_goes(const builder& b, node_id than) const {
 }
 
 // A voter that the map shows up may have died, or be about to end without
-// asking. Soon the map says so, and then partitions are saved first.
+// asking. As a rule the map soon says so, and then partitions are saved first.
 bool coordinator::majority_is_in_doubt(const builder& b, node_id without) {
   auto& ready = leaves_.at(without).ready;
   ready = std::min(ready, b.now);
@@ -164,8 +164,7 @@ bool coordinator::majority_is_in_doubt(const builder& b, node_id without) {
            && (node->intent != intent::restart || stopped_.stops(*node));
   };
   auto& voters = b.members.voters;
-  return b.now - ready <= voters_patience + settings_.lease
-         && std::ranges::binary_search(voters, without)
+  return std::ranges::binary_search(voters, without)
          && 2 * std::ranges::count_if(voters, is_sure) <= std::ssize(voters);
 }
 
@@ -245,9 +244,21 @@ void coordinator::add_leave(builder& b, node_id id, leave_round& round) {
     add_left(b, *node);
   else if (takes_majority)
     round.last_vote = id;
-  else if (!std::exchange(round.others_go, true) // one at a time
-           && !majority_is_in_doubt(b, id))
-    add_stopped(b, id);
+  else if (!std::exchange(round.others_go, true)) // one at a time
+    add_vote(b, id, round);
+}
+
+// A doubt that lasts is taken for the worst. Who restarts has its time to go:
+// while it is up, a rest would be called off.
+void coordinator::add_vote(builder& b, node_id id, leave_round& round) {
+  if (!majority_is_in_doubt(b, id))
+    return add_stopped(b, id);
+  auto lasts = b.now - leaves_.at(id).ready - settings_.lease;
+  if (lasts <= voters_patience)
+    return;
+  round.rests = true;
+  if (lasts > settings_.stop_deadline + settings_.move_step)
+    add_last_vote(b, id);
 }
 
 // What has come since it asked, and nobody takes, it saves by itself.

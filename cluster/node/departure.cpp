@@ -26,9 +26,12 @@ constexpr int undone_max = 3;
 
 constexpr auto no_majority = "no majority of the voters answers";
 
-// Until it is let go. The partitions of all others may have to stop for that.
+// Until it is let go. The partitions of all others may have to stop for that,
+// and a lost voter be noticed.
 boot_time ask_max(const node_core& core) {
-  return 12s + core.config().settings.stop_deadline;
+  auto& times = core.config().settings;
+  return std::max<boot_time>(12s, 6s + times.lease + times.move_step)
+         + times.stop_deadline;
 }
 
 // No election explains a longer time without a leader.

@@ -1434,6 +1434,9 @@ mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_pla
   "node.keeps_disk &&" "false &&" "*to none without")
 mutant(voters_that_are_up_stay actor_durable cluster/coordinator/coordinator_leaves.cpp
   "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")
+mutant(long_doubt_saves_nothing actor_durable cluster/coordinator/coordinator_leaves.cpp
+  "if (lasts <= voters_patience)" "if (lasts > voters_patience) return add_stopped(b, id); else"
+  "*has died unnoticed" "*a voter is about to restart")
 mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
   "!until_ && core.leadership().leader" "false" "*only just back")
 mutant(timers_end_with_a_lease actor_durable actors/partition/partition.cpp

@@ -241,11 +241,21 @@ TEST_CASE("stops: nobody waits for a partition that lacks keepers to move",
 
 TEST_CASE("stops: all is saved though a voter has died unnoticed",
           "[actor][durable][restart]") {
-  testing::for_each_seed(1, 8, [](std::uint64_t seed) {
-    cluster c{3, {.seed = seed, .nodes = {{}, {}, {.weight = 0}}}};
+  auto grace = GENERATE(0s, 10s, 60s);
+  auto lease = grace == 60s ? 20s : 1s;
+  auto weight = GENERATE(0U, 100U);
+  CAPTURE(grace.count(), lease.count(), weight);
+  testing::for_each_seed(1, 4, [&](std::uint64_t seed) {
+    cluster c{3,
+              {.seed = seed,
+               .settings = {.lease = lease,
+                            .margin = lease / 1s * 100ms,
+                            .crash_grace = grace},
+               .nodes = {{}, {}, {.weight = weight}}}};
     auto cache = c.spawn_region("cache", account, {.partitions = 1});
     cache.ask<Total>(0, "alice", add(3));
     c.run_for(2s);
+    REQUIRE(cache.owner(0) != 2);
     c.crash(2);
     c.stop(seed % 2);
     c.stop(1 - seed % 2);
@@ -258,7 +268,8 @@ TEST_CASE("stops: all is saved though a voter is about to restart",
           "[actor][durable][restart]") {
   cluster c{3};
   auto cache = c.spawn_region("cache", account, {.partitions = 1});
-  auto slow = c.spawn_region("slow", stops_in(2s), {.partitions = 1});
+  auto slow =
+      c.spawn_region("slow", stops_in(GENERATE(2s, 8s)), {.partitions = 1});
   cache.ask<Total>(0, "alice", add(3));
   c.settle();
   auto last = *cache.owner(0);
@@ -270,6 +281,23 @@ TEST_CASE("stops: all is saved though a voter is about to restart",
   c.stop(last);
   start_all(c);
   CHECK(ask(cache, 0, "alice") == 3);
+}
+
+TEST_CASE("stops: partitions go on when a voter that was in doubt is back",
+          "[actor][durable][restart]") {
+  cluster c{
+      3, {.settings = {.slow_grace = 1min}, .nodes = {{}, {}, {.weight = 0}}}};
+  auto cache = c.spawn_region("cache", account, {.partitions = 1});
+  cache.ask<Total>(0, "alice", add(3));
+  c.run_for(2s);
+  auto stays = *cache.owner(0);
+  c.pause(2);
+  c.request_stop(1 - stays);
+  c.run_for(10s);
+  REQUIRE(c.running(1 - stays));
+  c.resume(2);
+  c.run_until([&] { return !c.running(1 - stays); });
+  CHECK(ask(cache, stays, "alice") == 3);
 }
 
 TEST_CASE("stops: when all restart, a majority stays for who saves slowly",
