@@ -103,7 +103,7 @@ void journal::owns() {
 
 void journal::look_at_lease() {
   std::unique_lock guard{mutex_};
-  if (std::exchange(awaits_lease_, false))
+  if (std::exchange(awaits_lease_, false) || owner_.killed_)
     release(std::move(guard));
 }
 
@@ -127,7 +127,8 @@ void journal::release(std::unique_lock<small_mutex> guard,
     bool early = !before_.empty() && before_.front().number < first;
     if (early)
       first = before_.front().number;
-    if (first == never || first > free_.load())
+    // Nothing of one that was killed leaves, and its handler may wait for it.
+    if (first == never || (first > free_.load() && !owner_.killed_))
       break;
     bool speaks = owner_.may_speak();
     if (!speaks && !early && !owner_.killed_) { // [INV-GATE-1]

@@ -1428,6 +1428,8 @@ mutant(voter_stops_while_the_group_changes unit_coordinator
 mutant(failed_strategy_is_left_alone actor_durable
   cluster/coordinator/coordinator_placement.cpp "work.retries.begin(b.now)" "false"
   "*fails for a while*")
+mutant(killed_actor_waits_for_its_events actor_node actors/partition/journal_holding.cpp
+  "first > free_.load() && !owner_.killed_" "first > free_.load()" "*never kept*")
 mutant(output_ends_with_a_lease actor_durable actors/partition/journal_holding.cpp
   "!speaks && !early" "false" "*between two leases*")
 mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_plan.cpp
