@@ -1443,3 +1443,5 @@ mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
   "!until_ && core.leadership().leader" "false" "*only just back")
 mutant(timers_end_with_a_lease actor_durable actors/partition/partition.cpp
   "region_->durable && !gone()" "false" "*between two leases*")
+mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/plane/data_plane.cpp
+  "s.core.in().current() == intake<envelope>::state::closed" "false" "*lost as it goes on")

@@ -345,6 +345,34 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
 
+TEST_CASE("partition: what has not begun goes back if it is lost as it goes on",
+          "[actor][partition]") {
+  lines log;
+  world w{2};
+  auto from = GENERATE(1u, 2u);
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([]() -> std::string { throw std::runtime_error("no room"); });
+    return {
+        [&](const std::string&, int) { w.now += w.settings.stop_deadline; }};
+  });
+  for (int i = 1; i <= 3; ++i)
+    w.tell(from, std::string{"a"}, i);
+  while (w.deliver_one(2, 1))
+    ;
+  w.pause(1, epoch{5});
+  w.run();
+  REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
+  w.kill(1, epoch{5});
+  if (GENERATE(false, true)) // it is quicker than the coordinator
+    w.run();
+  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+  w.run();
+  w.place(1, epoch{9}, recorder(log));
+  w.tell(from, std::string{"a"}, 4);
+  w.run();
+  CHECK(log == lines{"9:2", "9:3", "9:4"});
+}
+
 TEST_CASE("partition: no timer of a stop that was rolled back is the next "
           "one's",
           "[actor][partition]") {
