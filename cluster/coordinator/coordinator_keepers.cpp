@@ -116,7 +116,7 @@ node_id coordinator::new_learner(const builder& b, const region_record& region,
   // Nearly full disks are not to trade copies for ever.
   auto would_fill_again = [&](node_id x) {
     auto may_keep = [&](node_id host) { return places.may_keep(host); };
-    return all_stay && needs.up >= look.keepers_min
+    return all_stay && needs.up >= std::max<std::size_t>(look.keepers_min, 2)
            && slow_keepers_.was_full(b.now, x)
            && std::cmp_greater(std::ranges::count_if(region.hosts, may_keep),
                                wanted)

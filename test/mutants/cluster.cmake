@@ -1393,6 +1393,9 @@ mutant(needed_keeper_goes_first unit_coordinator
   cluster/coordinator/coordinator_leaves.cpp
   "round.needed.contains(id)" "false"
   "*goes once partitions rest")
+mutant(one_disk_is_enough_after_full_ones actor_durable cluster/coordinator/coordinator_keepers.cpp
+  "needs.up >= std::max<std::size_t>(look.keepers_min, 2)" "needs.up >= look.keepers_min"
+  "*second copy at once")
 mutant(owner_keeps_old_copies_min actor_durable
   actors/coordinator/coordinator_actor.cpp
   "least) == least)" "least) < 9)"

@@ -161,6 +161,24 @@ TEST_CASE("room: a disk that has lost its copies for want of room does not get "
   CHECK(x.pay().ok());
 }
 
+TEST_CASE("room: a disk that was full gets the second copy at once",
+          "[actor][durable][keepers]") {
+  small_bank x{4, 1};
+  const std::array rest{x.others[0], x.others[1],
+                        6 - x.owner - x.others[0] - x.others[1]};
+  for (auto node : rest)
+    x.fill(node);
+  for (int i = 0; i < 3; ++i) {
+    REQUIRE(x.pay().ok());
+    x.c.run_for(3s);
+  }
+  REQUIRE(x.bank.keepers(0).size() == 1);
+  for (auto node : rest)
+    x.c.fill_disk(node, false);
+  x.c.run_for(40s);
+  CHECK(x.bank.keepers(0).size() == 2);
+}
+
 TEST_CASE("room: a full host takes over from the only other one",
           "[actor][durable][keepers]") {
   cluster c{3, {.nodes = {{}, {}, {.weight = 0}}}};
