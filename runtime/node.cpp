@@ -40,8 +40,7 @@ failure node::start() {
 void node::stop(stop_kind how) {
   if (impl_->is_forked())
     return;
-  const auto* by = handling_now();
-  if (by == nullptr || &by->home_system() != &system())
+  if (!partition_scope::is_in(system()))
     return impl_->stop(how);
   logger().warn("node::stop in a partition would wait for itself: it counts as "
                 "request_stop");

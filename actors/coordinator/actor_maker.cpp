@@ -7,6 +7,7 @@
 #include <caf/logger.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/scheduling/hooked_thread.hpp>
 
 namespace troupe {
@@ -79,6 +80,7 @@ void actor_maker::run() {
 void actor_maker::perform(job what) {
   made out{what.with.key, what.with.epoch, nullptr, {}};
   try {
+    const partition_scope scope{sys_};
     out.actor = what.make(sys_, std::move(what.with));
     if (!out.actor)
       out.why = "the region's factory made no actor";

@@ -152,6 +152,7 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
                                                 std::size_t most) {
   static thread_local watched_thread here;
   warm_to_run();
+  partition_scope scope{home_system()};
   if (!activate(ctx))
     return caf::resumable::done;
   std::size_t handled = 0;

@@ -2,6 +2,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <utility>
+
+namespace caf {
+class actor_system;
+} // namespace caf
 
 namespace troupe {
 
@@ -62,6 +67,23 @@ public:
 private:
   // Of a message that is handled further down the stack.
   handling_slot::value outer_;
+};
+
+/// For as long as this thread runs any code of a partition: also its
+/// constructor, its function and its end. A stop of the node waits for that.
+class partition_scope {
+public:
+  explicit partition_scope(const caf::actor_system& of)
+      : outer_(std::exchange(now_, &of)) {}
+  ~partition_scope() { now_ = outer_; }
+  partition_scope(const partition_scope&) = delete;
+  partition_scope& operator=(const partition_scope&) = delete;
+
+  static bool is_in(const caf::actor_system& sys) { return now_ == &sys; }
+
+private:
+  static inline thread_local constinit const caf::actor_system* now_ = nullptr;
+  const caf::actor_system* outer_;
 };
 
 } // namespace troupe

@@ -74,6 +74,28 @@ TEST_CASE("embedding: a stop in a handler is asked for", "[actor][node]") {
   CHECK(n.wait().how == node::stop_kind::restart);
 }
 
+TEST_CASE("embedding: so is one while a partition is made", "[actor][node]") {
+  static node* made_by = nullptr; // a state's constructor has no arguments
+  struct stops {
+    stops() { made_by->stop(node::stop_kind::now); }
+  };
+  node n;
+  made_by = &n;
+  REQUIRE_FALSE(n.start());
+  if (GENERATE(false, true))
+    n.spawn_region("r",
+                   [](stateful_partition<stops>* self) { return mirror(self); },
+                   {.partitions = 1});
+  else
+    n.spawn_region("r",
+                   [&](partition* self) {
+                     n.stop(node::stop_kind::now);
+                     return mirror(self);
+                   },
+                   {.partitions = 1});
+  CHECK(n.wait().how == node::stop_kind::now);
+}
+
 TEST_CASE("embedding: a node does not start behind a fork", "[actor][node]") {
   std::optional<node> n{std::in_place};
   auto child = ::fork();
