@@ -50,6 +50,7 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
     } catch (...) {
     }
     ports_.stop_process(why);
+    ports_.has_killed(shut_down()); // nobody else can end them
     return make_error(why);
   });
 }

@@ -3,6 +3,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
+
+#include <caf/actor.hpp>
 
 #include <troupe/cluster/handoff/partition_host.hpp>
 #include <troupe/cluster/map/error.hpp>
@@ -49,6 +52,8 @@ public:
   virtual void had_happened(const proto::Event& /*event*/) {}
   virtual void command_done(const proto::CommandReply& reply) = 0;
   virtual void stop_process(const failure& why) = 0;
+  /// It has failed, and ends. These partitions are about to.
+  virtual void has_killed(std::vector<caf::actor>) {}
   /// It takes longer than anybody waits for it: told once, and once more when
   /// it is over.
   virtual void handler_hangs(const hanging_handler&, bool /*still*/) {}

@@ -80,6 +80,9 @@ public:
   }
   void command_done(const proto::CommandReply&) override {}
   void stop_process(const failure& why) override;
+  void has_killed(std::vector<caf::actor> all) override {
+    killed_ = std::move(all);
+  }
   void handler_hangs(const hanging_handler& which, bool still) override;
   void goes_on_leaving(const departing& what) override;
 
@@ -218,6 +221,7 @@ private:
   mutable std::mutex mutex_;
   std::condition_variable changed_; // mirror, stop requests
   std::optional<failure> broken_;
+  std::vector<caf::actor> killed_;     // by the coordinator, until it has ended
   std::optional<departing> departing_; // guarded by mutex_
   std::atomic<int> stop_asked_{-1};    // a stop_kind
   std::atomic<bool> reload_asked_{false};

@@ -214,10 +214,9 @@ void node::impl::stop_core() {
   auto coordinator = member_->end();
   if (!coordinator)
     return;
-  std::vector<caf::actor> partitions;
   caf::scoped_actor self{*system_};
   caf::anon_send(coordinator, coordinator_task{[&](coordinator_actor& c) {
-                   partitions = c.shut_down();
+                   has_killed(c.shut_down());
                  }});
   auto patience = std::max<boot_time>(live_.now().settings.stop_deadline,
                                       std::chrono::seconds{1});
@@ -235,7 +234,7 @@ void node::impl::stop_core() {
   };
   await_end(coordinator,
             [] { return "the coordinator, or a constructor of a partition"; });
-  for (auto& one : partitions)
+  for (auto& one : std::exchange(killed_, {}))
     await_end(one, [&] {
       auto& is = *caf::actor_cast<partition*>(one);
       return "a handler of partition " + std::to_string(is.number())

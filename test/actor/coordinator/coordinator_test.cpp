@@ -21,6 +21,7 @@ struct lone_node final : coordinator_ports, disk_port, plane_listener {
   lines calls;
   std::vector<proto::Event> events;
   std::optional<failure> stopped;
+  std::size_t killed = 0;
   node_core* core = nullptr;
 
   test::quiet_links silent;
@@ -155,6 +156,7 @@ struct lone_node final : coordinator_ports, disk_port, plane_listener {
   void happened(const proto::Event& e) override { events.push_back(e); }
   void command_done(const proto::CommandReply&) override {}
   void stop_process(const failure& why) override { stopped = why; }
+  void has_killed(std::vector<caf::actor> all) override { killed = all.size(); }
   void goes_on_leaving(const departing&) override {}
 
   // -- partitions -----------------------------------------------------------
@@ -262,7 +264,14 @@ TEST_CASE("coordinator: shut_down ends it and every partition, even one that "
 TEST_CASE("coordinator: what it throws stops the process, and says why",
           "[actor][coordinator]") {
   lone_node n;
+  n.pass(3s);
+  auto others = n.sys.registry().running() - 1;
+  n.host("r", n.factory());
+  n.pass(3s);
+  REQUIRE(n.all(stage::running));
   n.task([](coordinator_actor&) { throw std::runtime_error("odd"); });
+  CHECK(n.sys.registry().running() == others);
+  CHECK(n.killed == 4);
   REQUIRE(n.stopped);
   CHECK(n.stopped->detail.find("odd") != std::string::npos);
 }
