@@ -38,6 +38,7 @@ if(NOT TROUPE_SANITIZE) # the one row that takes no times
     LABELS chaos TIMEOUT ${time_limit} PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")
 endif()
 troupe_peer(asio bench_envelope Boost::headers)
+troupe_peer(least bench_envelope troupe_payload Boost::headers)
 troupe_peer(http Boost::headers)
 if(CAF_IO_LIBRARY)
   troupe_peer(caf ${CAF_IO_LIBRARY} CAF::core)

@@ -279,6 +279,11 @@ class Asio(Program):
     rows = Program.rows + PARTITIONS + ("entry",)
 
 
+class Least(Program):
+    name = "least"
+    rows = BASIC + PARTITIONS
+
+
 class Grpc(Program):
     name = "grpc"
     packages = "libgrpc++-dev protobuf-compiler-grpc"
@@ -407,5 +412,5 @@ class Erlang:
         return {self.name: stage.figures(client)}
 
 
-SYSTEMS = [Troupe, Encrypted, Asio, Grpc, Nats, Redis, Zeromq, Nanomsg, Caf,
-           Erlang]
+SYSTEMS = [Troupe, Encrypted, Asio, Least, Grpc, Nats, Redis, Zeromq, Nanomsg,
+           Caf, Erlang]
