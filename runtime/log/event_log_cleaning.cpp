@@ -185,12 +185,15 @@ result<bool> event_log::drop_oldest() {
 result<bool> event_log::choose_next(bool needs_room, bool urgent,
                                     std::uint64_t free) {
   std::unique_lock guard{mutex_};
-  if (std::exchange(looks_again_, false))
+  bool again = std::exchange(looks_again_, false);
+  if (again)
     look_at_ = 0;
   if (written_ < look_at_ && !needs_room)
     return false;
   auto newest = log_.newest().segment;
-  if (damaged_.has(newest) && !log_.starved() && !log_.found_no_room()) {
+  // On a quiet node no append shows that there is room again.
+  bool has_room = !log_.found_no_room() || (again && free >= 2 * file_bytes_);
+  if (damaged_.has(newest) && !log_.starved() && has_room) {
     guard.unlock();
     auto written = write({}, true);
     return written ? result<bool>{true} : written.error();

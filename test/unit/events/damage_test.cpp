@@ -271,6 +271,27 @@ TEST_CASE("damage: a repair says how much room it waits for",
   CHECK(needs_with(needed) == 0);
 }
 
+TEST_CASE("damage: a repair goes on when there is room, without a new event",
+          "[unit][events]") {
+  twins both{1};
+  auto& [fs, log] = both.hurt;
+  both.write(0, "one");
+  both.flip("one");
+  log->check(1);
+  REQUIRE(fs.unlink("/events/0000000002.log") == 0);
+  fs.set_capacity(fs.used());
+  REQUIRE(!log->clean(true, 0));
+  REQUIRE(log->found_no_room());
+  log->look_at_files();
+  CHECK(log->clean(true, 0)); // it does not try again in vain
+  fs.set_capacity(0);
+  both.hurt.look();
+  REQUIRE(log->unreadable().size() == 1);
+  both.give(log->unreadable().front());
+  both.hurt.look();
+  both.require_mended();
+}
+
 TEST_CASE("damage: all files are deleted, also those that are to be used again",
           "[unit][events]") {
   twins both{1};
