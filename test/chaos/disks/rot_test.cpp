@@ -167,6 +167,13 @@ TEST_CASE(
     return c[1].get("/v1/health").text.find("n1 has no room for a repair")
            != std::string::npos;
   }));
+  // Health asks n1. A stop goes by what that says four times a second, and few
+  // other frames come.
+  auto frames = [&] {
+    return c[2].metric(R"(troupe_link_frames_total{lane="messages",way="in"})");
+  };
+  auto before = frames();
+  REQUIRE(eventually(seconds{60}, [&] { return frames() > before + 12; }));
   REQUIRE(c[2].post("/v1/nodes/n3/restart").good());
   CHECK(says(c[2], "waits for the repair of a damaged log on n1"));
   for (std::size_t i : {0, 1})
