@@ -141,10 +141,8 @@ void row_writer::run() {
     {
       std::unique_lock guard{mutex_};
       auto any = [this] { return stopping_ || done_ || is_to_clean_; };
-      if (!cleans && !full_)
-        work_.wait(guard, any);
-      else if (!cleans)
-        work_.wait_for(guard, 200ms, any);
+      if (!cleans) // room comes and goes without rows
+        work_.wait_for(guard, full_ ? 200ms : 5000ms, any);
       gathers = gathers_ > 0;
       if (gathers) {
         auto left =

@@ -1448,3 +1448,5 @@ mutant(timers_end_with_a_lease actor_durable actors/partition/partition.cpp
   "region_->durable && !gone()" "false" "*between two leases*")
 mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/plane/data_plane.cpp
   "s.core.in().current() == intake<envelope>::state::closed" "false" "*lost as it goes on")
+mutant(quiet_disk_stays_tight chaos_disks runtime/node/row_writer.cpp
+  "5000ms" "5000000ms" "*room to spare again")

@@ -6,10 +6,12 @@
 #include <test/chaos/harness/small_disk.hpp>
 
 #include <filesystem>
+#include <fstream>
 #include <set>
 
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
+#include <troupe/runtime/node/row_writer.hpp>
 
 using namespace troupe::chaos;
 
@@ -193,4 +195,26 @@ TEST_CASE("a node whose directory is taken away says so, and ends",
   }
   CHECK(node.child.wait(seconds{30}) == 1);
   CHECK_THAT(node.child.output(), gone(named) || gone(node.data));
+}
+
+TEST_CASE("a disk that gets no rows notices that it has room to spare again",
+          "[chaos][durable][disk]") {
+  scratch_directory scratch;
+  auto data = scratch.path() + "/n1";
+  small_disk disk{data, 400};
+  if (disk.skipped())
+    return;
+  std::ofstream filling{data + "/filling"};
+  for (int mebibytes = 0; mebibytes < 330; ++mebibytes)
+    filling << std::string(1u << 20, 'x');
+  filling.close();
+  auto log = troupe::disk::event_log::open(
+      troupe::disk::posix_file_system(), data + "/events",
+      {.node = {}, .self = {}, .begins_late = true});
+  REQUIRE(log);
+  troupe::row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  REQUIRE(eventually(seconds{30}, [&] { return !writer.has_room_to_spare(); }));
+  REQUIRE_FALSE(writer.is_full());
+  disk.make_room();
+  CHECK(eventually(seconds{30}, [&] { return writer.has_room_to_spare(); }));
 }
