@@ -116,9 +116,12 @@ void process::end(bool in_order) {
     links_->abandon();
   backlog_.clear();
   core_ = nullptr;
-  member_->end();
+  auto coordinator = member_->end();
   auto& scheduler = virtual_scheduler::of(*system_);
   scheduler.end_actors();
+  if (coordinator) // what waits for events would keep its sender for ever
+    caf::actor_cast<coordinator_actor*>(coordinator)->shut_down();
+  coordinator = nullptr;
   plane().stop();
   plane().end();
   scheduler.end_actors(); // those that have awaited an answer of a router

@@ -1450,3 +1450,5 @@ mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/plane/data_plane
   "s.core.in().current() == intake<envelope>::state::closed" "false" "*lost as it goes on")
 mutant(quiet_disk_stays_tight chaos_disks runtime/node/row_writer.cpp
   "5000ms" "5000000ms" "*room to spare again")
+mutant(crashed_test_node_leaks actor_durable runtime/testing/process.cpp
+  "if (coordinator)" "if (false)" "*its test node crashes")

@@ -278,6 +278,31 @@ TEST_CASE("durable: what is due between two leases leaves with the second",
   CHECK(ask(fees, owner, "alice") == 1);
 }
 
+TEST_CASE("durable: what waits for events is freed when its test node crashes",
+          "[actor][durable][outlet]") {
+  auto token = std::make_shared<int>();
+  cluster c{1};
+  auto fees = c.spawn_region("fees", account, {.partitions = 1});
+  auto bank = c.spawn_region(
+      "bank",
+      [&](stateful_partition<accounts>* self) {
+        account(self);
+        return caf::behavior{[&, self](const std::string& who, const Add& x) {
+          self->persist(who, x);
+          self->send(fees.router(self->system()), who, x);
+          self->when_kept([token] {});
+        }};
+      },
+      {.partitions = 1, .durability = durability::replicated});
+  c.settle();
+  c.slow_disk(0, 2s);
+  bank.request(0, "alice", add(5));
+  c.run_for(100ms);
+  REQUIRE(token.use_count() > 1);
+  c.crash(0);
+  CHECK(token.use_count() == 1);
+}
+
 TEST_CASE("durable: what a lost actor has for a subscriber is a dead letter",
           "[actor][durable][outlet]") {
   cluster c{3};
