@@ -24,7 +24,7 @@ struct group {
   std::uint64_t at = 1;
 
   explicit group(std::uint64_t nodes) {
-    std::vector<founder> founders;
+    std::vector<troupe::founder> founders;
     proto::MapEntry entry;
     for (std::uint64_t i = 1; i <= nodes; ++i) {
       founders.push_back(
@@ -117,8 +117,9 @@ TEST_CASE("voters: those are awaited that the plan would give a vote",
 
 TEST_CASE("voters: a node of the weight 0 votes where it makes three",
           "[unit][coordinator]") {
-  auto [nodes, weighty, voters] = GENERATE(table<unsigned, unsigned, unsigned>(
-      {{3, 2, 3}, {2, 1, 1}, {5, 3, 3}, {5, 2, 3}, {6, 1, 3}}));
+  auto [nodes, weighty, voters] =
+      GENERATE(Catch::Generators::table<unsigned, unsigned, unsigned>(
+          {{3, 2, 3}, {2, 1, 1}, {5, 3, 3}, {5, 2, 3}, {6, 1, 3}}));
   group g{nodes};
   g.members.voters = {node_id{1}};
   g.members.learners.clear();
