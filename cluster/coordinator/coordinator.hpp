@@ -398,18 +398,18 @@ private:
   boot_time next_leaves_{0};   // look at what keeps nodes from going
   boot_time next_stand_ins_{0};
   boot_time led_since_{0};
-  boot_time nodes_changed_{0};               // last join or announced leave
-  boot_time came_up_{0};                     // any node, last
-  boot_time regions_changed_{0};             // any of them, last
-  log_index nodes_at_;                       // the map of any change of nodes
+  boot_time nodes_changed_{0};   // last join or announced leave
+  boot_time came_up_{0};         // any node, last
+  boot_time regions_changed_{0}; // any of them, last
+  log_index nodes_at_;           // the map of any change of nodes
   struct wish_to_leave {
     command_origin from;
     boot_time since;
     boot_time ready = boot_time::max(); // since nothing else holds it up
   };
-  std::map<node_id, wish_to_leave> leaves_;  // who waits to be let go
-  std::set<node_id> leaving_;                // of them, who has given all away
-  boot_time wished_at_{0};                   // when the last of them asked
+  std::map<node_id, wish_to_leave> leaves_; // who waits to be let go
+  std::set<node_id> leaving_;               // of them, who has given all away
+  boot_time wished_at_{0};                  // when the last of them asked
   bool resting_ = false; // one of them takes the majority along
   // Whose disks somebody has given up. The next leader has to be told again.
   std::map<node_id, incarnation> forgotten_;
