@@ -245,7 +245,7 @@ TEST_CASE("stops: all is saved though a voter has died unnoticed",
   auto lease = grace == 60s ? 20s : 1s;
   auto weight = GENERATE(0U, 100U);
   CAPTURE(grace.count(), lease.count(), weight);
-  testing::for_each_seed(1, 4, [&](std::uint64_t seed) {
+  testing::for_each_seed(1, 8, [&](std::uint64_t seed) {
     cluster c{3,
               {.seed = seed,
                .settings = {.lease = lease,
