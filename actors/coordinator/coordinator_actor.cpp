@@ -473,8 +473,7 @@ void coordinator_actor::on(const stop_actor& x) {
 void coordinator_actor::on(const continue_actor& x) {
   auto actor = find(x.key, x.from);
   if (!actor || !partition_of(actor).go_on(x.epoch))
-    return;                          // it is about to report
-  plane_.stopped(x.key, x.from, {}); // what waited behind the marker goes back
+    return; // it is about to report
   core_->actor_continues(now(), x.key, x.from, x.epoch);
 }
 

@@ -461,6 +461,7 @@ private:
   bool has_no_time_for_turns() const;
   void put_off_unbegun();
   void take_up_unbegun();
+  fifo<intake<envelope>::parcel> take_unbegun();
   bool waits_for_lent() const;
   void look_at_lent_soon();
   void on_lent();

@@ -242,9 +242,10 @@ void partition::on_go_on() {
   unsaved_ = unsaved::no;
   if (phase_ != phase::closing)
     return;
+  // If it kept them and were lost, what is parked would be ahead of them.
+  plane().stopped(key_, epoch_, take_unbegun()); // [INV-INTAKE-4]
   phase_ = phase::running;
   last_ms_ = 0;
-  take_up_unbegun();
   owed_.wait_for_last(false);
   aside_->stopping = {};
   if (region_->durable)

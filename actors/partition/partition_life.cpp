@@ -220,6 +220,32 @@ void partition::take_up_unbegun() {
     get_normal_queue().cache().prepend(*std::exchange(aside_->put_off, {}));
 }
 
+// In its order, but what is urgent first.
+fifo<intake<envelope>::parcel> partition::take_unbegun() {
+  fifo<intake<envelope>::parcel> out;
+  auto take = [&](caf::mailbox_element& x) {
+    if (routed(x))
+      out.emplace_back(rebuild(x));
+    else
+      out.emplace_back(control_in(x)->asked);
+  };
+  auto& urgent = get_urgent_queue();
+  urgent.flush_cache();
+  for (auto left = urgent.total_task_size(); left > 0; --left)
+    if (auto one = urgent.take_front(); routed(*one))
+      take(*one);
+    else
+      urgent.push_back(std::move(one));
+  if (has_skipped_)
+    skipped().give_back();
+  put_off_unbegun();
+  if (auto all = std::exchange(aside_.own().put_off, {}))
+    for (auto& one : *all)
+      take(one);
+  payload_here_ = 0;
+  return out;
+}
+
 void partition::on_marker(int turns) {
   if (phase_ == phase::starting) {
     awaited_responses_.clear();

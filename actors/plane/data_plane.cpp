@@ -213,18 +213,10 @@ void data_plane::close(partition_key key, epoch at) {
 void data_plane::stopped(partition_key key, epoch at,
                          fifo<intake<envelope>::parcel> left) {
   with_slot(key, [&](slot& s, env& e) {
-    auto last = s.core.in().at();
-    // It may end at its next epoch before the coordinator has ended the last.
-    if (last == at || (e.actor() && e.actor()->epoch() == at)) {
+    // Behind a rollback it has its next epoch before the intake does.
+    if (s.core.in().at() == at || (e.actor() && e.actor()->epoch() == at)) {
       s.core.stopped(std::move(left), e);
       s.actor = nullptr;
-    } else if (s.core.in().current() == intake<envelope>::state::closed) {
-      // It was to go on at a new epoch, and has ended before that was open.
-      for (auto& one : left)
-        if (auto* f = std::get_if<fence>(&one))
-          s.core.arrive(*f, e);
-        else
-          s.core.arrive(std::move(std::get<envelope>(one)), last, e);
     }
     note_held(e.region, key.partition, e);
   });

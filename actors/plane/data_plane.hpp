@@ -277,7 +277,8 @@ public:
 
   // -- partition actors -------------------------------------------------------
 
-  /// The actor is gone; `left` is what it did not begin.
+  /// The actor is gone, or goes on at another epoch; `left` is what it did not
+  /// begin.
   void stopped(partition_key key, epoch at,
                fifo<intake<envelope>::parcel> left);
   void answer_fence(partition_key key, const fence& f);

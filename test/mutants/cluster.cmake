@@ -1446,8 +1446,12 @@ mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
   "!until_ && core.leadership().leader" "false" "*only just back")
 mutant(timers_end_with_a_lease actor_durable actors/partition/partition.cpp
   "region_->durable && !gone()" "false" "*between two leases*")
-mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/plane/data_plane.cpp
-  "s.core.in().current() == intake<envelope>::state::closed" "false" "*lost as it goes on")
+mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/partition/partition_failures.cpp
+  "epoch_, take_unbegun()" "epoch_, {}" "*keeps its order if it cannot save")
+mutant(mailbox_is_lost_before_a_rollback actor_partition actors/plane/data_plane.cpp
+  "e.actor()->epoch() == at" "false" "*keeps its order if it cannot save")
+mutant(urgent_mail_stays_behind_a_rollback actor_partition actors/partition/partition_life.cpp
+  "take_front(); routed(*one)" "take_front(); false" "*what is urgent goes back*")
 mutant(quiet_disk_stays_tight chaos_disks runtime/node/row_writer.cpp
   "5000ms" "5000000ms" "*room to spare again")
 mutant(crashed_test_node_leaks actor_durable runtime/testing/process.cpp

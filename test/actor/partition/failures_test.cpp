@@ -333,7 +333,6 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   auto self = w.on(1).actors[epoch{5}];
   w.route(stage::starting, 1, epoch{7});
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
   w.on(1).actors[epoch{7}] = self;
   w.run();
   w.route(stage::running, 1, epoch{7});
@@ -345,32 +344,72 @@ TEST_CASE("partition: one that cannot save goes on at another epoch",
   CHECK(w.actor(1, epoch{7}).epoch() == epoch{7});
 }
 
-TEST_CASE("partition: what has not begun goes back if it is lost as it goes on",
+TEST_CASE("partition: what has not begun keeps its order if it cannot save",
           "[actor][partition]") {
   lines log;
   world w{2};
   auto from = GENERATE(1u, 2u);
   w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
     self->on_save([]() -> std::string { throw std::runtime_error("no room"); });
-    return {
-        [&](const std::string&, int) { w.now += w.settings.stop_deadline; }};
+    return {[&, self](const std::string&, int x) {
+      if (x == 1)
+        w.now += w.settings.stop_deadline;
+      else
+        log.push_back(std::to_string(self->epoch().value) + ":"
+                      + std::to_string(x));
+    }};
   });
   for (int i = 1; i <= 3; ++i)
     w.tell(from, std::string{"a"}, i);
   while (w.deliver_one(2, 1))
     ;
+  w.tell(from, std::string{"a"}, 4); // of the other node: behind the marker
   w.pause(1, epoch{5});
   w.run();
+  w.on(1).actors[epoch{7}] = w.on(1).actors[epoch{5}];
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.kill(1, epoch{5});
-  if (GENERATE(false, true)) // it is quicker than the coordinator
+  SECTION("and goes on") {
     w.run();
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+    w.route(stage::running, 1, epoch{7});
+    w.tell(from, std::string{"a"}, 5);
+    w.run();
+    CHECK(log == lines{"7:2", "7:3", "7:4", "7:5"});
+  }
+  SECTION("and is lost as it goes on") {
+    if (GENERATE(false, true)) // it has heard of the rollback
+      w.run();
+    w.kill(1, epoch{5});
+    w.run();
+    w.place(1, epoch{9}, recorder(log));
+    w.tell(from, std::string{"a"}, 5);
+    w.run();
+    CHECK(log == lines{"9:2", "9:3", "9:4", "9:5"});
+  }
+}
+
+TEST_CASE("partition: what is urgent goes back behind a rollback too",
+          "[actor][partition]") {
+  lines log;
+  world w;
+  w.place(1, epoch{5}, [&](partition* self) -> caf::behavior {
+    self->on_save([]() -> std::string { throw std::runtime_error("no room"); });
+    return {[&](const std::string&, int x) {
+      w.now += w.settings.stop_deadline;
+      log.push_back(std::to_string(x));
+    }};
+  });
+  for (int i = 1; i <= 3; ++i)
+    caf::anon_send<caf::message_priority::high>(w.router(1), std::string{"a"},
+                                                i);
+  w.pause(1, epoch{5});
   w.run();
-  w.place(1, epoch{9}, recorder(log));
-  w.tell(from, std::string{"a"}, 4);
+  w.on(1).actors[epoch{7}] = w.on(1).actors[epoch{5}];
+  REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
   w.run();
-  CHECK(log == lines{"9:2", "9:3", "9:4"});
+  CHECK(log == lines{"1"}); // they are with their router
+  w.route(stage::running, 1, epoch{7});
+  w.run();
+  CHECK(log == lines{"1", "2", "3"});
 }
 
 TEST_CASE("partition: no timer of a stop that was rolled back is the next "
@@ -400,7 +439,6 @@ TEST_CASE("partition: no timer of a stop that was rolled back is the next "
   auto self = w.on(1).actors[epoch{5}];
   w.route(stage::starting, 1, epoch{7});
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
   w.on(1).actors[epoch{7}] = self;
   w.run();
   w.route(stage::running, 1, epoch{7});
@@ -440,7 +478,6 @@ TEST_CASE("partition: nothing is saved between a rollback and its news",
   caf::anon_send(caf::actor_cast<caf::actor>(self), true);
   w.route(stage::starting, 1, epoch{7});
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
   w.on(1).actors[epoch{7}] = self;
   w.run();
   CHECK(w.on(1).reports.back() == "started 7");

@@ -144,7 +144,6 @@ TEST_CASE(
   auto self = w.on(1).actors[epoch{5}];
   w.route(stage::starting, 1, epoch{7});
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
   w.on(1).actors[epoch{7}] = self;
   w.run();
   for (auto wait : {5s, 1s}) {

@@ -291,7 +291,8 @@ TEST_CASE("partition: what has not begun is its own again if it has to stay",
   CHECK(w.answers == lines{"1"});
   w.on(1).actors[epoch{7}] = w.on(1).actors[epoch{5}];
   REQUIRE(call<partition_go_on>(w.actor(1, epoch{5}), epoch{7}));
-  w.on(1).plane->stopped(w.key(), epoch{5}, {});
+  w.run();
+  w.route(stage::running, 1, epoch{7});
   w.run();
   CHECK(w.answers == lines{"1", "2", "3"});
 }
