@@ -191,6 +191,7 @@ private:
   void apply_one(const taker& to, const std::string& key,
                  const google::protobuf::Message& event);
   void write_first();
+  void apply_from(std::size_t byte);
   void apply_kept(proto::KeptEvents& message);
   void look_at_fields(const google::protobuf::Message& event);
   void write(std::string_view events);
