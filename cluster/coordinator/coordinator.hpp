@@ -231,7 +231,7 @@ private:
   void add_last_vote(builder&, node_id);
   bool any_is_about_to_ask(const builder&) const;
   bool any_disk_is_awaited(const shard_map&) const;
-  bool majority_is_in_doubt(const builder&, node_id without);
+  bool majority_is_in_doubt(const builder&, node_id without) const;
   bool stays_voter(const builder&, node_id) const;
   static void add_intent(builder&, const node_record&, proto::Intent,
                          const char* cause);

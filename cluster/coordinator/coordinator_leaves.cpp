@@ -155,9 +155,9 @@ bool coordinator::other_vote_goes(const builder& b, node_id than) const {
 
 // A voter that the map shows up may have died, or be about to end without
 // asking. As a rule the map soon says so, and then partitions are saved first.
-bool coordinator::majority_is_in_doubt(const builder& b, node_id without) {
-  auto& ready = leaves_.at(without).ready;
-  ready = std::min(ready, b.now);
+bool coordinator::majority_is_in_doubt(const builder& b,
+                                       node_id without) const {
+  auto ready = leaves_.at(without).ready;
   auto is_sure = [&](node_id id) {
     auto* node = b.map.node(id);
     return id != without && b.map.is_up(id) && detector_.last_heard(id) >= ready
@@ -251,9 +251,11 @@ void coordinator::add_leave(builder& b, node_id id, leave_round& round) {
 // A doubt that lasts is taken for the worst. Who restarts has its time to go:
 // while it is up, a rest would be called off.
 void coordinator::add_vote(builder& b, node_id id, leave_round& round) {
+  auto& ready = leaves_.at(id).ready;
+  ready = std::min(ready, b.now);
   if (!majority_is_in_doubt(b, id))
     return add_stopped(b, id);
-  auto lasts = b.now - leaves_.at(id).ready - settings_.lease;
+  auto lasts = b.now - ready - settings_.lease;
   if (lasts <= voters_patience)
     return;
   round.rests = true;
