@@ -147,7 +147,7 @@ mutant(large_messages_have_no_bound actor_data_plane
 mutant(large_messages_pass_the_door_uncounted actor_data_plane
   actors/plane/data_plane_route.cpp
   "actor->payload_here() >= mailbox_bytes_max()" "false"
-  actors/plane/data_plane.cpp "*of large messages*")
+  "*of large messages*")
 mutant(mailboxes_of_a_node_have_no_bound actor_data_plane
   cluster/handoff/queue_room.hpp "used <= limit / 2" "true"
   actors/plane/data_plane.cpp "*share what a node has room for*")
@@ -1380,7 +1380,7 @@ mutant(others_take_the_last_room actor_durable actors/member/scribe_peers.cpp
 
 mutant(sender_writes_over_a_rest unit_link runtime/link/peer_link.cpp
   "  if (is_behind())\n    return false;" ""
-  test/unit/link/short_write_test.cpp "*left over*")
+  "*left over*")
 mutant(late_return_is_not_heard sim_cluster
   cluster/coordinator/coordinator_placement.cpp
   "b.now - came_up_ > settings_.move_step" "true"
