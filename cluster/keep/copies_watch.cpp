@@ -155,7 +155,7 @@ std::vector<finding> copies::look(boot_time now, boot_time before,
   // Nothing waits for a learner that lacks much, but it holds the only place.
   auto long_ago = now - 10 * (now - before);
   auto holds_up = [&](const part& of, const copy& one) {
-    if (!one.counts || one.kept >= of.on_disk)
+    if (!one.counts || one.kept >= of.on_disk) // [INV-KEEP-17]
       return false;
     return one.now == copy::stage::level ? is_silent(one.node, before)
                                          : one.away < before || gone(one.node);

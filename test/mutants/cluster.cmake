@@ -285,6 +285,19 @@ mutant(next_owner_of_events_has_the_same_epoch model_keep
       a->epoch = epoch{ctx.at.value};]==])
 mutant(replaced_owner_is_listened_to model_keep cluster/keep/taker.cpp
   "if (part.owner != from)" "if (false)")
+mutant(rows_are_taken_before_the_map actor_durable actors/member/scribe_peers.cpp
+  "open_ && held_.empty()" "held_.empty()" "*before the map shows the node up*")
+mutant(hung_owner_misses_keepers unit_keep cluster/keep/copies_watch.cpp
+  "one.kept >= of.on_disk" "one.kept >= of.last.number" "*INV-KEEP-17*")
+mutant(spare_copies_stay actor_durable actors/coordinator/known_here.cpp
+  "events->offer(owner, spare);" ";" "*deletes the copies that others have*")
+mutant(needed_copy_is_deleted unit_keep cluster/keep/copies.cpp
+  "if (find(of, node))" "if (false)" "copies:*")
+mutant(durable_region_is_resized unit_map cluster/map/shard_map_regions.cpp
+  "partitions && next.durable()" "partitions && false" "*also by force*")
+mutant(level_rises_over_an_earlier_release unit_coordinator
+  cluster/coordinator/coordinator_requests.cpp "level < wanted" "false"
+  "*keeps the level from rising*")
 mutant(replaced_owner_writes_on unit_keep cluster/keep/taker.cpp
   "part.at > what.epoch && part.owner != self" "false")
 mutant(own_events_on_their_way_are_forgotten model_keep cluster/keep/taker.cpp

@@ -87,8 +87,9 @@ struct bench {
   keep::scribe scribe{{node_id{1}, disk, links, [this] { return now; },
                        1u << 30, false, incarnation{2}}};
 
-  bench() {
-    scribe.open([](partition_key) { return false; });
+  explicit bench(bool is_up = true) {
+    if (is_up)
+      scribe.open([](partition_key) { return false; });
   }
   void owner(std::uint64_t node, epoch at, partition_key of = key) {
     assignment next;
@@ -224,6 +225,21 @@ TEST_CASE(
   b.receive({row::kind::events, key, epoch{3}, 151, epoch{3}});
   b.write_all();
   CHECK(b.disk.book.last(key) == row_name{epoch{3}, 151});
+}
+
+TEST_CASE("scribe: no row is taken before the map shows the node up "
+          "[INV-KEEP-5]",
+          "[actor][durable]") {
+  bench b{false};
+  b.receive({row::kind::events, key, epoch{3}, 1});
+  b.write_all();
+  CHECK(b.disk.book.last(key).number == 0);
+  bool was_replaced = GENERATE(false, true); // while this node was away
+  if (was_replaced)
+    b.owner(3, epoch{4});
+  b.scribe.open([](partition_key) { return false; });
+  b.write_all();
+  CHECK(b.disk.book.last(key).number == (was_replaced ? 0 : 1));
 }
 
 TEST_CASE("scribe: a state gets its turn though rows never end",

@@ -231,6 +231,33 @@ TEST_CASE("coordinator: events tell a drain from balance and from a wish",
   CHECK(f.causes(proto::EVENT_KIND_PARTITION_STARTED).count("asked for") == 1);
 }
 
+TEST_CASE("coordinator: a node of an earlier release keeps the level from "
+          "rising, and is refused once it has risen",
+          "[unit][coordinator]") {
+  fixture f{2, map_level_founded};
+  proto::CommandRequest earlier;
+  earlier.set_level(map_level_founded);
+  auto& up = *earlier.mutable_map()->mutable_node_up();
+  up.set_node(3);
+  up.set_incarnation(1);
+  up.set_boot_id(3);
+  CHECK(f.code(f.ask(earlier)) == errc::none);
+
+  proto::CommandRequest raise;
+  raise.mutable_map()->mutable_raise_level();
+  f.leader.reads(node_id{1}, map_level_newest);
+  f.leader.reads(node_id{2}, map_level_newest);
+  f.leader.reads(node_id{3}, map_level_founded);
+  CHECK(f.ask(raise).detail()
+        == "'c' runs a release that reads levels up to 2");
+  CHECK(f.map.level() == map_level_founded);
+  f.leader.reads(node_id{3}, map_level_newest);
+  CHECK(f.code(f.ask(raise)) == errc::none);
+  CHECK(f.map.level() == map_level_newest);
+
+  CHECK(f.ask(earlier).hint() == "start the release that the other nodes run");
+}
+
 TEST_CASE("coordinator: events say who asked, and below level 5 no entry holds "
           "what earlier releases do not know",
           "[unit][coordinator]") {

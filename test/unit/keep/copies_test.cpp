@@ -138,6 +138,27 @@ TEST_CASE("copies: a keeper that is behind but goes on is not missed",
   CHECK(missed(now + 400) == std::vector{node_id{3}});
 }
 
+TEST_CASE("copies: no keeper is missed for rows that the owner's disk lacks "
+          "[INV-KEEP-17]",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  copies all;
+  all.connected(node_id{2});
+  all.connected(node_id{3});
+  all.assign(0s, key, {{node_id{1}, node_id{2}, node_id{3}}, {}, {}},
+             node_id{1}, true);
+  record(all, 1);
+  (void)all.take_shipments(10s);
+  all.kept(10s, node_id{2}, 1, {});
+  auto missed = [&](boot_time now) {
+    auto found = all.look(now, now - 1s, [](node_id) { return false; });
+    return found.empty() ? std::vector<node_id>{} : found[0].missed;
+  };
+  CHECK(missed(12s).empty());
+  all.written(key, {epoch{5}, 1});
+  CHECK(missed(14s) == std::vector{node_id{3}});
+}
+
 TEST_CASE("copies: a disk that had little to write is not called slow for it",
           "[unit][keep]") {
   using namespace std::chrono_literals;

@@ -227,6 +227,26 @@ TEST_CASE("map: the fewest copies change by command, from level 7 on",
   CHECK(l.now().copies_min == 3);
 }
 
+TEST_CASE("map: a durable region keeps its number of partitions, also by force",
+          "[unit][map]") {
+  options_lab l;
+  auto kept = options_lab::said();
+  kept.name = "kept";
+  kept.durability = durability::replicated;
+  REQUIRE_FALSE(l.announce(kept));
+  auto resize = [&](const char* region) {
+    proto::MapEntry entry;
+    auto& cmd = *entry.add_commands()->mutable_configure_region();
+    cmd.set_region(region);
+    cmd.set_partitions(4);
+    cmd.set_force(true);
+    return l.apply(entry).results[0].refused;
+  };
+  CHECK_FALSE(resize("r"));
+  CHECK(resize("kept").detail.starts_with("region 'kept' is durable"));
+  CHECK(l.map.region("kept")->partitions.size() == 2);
+}
+
 TEST_CASE("map: after a command another durability agrees no more than before",
           "[unit][map]") {
   options_lab l;
