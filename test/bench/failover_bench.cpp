@@ -6,8 +6,10 @@
 // The states are maps of 100 bytes an entry, in 64 durable partitions; `wide`:
 // of 4 KiB, which take half the memory. From kill -9 of a node to the first
 // answer of each of its partitions. `moves`: nobody is killed; from the pause
-// of one partition that moves to its first answer.
+// of one partition that moves to its first answer. It fails if one has lost
+// entries.
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <filesystem>
@@ -70,6 +72,16 @@ caf::behavior holder(stateful_partition<entries>* self) {
 }
 
 std::atomic<int> answers{0};
+std::array<std::atomic<std::int64_t>, partitions> acknowledged{}; // entries
+
+void take_answer(partition_id of, const test::Total& has) {
+  if (auto had = acknowledged[of].exchange(has.value()); has.value() < had) {
+    std::cerr << "partition " << of << " has " << has.value() << " of " << had
+              << " entries\n";
+    std::_Exit(1);
+  }
+  ++answers;
+}
 
 // Asks until there is an answer.
 template <class Message>
@@ -78,7 +90,7 @@ caf::behavior asker(caf::event_based_actor* self, caf::actor to,
   auto ask = std::make_shared<std::function<void()>>();
   *ask = [=] {
     self->request(to, 20s, to_partition{which, "k"}, what)
-        .then([=](const test::Total&) { ++answers; },
+        .then([=](const test::Total& has) { take_answer(which, has); },
               [=](const caf::error&) { self->delayed_send(self, 5ms, 0); });
   };
   (*ask)();
