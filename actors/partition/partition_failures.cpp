@@ -230,7 +230,7 @@ void partition::on_save_again() {
 // next epoch before the actor has gone on: nobody would look for it.
 bool partition::go_on(troupe::epoch next) {
   if (auto was = unsaved::waits;
-      !unsaved_.compare_exchange_strong(was, unsaved::goes_on))
+      killed_ || !unsaved_.compare_exchange_strong(was, unsaved::goes_on))
     return false;
   take_tallies(); // of an epoch that nobody asks for any more
   epoch_ = next;

@@ -45,9 +45,9 @@ caf::invoke_message_result partition::control(const partition_control& what) {
   }
   if (what.what == kind::kept && phase_ == phase::fresh)
     return invoke_message_result::skipped;
-  // What was skipped before it stays in front of it.
+  // What was skipped before it, or is urgent, stays in front of it.
   if (what.what == kind::fence
-      && (!get_normal_queue().cache().empty() || (aside_ && aside_->put_off)))
+      && (has_leftovers() || (aside_ && aside_->put_off)))
     return invoke_message_result::skipped;
   switch (what.what) {
   case kind::begin:

@@ -215,9 +215,14 @@ partition::sort_skipped(const caf::mailbox_element& x,
 // the same one of its two queues only.
 caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
   bool awaited = !awaited_responses_.empty();
-  if (has_skipped_)
+  std::size_t queued = 0;
+  if (has_skipped_) {
     skipped().offered();
+    queued = skipped().queued();
+  }
   auto result = consume_one(x);
+  if (has_skipped_)
+    skipped().put_back_fetched(queued);
   if (has_skipped_
       || (awaited
           && get_normal_queue().cache().total_task_size()
@@ -314,7 +319,8 @@ TROUPE_IN_PLACE caf::invoke_message_result
 partition::consume_routed(caf::mailbox_element& x) {
   using caf::invoke_message_result;
   if (ending()) {
-    if (!get_normal_queue().cache().empty())
+    if (!get_normal_queue().cache().empty()
+        || (x.mid.is_urgent_message() && !get_urgent_queue().cache().empty()))
       return invoke_message_result::skipped; // they go back first
     aside_.own().left.emplace_back(rebuild(x));
     return invoke_message_result::consumed;

@@ -10,6 +10,20 @@ void skipped_mail::offered() {
     queue_.cache().prepend(seen_);
 }
 
+void skipped_mail::put_back_fetched(std::size_t had) {
+  if (!feeds_ || queued() <= had)
+    return;
+  queue::cache_type cached{queue_.policy()};
+  cached.append(queue_.cache());
+  auto stay = had - std::min(had, cached.total_task_size());
+  for (std::size_t i = 0, all = queue_.total_task_size(); i < all; ++i)
+    if (auto one = queue_.take_front(); i < stay)
+      queue_.push_back(std::move(one));
+    else
+      unseen_.push_back(std::move(one));
+  queue_.cache().append(cached);
+}
+
 void skipped_mail::skipped(caf::message_id which, bool can_wait) {
   if (!can_wait)
     last_answer_ = unknown;

@@ -32,6 +32,13 @@ public:
 
   /// Before each message: the cache has all that is in front of it.
   void offered();
+  /// In the queue and its cache.
+  std::size_t queued() const {
+    return queue_.total_task_size() + queue_.cache().total_task_size();
+  }
+  /// Behind a handler, before which so many were `queued`: one that asks for
+  /// the size of its mailbox fetches all the same.
+  void put_back_fetched(std::size_t had);
   /// `can_wait`: it would be skipped under any await but its own.
   void skipped(caf::message_id which, bool can_wait);
   /// A message is done, and the actor awaits this answer now.

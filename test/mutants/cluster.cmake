@@ -1463,6 +1463,15 @@ mutant(mailbox_is_lost_behind_a_rollback actor_partition actors/partition/partit
   "epoch_, take_unbegun()" "epoch_, {}" "*keeps its order if it cannot save")
 mutant(mailbox_is_lost_before_a_rollback actor_partition actors/plane/data_plane.cpp
   "e.actor()->epoch() == at" "false" "*keeps its order if it cannot save")
+mutant(killed_actor_goes_on actor_partition actors/partition/partition_failures.cpp
+  "killed_ || !unsaved_" "!unsaved_" "*was killed does not go on*")
+mutant(kill_reverses_what_is_urgent actor_partition actors/partition/partition_mailbox.cpp
+  "x.mid.is_urgent_message()" "false" "*order through a kill")
+mutant(fence_passes_what_is_urgent actor_partition actors/partition/partition_life.cpp
+  "(has_leftovers() || (aside_" "(!get_normal_queue().cache().empty() || (aside_"
+  "*no fence passes*")
+mutant(fetched_mail_overtakes actor_partition actors/partition/skipped_mail.cpp
+  "queued() <= had" "true" "*size of a long mailbox")
 mutant(urgent_mail_stays_behind_a_rollback actor_partition actors/partition/partition_life.cpp
   "take_front(); routed(*one)" "take_front(); false" "*what is urgent goes back*")
 mutant(quiet_disk_stays_tight chaos_disks runtime/node/row_writer.cpp

@@ -26,6 +26,8 @@ struct awaiting {
     };
     auto note = [to = done](int x) { to->push_back(x); };
     return {[=, seed = seed](const std::string&, int x) {
+              if (seed % 4 < 2)
+                (void)self->mailbox().size(); // which fetches
               switch (std::mt19937{seed * 10'000 + static_cast<unsigned>(x)}()
                       % (4 + seed % 9 * 4)) {
               case 0:
