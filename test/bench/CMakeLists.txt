@@ -12,6 +12,8 @@ troupe_bench(link_delay link_delay_bench.cpp troupe_link)
 troupe_bench(handshake handshake_bench.cpp troupe_link)
 troupe_bench(log log_bench.cpp troupe_log)
 troupe_bench(bare_copies bare_copies_bench.cpp Threads::Threads)
+troupe_bench(least_copies least_copies_bench.cpp troupe_payload troupe_log
+             troupe_test_protos)
 troupe_bench(payload payload_bench.cpp troupe_actors troupe_test_protos)
 troupe_bench(timeout timeout_bench.cpp troupe_actors)
 troupe_bench(nodes nodes_bench.cpp troupe_cluster)

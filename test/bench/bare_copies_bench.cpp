@@ -9,85 +9,28 @@
 // with rounds of one fdatasync.
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <string>
-#include <system_error>
 #include <thread>
-#include <utility>
 #include <vector>
 
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
+
+#include "bare_parts.hpp"
 
 namespace {
 
+using namespace bare;
+
 constexpr std::size_t nodes = 3;
-constexpr std::size_t file_bytes = 4u << 20;
-constexpr std::size_t page_bytes = 4096;
-constexpr std::size_t sector_bytes = 512;
-
-template <class T>
-T checked(T result, const char* call) {
-  if (result < 0)
-    throw std::system_error{errno, std::generic_category(), call};
-  return result;
-}
-
-// Of zeros that are on the disk, as the files of a log are.
-class log_file {
-public:
-  log_file(const std::filesystem::path& directory, int flags) {
-    auto path = (directory / "troupe-bare-XXXXXX").string();
-    int plain = checked(::mkstemp(path.data()), "mkstemp");
-    std::string zeros(file_bytes, '\0');
-    checked(::write(plain, zeros.data(), zeros.size()), "write");
-    checked(::fsync(plain), "fsync");
-    ::posix_fadvise(plain, 0, 0, POSIX_FADV_DONTNEED);
-    fd_ = checked(::open(path.c_str(), O_WRONLY | flags), "open");
-    ::close(plain);
-    ::unlink(path.c_str());
-  }
-
-  void write(std::size_t bytes) {
-    alignas(page_bytes) static const std::array<char, page_bytes> page{'x'};
-    checked(::pwrite(fd_, page.data(), bytes, static_cast<off_t>(at_)),
-            "pwrite");
-    at_ = (at_ + bytes) % file_bytes;
-  }
-  void sync() const { checked(::fdatasync(fd_), "fdatasync"); }
-
-private:
-  int fd_ = -1;
-  std::size_t at_ = 0;
-};
-
-std::pair<int, int> tcp_pair() {
-  int listener = checked(::socket(AF_INET, SOCK_STREAM, 0), "socket");
-  sockaddr_in at{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
-  socklen_t size = sizeof at;
-  auto* address = reinterpret_cast<sockaddr*>(&at);
-  checked(::bind(listener, address, size), "bind");
-  checked(::listen(listener, 1), "listen");
-  checked(::getsockname(listener, address, &size), "getsockname");
-  int one = checked(::socket(AF_INET, SOCK_STREAM, 0), "socket");
-  checked(::connect(one, address, size), "connect");
-  int other = checked(::accept(listener, nullptr, nullptr), "accept");
-  ::close(listener);
-  for (int on = 1; int fd : {one, other})
-    ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return {one, other};
-}
 
 enum class word : char { request, row, kept, answer };
 using frame = std::array<word, 100>;
+const std::string row(sizeof(frame), 'x');
+const std::string page(4096, 'x');
 
 void say(int to, word what) {
   frame bytes{what};
@@ -101,7 +44,7 @@ struct bare_node {
   void record() {
     for (auto& one : peers)
       say(one.fd, word::row);
-    log.write(sector_bytes);
+    log.write(row);
     for (std::size_t i = 0; i < peers.size(); ++i)
       serve_until(word::kept);
   }
@@ -114,7 +57,7 @@ struct bare_node {
       if (got[0] == awaited)
         return;
       if (got[0] == word::row)
-        log.write(sector_bytes);
+        log.write(row);
       else
         record();
       say(from, got[0] == word::row ? word::kept : word::answer);
@@ -157,7 +100,7 @@ void measure(const std::filesystem::path& directory) {
   std::vector<double> events, syncs, ratios;
   for (int round = 0; round < 21; ++round) {
     syncs.push_back(median_us([&](std::size_t) {
-      plain.write(page_bytes);
+      plain.write(page);
       plain.sync();
     }));
     events.push_back(median_us([&first = all[0]](std::size_t i) {

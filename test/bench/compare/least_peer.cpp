@@ -15,6 +15,7 @@
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/plain_actor.hpp>
 
+#include "../own_turns.hpp"
 #include "actors.hpp"
 #include "bare_connection.hpp"
 #include "envelope.pb.h"
@@ -130,35 +131,6 @@ void serve(asio::io_context& io, const arguments& args) {
 
 // -- who asks -----------------------------------------------------------------
 
-// Runs the actors in the thread of the connection.
-class own_turns final : public caf::execution_unit {
-public:
-  explicit own_turns(caf::actor_system& sys) : execution_unit(&sys) {}
-
-  void exec_later(caf::resumable* job) override { jobs_.push_back(job); }
-
-  template <class Actor, class... Ts>
-  void spawn(Ts&&... xs) {
-    caf::actor_config here{this};
-    system().spawn_class<Actor, caf::no_spawn_options>(here,
-                                                       std::forward<Ts>(xs)...);
-  }
-
-  // What each has sent leaves before the next one runs, if that is worth it.
-  void run(connection& to) {
-    for (auto* job : std::exchange(jobs_, {})) {
-      job->resume(this, ~std::size_t{0});
-      intrusive_ptr_release(job);
-      if (to.waiting_bytes() >= 32 << 10)
-        to.flush();
-    }
-    to.flush();
-  }
-
-private:
-  std::vector<caf::resumable*> jobs_;
-};
-
 class router final : public caf::monitorable_actor {
 public:
   router(caf::actor_config& cfg, connection& to)
@@ -200,7 +172,7 @@ void ask(asio::io_context& io, const arguments& args, load& of) {
   caf::actor_system_config cfg;
   cfg.set("scheduler.policy", caf::atom("sharing")); // its idle workers sleep
   caf::actor_system sys{cfg};
-  own_turns turns{sys};
+  bare::own_turns turns{sys};
   connection server{dial(io, args)};
   auto to = caf::actor_cast<caf::actor>(
       troupe::make_plain_actor<router>(sys, server));
@@ -221,8 +193,14 @@ void ask(asio::io_context& io, const arguments& args, load& of) {
         std::min<std::size_t>(16, outstanding - first), first * 4);
   auto& answers = *caf::actor_cast<router*>(to);
   server.on_message = [&](frame& x) { answers.answer(x, turns); };
-  server.on_burst = [&] { turns.run(server); };
-  turns.run(server);
+  server.on_burst = [&] {
+    turns.run([&] {
+      if (server.waiting_bytes() >= 32 << 10) // worth a write of its own
+        server.flush();
+    });
+    server.flush();
+  };
+  server.on_burst();
   server.read();
   io.run();
 }

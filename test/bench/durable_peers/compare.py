@@ -16,10 +16,11 @@ sys.path.append(os.path.join(HERE, "..", "raft_peers"))
 import table
 from databases import PostgreSQL, Redis
 from disk import Disk, percentile
-from groups import Etcd, JetStream, Troupe
+from groups import Etcd, JetStream, Least, Troupe
 from process import Failure, say
 
-SYSTEMS = {x.name: x for x in (Troupe, PostgreSQL, Etcd, JetStream, Redis)}
+SYSTEMS = {x.name: x
+           for x in (Troupe, Least, PostgreSQL, Etcd, JetStream, Redis)}
 
 
 def arguments():

@@ -21,9 +21,10 @@ class Troupe:
     load."""
 
     name = "troupe"
+    command = ["bench_durable", "3"]
 
     def __init__(self, build):
-        self.program = f"{build}/test/bench/bench_durable"
+        self.program = f"{build}/test/bench/{self.command[0]}"
         self.folder = None
 
     def prepare(self):
@@ -35,7 +36,8 @@ class Troupe:
 
     def load(self, outstanding, seconds):
         allocator = {"LD_PRELOAD": ctypes.util.find_library("jemalloc") or ""}
-        return run([self.program, "3", str(seconds), str(outstanding)],
+        return run([self.program, *self.command[1:], str(seconds),
+                    str(outstanding)],
                    env={**allocator, **os.environ, "TMPDIR": self.folder},
                    timeout=seconds + 60)
 
@@ -50,6 +52,13 @@ class Troupe:
 
     def end(self):
         pass
+
+
+class Least(Troupe):
+    """The same actors, sockets and disks without troupe."""
+
+    name = "least"
+    command = ["bench_least_copies"]
 
 
 class Group(System):

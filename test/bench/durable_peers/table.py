@@ -6,6 +6,7 @@ from statistics import median
 
 WHAT = {
     "troupe": "troupe, 3 nodes, 3 copies",
+    "least": "least: its actors, sockets and syncs alone",
     "postgresql": "PostgreSQL, 1 node, 64 clients",
     "etcd": "etcd, 3 nodes",
     "jetstream": "NATS JetStream, 3 nodes, 3 copies",
@@ -30,11 +31,11 @@ def of(runs, system, figure):
     return [x[figure] for x in runs if x["system"] == system and figure in x]
 
 
-def ratio(runs, peer):
+def ratio(runs, peer, own="troupe"):
     """The median of the ratios within each round; none: not measured."""
     rates = {(x["round"], x["system"]): x["rate"] for x in runs}
     both = [rate / rates[i, peer] for (i, system), rate in rates.items()
-            if system == "troupe" and rates.get((i, peer))]
+            if system == own and rates.get((i, peer))]
     return median(both) if both else None
 
 
@@ -56,7 +57,7 @@ def print_report(on, runs, skipped):
     print(f"Events of 100 bytes, synced before they are acknowledged, 1,024 at "
           f"once.\n{on}.\n")
     print("| | events/s | CPU us each | the load's cores | failed "
-          "| troupe is | wanted |\n|---|---:|---:|---:|---:|---:|---|")
+          "| least is | troupe is | wanted |\n|---|" + "---:|" * 6 + "---|")
     asked = {x["beside"]: x for x in verdicts(runs)}
     for name, what in WHAT.items():
         rates = of(runs, name, "rate")
@@ -65,18 +66,22 @@ def print_report(on, runs, skipped):
         row = [what, cell(rates, ",.0f"), cell(of(runs, name, "cpu_us"), ".1f"),
                cell(of(runs, name, "load_cores"), ".2f"),
                str(sum(of(runs, name, "failed")))]
+        for own in ("least", "troupe"):
+            times = ratio(runs, name, own) if own != name else None
+            row.append(f"{times:.1f} times" if times else "")
         x = asked.get(name)
-        row += [f"{x['value']:.1f} times", f"at least {x['least']}: "
-                + ("reached" if x["reached"] else "SHORT")] if x else ["", ""]
+        row.append(f"at least {x['least']}: "
+                   + ("reached" if x["reached"] else "SHORT") if x else "")
         print("| " + " | ".join(row) + " |")
-    print("\nCPU: of the three nodes, troupe's with its load. The load's cores: "
-          "what the\nprocess that sends used; near 1 it is the limit, not the "
-          "system.")
-    one = of(runs, "troupe", "one_p50_us")
-    if one:
-        sync = median(of(runs, "troupe", "sync_p50_us"))
-        print(f"\ntroupe, one event at a time: p50 {median(one):,.0f} us, p99 "
-              f"{cell(of(runs, 'troupe', 'one_p99_us'), ',.0f')} us. One "
-              f"fdatasync of 4 KiB: p50 {sync:,.0f} us.")
+    print("\nCPU: of the three nodes; for troupe and least, with the load. The "
+          "load's cores:\nwhat the process that sends used; near 1 it is the "
+          "limit, not the system.")
+    for own in ("troupe", "least"):
+        one = of(runs, own, "one_p50_us")
+        if one:
+            sync = median(of(runs, own, "sync_p50_us"))
+            print(f"\n{own}, one event at a time: p50 {median(one):,.0f} us, "
+                  f"p99 {cell(of(runs, own, 'one_p99_us'), ',.0f')} us. One "
+                  f"fdatasync of 4 KiB: p50 {sync:,.0f} us.")
     for name, why in skipped.items():
         print(f"\nSkipped: {WHAT[name]}: {why}")
