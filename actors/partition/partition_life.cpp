@@ -240,8 +240,8 @@ fifo<intake<envelope>::parcel> partition::take_unbegun() {
     skipped().give_back();
   put_off_unbegun();
   if (auto all = std::exchange(aside_.own().put_off, {}))
-    for (auto& one : *all)
-      take(one);
+    for (auto left = all->total_task_size(); left > 0;)
+      take(*all->next(left));
   payload_here_ = 0;
   return out;
 }
