@@ -25,7 +25,7 @@ namespace troupe {
 /// What all nodes that know the region must agree on.
 struct region_options {
   std::uint32_t partitions = 64;
-  /// balanced, rendezvous, round_robin, pinned, or a name given to
+  /// balanced, rendezvous, round_robin, pinned, load, or a name given to
   /// `node::add_strategy`.
   std::string strategy = "balanced";
   std::map<std::string, std::string> strategy_options{};
@@ -69,6 +69,8 @@ struct region_options {
   /// node has no cluster. Messages to other partitions are refused with
   /// `no_owner`.
   std::optional<ordinal> only{};
+  /// Internal: set for entity types, from `entity_options::grows_to`.
+  std::optional<std::uint32_t> entities_grow_to{};
 
   static constexpr std::chrono::milliseconds never = never_spills;
 };

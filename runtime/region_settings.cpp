@@ -53,6 +53,8 @@ failure read_settings(const std::string& name, const region_options& from,
             "a copies_min of " + std::to_string(from.copies_min),
             "use 1, 2 or 3"};
   to.copies_min = from.copies_min;
+  to.entities = from.entities_grow_to.has_value();
+  to.grows_to = std::min(from.entities_grow_to.value_or(0), partitions_max);
   return from.only ? read_only(*from.only, to) : failure{};
 }
 

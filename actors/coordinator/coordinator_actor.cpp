@@ -88,6 +88,7 @@ caf::behavior coordinator_actor::make_behavior() {
             core_->acknowledges(now(), id);
         core_->loads(standbys_.loading());
         ports_.measure_memory(*core_);
+        report_load();
         replicas_.before_tick(now());
         core_->tick(now(), clock_.wall_ms());
         replicas_.after_tick(now());
@@ -369,7 +370,10 @@ void coordinator_actor::on(const region_changed& x) {
   if (!region)
     return region_deleted(x.region);
   plane_.region_known(x.region, region->settings.name,
-                      region->settings.partitions, region->settings.durable());
+                      region->settings.partitions, region->settings.durable(),
+                      region->growth);
+  if (region->settings.entities)
+    wake_splitting(*region);
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end())
     here->second.context->keep_running = region->settings.keep_running;
   ports_.region_changed(*region);
@@ -541,6 +545,8 @@ void coordinator_actor::on_report(partition_report& report) {
     core_->actor_unsaved(now(), report.key, report.epoch);
   } else if (report.what == kind::waits) {
     core_->actor_waits(now(), report.key);
+  } else if (report.what == kind::split_ready) {
+    advance_split(report);
   } else if (report.what == kind::behind) {
     actors_.take(report.key);
     core_->state_unready(now(), report.key, report.epoch);

@@ -146,6 +146,9 @@ private:
   void region_deleted(region_id id);
   void drop_deleted_states();
   bool has_forerunner(partition_key key);
+  void report_load();
+  void wake_splitting(const region_record& region);
+  void advance_split(const partition_report& ready);
   void look_at_keys();
   void weigh_keys(const region_record& of);
   std::string region_name(region_id id) const;

@@ -38,14 +38,9 @@ entity_client::entity_client(caf::actor_system& system, data_plane& plane)
       loop_(system, [this](auto id, auto& reply) { on_reply(id, reply); }) {
 }
 
-std::uint32_t entity_client::partitions_of(std::string_view region) {
+key_layout entity_client::layout_of(std::string_view region) {
   auto* found = plane_.find(region);
-  return found ? found->partitions.load() : 0;
-}
-
-partition_id entity_client::partition_for(std::string_view key,
-                                          std::uint32_t partitions) {
-  return partition_of(key, partitions);
+  return found ? found->layout() : key_layout{0, 0};
 }
 
 // -- input --------------------------------------------------------------------
@@ -226,7 +221,8 @@ void entity_client::on_reply(std::uint64_t id, caf::type_erased_tuple& reply) {
 // -- output -------------------------------------------------------------------
 
 partition_id entity_client::partition_of_call(const call& request) {
-  return partition_of(request.key, std::max(partitions_of(request.region), 1u));
+  auto* region = plane_.find(request.region);
+  return region ? region->partition_for(request.key) : 0;
 }
 
 void entity_client::report(const call& request, const char* role,

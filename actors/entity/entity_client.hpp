@@ -39,7 +39,7 @@ public:
   event_loop& loop() { return loop_; }
 
   boot_time steady_now() override { return plane_.now(); }
-  std::uint32_t partitions_of(std::string_view region) override;
+  key_layout layout_of(std::string_view region) override;
   void after(boot_time delay, std::function<void()> task) override {
     loop_.after(delay, std::move(task));
   }
@@ -50,8 +50,6 @@ private:
 
   using lock = std::unique_lock<std::mutex>;
 
-  partition_id partition_for(std::string_view key,
-                             std::uint32_t partitions) override;
   failure check_running();
   failure add_procedure(call& request, unsigned depth);
   void schedule(lock guard);

@@ -12,6 +12,7 @@
 #include <troupe/cluster/entity/host.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
+#include <troupe/proto/keep.pb.h>
 
 namespace troupe::entities {
 
@@ -32,10 +33,14 @@ public:
         plane_(*context.region->plane),
         records_(context.region->durable ? runtime_.records().open(key())
                                          : nullptr),
-        config_{number(), plane_.find(region())->partitions, records_.get()} {
+        region_(*plane_.find(region())),
+        probe_{plane_.meter(), key()} {
+    partition_runtime::of(*this).sampler.disable(); // a batch is many calls
+    probe = &probe_;
     if (records_)
       cache_.emplace(runtime_.budget());
-    host_.emplace(type_, config_, static_cast<host_environment&>(*this));
+    host_.emplace(type_, host::config{number(), records_.get()},
+                  static_cast<host_environment&>(*this));
   }
 
   caf::behavior make_behavior() override {
@@ -46,11 +51,19 @@ public:
     on_event([this](const std::string&, const proto::EntityWrites& event) {
       if (&event != &event_) // the owner's host has applied its own writes
         host_->data().apply(event.writes());
+      adopt_feed_positions();
     });
     on_start([this](troupe::epoch owner_epoch) { start(owner_epoch); });
-    set_default_handler([this](caf::scheduled_actor*, caf::message_view& x) {
-      return step([&] { return run_single(x.content()); });
-    });
+    set_default_handler(
+        [this](caf::scheduled_actor*,
+               caf::message_view& x) -> caf::result<caf::message> {
+          if (is_in_other_half(x.content())) {
+            make_response_promise().delegate(region_.router,
+                                             x.move_content_to_message());
+            return caf::delegated<caf::message>{};
+          }
+          return step([&] { return run_single(x.content()); });
+        });
     return {[this](const std::string&, std::uint8_t version,
                    const std::string& batch) {
               return step([&] { return run_batch(version, batch); });
@@ -68,6 +81,7 @@ public:
   void on_exit() override {
     if (auto link = std::exchange(link_, nullptr))
       link->close();
+    set_backlogged(false);
     host_.reset();
     cache_.reset();
   }
@@ -82,7 +96,10 @@ private:
         std::make_shared<outbox_link>(type_, number(), host_->source(), ctrl());
     link_->stored_bytes_max = host_->data().bytes_max();
     runtime_.add_link(link_);
-    host_->start(owner_epoch);
+    growth_version_ = region_.growth_version();
+    growth_ = region_.growth();
+    host_->start(owner_epoch, growth_);
+    measured_bytes_ = 0;
     announced_ = {};
     wake_at_ = boot_time::max();
     step([] { return caf::message{}; });
@@ -114,13 +131,25 @@ private:
     if (records_)
       data.begin_entry({epoch(), journal().last().number + 1});
     host_->begin_step(now);
+    follow_map();
     if (!host_->data().outbox().empty())
       for (auto [number, pressure] : link_->take_acknowledgements())
         host_->acknowledged(number, pressure);
   }
 
+  void follow_map() {
+    auto version = region_.growth_version();
+    if (std::exchange(growth_version_, version) == version
+        || region_.id != key().region.value)
+      return;
+    growth_ = region_.growth();
+    host_->splits().follow(growth_);
+    report_split_at_ = {};
+  }
+
   void end_step() {
     auto& data = host_->data();
+    host_->end_step();
     data.check_reads();
     if (data.writes().is_urgent())
       write();
@@ -140,8 +169,58 @@ private:
     }
     link_->parked_entities.store(data.inboxes().size(),
                                  std::memory_order_relaxed);
-    link_->stored_bytes.store(data.bytes(), std::memory_order_relaxed);
+    publish_size(data.bytes());
+    if (auto modulus = host_->splits().modulus();
+        std::exchange(feed_modulus_, modulus) != modulus)
+      partition_runtime::of(*this).own_feeds().set_modulus(modulus);
+    if (growth_.is_splitting())
+      report_split();
   }
+
+  void set_backlogged(bool value) {
+    if (std::exchange(is_backlogged_, value) != value)
+      plane_.meter().set_backlogged(key(), value);
+  }
+
+  void publish_size(std::size_t bytes) {
+    link_->stored_bytes.store(bytes, std::memory_order_relaxed);
+    if (std::max(bytes, measured_bytes_) - std::min(bytes, measured_bytes_)
+        > measured_bytes_ / 64)
+      plane_.meter().set_stored_bytes(key(), measured_bytes_ = bytes);
+  }
+
+  // -- splits -----------------------------------------------------------------
+
+  void report_split() {
+    if (host_->splits().is_waiting())
+      return link_->await_acknowledgement();
+    if (step_began_ < report_split_at_ || !host_->splits().is_ready())
+      return;
+    report_split_at_ = step_began_ + splitter::report_interval;
+    plane_.report({.what = partition_report::kind::split_ready,
+                   .key = key(),
+                   .epoch = epoch(),
+                   .growth = growth_});
+  }
+
+  // A node that does not know the entity type neither retries nor regroups, so
+  // this node turns its message into a call.
+  bool is_in_other_half(const caf::type_erased_tuple& content) {
+    if (!host_ || place() || !request_in(content))
+      return false;
+    auto& key = content.get_as<std::string>(0);
+    auto base = growth_.layout.base;
+    return !host_->splits().owns(key)
+           && partition_of(key, base) == number() % base;
+  }
+
+  void adopt_feed_positions() {
+    for (auto& bytes : host_->data().take_feed_positions())
+      if (proto::StreamPlace position; position.ParseFromString(bytes))
+        partition_runtime::of(*this).own_feeds().done(troupe::read(position));
+  }
+
+  // -- the cache and the log --------------------------------------------------
 
   // Returns when it should run again, if no message comes first.
   std::optional<boot_time> trim_cache() {
@@ -171,6 +250,8 @@ private:
                    : failure{errc::wrong_state,
                              "the owner's release cannot read this batch",
                              {}};
+    adopt_feed_positions();
+    set_backlogged(host_->is_backlogged());
     return why ? caf::make_message(make_error(why))
                : caf::make_message(std::move(reply));
   }
@@ -181,7 +262,10 @@ private:
     if (!request)
       return answer_for(not_a_request);
     auto& key = content.get_as<std::string>(0);
-    if (partition_of(key, config_.partitions) != number())
+    auto& splits = host_->splits();
+    if (place() && (splits.modulus() == 0 || !splits.owns(key)))
+      return answer_for(is_being_split);
+    if (!splits.owns(key))
       return answer_for({errc::malformed_message,
                          {},
                          "an entity is addressed by key, not by partition"});
@@ -223,9 +307,25 @@ private:
       return 0;
     if (kind == target_kind::actor && runtime_.jobs().has_outlet(target))
       return partition_of(key, lanes_per_outlet);
-    if (auto* found = plane_.find(target))
-      return found->partition_for(key);
-    return std::nullopt;
+    auto* found = plane_.find(target);
+    if (!found)
+      return std::nullopt;
+    // A lane keeps its keys, and so their order, when its region grows.
+    auto layout = found->layout();
+    return kind == target_kind::actor && layout.base > 0
+               ? partition_of(key, layout.base)
+               : layout.partition_for(key);
+  }
+
+  text_map<std::string> feed_positions() override {
+    text_map<std::string> all;
+    if (auto* feeds = partition_runtime::of(*this).feeds())
+      for (auto& one : feeds->all()) {
+        proto::StreamPlace position;
+        troupe::write(one, position);
+        all[one.stream] = position.SerializeAsString();
+      }
+    return all;
   }
 
   bool is_writable() override {
@@ -255,7 +355,14 @@ private:
   data_plane& plane_;
   const std::unique_ptr<record_source> records_; // null unless it is durable
   std::optional<cache_budget::account> cache_;   // likewise
-  const host::config config_;
+  const region_plane& region_;
+  load_probe probe_;
+  region_growth growth_;
+  std::uint32_t growth_version_ = 0;
+  boot_time report_split_at_{};
+  std::uint32_t feed_modulus_ = 0;
+  bool is_backlogged_ = false;
+  std::size_t measured_bytes_ = 0;
   std::optional<host> host_; // none after the actor has ended
   outbox_link_ptr link_;     // of the current epoch
   proto::EntityWrites event_;

@@ -160,7 +160,7 @@ void entity_runtime::add_link(const outbox_link_ptr& link) {
 void entity_runtime::dispatch(const outbox_link_ptr& source,
                               std::vector<outgoing_ptr> entries) {
   for (auto& entry : entries)
-    if (entry->to.kind != target_kind::entity)
+    if (entry->is_job())
       jobs_.add(source, std::exchange(entry, nullptr));
   std::erase(entries, nullptr);
   if (!entries.empty())
@@ -199,7 +199,8 @@ std::vector<failure> entity_runtime::problems() {
                      "a partition of region " + name + " holds "
                          + std::to_string(sum.largest >> 20) + " of at most "
                          + std::to_string(sum.limit >> 20) + " MiB",
-                     "erase entities, or use fewer idempotency keys"});
+                     "split its partitions: troupectl region " + name
+                         + " --partitions N"});
   }
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))

@@ -74,7 +74,7 @@ bool job_runner::has_outlet(std::string_view name) {
 void job_runner::add(const outbox_link_ptr& source, const outgoing_ptr& entry) {
   auto lane =
       entry->to.kind == target_kind::effect
-          ? id_of(source->id(), entry->number)
+          ? id_of(source->id(), *entry)
           : joined_fields(source->id(), entry->to.name, entry->to.partition);
   std::unique_lock guard{mutex_};
   if (stopped_ || !queue_.add(lane, {source, entry}))
@@ -161,7 +161,7 @@ void job_runner::run_effect(const job& next, report done) {
         throw std::runtime_error{blocked_message_text};
       if (source->is_open())
         source->add_result({entry->number, declared->result_type,
-                            (*function)({id_of(source->id(), entry->number),
+                            (*function)({id_of(source->id(), *entry),
                                          entry->key, failures + 1},
                                         entry->payload)});
     } catch (...) {
@@ -202,7 +202,7 @@ void job_runner::send_message(const job& next, report done) {
       caf::make_message_id(1), entry.key, std::move(message));
   if (named) {
     caf::actor_cast<outlet*>(named)->send_committed(
-        *request, id_of(next.source->id(), entry.number));
+        *request, id_of(next.source->id(), entry));
     return;
   }
   // One stream for each lane, in case the receiving region has been resized.

@@ -18,7 +18,7 @@ namespace troupe::entities {
 
 /// Carries acknowledgements and results of effects back to the partition whose
 /// outbox they belong to. Acknowledgements wait for the partition's next step;
-/// only a result wakes it.
+/// only a result wakes it, or an acknowledgement that a split waits for.
 ///
 /// Threads: any.
 class outbox_link final : public message_source {
@@ -42,8 +42,20 @@ public:
   void close() { open_ = false; }
 
   void acknowledged(sequence number, std::uint8_t pressure) override {
-    std::lock_guard guard{mutex_};
+    std::unique_lock guard{mutex_};
     acknowledged_.emplace_back(number, pressure);
+    bool is_awaited = std::exchange(is_awaited_, false);
+    guard.unlock();
+    if (is_awaited)
+      wake();
+  }
+  /// Wakes the partition once, as soon as there is an acknowledgement.
+  void await_acknowledgement() {
+    std::unique_lock guard{mutex_};
+    bool is_awaited = is_awaited_ = acknowledged_.empty();
+    guard.unlock();
+    if (!is_awaited)
+      wake();
   }
   acknowledgements take_acknowledgements() {
     std::lock_guard guard{mutex_};
@@ -55,8 +67,7 @@ public:
       std::lock_guard guard{mutex_};
       results_.push_back(std::move(result));
     }
-    if (auto host = host_.lock())
-      caf::anon_send(caf::actor_cast<caf::actor>(host), caf::flush_atom::value);
+    wake();
   }
   std::optional<effect_result> take_result() {
     std::lock_guard guard{mutex_};
@@ -75,11 +86,17 @@ public:
   std::size_t stored_bytes_max = 0;
 
 private:
+  void wake() {
+    if (auto host = host_.lock())
+      caf::anon_send(caf::actor_cast<caf::actor>(host), caf::flush_atom::value);
+  }
+
   const std::string id_;
   const caf::weak_actor_ptr host_;
   std::atomic<bool> open_{true};
   std::mutex mutex_;
   acknowledgements acknowledged_;
+  bool is_awaited_ = false;
   std::deque<effect_result> results_;
 };
 

@@ -211,7 +211,7 @@ caf::behavior feed_reader::make_behavior() {
       [this](caf::atom_value what, std::uint32_t beginning) {
         if (what != tick || beginning != beginnings_)
           return;
-        if (to_->partitions != setup_.settings.partitions) {
+        if (to_->layout() != setup_.settings.layout()) {
           core_->stop();
           return begin();
         }
@@ -290,7 +290,9 @@ void feed_reader::begin() {
   if (!to_)
     throw std::runtime_error{"this node does not know the region '"
                              + setup_.region + "' that the feed is for"};
-  setup_.settings.partitions = to_->partitions;
+  auto layout = to_->layout();
+  setup_.settings.partitions = layout.count;
+  setup_.settings.base = layout.base;
   setup_.settings.sets_aside = static_cast<bool>(setup_.from.set_aside);
   setup_.settings.replays = setup_.replays;
   setup_.settings.single_partition = to_->only != region_plane::any_partition;
@@ -334,7 +336,7 @@ void feed_reader::take_inbox() {
   if (!core_)
     return;
   auto now = plane_.now();
-  auto partitions = setup_.settings.partitions;
+  auto layout = setup_.settings.layout();
   for (auto& [beginning, p, attempt, why] : all.answers) {
     if (beginning != beginnings_)
       continue; // the core that had asked is gone
@@ -362,7 +364,7 @@ void feed_reader::take_inbox() {
       for (auto& one : came->items)
         one.partition = goes_by_number(setup_, *to_)
                             ? only
-                            : partition_of(one.key(), partitions);
+                            : layout.partition_for(one.key());
       if (only != region_plane::any_partition) // others run the rest
         std::erase_if(came->items,
                       [&](auto& one) { return one.partition != only; });
@@ -503,6 +505,8 @@ void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
                      what.number,       setup_.replays && !what.first,
                      what.after,        what.stored,
                      what.after_stored, core_->resets_offsets()};
+  if (setup_.settings.base > 0)
+    place.modulus = setup_.settings.layout().modulus_of(what.partition);
   if (what.number == 0) { // its place is all that counts
     plane_.sender().accept_at(*to_, what.partition, std::move(place),
                               caf::make_mailbox_element(answers_, mid, {},
@@ -513,7 +517,7 @@ void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
   auto element = wire_element::make(home_system(), what.key(), what.payload());
   element->sender = answers_;
   element->mid = mid;
-  if (goes_by_number(setup_, *to_))
+  if (place.modulus > 0 || goes_by_number(setup_, *to_))
     plane_.sender().accept_at(*to_, what.partition, std::move(place),
                               std::move(element));
   else

@@ -1,5 +1,6 @@
 #include <troupe/actors/partition/message_runner.hpp>
 
+#include <optional>
 #include <typeinfo>
 #include <utility>
 
@@ -100,7 +101,12 @@ TROUPE_IN_PLACE auto message_runner::consume() -> result {
       describe_call(message_, call);
       call.is_blockable = is_routed;
     }};
+    std::optional<load_sample> measured;
+    if (self_.sampler.is_due()) [[unlikely]]
+      measured.emplace(self_.sampler, self_.plane().meter(), self_.key(),
+                       is_routed ? key_of(message_) : std::string_view{});
     auto outcome = is_routed ? run_routed() : run_direct();
+    measured.reset();
     self_.life.check_stop();
     return outcome;
   }

@@ -42,6 +42,7 @@ public:
   mailbox_adapter mailbox;
   lifecycle_driver life;
   responder responses;
+  load_sampler sampler;
 
   partition& actor() const { return mailbox.actor(); }
   /// Null unless the region is durable.

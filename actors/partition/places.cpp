@@ -47,6 +47,8 @@ auto places::begin(const stream_place& what, const caf::actor_control_block* by,
   auto& at = find(what.stream);
   if (what.number == 0) // a question
     return verdict::done;
+  if (what.modulus > 0 && what.modulus != modulus_) // [INV-SPLIT-1]
+    return verdict::early;
   bool is_old = what.series < at.done.series; // or its reader began empty
   if (is_old && !have_times(what, at.done))
     return verdict::stale;

@@ -48,6 +48,10 @@ public:
   /// came of it is not there any more. Returns what is to be kept.
   stream_place done(const stream_place& upto, bool lost = false);
 
+  /// In a region that splits, a reader must agree with the partition about its
+  /// keys. Otherwise the position would pass messages of the other half.
+  void set_modulus(std::uint32_t modulus) { modulus_ = modulus; }
+
   /// No message begins as long as somebody has this.
   std::shared_ptr<void> brake();
 
@@ -70,6 +74,7 @@ private:
   mutable std::mutex mutex_;
   std::vector<stream> all_; // few: each has a reader of its own
   std::weak_ptr<void> brake_;
+  std::uint32_t modulus_ = 0; // used only by the actor
 };
 
 void write(const stream_place& from, proto::StreamPlace& to);

@@ -67,9 +67,9 @@ std::optional<message_frame> take(caf::actor_system& sys,
   for (auto node : header.path())
     msg.path.push_back(node);
   if (auto& at = header.place(); header.has_place())
-    msg.place =
-        stream_place{at.stream(), at.series(), at.number(),       at.replays(),
-                     at.after(),  at.stored(), at.after_stored(), at.queued()};
+    msg.place = stream_place{at.stream(),       at.series(), at.number(),
+                             at.replays(),      at.after(),  at.stored(),
+                             at.after_stored(), at.queued(), at.modulus()};
   return out;
 }
 
@@ -184,6 +184,7 @@ void write_message(proto::Message& out, partition_key key, epoch at,
     to.set_stored(msg.place->stored);
     to.set_after_stored(msg.place->after_stored);
     to.set_queued(msg.place->queued);
+    to.set_modulus(msg.place->modulus);
   }
   auto text = key_of(*msg.element);
   out.set_key(text.data(), text.size());

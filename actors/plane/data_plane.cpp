@@ -75,11 +75,17 @@ region_plane& data_plane::region(const std::string& name,
 }
 
 void data_plane::region_known(region_id id, const std::string& name,
-                              std::uint32_t partitions, bool durable) {
+                              std::uint32_t partitions, bool durable,
+                              const region_growth& growth) {
   auto& found = region(name, partitions);
   found.durable = durable;
   found.deleted = false;
-  resize(found, partitions, false);
+  // A split changes the keys of one partition, which refuses or forwards them.
+  if (growth.layout.base > 0 && found.id == id.value)
+    regions_.resize(found, partitions, false);
+  else
+    resize(found, partitions, false);
+  found.set_growth(growth);
   regions_.set_id(found, id);
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <troupe/actors/plane/flow_control.hpp>
+#include <troupe/actors/plane/load_meter.hpp>
 #include <troupe/actors/plane/message_blocklist.hpp>
 #include <troupe/actors/plane/message_receiver.hpp>
 #include <troupe/actors/plane/message_sender.hpp>
@@ -71,6 +72,7 @@ public:
   refusal_handler& refusals() { return refusals_; }
   sender_table& senders() { return *senders_; }
   message_blocklist& blocklist() { return blocklist_; }
+  load_meter& meter() { return meter_; }
   plane_counters& counters() { return counters_; }
   plane_listener& listener() { return listener_; }
   caf::actor_system& system() { return sys_; }
@@ -88,7 +90,8 @@ public:
   region_plane& region(const std::string& name, std::uint32_t partitions);
   region_plane* find(std::string_view name) { return regions_.find(name); }
   void region_known(region_id id, const std::string& name,
-                    std::uint32_t partitions, bool durable = false);
+                    std::uint32_t partitions, bool durable = false,
+                    const region_growth& growth = {});
   /// The slots and the router remain for the next region of that name.
   void region_deleted(region_id id);
   void route_changed(partition_key key, const route& to);
@@ -166,6 +169,7 @@ private:
   std::array<caf::strong_actor_ptr, 8> gates_;
   std::shared_ptr<sender_table> senders_ = std::make_shared<sender_table>();
   plane_counters counters_;
+  load_meter meter_{config_.now};
   std::atomic<std::uint64_t> malformed_{0};
   std::atomic<std::uint32_t> second_{0};
   std::atomic<std::uint32_t> level_{0};

@@ -15,18 +15,20 @@ struct partition_report {
     started,
     stopped, // with what it saved; without: it was killed
     failed,
-    loaded,  // ahead of its time
-    behind,  // ready ahead of its time, and without all that the disk has
-    unsaved, // it stays with its actor, which tries again; after each time
-    waits,   // to stop, for an outlet; again and again
+    loaded,      // ahead of its time
+    behind,      // ready ahead of its time, and without all that the disk has
+    unsaved,     // it stays with its actor, which tries again; after each time
+    waits,       // to stop, for an outlet; again and again
+    split_ready, // the split of its entities may advance; repeated
   };
   kind what{};
   partition_key key;
   troupe::epoch epoch;
   std::optional<partition_state> state = {};
-  std::string why = {};    // behind: only if it has thrown
-  std::uint64_t actor = 0; // behind, failed: its id; a standby has no epoch
-  int put_off = 0;         // failed: so often, by who gets it
+  std::string why = {};      // behind: only if it has thrown
+  std::uint64_t actor = 0;   // behind, failed: its id; a standby has no epoch
+  int put_off = 0;           // failed: so often, by who gets it
+  region_growth growth = {}; // split_ready: as the actor has seen it
 };
 
 } // namespace troupe

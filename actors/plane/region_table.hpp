@@ -84,8 +84,27 @@ struct region_plane {
   std::atomic<region_gateway*> gateway{nullptr};
   key_list keys; // its source calls the router until it ends
 
+  key_layout layout() const {
+    auto known = layout_.load(std::memory_order_acquire);
+    return known.base > 0
+               ? known
+               : key_layout{0, partitions.load(std::memory_order_acquire)};
+  }
   partition_id partition_for(std::string_view key) const {
-    return partition_of(key, partitions.load(std::memory_order_acquire));
+    return layout().partition_for(key);
+  }
+  /// Of a region of entities, once the map has it.
+  region_growth growth() const {
+    std::lock_guard guard{growth_mutex_};
+    return growth_;
+  }
+  /// Rises with each change of `growth`, and is cheaper to read.
+  std::uint32_t growth_version() const { return growth_version_; }
+  void set_growth(const region_growth& next) {
+    std::lock_guard guard{growth_mutex_};
+    growth_ = next;
+    layout_ = next.layout;
+    ++growth_version_;
   }
   route known_route(partition_id p) {
     std::lock_guard guard{slots[p].mutex};
@@ -96,6 +115,12 @@ struct region_plane {
     auto known = known_route(p);
     return known.open() ? known.epoch : epoch{};
   }
+
+private:
+  std::atomic<key_layout> layout_{};
+  std::atomic<std::uint32_t> growth_version_{0};
+  mutable std::mutex growth_mutex_;
+  region_growth growth_;
 };
 
 /// Finds a node's regions and their slots. Neither is ever removed.

@@ -20,6 +20,8 @@ struct stream_place {
   /// A new series may bring old messages that must run: in a work queue, or
   /// after a seek.
   bool queued = false;
+  /// Of its partition, as the reader knows it; 0 unless the region can split.
+  std::uint32_t modulus = 0;
 
   friend bool operator==(const stream_place&, const stream_place&) = default;
 };

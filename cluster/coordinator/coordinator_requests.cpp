@@ -1,5 +1,5 @@
 // What is asked of the leader, and why it refuses.
-#include <troupe/cluster/coordinator/entry_builder.hpp>
+#include <troupe/cluster/coordinator/coordinator.hpp>
 
 #include <algorithm>
 
@@ -22,7 +22,8 @@ bool may_ask(const proto::MapCommand& what) {
          || what.has_announce_region() || what.has_configure_region()
          || what.has_delete_region() || what.has_raise_level()
          || what.has_keep() || is_containment(what) || what.has_restore()
-         || what.has_backup_taken();
+         || what.has_backup_taken()
+         || (what.has_split() && what.split().step() != proto::Split::BEGIN);
 }
 
 std::string cause_of(const proto::CommandRequest& what) {
@@ -52,8 +53,8 @@ void coordinator::request(boot_time now, command_origin from,
                           const proto::CommandRequest& what,
                           const shard_map& map) {
   if (!leading_) {
-    answer(from, errc::not_leader, "this node is not the leader",
-           "ask the leader");
+    commands_.answer(from, errc::not_leader, "this node is not the leader",
+                     "ask the leader");
     return;
   }
   auto cause = cause_of(what);
@@ -65,20 +66,21 @@ void coordinator::request(boot_time now, command_origin from,
       break;
     }
     if (!may_ask(what.map())) {
-      answer(from, errc::conflict, "only the leader may issue this command",
-             "ask for a move, a plan or an intent");
+      commands_.answer(from, errc::conflict,
+                       "only the leader may issue this command",
+                       "ask for a move, a plan or an intent");
       break;
     }
     if (what.map().has_keep())
-      learn_who_is_slow(now, what.map().keep(), map);
-    queued entry{from, what.map()};
+      replicas_.note_dropped(now, what.map().keep(), map);
+    queued_command entry{from, what.map()};
     // Of a later release, which knows that the map does not hold it yet.
     entry.command.DiscardUnknownFields();
     failure refused;
     if (what.map().has_node_up()) {
       refused = start_refusal(what, map);
       if (refused)
-        forget_refused(from.node, map);
+        membership_.forget_refused(from.node, map);
       // Releases that do not know it would end.
       if (map.level() < map_level_wishes)
         entry.command.mutable_node_up()->clear_reserved();
@@ -88,7 +90,7 @@ void coordinator::request(boot_time now, command_origin from,
       auto* region = map.region(said.name());
       entry.of = region_id{what.of_region()};
       entry.command.mutable_announce_region()->set_await_restore(
-          settings_.await_restore && map.level() >= map_level_backups);
+          view_.settings.await_restore && map.level() >= map_level_backups);
       if (region && !entry.of
           && region->settings.durable() != from_proto(said).durable())
         refused = settings_refusal(said, map);
@@ -113,11 +115,11 @@ void coordinator::request(boot_time now, command_origin from,
       refused = level_lacks(map, map_level_backups, "there are no backups");
     }
     if (refused)
-      answer(from, refused.code, refused.detail, refused.hint);
+      commands_.answer(from, refused.code, refused.detail, refused.hint);
     else if (what.map().has_node_up())
-      starting_nodes_[node_id{what.map().node_up().node()}] = entry;
+      membership_.request_start(node_id{what.map().node_up().node()}, entry);
     else
-      queue_.push_back(entry);
+      commands_.waiting.push_back(entry);
     break;
   }
   case one::kPlan:
@@ -125,31 +127,38 @@ void coordinator::request(boot_time now, command_origin from,
     break;
   case one::kMove:
     if (what.asked_by() == by_keeper && !is_quarantined(what.move(), map))
-      answer(from, errc::conflict, "it is not quarantined", "nothing to do");
+      commands_.answer(from, errc::conflict, "it is not quarantined",
+                       "nothing to do");
     else
       on_move(now, from, what.move(), cause, map);
     break;
   case one::kLeave: {
     auto* node = map.node(from.node);
     if (!node || node->incarnation.value != what.leave().incarnation()) {
-      answer(from, errc::conflict, "another incarnation of the node is up",
-             "nothing to do");
+      commands_.answer(from, errc::conflict,
+                       "another incarnation of the node is up",
+                       "nothing to do");
       break;
     }
-    if (leaves_.count(from.node) == 0)
-      leaves_[from.node].since = wished_at_ = now;
-    leaves_[from.node].from = from;
-    drop_plans(); // it gets nothing any more
+    membership_.request_leave(now, from);
+    ownership_.drop_plans(); // it gets nothing any more
     break;
   }
   case one::kForget:
-    on_forget(from, what.forget(), cause, map);
+    membership_.on_forget(from, what.forget(), cause, map);
     break;
+  case one::kLoad: {
+    auto& reply =
+        commands_.answers.emplace_back(command_answer{from, {}}).reply;
+    reply.set_id(from.id);
+    *reply.mutable_load() = view_.load.summary(now, what.load(), map);
+    break;
+  }
   case one::REQUEST_NOT_SET:
-    answer(from, errc::conflict,
-           "a request that this version of troupe "
-           "does not know",
-           "upgrade this node");
+    commands_.answer(from, errc::conflict,
+                     "a request that this version of troupe "
+                     "does not know",
+                     "upgrade this node");
   }
 }
 
@@ -158,7 +167,7 @@ failure coordinator::prepare_containment(proto::MapCommand& command,
                                          const shard_map& map) const {
   if (command.has_report_crash())
     command.mutable_report_crash()->set_suspend_after(
-        settings_.quarantine_after);
+        view_.settings.quarantine_after);
   else if (command.has_suspend())
     command.mutable_suspend()->set_cause(cause);
   else
@@ -170,7 +179,8 @@ failure coordinator::prepare_containment(proto::MapCommand& command,
 failure coordinator::weights_refusal(const proto::ConfigureRegion& what,
                                      const shard_map& map) const {
   auto* region = map.region(what.region());
-  if (what.weights().empty() || !region || !named_keys_.any_names(region->id))
+  if (what.weights().empty() || !region
+      || !view_.named_keys.any_names(region->id))
     return {};
   return {errc::conflict,
           "partitions of region '" + what.region()
@@ -207,7 +217,7 @@ failure coordinator::level_refusal(proto::RaiseLevel& what,
   for (auto& [id, node] : map.nodes()) {
     if (!node.is_member())
       continue;
-    auto level = reports_.level_of(id);
+    auto level = view_.reports.level_of(id);
     if (node.liveness != liveness::up)
       return {
           errc::conflict,
@@ -243,61 +253,26 @@ void coordinator::on_plan(boot_time now, command_origin from,
       continue;
     found = true;
     if (waits.empty())
-      waits = waiting_for(now, region, what.apply(), map);
-    auto result = plan_for(region, map, loads_.beside(id, map));
+      waits = ownership_.waiting_for(now, region, what.apply(), map);
+    auto result = ownership_.preview(now, region, map);
     if (auto* refused = std::get_if<placement_refusal>(&result)) {
-      answer(from, errc::conflict, refused->text,
-             "correct the strategy of region '" + region.settings.name + "'");
+      commands_.answer(from, errc::conflict, refused->text,
+                       "correct the strategy of region '" + region.settings.name
+                           + "'");
       return;
     }
     add_rows(out.reply, region, std::get<placement_plan>(result), map);
-    if (what.apply()) {
-      auto& work = work_[id];
-      work.urgent = true;
-      work.asked = cause;
-      work.idle_until = boot_time{0};
-      work.plan.reset();
-    }
+    if (what.apply())
+      ownership_.rebalance(id, cause);
   }
   if (!found)
-    answer(from, errc::unknown_region, "no region '" + what.region() + "'",
-           "list the regions with 'troupectl regions'");
+    commands_.answer(from, errc::unknown_region,
+                     "no region '" + what.region() + "'",
+                     "list the regions with 'troupectl regions'");
   else {
     out.reply.set_waiting_for(waits);
-    answers_.push_back(std::move(out));
+    commands_.answers.push_back(std::move(out));
   }
-}
-
-// What a plan of the region waits for before it starts by itself; one that was
-// asked for waits for room only.
-std::string coordinator::waiting_for(boot_time now, const region_record& region,
-                                     bool asked_for,
-                                     const shard_map& map) const {
-  auto until = stable_at(region.id);
-  if (!asked_for && until > now) {
-    auto tenths = (until - now + std::chrono::milliseconds{99})
-                  / std::chrono::milliseconds{100};
-    return "a stable view, " + std::to_string(tenths / 10) + "."
-           + std::to_string(tenths % 10) + " s left";
-  }
-  if (auto moving = under_way_.count(region.id).moving; moving > 0)
-    return std::to_string(moving)
-           + (moving == 1 ? " move under way" : " moves under way");
-  if (heirs_.any(region.id))
-    return "replicas on the target nodes";
-  if (auto work = work_.find(region.id);
-      work != work_.end() && work->second.plan)
-    for (auto& [way, partitions] : work->second.plan->moves) {
-      if (partitions.empty())
-        continue;
-      partition_key next{region.id, partitions.front()};
-      if (auto other = reports_.missing_link(map, next, way.second))
-        return "a link between " + map.name_of(way.second) + " and "
-               + map.name_of(other);
-    }
-  return under_way_.any_closed(now) && !asked_for
-             ? "a retry of moves that were rolled back"
-             : "";
 }
 
 // Somebody says that a partition is to begin without the state that it had.
@@ -307,8 +282,9 @@ void coordinator::on_assign(boot_time now, command_origin from,
   auto row = what.rows_size() == 1 ? what.rows(0) : proto::PartitionRow{};
   auto* region = map.region(region_id{row.region()});
   if (!region || !row.state_lost())
-    return answer(from, errc::conflict,
-                  "only the leader may issue this command", "ask for a move");
+    return commands_.answer(from, errc::conflict,
+                            "only the leader may issue this command",
+                            "ask for a move");
   proto::MoveRequest move;
   move.set_region(region->settings.name);
   move.set_partition(row.partition());
@@ -322,72 +298,80 @@ void coordinator::on_move(boot_time now, command_origin from,
                           bool without_state) {
   auto* region = map.region(what.region());
   if (!region)
-    return answer(from, errc::unknown_region,
-                  "no region '" + what.region() + "'",
-                  "list the regions with 'troupectl regions'");
+    return commands_.answer(from, errc::unknown_region,
+                            "no region '" + what.region() + "'",
+                            "list the regions with 'troupectl regions'");
   if (what.partition() >= region->partitions.size())
-    return answer(from, errc::partition_out_of_range,
-                  "partition " + std::to_string(what.partition()) + " of "
-                      + std::to_string(region->partitions.size()),
-                  "partitions are numbered from 0");
+    return commands_.answer(from, errc::partition_out_of_range,
+                            "partition " + std::to_string(what.partition())
+                                + " of "
+                                + std::to_string(region->partitions.size()),
+                            "partitions are numbered from 0");
   auto* target = map.node(what.to());
   if (!target)
-    return answer(from, errc::unknown_node, "no node '" + what.to() + "'",
-                  "list the nodes with 'troupectl nodes'");
-  if (!target->available() || leaves_.count(target->id) != 0
+    return commands_.answer(from, errc::unknown_node,
+                            "no node '" + what.to() + "'",
+                            "list the nodes with 'troupectl nodes'");
+  if (!target->available() || membership_.is_leaving(target->id)
       || !map.can_host(*region, *target))
-    return answer(from, errc::conflict,
-                  "'" + what.to() + "' cannot take partitions of '"
-                      + what.region() + "' now",
-                  "choose a node that hosts the region and has its roles, is "
-                  "up and not draining, and has a weight above 0");
+    return commands_.answer(
+        from, errc::conflict,
+        "'" + what.to() + "' cannot take partitions of '" + what.region()
+            + "' now",
+        "choose a node that hosts the region and has its roles, is "
+        "up and not draining, and has a weight above 0");
   auto& a = region->partitions[what.partition()];
   if (a.is_suspended() && !without_state)
-    return answer(from, errc::conflict, "the partition is suspended",
-                  "resume it first: troupectl resume " + what.region() + " "
-                      + std::to_string(what.partition()));
+    return commands_.answer(from, errc::conflict, "the partition is suspended",
+                            "resume it first: troupectl resume " + what.region()
+                                + " " + std::to_string(what.partition()));
   // For a disk that may never come back, or for another node.
   bool waits =
       a.parked || (region->settings.durable() && a.stage == stage::unassigned);
   if (without_state && !a.quarantined && !waits)
-    return answer(from, errc::conflict,
-                  "partition " + std::to_string(what.partition()) + " of '"
-                      + what.region() + "' is "
-                      + std::string{to_string(a.stage)}
-                      + ", and keeps its state",
-                  "a partition can start empty only if it is quarantined, "
-                  "parked, or durable and without an owner");
+    return commands_.answer(
+        from, errc::conflict,
+        "partition " + std::to_string(what.partition()) + " of '"
+            + what.region() + "' is " + std::string{to_string(a.stage)}
+            + ", and keeps its state",
+        "a partition can start empty only if it is quarantined, "
+        "parked, or durable and without an owner");
   if (without_state && !a.quarantined
       && is_kept({region->id, what.partition()}, map))
-    return answer(from, errc::conflict,
-                  "partition " + std::to_string(what.partition()) + " of '"
-                      + what.region() + "' is on the disk of a node that is up",
-                  "move it without --empty: it keeps its state");
+    return commands_.answer(from, errc::conflict,
+                            "partition " + std::to_string(what.partition())
+                                + " of '" + what.region()
+                                + "' is on the disk of a node that is up",
+                            "move it without --empty: it keeps its state");
   if (a.stage == stage::running && a.owner == target->id)
-    return answer(from, errc::conflict,
-                  "partition " + std::to_string(what.partition()) + " of '"
-                      + what.region() + "' runs on '" + what.to() + "' already",
-                  "nothing to do, or name another node");
+    return commands_.answer(from, errc::conflict,
+                            "partition " + std::to_string(what.partition())
+                                + " of '" + what.region() + "' runs on '"
+                                + what.to() + "' already",
+                            "nothing to do, or name another node");
   if (a.stage != stage::running
       && (a.stage != stage::unassigned
           || (a.source_epoch && !a.quarantined && !waits)))
-    return answer(from, errc::conflict,
-                  "partition " + std::to_string(what.partition()) + " is "
-                      + std::string{to_string(a.stage)} + " now",
-                  "wait until it is running, then try again");
-  if (a.stage == stage::running && reports_.lacks_room(target->id, *region))
-    return answer(from, errc::conflict,
-                  "'" + what.to() + "' has too little free disk space",
-                  "choose another node, or free disk space there");
+    return commands_.answer(from, errc::conflict,
+                            "partition " + std::to_string(what.partition())
+                                + " is " + std::string{to_string(a.stage)}
+                                + " now",
+                            "wait until it is running, then try again");
+  if (a.stage == stage::running
+      && view_.reports.lacks_room(target->id, *region))
+    return commands_.answer(from, errc::conflict,
+                            "'" + what.to()
+                                + "' has too little free disk space",
+                            "choose another node, or free disk space there");
   if (a.stage == stage::running)
-    if (auto other = reports_.missing_link(map, {region->id, what.partition()},
-                                           target->id))
-      return answer(
+    if (auto other = view_.reports.missing_link(
+            map, {region->id, what.partition()}, target->id))
+      return commands_.answer(
           from, errc::conflict,
           "'" + what.to() + "' has no link to '" + map.name_of(other)
               + "', and cannot run the partition without one",
           "choose another node, or check the logs of both nodes for the cause");
-  queued one{from, {}};
+  queued_command one{from, {}};
   proto::PartitionRow* row;
   if (a.stage == stage::running) {
     one.command.mutable_pause()->set_cause(cause);
@@ -401,8 +385,8 @@ void coordinator::on_move(boot_time now, command_origin from,
   if (what.accept_loss() && region->settings.durable() && waits
       && a.source_epoch)
     if (auto why = accept_loss(now, *row, map))
-      return answer(from, why.code, why.detail, why.hint);
-  queue_.push_back(std::move(one));
+      return commands_.answer(from, why.code, why.detail, why.hint);
+  commands_.waiting.push_back(std::move(one));
 }
 
 // By a node that is up, and has not said that it lacks it.
@@ -411,14 +395,14 @@ bool coordinator::is_kept(partition_key key, const shard_map& map) const {
   auto is_up = [&](node_id id) { return map.is_up(id); };
   return a.keepers && a.source_epoch
          && std::ranges::any_of(a.keepers->nodes, is_up)
-         && reports_.source_of(key, a, map, false) != node_id{};
+         && view_.reports.source_of(key, a, map, false) != node_id{};
 }
 
 // Unless a keeper is up after all, the row begins with the best that is left.
 failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
                                  const shard_map& map) const {
   auto key = key_of(row);
-  auto source = reports_.source_of(key, *map.find(key), map, false);
+  auto source = view_.reports.source_of(key, *map.find(key), map, false);
   if (source && *source)
     return {};
   if (map.level() < map_level_heirs)
@@ -427,15 +411,15 @@ failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
                 + ", which does not support recovery from an older replica",
             "forget the nodes that are gone, then: troupectl upgrade finish"};
   // A node looks for older copies only after a fifth of that step.
-  bool is_new = now - came_up_ < settings_.move_step / 3;
-  if (!source || is_new || !under_way_.is_long_stranded(now, key)
-      || under_way_.many_start(now - settings_.move_step))
+  bool is_new = now - view_.came_up < view_.settings.move_step / 3;
+  if (!source || is_new || !view_.under_way.is_long_stranded(now, key)
+      || view_.under_way.many_start(now - view_.settings.move_step))
     return {errc::conflict, disks_untold, "try again in a few seconds"};
-  auto best = reports_.newest_remnant(key);
-  if (!best && ownerless().size() > settings_.heartbeat_facts_max)
+  auto best = view_.reports.newest_remnant(key);
+  if (!best && ownerless().size() > view_.settings.heartbeat_facts_max)
     return {errc::conflict,
             "nodes report only the first "
-                + std::to_string(settings_.heartbeat_facts_max)
+                + std::to_string(view_.settings.heartbeat_facts_max)
                 + " partitions that have no in-sync replica",
             "recover those partitions first"};
   if (!best)

@@ -15,6 +15,8 @@ void coordinator::add_rows(proto::CommandReply& to, const region_record& region,
     row.set_partition(p);
     row.set_from(map.name_of(old));
     row.set_to(map.name_of(next));
+    if (auto reason = plan.reasons.find(p); reason != plan.reasons.end())
+      row.set_reason(reason->second);
   };
   for (auto& m : plan.moves)
     add(m.partition, m.from, m.to);
@@ -57,6 +59,8 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
                         "placement constraints (wants) cannot be set");
   if (!early && what.copies_min() > 0)
     early = level_lacks(map, map_level_copies, "copies_min cannot be changed");
+  if (!early && what.has_grows_to())
+    early = level_lacks(map, map_level_entities, "grows_to cannot be changed");
   if (early)
     return early;
   if (auto* region = map.region(what.region());
@@ -67,7 +71,7 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
   // A partition would get the messages of several, out of their order, and take
   // the earlier ones for done.
   if (auto* region = map.region(what.region());
-      region && !region->settings.durable()
+      region && !region->settings.durable() && !region->settings.entities
       && what.partitions() % region->settings.partitions != 0)
     for (auto& [id, other] : map.regions())
       if (auto reads = feed::reader_region::from(other.settings.name);
@@ -83,7 +87,7 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
     return {errc::invalid_setting,
             "there is no overrun policy " + std::to_string(what.overrun()),
             "use wait, fence or exit"};
-  if (what.strategy().empty() || strategies_.count(what.strategy()) != 0)
+  if (what.strategy().empty() || ownership_.has_strategy(what.strategy()))
     return {};
   auto options = from_proto(what.strategy_options());
   auto made = make_strategy(what.strategy(), {options.begin(), options.end()});
@@ -94,7 +98,7 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
 }
 
 region_trial coordinator::try_region(const proto::ConfigureRegion& what,
-                                     shard_map map) const {
+                                     shard_map map, boot_time now) const {
   region_trial out;
   auto refuse = [&](const failure& why) {
     out.reply.set_code(static_cast<std::uint32_t>(why.code));
@@ -113,7 +117,8 @@ region_trial coordinator::try_region(const proto::ConfigureRegion& what,
   for (auto& event : done.events)
     out.change = event.text();
   auto& region = *map.region(what.region());
-  auto plan = plan_for(region, map, region_loads{}.beside(region.id, map));
+  auto plan = ownership_.plan_for(now, region, map,
+                                  region_loads{}.beside(region.id, map));
   if (auto* refused = std::get_if<placement_refusal>(&plan))
     return refuse({errc::conflict, refused->text, "name another strategy"});
   add_rows(out.reply, region, std::get<placement_plan>(plan), map);

@@ -1,12 +1,17 @@
 #pragma once
 
-#include <troupe/cluster/coordinator/coordinator.hpp>
+#include <optional>
+#include <set>
+
+#include <troupe/cluster/coordinator/command_queue.hpp>
+#include <troupe/cluster/coordinator/move_traffic.hpp>
+#include <troupe/cluster/coordinator/region_loads.hpp>
 #include <troupe/cluster/map/pause_after.hpp>
 
 namespace troupe {
 
-/// The next entry while it is made. Private to coordinator's sources.
-struct coordinator::builder {
+/// The next entry of the log, to which each planner adds its commands.
+struct entry_builder {
   boot_time now;
   const shard_map& map;
   const raft::configuration& members;

@@ -96,13 +96,6 @@ public:
     return static_cast<std::size_t>(std::ranges::count_if(
         among, [&](node_id x) { return x != id && zone(x) == zone(id); }));
   }
-  /// Greater if it suits the partition less, and then if its zone is fuller.
-  std::size_t unfitness(node_id id, partition_id p,
-                        const std::vector<node_id>& among) const {
-    auto suits = nodes_.contains(id) ? fit_of(id, p) : fit::last;
-    return static_cast<std::size_t>(suits) * among.size()
-           + neighbours(id, among);
-  }
   /// All others of them share a zone, and that node is in another.
   bool is_alone_beyond(node_id id, const std::vector<node_id>& among) const {
     auto other = std::ranges::find_if(among, [&](auto x) { return x != id; });

@@ -22,16 +22,16 @@ struct sequence {
 };
 
 struct batch_header {
-  std::uint32_t partitions = 0; // the count that the sender routed by
-  std::string_view client{};    // the source of all calls in the batch
-  wall_time oldest_call{};      // both by the client's clock
+  std::uint32_t modulus = 0; // that the sender routed by; 0: for transfers
+  std::string_view client{}; // the source of all calls in the batch
+  wall_time oldest_call{};   // both by the client's clock
   wall_time sent{};
 
   void write(std::string& out) const {
-    put_fields(out, partitions, client, oldest_call, sent);
+    put_fields(out, modulus, client, oldest_call, sent);
   }
   bool read(std::string_view& in) {
-    return take_fields(in, partitions, client, oldest_call, sent);
+    return take_fields(in, modulus, client, oldest_call, sent);
   }
 };
 
@@ -46,7 +46,7 @@ struct batch_item {
   std::uint64_t fingerprint = 0;
 
   void write(std::string& out) const {
-    if (kind == item_kind::message)
+    if (kind >= item_kind::message)
       put_fields(out, kind, number.counter, key, type, payload, source,
                  number.epoch);
     else
@@ -55,9 +55,9 @@ struct batch_item {
   }
   bool read(std::string_view& in) {
     if (!take_fields(in, kind, number.counter, key, type, payload)
-        || kind > item_kind::message)
+        || kind > item_kind::transfer)
       return false;
-    return kind == item_kind::message
+    return kind >= item_kind::message
                ? take_fields(in, source, number.epoch)
                : take_fields(in, idempotency_key, fingerprint);
   }

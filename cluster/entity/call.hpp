@@ -11,6 +11,7 @@
 #include <troupe/cluster/entity/limits.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/map/growth.hpp>
 
 namespace troupe::entities {
 
@@ -29,6 +30,7 @@ enum class item_kind : std::uint8_t {
   internal_call = 1, // from a procedure
   control = 2,       // answered by the host itself; see proto/entity.proto
   message = 3,       // from a partition's outbox
+  transfer = 4,      // from the outbox of a parent to its child; see splitter
 };
 
 class procedure_port;
@@ -75,7 +77,7 @@ class procedure_port : public call_port {
 public:
   virtual std::string_view region() const = 0;
   virtual const std::string& key() const = 0;
-  virtual std::uint32_t partitions() const = 0;
+  virtual key_layout layout() const = 0;
   virtual void finish(const outcome& result) = 0;
 };
 

@@ -33,8 +33,13 @@ bool means_not_run(errc code) {
 
 batch_item view_of(const queued_item& item) {
   if (auto* x = item.message.get())
-    return {item_kind::message, x->number,        x->key, x->type,
-            x->payload,         item.source->id()};
+    return {x->to.kind == target_kind::child ? item_kind::transfer
+                                             : item_kind::message,
+            x->number,
+            x->key,
+            x->type,
+            x->payload,
+            item.source->id()};
   auto& x = item.request;
   return {x.kind, {0, item.order},   x.key,        x.type, x.payload,
           {},     x.idempotency_key, x.fingerprint};

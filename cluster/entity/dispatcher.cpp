@@ -13,22 +13,45 @@ dispatcher::dispatcher(std::string client, directory& regions)
 auto dispatcher::region_of(std::string_view name) -> region_entry& {
   auto found = regions_.find(name);
   if (found == regions_.end()) {
-    found = regions_.emplace(name, region_routes{}).first;
-    found->second.resize(std::max(directory_.partitions_of(name), 1u));
+    auto layout = directory_.layout_of(name);
+    layout.count = std::max(layout.count, 1u);
+    found = regions_.emplace(name, region_routes{layout}).first;
+    found->second.by_partition.resize(layout.count);
   }
   return *found;
 }
 
 auto dispatcher::route_of(region_entry& region, const call& request,
-                          std::string_view key) -> route& {
-  auto partitions = static_cast<std::uint32_t>(region.second.size());
-  auto partition = request.partition
-                       ? *request.partition % partitions
-                       : directory_.partition_for(key, partitions);
-  auto& found = region.second[partition];
+                          const outgoing* message) -> route& {
+  auto& [layout, by_partition, transfers] = region.second;
+  if (message && message->to.kind == target_kind::child) {
+    auto& found = transfers[message->to.partition];
+    if (!found)
+      found.reset(new route{region.first, message->to.partition});
+    return *found;
+  }
+  auto p = request.partition
+               ? layout.partition_for_hash(*request.partition)
+               : layout.partition_for(message ? message->key : request.key);
+  auto& found = by_partition[p];
   if (!found)
-    found.reset(new route{region.first, partition, partitions});
+    found.reset(new route{region.first, p, layout.modulus_of(p)});
   return *found;
+}
+
+// Only the channels whose keys have changed are divided.
+void dispatcher::regroup(region_entry& region, key_layout next) {
+  auto items = take_routes(region, [&](route& to) {
+    return to.modulus == 0 ? to.queue.empty()
+                           : to.partition >= next.count
+                                 || to.modulus != next.modulus_of(to.partition);
+  });
+  region.second.layout = next;
+  region.second.by_partition.resize(next.count);
+  for (auto& item : items) {
+    auto& to = route_of(region, item->request, item->message.get());
+    push(to, std::move(item));
+  }
 }
 
 void dispatcher::push(route& to, queued_item_ptr item) {
@@ -42,13 +65,14 @@ void dispatcher::push(route& to, queued_item_ptr item) {
 
 failure dispatcher::add_call(moment now, call& request) {
   auto known = regions_.find(request.region);
-  if (known == regions_.end() && directory_.partitions_of(request.region) == 0)
+  if (known == regions_.end()
+      && directory_.layout_of(request.region).count == 0)
     return {errc::unknown_region,
             "no node hosts the entity '" + std::string{request.region} + "'",
             {}};
   auto& to =
       route_of(known != regions_.end() ? *known : region_of(request.region),
-               request, request.key);
+               request, nullptr);
   auto bytes = request.key.size() + request.payload.size()
                + request.idempotency_key.size() + item_overhead_bytes;
   if (call_bytes_ + bytes > queued_bytes_max
@@ -65,7 +89,7 @@ failure dispatcher::add_call(moment now, call& request) {
 void dispatcher::add_message(std::shared_ptr<message_source> source,
                              outgoing_ptr entry) {
   auto item = std::make_unique<queued_item>();
-  auto& to = route_of(region_of(entry->to.name), item->request, entry->key);
+  auto& to = route_of(region_of(entry->to.name), item->request, entry.get());
   item->order = ++last_order_;
   item->message = std::move(entry);
   item->source = std::move(source);
@@ -78,8 +102,8 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
   for (auto* to : ready_) {
     if (!to->queue.can_send())
       continue;
-    auto bytes = to->queue.take_batch(now.steady,
-                                      {to->partitions, client_, {}, now.wall});
+    auto bytes =
+        to->queue.take_batch(now.steady, {to->modulus, client_, {}, now.wall});
     if (bytes.empty())
       continue;
     to->batch_id = ++last_batch_;
@@ -120,19 +144,10 @@ void dispatcher::failed(moment now, std::uint64_t id, errc code,
 }
 
 finished_calls dispatcher::tick(moment now) {
-  for (auto& region : regions_) {
-    auto partitions = directory_.partitions_of(region.first);
-    if (partitions == 0 || partitions == region.second.size())
-      continue;
-    auto items = take_all(region);
-    region.second.resize(partitions);
-    for (auto& item : items) {
-      auto& to =
-          route_of(region, item->request,
-                   item->message ? item->message->key : item->request.key);
-      push(to, std::move(item));
-    }
-  }
+  for (auto& region : regions_)
+    if (auto next = directory_.layout_of(region.first);
+        next.count > 0 && next != region.second.layout)
+      regroup(region, next);
   finished_calls out;
   for (auto* to : active_) {
     to->queue.tick(now.steady, out);
@@ -147,18 +162,29 @@ finished_calls dispatcher::tick(moment now) {
   return out;
 }
 
-// Destroys the region's routes, and returns their items in the original order.
-std::vector<queued_item_ptr> dispatcher::take_all(region_entry& region) {
-  auto belongs = [&](route* to) { return to->region == region.first; };
-  std::erase_if(ready_, belongs);
-  std::erase_if(active_, belongs);
+// Destroys these routes, and returns their items in the original order.
+std::vector<queued_item_ptr>
+dispatcher::take_routes(region_entry& region,
+                        const std::function<bool(route&)>& which) {
+  auto is_taken = [&](route* to) {
+    return to->region == region.first && which(*to);
+  };
+  std::erase_if(ready_, is_taken);
+  std::erase_if(active_, is_taken);
   std::vector<queued_item_ptr> items;
-  for (auto& slot : region.second)
-    if (auto to = std::exchange(slot, nullptr)) {
-      in_flight_.erase(to->batch_id);
-      for (auto& item : to->queue.take_all())
-        items.push_back(std::move(item));
-    }
+  auto take = [&](std::unique_ptr<route>& to) {
+    if (!to || !which(*to))
+      return;
+    in_flight_.erase(to->batch_id);
+    for (auto& item : to->queue.take_all())
+      items.push_back(std::move(item));
+    to.reset();
+  };
+  std::ranges::for_each(region.second.by_partition, take);
+  auto& transfers = region.second.transfers;
+  for (auto& [child, to] : transfers)
+    take(to);
+  std::erase_if(transfers, [](auto& one) { return !one.second; });
   std::sort(items.begin(), items.end(),
             [](auto& x, auto& y) { return x->order < y->order; });
   return items;
@@ -181,7 +207,8 @@ std::vector<outgoing_ptr> dispatcher::discard(std::string_view region,
   for (auto& item : take_all(region_of(region)))
     if (item->message) {
       item->source->acknowledged(item->message->number, 0);
-      messages.push_back(item->message);
+      if (item->message->to.kind != target_kind::child)
+        messages.push_back(item->message);
     } else {
       call_bytes_ -= item->bytes;
       item->may_have_run = false; // its effect is deleted too

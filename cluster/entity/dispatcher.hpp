@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -22,10 +23,8 @@ public:
   class directory {
   public:
     virtual ~directory() = default;
-    /// 0 if the region is unknown.
-    virtual std::uint32_t partitions_of(std::string_view region) = 0;
-    virtual partition_id partition_for(std::string_view key,
-                                       std::uint32_t partitions) = 0;
+    /// Its count is 0 if the region is unknown.
+    virtual key_layout layout_of(std::string_view region) = 0;
   };
 
   struct batch {
@@ -70,20 +69,31 @@ private:
   struct route {
     std::string_view region;
     partition_id partition = 0;
-    std::uint32_t partitions = 0;
+    std::uint32_t modulus = 0;
     channel queue{};
     std::uint64_t batch_id = 0;
     bool is_active = false; // it is in `active_`
   };
-  using region_routes = std::vector<std::unique_ptr<route>>;
+  struct region_routes {
+    key_layout layout;
+    std::vector<std::unique_ptr<route>> by_partition{};
+    /// By child. A child refuses its ordinary channel until it has all
+    /// transfers, so they need a channel of their own.
+    std::map<partition_id, std::unique_ptr<route>> transfers{};
+  };
   using region_entry = text_map<region_routes>::value_type;
 
   region_entry& region_of(std::string_view name);
   route& route_of(region_entry& region, const call& request,
-                  std::string_view key);
+                  const outgoing* message);
+  void regroup(region_entry& region, key_layout next);
   void push(route& to, queued_item_ptr item);
   route* take_flight(std::uint64_t id);
-  std::vector<queued_item_ptr> take_all(region_entry& region);
+  std::vector<queued_item_ptr>
+  take_routes(region_entry& region, const std::function<bool(route&)>& which);
+  std::vector<queued_item_ptr> take_all(region_entry& region) {
+    return take_routes(region, [](route&) { return true; });
+  }
   void release(const finished_calls& calls);
 
   std::string client_;

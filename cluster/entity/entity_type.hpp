@@ -44,7 +44,12 @@ inline void check_limit(errc code, std::string_view subject, std::size_t bytes,
 }
 
 /// The numbers are stored.
-enum class target_kind : std::uint8_t { entity = 0, actor = 1, effect = 2 };
+enum class target_kind : std::uint8_t {
+  entity = 0,
+  actor = 1,
+  effect = 2,
+  child = 3, // the new partition of a split
+};
 
 /// The numbers are stored.
 enum class key_kind : std::uint8_t {

@@ -43,12 +43,24 @@ executor::executor(const entity_type& type, store& data,
       current_(data, environment, {}) {
 }
 
-void executor::start(epoch owner_epoch) {
+void executor::start(epoch owner_epoch, key_range own) {
   last_sent_.epoch = owner_epoch.value; // [INV-ENTITY-5]
   if (!data_.outbox().empty())
     last_sent_ = std::max(last_sent_, data_.outbox().rbegin()->first);
+  keys_changed(own);
+}
+
+void executor::keys_changed(key_range own) {
+  own_ = own;
   for (auto& [key, waiting] : data_.inboxes())
     retry_now(key);
+}
+
+sequence executor::enqueue(outgoing entry) {
+  ++last_sent_.counter;
+  entry.number = last_sent_;
+  data_.put_outgoing(std::move(entry));
+  return last_sent_;
 }
 
 void executor::set_time(moment now) {
@@ -60,6 +72,14 @@ void executor::trim() {
   for (auto* buffer : {&current_.new_state, &current_.reply})
     if (buffer->capacity() > 4096)
       std::string{}.swap(*buffer);
+}
+
+std::optional<load_sample> executor::measure(std::string_view key) const {
+  auto* probe = environment_.probe;
+  if (!probe || !probe->sampler.is_due()) [[likely]]
+    return std::nullopt;
+  return std::optional<load_sample>{std::in_place, probe->sampler, probe->sink,
+                                    probe->partition, key};
 }
 
 // -- calls --------------------------------------------------------------------
@@ -81,6 +101,7 @@ outcome executor::refuse(errc code, std::string text) {
 outcome executor::call(const batch_item& item, const method* to) {
   if (!to)
     return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
+  auto measured = measure(item.key);
   current_.begin(item.key);
   auto code = current_.run(*to, item.payload);
   if (code == errc::handler_failed)
@@ -125,6 +146,7 @@ bool executor::run_message(std::string_view type, std::string_view payload) {
 std::uint8_t executor::deliver(std::string_view key, std::string_view type,
                                std::string_view payload) {
   if (!data_.inbox_of(key)) {
+    auto measured = measure(key);
     current_.begin(key);
     if (run_message(type, payload)) {
       auto pressure = find_congestion().pressure;
@@ -141,7 +163,12 @@ bool executor::fire_next_timer() {
   auto next = data_.timers().first_due(now);
   if (!next)
     return false;
-  auto& [key, name, stored] = *next;
+  auto& [key, name, stored, fires_at] = *next;
+  if (!own_.has(key)) { // the child has it [INV-SPLIT-1]
+    data_.timers().schedule.erase(fires_at, joined_fields(key, name));
+    return true;
+  }
+  auto measured = measure(key);
   auto fired = stored;
   bool repeats = fired.period.count() > 0;
   if (repeats) // periods that were missed are skipped

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include <troupe/cluster/entity/key_range.hpp>
 #include <troupe/cluster/entity/retry_schedule.hpp>
 #include <troupe/cluster/entity/transaction.hpp>
 
@@ -22,7 +23,7 @@ public:
   executor(const entity_type& type, store& data, host_environment& environment);
 
   /// Begins an ownership, after the store is loaded.
-  void start(epoch owner_epoch);
+  void start(epoch owner_epoch, key_range own);
   /// Sets the time for the following functions.
   void set_time(moment now);
   /// Releases large buffers. Results of earlier calls become invalid.
@@ -38,6 +39,11 @@ public:
   /// Each runs one handler; false if nothing is due.
   bool fire_next_timer();
   bool retry_next_parked();
+
+  /// From now on, timers of other keys are discarded.
+  void keys_changed(key_range own);
+  /// Numbers an entry, and adds it to the outbox.
+  sequence enqueue(outgoing entry);
 
   void erase(std::string_view key);
   void retry_now(std::string_view key);
@@ -57,6 +63,7 @@ private:
     std::uint8_t pressure;
   };
 
+  std::optional<load_sample> measure(std::string_view key) const;
   bool run_message(std::string_view type, std::string_view payload);
   congestion find_congestion() const;
   outcome refuse(errc code, std::string text);
@@ -67,6 +74,7 @@ private:
   transaction current_;
   std::chrono::nanoseconds steady_{};
   sequence last_sent_;
+  key_range own_;
   retry_schedule retries_;
   std::map<destination, slowdown> slowdowns_;
 };

@@ -67,14 +67,17 @@ private:
 host::host(const entity_type& type, config where, host_environment& environment)
     : type_(type),
       config_(where),
-      source_(std::string{type.name} + '/' + std::to_string(where.partition)),
+      source_(source_name(type.name, where.partition)),
       environment_(environment),
       data_(where.records),
-      executor_(type, data_, environment) {
+      executor_(type, data_, environment),
+      splitter_(type.name, where.partition, data_, executor_, environment,
+                where.split_limits) {
 }
 
-void host::start(epoch owner_epoch) {
-  executor_.start(owner_epoch);
+void host::start(epoch owner_epoch, const region_growth& growth) {
+  executor_.start(owner_epoch, {config_.partition, data_.split.modulus});
+  splitter_.follow(growth);
   released_ = {};
 }
 
@@ -104,11 +107,12 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
   batch_header header;
   if (!header.read(batch))
     return {errc::malformed_message, "the batch is malformed", {}};
-  if (header.partitions != config_.partitions)
-    return {errc::partition_out_of_range,
-            "the region has " + std::to_string(config_.partitions)
-                + " partitions, not " + std::to_string(header.partitions),
-            {}};
+  if (header.modulus == 0) {
+    receive_transfers(batch, reply);
+    return {};
+  }
+  if (header.modulus != splitter_.modulus()) // [INV-SPLIT-1]
+    return {is_being_split.code, std::string{is_being_split.bytes}, {}};
   client_session session{data_, header, now_.wall};
   reply.reserve(batch.size() / 4 + 32);
   batch_reader items{batch, data_.states().cache()};
@@ -118,11 +122,23 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
                                                   : receive_call(item, session);
     result.write(reply);
   }
+  is_backlogged_ = items.has_next();
   session.close(); // in the same list as the calls' writes [INV-ENTITY-1]
   executor_.trim();
   std::string{}.swap(control_reply_);
   std::string{}.swap(repeated_.bytes);
   return {};
+}
+
+void host::receive_transfers(std::string_view items, std::string& reply) {
+  constexpr item_result is_not_ready{
+      item_result::status::not_run,
+      {errc::overloaded, {}, "the new partition cannot take its records yet"}};
+  for (batch_item item; !is_step_full() && item.read(items);) {
+    if (!writable_ || !splitter_.receive(item))
+      return is_not_ready.write(reply);
+    item_result{}.write(reply);
+  }
 }
 
 item_result host::receive_message(const batch_item& item) {
@@ -192,11 +208,18 @@ outcome host::run_single(std::string_view key, std::string_view type,
 // -- time ---------------------------------------------------------------------
 
 void host::run_due() {
-  for (bool more = true; more && !should_end_step();) {
+  bool has_keys = splitter_.modulus() > 0;
+  for (bool more = has_keys; more && !should_end_step();) {
     more = executor_.retry_next_parked();
     more = executor_.fire_next_timer() || more;
   }
-  if (writable_)
+  while (writable_ && splitter_.has_work()) {
+    splitter_.work();
+    if (data_.writes().size() >= step_bytes_max
+        || environment_.is_out_of_time())
+      break;
+  }
+  if (writable_ && has_keys)
     data_.expire(now_.wall, page_keys_max);
   executor_.trim();
 }
@@ -209,11 +232,16 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
   auto wake_at = [&](wall_time time, std::chrono::milliseconds wait_max) {
     wake_in(std::clamp(time, now_.wall, now_.wall + wait_max) - now_.wall);
   };
-  if (auto next = data_.timers().schedule.earliest())
+  bool has_keys = splitter_.modulus() > 0;
+  if (splitter_.has_work())
+    wake_in(0ms);
+  else if (splitter_.is_ready())
+    wake_in(splitter::report_interval);
+  if (auto next = data_.timers().schedule.earliest(); next && has_keys)
     wake_at(*next, 1s);
-  if (auto next = data_.next_expiry())
+  if (auto next = data_.next_expiry(); next && has_keys)
     wake_at(*next + 1s, 1min); // late, to expire many records with one write
-  if (auto* next = executor_.retries().next())
+  if (auto* next = executor_.retries().next(); next && has_keys)
     wake_in(next->first - now_.steady);
   if (!data_.outbox().empty() || data_.writes().size() > 0)
     wake_in(100ms); // to collect acknowledgements and write the deletions

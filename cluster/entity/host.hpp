@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/cluster/entity/executor.hpp>
+#include <troupe/cluster/entity/splitter.hpp>
 
 namespace troupe::entities {
 
@@ -25,8 +25,8 @@ class host {
 public:
   struct config {
     partition_id partition = 0;
-    std::uint32_t partitions = 1;
     record_source* records = nullptr; // null unless the region is durable
+    splitter::limits split_limits{};
   };
 
   host(const entity_type& type, config where, host_environment& environment);
@@ -36,11 +36,17 @@ public:
   const std::string& source() const { return source_; }
 
   /// Begins an ownership: the whole outbox is released again.
-  void start(epoch owner_epoch);
+  void start(epoch owner_epoch, const region_growth& growth);
+  splitter& splits() { return splitter_; }
+  /// The last batch had more calls than one step could run.
+  bool is_backlogged() const { return is_backlogged_; }
+
   /// Begins a step at the given time. The following functions belong to one.
   void begin_step(moment now);
   /// The step has done enough work, or cannot write.
   bool should_end_step();
+  /// Completes the step's writes.
+  void end_step() { splitter_.flush(); }
 
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
@@ -48,13 +54,16 @@ public:
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
                      std::string_view payload);
-  /// Runs due timers, retries parked messages and expires old records.
+  /// Runs due timers, retries parked messages, expires old records and
+  /// advances a split.
   void run_due();
   /// When `run_due` should be called next.
   std::optional<std::chrono::nanoseconds> time_to_wake() const;
 
-  /// The newest outbox entry so far.
-  sequence last_sent() const { return executor_.last_sent(); }
+  /// The newest outbox entry that may leave after its commit.
+  sequence last_sent() const {
+    return splitter_.holds_outbox() ? sequence{} : executor_.last_sent();
+  }
   /// The entries that may be sent, now that the writes of all entries up to
   /// `committed` are committed. [INV-ENTITY-2]
   std::vector<outgoing_ptr> release(sequence committed);
@@ -64,6 +73,7 @@ public:
                        std::string_view result);
 
 private:
+  void receive_transfers(std::string_view items, std::string& reply);
   item_result receive_message(const batch_item& item);
   item_result receive_call(const batch_item& item, client_session& session);
   outcome run_once(const batch_item& item, const method* to);
@@ -82,9 +92,11 @@ private:
   host_environment& environment_;
   store data_;
   executor executor_;
+  splitter splitter_;
   sequence released_;
   // Of the current step.
   moment now_;
+  bool is_backlogged_ = false;
   bool writable_ = true;
   std::size_t handled_ = 0;
   std::string control_reply_;

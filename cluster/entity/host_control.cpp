@@ -11,7 +11,7 @@ namespace troupe::entities {
 namespace {
 
 bool is_job_of(const outgoing& entry, std::string_view key) {
-  return entry.to.kind != target_kind::entity && entry.sender == key;
+  return entry.is_job() && entry.sender == key;
 }
 
 /// Fills one list of an EntityDetails up to its limits.
@@ -58,8 +58,14 @@ outcome host::run_control(const batch_item& item) {
   } else if (item.type == inspect_type) {
     control_reply_ = inspect(item.key);
   } else if (proto::ScanEntities scan; is(scan_type, scan)) {
-    control_reply_ = page_of(data_, type_, scan).SerializeAsString();
+    if (scan.modulus() > splitter_.modulus())
+      return is_being_split;
+    control_reply_ =
+        page_of(data_, type_, {config_.partition, splitter_.modulus()}, scan)
+            .SerializeAsString();
   } else if (proto::ScrubReplies scrub; is(scrub_type, scrub)) {
+    if (!splitter_.is_settled()) // it may have copies of erased entities
+      return is_being_split;
     data_.scrub_clients(now_.wall - scrub_age);
     scrub.set_from(data_.recorded().scrub(scrub.from(), data_.states()));
     control_reply_ = scrub.SerializeAsString();
@@ -83,7 +89,7 @@ outcome host::run_control(const batch_item& item) {
 
 outcome host::skip_job(std::string_view key, std::string_view id) {
   for (auto& [number, entry] : data_.outbox())
-    if (is_job_of(*entry, key) && id_of(source_, number) == id) {
+    if (is_job_of(*entry, key) && id_of(source_, *entry) == id) {
       data_.erase_outgoing(number);
       return {};
     }
@@ -115,7 +121,7 @@ std::string host::inspect(std::string_view key) {
   item_list effects{details.mutable_effects()};
   for (auto& [number, entry] : data_.outbox())
     if (is_job_of(*entry, key))
-      effects.add(id_of(source_, number), *entry);
+      effects.add(id_of(source_, *entry), *entry);
   if (auto* waiting = data_.inbox_of(key)) {
     details.set_parked_count(waiting->messages.size());
     item_list parked{details.mutable_parked()};

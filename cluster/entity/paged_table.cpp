@@ -52,6 +52,8 @@ void paged_table::replace(std::string_view key, record_value before,
   constexpr std::size_t framing_bytes = 4;
   if (!before && !value)
     return;
+  if (context_.observer)
+    context_.observer(letter_, key, value);
   if (before)
     context_.stored_bytes -= key.size() + before->size() + framing_bytes;
   if (value) {

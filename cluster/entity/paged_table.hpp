@@ -19,6 +19,8 @@ struct table_context {
   std::uint64_t stored_bytes = 0;  // of all paged records, cached or not
   /// A failed read is remembered, because a handler may catch the exception.
   std::exception_ptr read_error{};
+  /// If set, sees each change of a paged record.
+  std::function<void(table, std::string_view, record_value)> observer{};
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or

@@ -10,8 +10,9 @@ namespace {
 
 class page_builder {
 public:
-  page_builder(store& data, const proto::ScanEntities& request)
+  page_builder(store& data, key_range own, const proto::ScanEntities& request)
       : data_(data),
+        own_(own),
         request_(request),
         left_(std::clamp(request.limit(), 1u, page_keys_max)) {}
 
@@ -20,6 +21,8 @@ public:
     auto add = [&](std::string_view key, std::string_view state) {
       if (!key.starts_with(request_.prefix()) || !has_room({}, key))
         return false;
+      if (!own_.has(key))
+        return true;
       bytes_ += page.add_keys()->assign(key).size();
       if (request_.with_states())
         bytes_ += page.add_states()->assign(state).size();
@@ -34,12 +37,12 @@ public:
 
   // Timers come last, so that an imported timer finds its entity complete.
   void export_records(std::string_view state_type) {
-    export_table("1", data_.states(), [&](auto key, auto state) {
+    export_table("1", table::states, [&](auto key, auto state) {
       add_record(key, state_type, state);
     });
-    export_table("2", data_.map_entries(),
+    export_table("2", table::map_entries,
                  [&](auto key, auto value) { add_map_entry(key, value); });
-    export_table("3", data_.timers().names,
+    export_table("3", table::timer_names,
                  [&](auto key, auto names) { add_timers(key, names); });
   }
 
@@ -54,17 +57,18 @@ private:
   }
 
   template <class F>
-  void export_table(std::string_view section, paged_table& records, F add) {
+  void export_table(std::string_view section, table in, F add) {
     std::string_view from = request_.from();
     if (!page.next().empty() || from.substr(0, 1) > section)
       return;
-    records.scan(from.starts_with(section) ? from.substr(1) : "", {},
-                 [&](auto key, auto value) {
-                   if (!has_room(section, key))
-                     return false;
-                   add(key, value);
-                   return true;
-                 });
+    data_.paged(in).scan(from.starts_with(section) ? from.substr(1) : "", {},
+                         [&](auto key, auto value) {
+                           if (!has_room(section, key))
+                             return false;
+                           if (own_.has_hash(entity_hash(in, key)))
+                             add(key, value);
+                           return true;
+                         });
   }
 
   proto::EntityRecord& add_record(std::string_view key, std::string_view type,
@@ -100,6 +104,7 @@ private:
   }
 
   store& data_;
+  key_range own_;
   const proto::ScanEntities& request_;
   std::uint32_t left_;
   std::size_t bytes_ = 0;
@@ -107,10 +112,12 @@ private:
 
 } // namespace
 
-proto::EntityPage page_of(store& data, const entity_type& type,
+proto::EntityPage page_of(store& data, const entity_type& type, key_range own,
                           const proto::ScanEntities& request) {
-  page_builder builder{data, request};
-  if (request.records())
+  page_builder builder{data, own, request};
+  if (request.modulus() < own.modulus) // [INV-SPLIT-7]
+    builder.page.set_is_split(true);
+  else if (request.records())
     builder.export_records(type.state_type);
   else
     builder.list_keys();

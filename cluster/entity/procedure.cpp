@@ -18,16 +18,15 @@ namespace {
 class procedure_run final : public procedure_port,
                             public std::enable_shared_from_this<procedure_run> {
   auto as_user_code() {
-    return user_code{
-        [this, count = std::max(1u, partitions())](user_call& now) {
-          now = {.node = environment_.node(),
-                 .region = request_.region,
-                 .partition = partition_of(request_.key, count),
-                 .activity = "the procedure",
-                 .key = request_.key,
-                 .type = request_.type,
-                 .is_blockable = true};
-        }};
+    return user_code{[this, keys = layout()](user_call& now) {
+      now = {.node = environment_.node(),
+             .region = request_.region,
+             .partition = keys.count > 0 ? keys.partition_for(request_.key) : 0,
+             .activity = "the procedure",
+             .key = request_.key,
+             .type = request_.type,
+             .is_blockable = true};
+    }};
   }
 
 public:
@@ -63,8 +62,8 @@ public:
 
   std::string_view region() const override { return request_.region; }
   const std::string& key() const override { return request_.key; }
-  std::uint32_t partitions() const override {
-    return environment_.partitions_of(request_.region);
+  key_layout layout() const override {
+    return environment_.layout_of(request_.region);
   }
 
   void finish(const outcome& result) override {

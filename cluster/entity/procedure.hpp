@@ -17,7 +17,8 @@ class procedure_environment {
 public:
   virtual ~procedure_environment() = default;
   virtual std::chrono::nanoseconds steady_now() = 0;
-  virtual std::uint32_t partitions_of(std::string_view region) = 0;
+  /// Its count is 0 if the region is unknown.
+  virtual key_layout layout_of(std::string_view region) = 0;
   /// Starts a call of a procedure that is nested `depth` deep.
   virtual errc submit(call&& request, unsigned depth) = 0;
   virtual void after(std::chrono::nanoseconds delay,

@@ -58,7 +58,12 @@ struct outgoing {
   std::string type{};
   std::string payload{};
   std::string sender{}; // its key; empty for a message to an entity
+  std::string id{};     // of an effect that began in another partition
 
+  /// It is for the `job_queue`, not for a `channel`.
+  bool is_job() const {
+    return to.kind == target_kind::actor || to.kind == target_kind::effect;
+  }
   std::size_t bytes() const {
     return key.size() + sender.size() + payload.size() + item_overhead_bytes;
   }
@@ -66,11 +71,40 @@ struct outgoing {
 
 using outgoing_ptr = std::shared_ptr<const outgoing>;
 
-/// The stable id of an outbox entry of `source`.
-inline std::string id_of(std::string_view source, sequence number) {
-  return std::string{source} + '/' + std::to_string(number.epoch) + '/'
-         + std::to_string(number.counter);
+/// Names a partition as a source of messages.
+inline std::string source_name(std::string_view region, partition_id p) {
+  return std::string{region} + '/' + std::to_string(p);
 }
+
+/// The stable id of an outbox entry of `source`.
+inline std::string id_of(std::string_view source, const outgoing& entry) {
+  return !entry.id.empty()
+             ? entry.id
+             : std::string{source} + '/' + std::to_string(entry.number.epoch)
+                   + '/' + std::to_string(entry.number.counter);
+}
+
+/// A position in a pass over all paged tables.
+struct table_cursor {
+  std::uint8_t table = 0; // an index of `paged_tables`, or their end
+  std::string key{};
+};
+
+/// The keys of a partition, and its progress in a split; see `splitter`.
+struct split_state {
+  static constexpr std::uint8_t finished = 0xff;
+
+  std::uint32_t modulus = 0; // 0: it has no keys yet
+  /// The receiver of a parent's copy; in the child, its own number once the
+  /// copy has begun. 0: there is no copy.
+  partition_id child = 0;
+  std::uint32_t attempt = 0;
+  /// In a parent, the transfer that completes its phase. In a child, the last
+  /// transfer that it has applied.
+  sequence mark{};
+  table_cursor copy{};
+  table_cursor purge{finished}; // erases the records of other partitions
+};
 
 /// Deduplicates the calls of one client.
 struct client_cursor {

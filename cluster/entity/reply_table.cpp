@@ -1,5 +1,7 @@
 #include <troupe/cluster/entity/reply_table.hpp>
 
+#include <troupe/cluster/map/partitioning.hpp>
+
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -14,7 +16,8 @@ static recorded_reply decode_recorded(std::string_view bytes) {
 std::string reply_table::id_of(const batch_item& call) {
   auto text = joined_fields(call.key, call.type, call.idempotency_key);
   auto hash = XXH3_128bits(text.data(), text.size());
-  return ordered_key(hash.high64) + ordered_key(hash.low64);
+  return ordered_key(hash_of(call.key)) + ordered_key(hash.high64)
+         + ordered_key(hash.low64);
 }
 
 std::optional<recorded_reply> reply_table::find(std::string_view id) {

@@ -13,6 +13,7 @@ public:
         expiries(table::expiries, context, std::chrono::minutes{1}) {}
 
   /// A hash, so that a call stays deduplicated after its key has been erased.
+  /// It begins with the key's own hash, which determines its partition.
   static std::string id_of(const batch_item& call);
 
   std::optional<recorded_reply> find(std::string_view id);

@@ -1,8 +1,14 @@
-// The caller's side of a scan. A cursor is a partition number, a dot, and the
-// next key of that partition in hexadecimal, so that it is safe in any text.
+// The caller's side of a scan. It visits the partitions that existed at its
+// start. If one has been split since, both halves continue from the same key.
+//
+// A cursor is "COUNT.NEXT": the number of those partitions, and the next one.
+// Each unfinished part follows as "-MODULUS.PARTITION.KEY". The key is in
+// hexadecimal, so that the cursor is safe in any text.
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <memory>
+#include <vector>
 
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/proto/entity.pb.h>
@@ -18,76 +24,130 @@ bool parse_whole(std::string_view text, Number& to, int base) {
   return parsed.ec == std::errc{} && parsed.ptr == end;
 }
 
+std::string_view take_until(std::string_view& text, char separator) {
+  auto field = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), field.size() + 1));
+  return field;
+}
+
+struct scan_cursor {
+  struct part {
+    std::uint32_t modulus = 0;
+    partition_id partition = 0;
+    std::string from{};
+  };
+
+  std::uint32_t count = 0;
+  partition_id next = 0;
+  std::vector<part> open{}; // the last one is read first
+
+  bool is_done() const { return open.empty() && next >= count; }
+
+  bool read_part(std::string_view text, key_layout now) {
+    auto& one = open.emplace_back();
+    if (!parse_whole(take_until(text, '.'), one.modulus, 10)
+        || !parse_whole(take_until(text, '.'), one.partition, 10))
+      return false;
+    for (unsigned char byte = 0;
+         text.size() >= 2 && parse_whole(text.substr(0, 2), byte, 16);
+         text.remove_prefix(2))
+      one.from.push_back(static_cast<char>(byte));
+    return text.empty() && one.partition < one.modulus
+           && one.modulus <= 2 * now.count && one.modulus % now.base == 0
+           && std::has_single_bit(one.modulus / now.base);
+  }
+
+  // The cursor may come from a node that knows a few more splits.
+  bool read(std::string_view text, key_layout now) {
+    auto head = take_until(text, '-');
+    if (!parse_whole(take_until(head, '.'), count, 10)
+        || !parse_whole(head, next, 10) || count < now.base
+        || count > 2 * now.count || next > count)
+      return false;
+    while (!text.empty())
+      if (open.size() == 32 || !read_part(take_until(text, '-'), now))
+        return false;
+    return !is_done();
+  }
+
+  std::string text() const {
+    constexpr std::string_view digits = "0123456789abcdef";
+    auto out = std::to_string(count) + '.' + std::to_string(next);
+    for (auto& one : open) {
+      out += '-' + std::to_string(one.modulus) + '.'
+             + std::to_string(one.partition) + '.';
+      for (unsigned char byte : one.from)
+        out += {digits[byte >> 4], digits[byte & 15]};
+    }
+    return out;
+  }
+};
+
 class scan_procedure {
 public:
-  explicit scan_procedure(procedure_port& port) : port_(port) {}
+  explicit scan_procedure(procedure_port& port)
+      : port_(port), layout_(port.layout()), cursor_{layout_.count} {}
 
   void start(std::string_view request) {
-    if (!request_.ParseFromString(std::string{request}) || !read_cursor())
+    if (layout_.base == 0)
+      return port_.finish(
+          {errc::unknown_region, {}, "the cluster has no such entities yet"});
+    if (!request_.ParseFromString(std::string{request})
+        || !(request_.from().empty() || cursor_.read(request_.from(), layout_)))
       return port_.finish(
           {errc::malformed_message, {}, "the scan's cursor is not valid"});
     ask_partition();
   }
 
 private:
-  bool read_cursor() {
-    auto cursor = std::exchange(*request_.mutable_from(), {});
-    if (cursor.empty())
-      return true;
-    auto dot = cursor.find('.');
-    if (dot == std::string::npos || (cursor.size() - dot) % 2 == 0
-        || !parse_whole(cursor.substr(0, dot), partition_, 10))
-      return false;
-    for (auto at = dot + 1; at < cursor.size(); at += 2) {
-      unsigned char byte = 0;
-      if (!parse_whole(cursor.substr(at, 2), byte, 16))
-        return false;
-      request_.mutable_from()->push_back(static_cast<char>(byte));
-    }
-    return partition_ < port_.partitions();
-  }
-
-  std::string cursor() const {
-    constexpr std::string_view digits = "0123456789abcdef";
-    auto text = std::to_string(partition_) + '.';
-    for (unsigned char byte : request_.from())
-      text += {digits[byte >> 4], digits[byte & 15]};
-    return text;
-  }
-
   void ask_partition() {
+    if (cursor_.open.empty()) {
+      auto p = cursor_.next++;
+      cursor_.open.push_back(
+          {key_layout{layout_.base, cursor_.count}.modulus_of(p), p});
+    }
+    auto& part = cursor_.open.back();
+    request_.set_modulus(part.modulus);
+    request_.set_from(part.from);
     port_.start({.kind = item_kind::control,
                  .region = port_.region(),
                  .type = scan_type,
                  .payload = request_.SerializeAsString(),
-                 .partition = partition_,
+                 .partition = part.partition,
                  .done = [this](const outcome& result) { add(result); }});
   }
 
   void add(const outcome& result) {
-    proto::EntityPage part;
-    if (!part.ParseFromString(std::string{result.bytes}))
+    proto::EntityPage reply;
+    if (!reply.ParseFromString(std::string{result.bytes}))
       return port_.finish({errc::malformed_message, {}, "a page is malformed"});
-    page_.MergeFrom(part);
+    auto& part = cursor_.open.back();
+    if (reply.is_split()) {
+      auto child = part.partition + part.modulus;
+      part.modulus *= 2;
+      cursor_.open.push_back({part.modulus, child, part.from});
+      return ask_partition();
+    }
+    page_.MergeFrom(reply);
     bytes_ += result.bytes.size();
-    std::uint32_t count = part.keys_size() + part.records_size();
+    std::uint32_t count = reply.keys_size() + reply.records_size();
     request_.set_limit(request_.limit() - std::min(count, request_.limit()));
-    request_.set_from(part.next());
-    if (part.next().empty())
-      ++partition_;
-    bool is_last = partition_ >= port_.partitions();
-    if (!is_last && request_.limit() > 0 && bytes_ < value_bytes_max
+    part.from = reply.next();
+    if (part.from.empty())
+      cursor_.open.pop_back();
+    if (!cursor_.is_done() && request_.limit() > 0 && bytes_ < value_bytes_max
         && ++asked_ < partitions_per_page)
       return ask_partition();
-    page_.set_next(is_last ? "" : cursor());
+    page_.set_next(cursor_.is_done() ? "" : cursor_.text());
     port_.finish({errc::none, {}, page_.SerializeAsString()});
   }
 
   static constexpr unsigned partitions_per_page = 1024;
 
   procedure_port& port_;
+  key_layout layout_;
+  scan_cursor cursor_;
   proto::ScanEntities request_;
-  partition_id partition_ = 0;
   proto::EntityPage page_;
   std::size_t bytes_ = 0;
   unsigned asked_ = 0;

@@ -71,6 +71,22 @@ bool store::evict(std::size_t bytes) {
   return false;
 }
 
+// -- splits -------------------------------------------------------------------
+
+paged_table& store::paged(table in) {
+  return *paged_.at(std::ranges::find(paged_tables, in) - paged_tables.begin());
+}
+
+void store::replace_record(table in, std::string_view key, record_value before,
+                           record_value value) {
+  if (in == table::timers)
+    timers_.schedule.replace(key, before, value);
+  else if (in == table::expiries)
+    recorded_.expiries.replace(key, before, value);
+  else
+    paged(in).replace(key, before, value);
+}
+
 // -- parked messages ----------------------------------------------------------
 
 const inbox* store::inbox_of(std::string_view key) const {

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <troupe/cluster/entity/reply_table.hpp>
 #include <troupe/cluster/entity/timer_table.hpp>
@@ -46,6 +48,26 @@ public:
   /// Frees about this many bytes. Returns false if most of them are changes
   /// that the source does not have yet.
   bool evict(std::size_t bytes);
+
+  // -- splits -----------------------------------------------------------------
+
+  split_state split; // stored in `table::meta`
+
+  paged_table& paged(table in);
+  /// As `paged_table::replace`, for any paged table.
+  void replace_record(table in, std::string_view key, record_value before,
+                      record_value value);
+  void observe(decltype(table_context::observer) observer) {
+    context_.observer = std::move(observer);
+  }
+  /// Applies and logs a list of another partition's writes.
+  void inherit(std::string_view list);
+  /// The records that a child needs to deduplicate as this partition does.
+  void copy_cursors(write_list& to) const;
+  /// The inherited feed positions since the last call, as StreamPlaces.
+  std::vector<std::string> take_feed_positions() {
+    return std::exchange(feed_positions_, {});
+  }
 
   // -- entities ---------------------------------------------------------------
 
@@ -117,6 +139,7 @@ private:
   text_map<client_cursor> clients_;
   wall_time clients_expire_ = wall_time::max(); // no cursor expires earlier
   wall_time watermark_{};
+  std::vector<std::string> feed_positions_;
 };
 
 } // namespace troupe::entities

@@ -51,7 +51,7 @@ void write_list::put_parked(std::string_view key, std::uint64_t number,
 
 void write_list::put_outgoing(const outgoing& x) {
   put(table::outbox, joined_fields(x.number.epoch, x.number.counter), x.to.kind,
-      x.to.name, x.to.partition, x.key, x.type, x.payload, x.sender);
+      x.to.name, x.to.partition, x.key, x.type, x.payload, x.sender, x.id);
 }
 
 void write_list::put_source(std::string_view id, sequence last) {
@@ -64,7 +64,18 @@ void write_list::put_client(std::string_view id, const client_cursor& x) {
 
 std::string store::meta() const {
   return joined_fields(watermark_, last_parked_, context_.stored_bytes,
-                       timers_.schedule.count, recorded_.expiries.count);
+                       timers_.schedule.count, recorded_.expiries.count,
+                       split.modulus, split.child, split.attempt,
+                       split.mark.epoch, split.mark.counter, split.copy.table,
+                       split.copy.key, split.purge.table, split.purge.key);
+}
+
+void store::copy_cursors(write_list& to) const {
+  to.put_record(table::meta, {}, joined_fields(watermark_, last_parked_));
+  for (auto& [id, last] : sources_)
+    to.put_source(id, last);
+  for (auto& [id, cursor] : clients_)
+    to.put_client(id, cursor);
 }
 
 std::string store::take_writes() {
@@ -112,6 +123,19 @@ void store::apply(std::string_view list) {
   writes() = std::move(pending);
 }
 
+void store::inherit(std::string_view list) {
+  each_write(list, [this](table in, std::string_view key, record_value value) {
+    if (std::ranges::count(paged_tables, in) > 0)
+      return replace_record(in, key, paged(in).find(key), value);
+    auto rest = value.value_or("");
+    if (in == table::meta)
+      return read_fields(rest, watermark_, last_parked_);
+    if (in == table::places)
+      writes().put_record(in, key, rest);
+    apply_put(in, key, rest);
+  });
+}
+
 void store::apply_put(table in, std::string_view key, std::string_view value) {
   if (in == table::parked) {
     std::string_view entity;
@@ -124,8 +148,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     outgoing x;
     read_fields(key, x.number.epoch, x.number.counter);
     read_fields(value, x.to.kind, x.to.name, x.to.partition, x.key, x.type,
-                x.payload, x.sender);
-    if (x.to.kind > target_kind::effect)
+                x.payload, x.sender, x.id);
+    if (x.to.kind > target_kind::child)
       throw malformed_data{};
     put_outgoing(std::move(x));
   } else if (in == table::sources) {
@@ -138,7 +162,12 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     put_client(key, std::move(x));
   } else if (in == table::meta) {
     read_fields(value, watermark_, last_parked_, context_.stored_bytes,
-                timers_.schedule.count, recorded_.expiries.count);
+                timers_.schedule.count, recorded_.expiries.count, split.modulus,
+                split.child, split.attempt, split.mark.epoch,
+                split.mark.counter, split.copy.table, split.copy.key,
+                split.purge.table, split.purge.key);
+  } else if (in == table::places) {
+    feed_positions_.emplace_back(value);
   } else if (in == table::base && context_.source) {
     keep::row_name base;
     read_fields(value, base.epoch.value, base.number);

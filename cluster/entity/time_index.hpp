@@ -36,10 +36,14 @@ public:
 
   /// The item must not exist yet.
   void add(wall_time at, std::string_view id, std::string_view value) {
-    auto key = key_of(at, id);
-    records.replace(key, std::nullopt, value);
-    if (count++ == 0 || key < floor_)
-      floor_ = std::move(key);
+    replace(key_of(at, id), std::nullopt, value);
+  }
+  /// As `paged_table::replace`.
+  void replace(std::string_view key, record_value before, record_value value) {
+    if (value && (count == 0 || key < floor_))
+      floor_ = key;
+    count = count + (value ? 1 : 0) - (before ? 1 : 0);
+    records.replace(key, before, value);
   }
   /// The item must exist.
   void erase(wall_time at, std::string_view id) {

@@ -67,7 +67,7 @@ std::optional<named_timer> timer_table::first_due(wall_time now) {
   auto item = schedule.first_due(now);
   if (!item)
     return std::nullopt;
-  named_timer due{{}, {}, decode_timer(item->value)};
+  named_timer due{{}, {}, decode_timer(item->value), item->at};
   std::string_view id = item->id;
   read_fields(id, due.key, due.name);
   return due;

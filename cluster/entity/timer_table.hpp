@@ -9,6 +9,7 @@ struct named_timer {
   std::string key; // of the entity
   std::string name;
   timer value;
+  wall_time fires_at;
 };
 
 /// The timers of one partition, by entity and by time.

@@ -7,6 +7,7 @@
 
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/entity/map_changes.hpp>
+#include <troupe/cluster/load/load_probe.hpp>
 
 namespace troupe::entities {
 
@@ -26,6 +27,10 @@ public:
   virtual bool is_blocked() { return false; }
   virtual void handler_failed(std::string_view key, std::string_view type,
                               std::string_view error) = 0;
+  /// The partition's position in each stream, as a serialized StreamPlace.
+  virtual text_map<std::string> feed_positions() { return {}; }
+  /// Null if the load is not measured.
+  load_probe* probe = nullptr;
 };
 
 /// Runs one handler after another, and buffers the changes of each until

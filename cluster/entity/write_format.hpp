@@ -30,7 +30,8 @@ enum class table : std::uint8_t {
   sources = 'S',
   clients = 'C',
   meta = 'M',
-  /// Only in the store: feed positions, which the log has beside the lists.
+  /// Feed positions. The log has them beside the lists, unless they were
+  /// inherited in a split.
   places = 'P',
   /// Never stored: the paged tables are in the node's store, as of this entry.
   base = 'B',

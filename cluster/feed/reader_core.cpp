@@ -36,12 +36,17 @@ reader_core::reader_core(reader_settings settings, record from,
   at(lane::main).read = from.position;
   for (auto& one : queues_)
     one.begins = from.created == 0;
-  // With a multiple of the partitions, the keys of each are in several.
-  bool split =
-      from.partitions > 0 && settings.partitions % from.partitions == 0;
-  auto step = split ? from.partitions : settings.partitions;
+  // After splits, or with a multiple of the partitions, the keys of each
+  // earlier partition are in several.
+  bool has_grown =
+      from.partitions > 0
+      && (settings.base > 0 ? from.partitions >= settings.base
+                            : settings.partitions % from.partitions == 0);
+  auto before = has_grown ? key_layout{settings.base, from.partitions}
+                          : settings.layout();
   for (auto one : from.behind)
-    for (; one.partition < queues_.size(); one.partition += step)
+    for (auto step = before.modulus_of(one.partition);
+         one.partition < queues_.size(); one.partition += step)
       if (auto& to = queues_[one.partition]; !to.behind) {
         to.behind = missing{.from = one.from,
                             .stored = one.stored,

@@ -61,6 +61,9 @@ struct reader_settings {
   std::size_t bytes = 64u << 20;
   bool replays = false;          // partitions may say that they forgot
   bool single_partition = false; // other processes run all the others
+  std::uint32_t base = 0;        // as in `key_layout`
+
+  key_layout layout() const { return {base, partitions}; }
 };
 
 /// What a partition says to a message.

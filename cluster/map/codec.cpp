@@ -69,6 +69,8 @@ void to_proto(const region_settings& from, proto::RegionSettings& to) {
     to.set_spill_ms(static_cast<std::uint64_t>(from.spill.count()));
   if (from.copies_min != region_settings::copies_min_default)
     to.set_copies_min(from.copies_min);
+  to.set_entities(from.entities);
+  to.set_grows_to(from.grows_to);
 }
 
 region_settings from_proto(const proto::RegionSettings& from) {
@@ -89,6 +91,28 @@ region_settings from_proto(const proto::RegionSettings& from) {
     to.spill = spill_of(from.spill_ms());
   if (from.copies_min() > 0)
     to.copies_min = std::min(from.copies_min(), region_settings::copies);
+  to.entities = from.entities();
+  to.grows_to = std::min(from.grows_to(), partitions_max);
+  return to;
+}
+
+void to_proto(const region_growth& from, proto::Growth& to) {
+  to.set_base(from.layout.base);
+  to.set_count(from.layout.count);
+  to.set_target(from.target);
+  to.set_phase(static_cast<std::uint32_t>(from.phase));
+  to.set_attempt(from.attempt);
+}
+
+std::optional<region_growth> from_proto(const proto::Growth& from) {
+  region_growth to{{from.base(), from.count()},
+                   from.target(),
+                   static_cast<split_phase>(from.phase()),
+                   from.attempt()};
+  if (from.phase() > 2 || from.base() == 0 || from.count() < from.base()
+      || from.count() > from.target() || from.target() > partitions_max
+      || to.child() < from.base() || to.partitions() > from.target())
+    return std::nullopt;
   return to;
 }
 
@@ -97,6 +121,8 @@ void to_proto(const region_record& from, proto::Region& to) {
   to_proto(from.settings, *to.mutable_settings());
   if (from.announced)
     to_proto(*from.announced, *to.mutable_announced());
+  if (from.settings.entities)
+    to_proto(from.growth, *to.mutable_growth());
   to.set_version(from.version.value);
 }
 

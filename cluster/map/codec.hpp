@@ -37,6 +37,10 @@ void to_proto(const region_record& from, proto::Region& to);
 void to_proto(const node_record& from, proto::NodeRecord& to);
 std::optional<node_record> from_proto(const proto::NodeRecord& from);
 
+void to_proto(const region_growth& from, proto::Growth& to);
+/// None: the numbers contradict each other.
+std::optional<region_growth> from_proto(const proto::Growth& from);
+
 void to_proto(const keeper_set& from, proto::Keepers& to);
 keeper_set from_proto(const proto::Keepers& from);
 crash_record from_proto(const proto::Crash& from);

@@ -104,6 +104,9 @@ applied shard_map::apply(log_index at, const proto::MapEntry& entry) {
     case one::kRestore:
       result = on(ctx, command.restore());
       break;
+    case one::kSplit:
+      result = on(ctx, command.split());
+      break;
     case one::COMMAND_NOT_SET:
       TROUPE_ASSERT(false, "entry {} has an unknown command", at);
     }

@@ -159,6 +159,10 @@ private:
   command_result on(apply_context&, const proto::Suspended&);
   command_result on(apply_context&, const proto::RemoveNode&);
   command_result on(apply_context&, const proto::Restore&);
+  command_result on(apply_context&, const proto::Split&);
+  void begin_split(apply_context&, region_record& region);
+  void set_growth(apply_context&, region_record& region, region_growth next);
+  void note_lost_copy(apply_context&, const proto::PartitionRow& start);
   failure check_restore(const proto::Restore& cmd) const;
   void suspend_for_restore(apply_context&, const region_record& region);
   void start_restored(apply_context&, const proto::Restore& cmd);

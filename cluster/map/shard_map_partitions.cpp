@@ -92,6 +92,8 @@ command_result shard_map::on(apply_context& ctx,
     return too_early(", which has no durable regions");
   if (settings.has_wishes() && level_ < map_level_wishes)
     return too_early(", which has no placement constraints (wants)");
+  if (settings.entities && level_ < map_level_entities)
+    return too_early(", which has no entities");
   if (settings.level() > level_)
     return too_early(", which has no copies_min");
   auto id = region_ids_.try_emplace(settings.name, next_region_).first->second;
@@ -103,6 +105,9 @@ command_result shard_map::on(apply_context& ctx,
     fresh.settings = settings;
     fresh.partitions.resize(settings.partitions, ctx.at);
     fresh.version = ctx.at;
+    if (settings.entities)
+      fresh.growth = {{settings.partitions, settings.partitions},
+                      settings.partitions};
     found = regions_.emplace(id, std::move(fresh)).first;
     auto& event = emit(ctx, proto::EVENT_KIND_REGION_ANNOUNCED, *node);
     event.set_region(settings.name);
@@ -112,7 +117,8 @@ command_result shard_map::on(apply_context& ctx,
       suspend_for_restore(ctx, found->second);
   }
   auto& region = found->second;
-  if (!region.options_agree(settings, level_))
+  if (!region.options_agree(settings, level_)
+      || (cmd.hosts() && settings.entities != region.settings.entities))
     return {other_settings(settings, region.settings), {}, {}};
   auto& hosts = region.hosts;
   auto at = std::lower_bound(hosts.begin(), hosts.end(), node->id);
@@ -158,6 +164,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
         continue;
       a->containment.reset();
     }
+    if (a->epoch && (row.state_lost() || row.source() == 0))
+      note_lost_copy(ctx, row);
     bool confirmed = a->stage == stage::pausing && row.source() != 0;
     auto kind = confirmed ? proto::EVENT_KIND_PARTITION_CONFIRMED
                           : proto::EVENT_KIND_PARTITION_ASSIGNED;

@@ -1,6 +1,7 @@
 // A region changed by command, over what its programs say.
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include <troupe/cluster/map/apply_context.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -25,6 +26,7 @@ void each_option(F f, Settings&... xs) {
   f(xs.wants...);
   f(xs.spill...);
   f(xs.copies_min...);
+  f(xs.grows_to...);
 }
 
 std::string with_commas(const std::vector<std::string>& xs) {
@@ -89,6 +91,8 @@ std::string command_for(const region_settings& wanted,
     out += " --spill " + spill_text(wanted.spill);
   if (wanted.copies_min != now.copies_min)
     out += " --copies-min " + std::to_string(wanted.copies_min);
+  if (wanted.grows_to != now.grows_to)
+    out += " --grows-to " + std::to_string(wanted.grows_to);
   return out;
 }
 
@@ -100,9 +104,10 @@ std::string change_of(const region_record& region, const region_settings& next,
     out += (out.empty() ? "" : ", ") + text;
   };
   auto& now = region.settings;
-  if (next.partitions != now.partitions)
-    add(std::to_string(now.partitions) + " to "
-        + std::to_string(next.partitions) + " partitions");
+  auto before = now.entities ? region.growth.target : now.partitions;
+  if (cmd.partitions() != 0 && cmd.partitions() != before)
+    add(std::to_string(before) + " to " + std::to_string(cmd.partitions())
+        + " partitions");
   if (next.strategy != now.strategy
       || next.strategy_options != now.strategy_options)
     add("strategy " + now.strategy + " to " + next.strategy);
@@ -121,17 +126,43 @@ std::string change_of(const region_record& region, const region_settings& next,
   if (next.copies_min != now.copies_min)
     add("copies_min " + std::to_string(now.copies_min) + " to "
         + std::to_string(next.copies_min));
+  if (next.grows_to != now.grows_to)
+    add("grows_to " + std::to_string(now.grows_to) + " to "
+        + std::to_string(next.grows_to));
   auto reweighted =
       std::count_if(cmd.weights().begin(), cmd.weights().end(), [&](auto& kv) {
-        auto before = kv.first < region.partitions.size()
+        auto weight = kv.first < region.partitions.size()
                           ? region.partitions[kv.first].weight
                           : 1;
-        return weight_of(kv.second) != before;
+        return weight_of(kv.second) != weight;
       });
   if (reweighted > 0)
     add(std::to_string(reweighted)
         + (reweighted == 1 ? " weight" : " weights"));
   return out;
+}
+
+failure check_count(const region_record& region,
+                    const proto::ConfigureRegion& cmd) {
+  auto& now = region.settings;
+  auto subject = "region '" + now.name + "' ";
+  if (std::max(cmd.partitions(), cmd.grows_to()) > partitions_max)
+    return {errc::invalid_setting,
+            "a region has at most " + std::to_string(partitions_max)
+                + " partitions",
+            "choose a smaller number"};
+  if (!now.entities && cmd.grows_to() > 0)
+    return {errc::conflict,
+            subject + "has partition actors, which cannot split",
+            "only regions of entities grow by themselves"};
+  if (now.entities && cmd.partitions() != 0
+      && cmd.partitions() < now.partitions)
+    return {errc::conflict,
+            subject + "has " + std::to_string(now.partitions)
+                + " partitions, and cannot shrink",
+            "idle partitions cost little; to have fewer, run troupectl export "
+                + now.name + ", and import the file into a new region"};
+  return {};
 }
 
 } // namespace
@@ -154,15 +185,24 @@ failure other_settings(const region_settings& mine,
                 + std::to_string(*before) + " of region '" + mine.name
                 + "', and this one has number " + std::to_string(*now),
             "give each number a directory of its own"};
+  if (mine.entities && theirs.entities && mine.partitions < theirs.partitions) {
+    auto grown = mine;
+    grown.partitions = theirs.partitions;
+    return other_settings(grown, theirs);
+  }
   bool fixed = mine.durable() != theirs.durable()
-               || (theirs.durable() && mine.partitions != theirs.partitions);
+               || mine.entities != theirs.entities
+               || (theirs.durable() && !theirs.entities
+                   && mine.partitions != theirs.partitions);
   return {errc::conflict,
           "region '" + mine.name
               + "' has other settings: " + difference(mine, theirs),
           "start this node with the cluster's settings, or "
-              + (fixed ? "give the region another name: durability never "
-                         "changes, nor does the number of durable partitions"
-                       : "change those first: " + command_for(mine, theirs))};
+              + (fixed
+                     ? "give the region another name: its content and "
+                       "durability never "
+                       "change, nor does the number of durable partition actors"
+                     : "change those first: " + command_for(mine, theirs))};
 }
 
 bool region_record::agrees(const region_settings& mine,
@@ -170,8 +210,20 @@ bool region_record::agrees(const region_settings& mine,
   return mine.durable() == settings.durable() && options_agree(mine, level);
 }
 
-bool region_record::options_agree(const region_settings& mine,
+// A program names only the initial count of a region of entities, and one that
+// only sends to it need not know that it has entities.
+bool region_record::options_agree(const region_settings& declared,
                                   std::uint32_t level) const {
+  auto mine = declared;
+  if (settings.entities) {
+    if (mine.partitions > growth.target)
+      return false;
+    mine.partitions = settings.partitions;
+    if (!std::exchange(mine.entities, true))
+      mine.grows_to = settings.grows_to;
+  }
+  if (mine.entities != settings.entities)
+    return false;
   if (mine == settings || (announced && mine == *announced))
     return true;
   if (level < 2 || !announced)
@@ -196,8 +248,12 @@ command_result shard_map::on(apply_context& ctx,
                   "list the regions with 'troupectl regions'");
   auto& region = regions_.at(named->id);
   auto next = region.settings;
-  if (cmd.partitions() != 0)
+  if (auto why = check_count(region, cmd))
+    return {why, {}, {}};
+  if (cmd.partitions() != 0 && !next.entities)
     next.partitions = cmd.partitions();
+  if (cmd.has_grows_to())
+    next.grows_to = cmd.grows_to();
   if (!cmd.strategy().empty()) {
     next.strategy = cmd.strategy();
     next.strategy_options = from_proto(cmd.strategy_options());
@@ -222,11 +278,6 @@ command_result shard_map::on(apply_context& ctx,
   }
   if (level_ >= map_level_copies && cmd.copies_min() > 0)
     next.copies_min = std::min(cmd.copies_min(), region_settings::copies);
-  if (next.partitions > partitions_max)
-    return refuse(errc::invalid_setting,
-                  "a region has at most " + std::to_string(partitions_max)
-                      + " partitions",
-                  "choose a smaller number");
   for (auto& [partition, weight] : cmd.weights())
     if (partition >= next.partitions)
       return refuse(errc::partition_out_of_range,
@@ -251,7 +302,8 @@ command_result shard_map::on(apply_context& ctx,
         "region '" + cmd.region()
             + "' is durable: changing the number of partitions would separate "
               "keys from their state",
-        "create a region with another name, and copy the data you need");
+        "only regions of entities can split; add a region with another name "
+        "and more partitions, and send it the state of each key");
   bool ran = std::any_of(region.partitions.begin(), region.partitions.end(),
                          [](auto& a) { return bool{a.epoch}; });
   if (next.partitions != region.settings.partitions && ran && !cmd.force())
@@ -278,6 +330,8 @@ command_result shard_map::on(apply_context& ctx,
   for (auto p = next.partitions; p < region.partitions.size(); ++p)
     ctx.out.partitions.push_back({region.id, p});
   region.settings = std::move(next);
+  if (region.settings.entities && cmd.partitions() != 0)
+    region.growth.target = cmd.partitions();
   region.partitions.resize(region.settings.partitions, ctx.at);
   for (auto& [partition, weight] : cmd.weights())
     region.partitions.change(partition).weight = weight_of(weight);

@@ -1,7 +1,7 @@
 // A restore suspends whole regions, and starts all their partitions from the
 // installed snapshots with one command, so none runs beside an empty one.
 #include <troupe/cluster/map/apply_context.hpp>
-#include <troupe/cluster/map/shard_map.hpp>
+#include <troupe/cluster/map/codec.hpp>
 
 namespace troupe {
 
@@ -24,11 +24,20 @@ failure shard_map::check_restore(const proto::Restore& cmd) const {
     if (!found || !found->settings.durable())
       return {
           errc::unknown_region, "a region of the restore does not exist", {}};
+    if (target.has_growth()
+        && !(found->settings.entities && from_proto(target.growth())))
+      return {errc::conflict,
+              "region " + found->settings.name
+                  + " has no entities, or its "
+                    "partition counts are invalid",
+              "start the program that the backup was taken from"};
     int p = 0;
     for (auto& a : found->partitions) {
       bool is_ready = true;
       if (cmd.phase() == proto::Restore::BEGIN)
         is_ready = a.awaits_restore() || (!a.is_suspended() && !a.quarantined);
+      else if (cmd.phase() == proto::Restore::RESIZE)
+        is_ready = a.awaits_restore() && a.quarantined;
       else if (cmd.phase() == proto::Restore::FINISH)
         is_ready = a.awaits_restore() && a.quarantined
                    && a.epoch.value < cmd.epoch() && p < target.nodes_size()
@@ -80,6 +89,17 @@ command_result shard_map::on(apply_context& ctx, const proto::Restore& cmd) {
     restore_began_ = ctx.at.value;
     for (auto& target : cmd.targets())
       suspend_for_restore(ctx, *region(region_id{target.region()}));
+    return {};
+  }
+  if (cmd.phase() == proto::Restore::RESIZE) {
+    for (auto& target : cmd.targets())
+      if (auto growth = from_proto(target.growth())) {
+        auto& region = regions_.at(region_id{target.region()});
+        // The program may ask for more partitions than the backup has.
+        growth->target = std::max(growth->target, region.growth.target);
+        set_growth(ctx, region, *growth);
+        suspend_for_restore(ctx, region);
+      }
     return {};
   }
   if (cmd.phase() == proto::Restore::FINISH)

@@ -65,6 +65,12 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
     }
     if (region.partitions.size() != region.settings.partitions)
       return false;
+    if (region.settings.entities) {
+      auto growth = from_proto(row.growth());
+      if (!growth || growth->partitions() != region.settings.partitions)
+        return false;
+      region.growth = *growth;
+    }
     region.version = log_index{row.version()};
     next.region_ids_.emplace(region.settings.name, region.id);
     next.regions_.emplace(region.id, std::move(region));

@@ -97,6 +97,10 @@ std::string difference(const region_settings& mine,
   compare("spill", spill_text(mine.spill), spill_text(theirs.spill));
   compare("copies_min", std::to_string(mine.copies_min),
           std::to_string(theirs.copies_min));
+  compare("content", mine.entities ? "entities" : "partition actors",
+          theirs.entities ? "entities" : "partition actors");
+  compare("grows_to", std::to_string(mine.grows_to),
+          std::to_string(theirs.grows_to));
   return out;
 }
 

@@ -13,6 +13,7 @@
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/durability.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/map/growth.hpp>
 #include <troupe/cluster/map/partition_table.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 
@@ -47,7 +48,7 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// another. 11: a node that has left with last copies is remembered; one host
 /// waits for no second disk. 12: a region can be deleted. 13: a keeper whose
 /// program lacks the region stays one. 14: crash reports, suspended partitions,
-/// the removal of nodes, and feed commands.
+/// the removal of nodes, feed commands, backups, and regions of entities.
 inline constexpr std::uint32_t map_level_newest = 14;
 inline constexpr std::uint32_t map_level_durable = 3;
 inline constexpr std::uint32_t map_level_causes = 5;
@@ -62,6 +63,7 @@ inline constexpr std::uint32_t map_level_unhosted = 13;
 inline constexpr std::uint32_t map_level_containment = 14;
 /// Backups, restores and compactions.
 inline constexpr std::uint32_t map_level_backups = 14;
+inline constexpr std::uint32_t map_level_entities = 14;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 
@@ -135,6 +137,10 @@ struct region_settings {
   /// Of a durable region: so many disks are left when one is given up, where
   /// there are more than two hosts; else one fewer.
   std::uint32_t copies_min = copies_min_default; // 1 to `copies`
+  /// The region hosts entities, so its partitions can be split.
+  bool entities = false;
+  /// It grows by itself up to this many partitions; 0: only on command.
+  std::uint32_t grows_to = 0;
 
   static constexpr std::chrono::milliseconds spill_default{60'000};
 
@@ -142,10 +148,11 @@ struct region_settings {
   bool has_wishes() const { return !wants.empty() || spill != spill_default; }
   /// Of the map, to hold these settings.
   std::uint32_t level() const {
-    return copies_min != copies_min_default ? map_level_copies
-           : has_wishes()                   ? map_level_wishes
-           : durable()                      ? map_level_durable
-                                            : 1;
+    return entities                           ? map_level_entities
+           : copies_min != copies_min_default ? map_level_copies
+           : has_wishes()                     ? map_level_wishes
+           : durable()                        ? map_level_durable
+                                              : 1;
   }
   /// Disks that have what a durable partition acknowledged, where there are so
   /// many hosts.
@@ -175,8 +182,13 @@ struct region_record {
   std::optional<region_settings> announced;
   std::vector<node_id> hosts; // sorted
   partition_table partitions;
-  log_index version; // raft index of the last change of its settings
+  log_index version;    // raft index of the last change of its settings
+  region_growth growth; // only if it hosts entities
 
+  key_layout layout() const {
+    return settings.entities ? growth.layout
+                             : key_layout{0, settings.partitions};
+  }
   bool has_host(node_id node) const {
     return std::ranges::binary_search(hosts, node);
   }

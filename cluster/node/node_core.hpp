@@ -225,9 +225,12 @@ public:
 
   const shard_map& map() const { return map_; }
   /// What would come of a change of a region; nothing is changed.
-  region_trial try_region(const proto::ConfigureRegion& what) const {
-    return coordinator_.try_region(what, map_);
+  region_trial try_region(boot_time now,
+                          const proto::ConfigureRegion& what) const {
+    return coordinator_.try_region(what, map_, now);
   }
+  /// The next heartbeat carries it to the leader.
+  void report_load(proto::NodeLoad load) { load_ = std::move(load); }
   const raft::leadership& leadership() const { return leadership_; }
   const raft::configuration& members() const { return raft_.given().conf; }
   const partition_host& host() const { return host_; }
@@ -387,6 +390,7 @@ private:
   std::vector<node_id> missed_;      // by the leader, when it last said
   std::set<region_id> stranded_;     // as was told
   boot_time look_at_stranded_{0};
+  std::optional<proto::NodeLoad> load_;
   std::vector<proto::Remnant> remnants_;
   std::set<region_id> standbys_;
   std::vector<partition_key> loading_;

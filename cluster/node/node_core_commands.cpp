@@ -21,7 +21,7 @@ bool is_final(errc code) {
 
 // It changes nothing, so any leader may be asked, and asked again.
 bool only_shows(const proto::CommandRequest& x) {
-  return x.has_plan() && !x.plan().apply();
+  return x.has_load() || (x.has_plan() && !x.plan().apply());
 }
 
 // What it does may not be made good again.

@@ -211,6 +211,8 @@ void node_core::heartbeat(boot_time now) {
   if (tells_any(beat.facts()))
     lease_.tells_news();
   beat.set_last(retired_);
+  if (auto load = std::exchange(load_, std::nullopt))
+    *beat.mutable_load() = std::move(*load);
   for (auto& [region, fingerprint] : keys_)
     (*beat.mutable_keys())[region.value] = fingerprint;
   if (leadership_.leader == config_.self)
@@ -248,6 +250,8 @@ void node_core::on(boot_time now, node_id from, const proto::Heartbeat& beat) {
   coordinator_.heard(now, from, started, log_index{beat.applied()},
                      beat.facts(), map_);
   coordinator_.reads(from, std::max(1u, beat.level()));
+  if (beat.has_load())
+    coordinator_.measured(now, from, beat.load(), map_);
   named_keys::fingerprints keys;
   for (auto& [region, fingerprint] : beat.keys())
     keys[region_id{region}] = fingerprint;

@@ -22,7 +22,7 @@ constexpr int rounds_max = 24;
 class by_wish {
 public:
   by_wish(const placement_input& in, const placement_strategy& strategy)
-      : in_{in.region, in.roles, in.nodes, {}},
+      : in_{in.region, in.roles, in.nodes, {}, in.is_measured},
         all_(in.partitions),
         strategy_(strategy) {
     for (const auto& x : in_.nodes)

@@ -24,6 +24,7 @@ struct placement_node {
   bool reserved = false;        // for partitions that want one of its labels
   std::uint64_t load = 0; // weight of partitions of this region that are on it,
                           // and not among those that are asked about
+  std::uint64_t other_load_error = 0; // its standard error, if it is measured
 };
 
 struct placement_partition {
@@ -36,6 +37,7 @@ struct placement_partition {
   std::string_view wants;   // a label of its node, "gpu=a100"; empty: none
   bool waits = false;       // stays as it is while no node has that
   std::span<const node_id> keepers = {}; // if it is durable: who has a copy
+  std::uint32_t weight_error = 0; // its standard error, if it is measured
 };
 
 /// One region. Nodes and partitions may come in any order.
@@ -44,6 +46,9 @@ struct placement_input {
   std::vector<std::string> roles; // a node needs every one of them
   std::vector<placement_node> nodes;
   std::vector<placement_partition> partitions;
+  /// Only for the strategy `load`: the partitions' weights and the nodes' other
+  /// load are measured, in microseconds per second.
+  bool is_measured = false;
 };
 
 /// True if `node` may be given partitions of this region.

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -42,6 +44,8 @@ struct placement_plan {
                                       // that has what they want
   std::vector<planned_load> loads;    // by node
   std::vector<node_id> owners;        // by partition, once it is done
+  /// Of the moves that only even out measured load.
+  std::map<partition_id, std::string> reasons{};
 
   bool empty() const { return moves.empty() && assignments.empty(); }
 };

@@ -1,6 +1,7 @@
 #include <troupe/cluster/placement/strategy.hpp>
 
 #include <troupe/cluster/placement/balanced.hpp>
+#include <troupe/cluster/placement/load.hpp>
 #include <troupe/cluster/placement/pinned.hpp>
 #include <troupe/cluster/placement/rendezvous.hpp>
 #include <troupe/cluster/placement/round_robin.hpp>
@@ -48,6 +49,7 @@ constexpr built_in all[] = {
     {"rendezvous", without_options<rendezvous_strategy>},
     {"round_robin", without_options<round_robin_strategy>},
     {"pinned", pinned_strategy::make},
+    {"load", load_strategy::make},
 };
 
 } // namespace

@@ -39,8 +39,8 @@ using placement_function =
 using strategy_options = std::vector<std::pair<std::string, std::string>>;
 using strategy_result = std::variant<placement_strategy_ptr, placement_refusal>;
 
-/// A built-in strategy: "balanced", "rendezvous", "round_robin", or "pinned".
-/// Only "pinned" has options, see `pinned_strategy`.
+/// A built-in strategy: "balanced", "rendezvous", "round_robin", "pinned" or
+/// "load". For their options, see `pinned_strategy` and `load_strategy`.
 strategy_result make_strategy(std::string_view name,
                               const strategy_options& options = {});
 

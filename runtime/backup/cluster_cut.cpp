@@ -22,6 +22,19 @@ static std::map<partition_key, node_id> owners_in(const node_view& view) {
   return owners;
 }
 
+// The backup records the phase of each split, so its images must belong to it.
+static void check_growth(const local_node& node, const node_view& before,
+                         std::uint64_t version) {
+  if (!node.wait_until(std::chrono::seconds{5}, [&] {
+        return node.view().map.version().value >= version;
+      }))
+    throw temporary_error{"the shard map of this node lags"};
+  auto after = node.view();
+  for (auto& [id, region] : before.map.regions())
+    if (auto* now = after.map.region(id); now && now->growth != region.growth)
+      throw temporary_error{"region " + region.settings.name + " is splitting"};
+}
+
 proto::StorageReply cut_cluster(const local_node& node,
                                 proto::StorageRequest request,
                                 const step_sender& send) {
@@ -56,10 +69,13 @@ proto::StorageReply cut_cluster(const local_node& node,
       cut.MergeFrom(held);
     }
     // A node with an older map may not know that it has lost a partition.
-    bool is_stable =
-        std::ranges::all_of(ask_all(step::RELEASE), [&](auto& released) {
-          return released.map_version() >= version;
-        });
+    bool is_stable = true;
+    auto newest = version;
+    for (auto& released : ask_all(step::RELEASE)) {
+      is_stable = is_stable && released.map_version() >= version;
+      newest = std::max(newest, released.map_version());
+    }
+    check_growth(node, view, newest);
     for (auto& mark : cut.marks())
       is_stable = owners.erase(partition_in(mark)) == 1 && is_stable;
     if (!is_stable || !owners.empty())

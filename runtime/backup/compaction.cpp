@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/keep/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 
@@ -15,7 +16,7 @@ namespace {
 void scrub_replies(const local_node& node, const entities::entity_type& type,
                    partition_id partition) {
   std::string page; // a ScrubReplies, which is empty at both ends
-  do {
+  auto scrub_page = [&] {
     auto reply = std::make_shared<std::promise<failure>>();
     node.actors.entities()->start_external(
         type, {.kind = entities::item_kind::control,
@@ -25,7 +26,14 @@ void scrub_replies(const local_node& node, const entities::entity_type& type,
                .done = [reply](const entities::outcome& result) {
                  reply->set_value({result.code, std::string{result.bytes}, {}});
                }});
-    auto result = node.await(reply->get_future(), 1min, "a partition");
+    return node.await(reply->get_future(), 1min, "a partition");
+  };
+  do {
+    failure result;
+    node.wait_until(10min, [&] { // a split may still hold copies
+      result = scrub_page();
+      return result.detail != entities::is_being_split.bytes;
+    });
     if (result)
       throw temporary_error{result.detail};
     page = result.detail;

@@ -8,7 +8,7 @@ set(headers ${CMAKE_INSTALL_INCLUDEDIR}/troupe)
 install(TARGETS
   troupe troupe_options troupe_text troupe_proto
   troupe_raft troupe_map troupe_handoff troupe_keep troupe_feed
-  troupe_placement
+  troupe_load troupe_placement
   troupe_coordinator
   troupe_bootstrap troupe_cluster_link troupe_cluster
   troupe_json troupe_payload troupe_actors troupe_feeds

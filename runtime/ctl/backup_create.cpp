@@ -26,6 +26,8 @@ proto::ConfigureRegion operator_changes(const region_record& region) {
   *changes.mutable_wants()->mutable_wants() = now.wants();
   changes.set_overrun(now.overrun());
   changes.set_copies_min(region.settings.copies_min);
+  if (region.settings.entities)
+    changes.set_grows_to(now.grows_to());
   if (now.has_spill_ms())
     changes.set_spill_ms(now.spill_ms());
   return changes;
@@ -97,6 +99,8 @@ private:
                        proto::BackupManifest::SavedRegion& saved) {
     saved.set_name(region.settings.name);
     to_proto(region.settings, *saved.mutable_settings());
+    if (region.settings.entities)
+      to_proto(region.growth, *saved.mutable_growth());
     *saved.mutable_changes() = operator_changes(region);
   }
 

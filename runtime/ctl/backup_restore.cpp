@@ -30,6 +30,7 @@ public:
     suspend();
     if (cluster_.map().restore_began() > plan_.epoch())
       throw failure{exit_code::refused, "another restore has begun"};
+    resize();
     plan_.set_epoch(cluster_.map().version().value);
     for (int region = 0; region < plan_.targets_size(); ++region)
       install_region(region);
@@ -63,12 +64,16 @@ private:
     auto& saved = files_.manifest.regions(index);
     auto* found = cluster_.map().region(saved.name());
     if (!found || !found->settings.durable()
-        || std::ssize(found->partitions) != saved.files_size())
-      throw failure{exit_code::refused,
-                    "the cluster has no durable region " + saved.name()
-                        + " with " + std::to_string(saved.files_size())
-                        + " partitions",
-                    "start the program that the backup was taken from"};
+        || found->settings.entities != saved.has_growth()
+        || (!saved.has_growth()
+            && std::ssize(found->partitions) != saved.files_size()))
+      throw failure{
+          exit_code::refused,
+          "the cluster has no durable region " + saved.name() + " with "
+              + (saved.has_growth()
+                     ? "entities"
+                     : std::to_string(saved.files_size()) + " partitions"),
+          "start the program that the backup was taken from"};
     return *found;
   }
 
@@ -141,6 +146,17 @@ private:
     }
   }
 
+  // Regions of entities get the partitions that they had at the backup.
+  void resize() {
+    for (int i = 0; i < plan_.targets_size(); ++i)
+      if (auto& saved = files_.manifest.regions(i); saved.has_growth())
+        *plan_.mutable_targets(i)->mutable_growth() = saved.growth();
+    auto version = send(proto::Restore::RESIZE);
+    cluster_.wait_for("the new partitions", [&] {
+      return cluster_.map().version().value >= version;
+    });
+  }
+
   std::uint64_t send(proto::Restore::Phase phase) {
     plan_.set_phase(phase);
     proto::MapCommand command;
@@ -161,7 +177,6 @@ private:
   }
 
   node_id node_for(const region_record& region, partition_id p) const {
-
     auto hosts = cluster_.running_nodes();
     std::erase_if(hosts, [&](node_id id) {
       return !shard_map::can_take(region, p, *cluster_.map().node(id));

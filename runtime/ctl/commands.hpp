@@ -18,6 +18,9 @@ void add_settings(CLI::App& app, session& with);
 /// config
 void add_config_commands(CLI::App& app, session& with);
 
+/// top
+void add_top(CLI::App& app, session& with);
+
 /// health
 void add_health(CLI::App& app, session& with);
 

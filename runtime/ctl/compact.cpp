@@ -1,4 +1,5 @@
 #include <thread>
+#include <utility>
 
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/backup.hpp>
@@ -29,10 +30,21 @@ void compact_cluster(session& with) {
   storage_client cluster{
       with,
       "erased data may remain; check troupectl health, then compact again"};
-  cluster.ask(step::DESCRIBE);
-  with.progress("taking snapshots");
+  auto count_partitions = [&] {
+    cluster.ask(step::DESCRIBE);
+    std::size_t count = 0;
+    for (auto& [id, region] : cluster.map().regions())
+      count += region.partitions.size();
+    return count;
+  };
   step purge;
-  *purge.mutable_marks() = run_everywhere(cluster, step::SNAPSHOT, {}).marks();
+  // A split may have copied erased data into a partition that the step missed.
+  for (std::size_t count = count_partitions(), covered = 0; covered != count;
+       covered = std::exchange(count, count_partitions())) {
+    with.progress("taking snapshots");
+    *purge.mutable_marks() =
+        run_everywhere(cluster, step::SNAPSHOT, {}).marks();
+  }
   with.progress("rewriting files");
   run_everywhere(cluster, step::PURGE, purge);
 

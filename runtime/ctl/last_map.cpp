@@ -47,11 +47,15 @@ shard_map newest_map(const disk::opened_store& opened) {
 
 bool knows_more(const proto::MapSnapshot& list, const shard_map& than) {
   return list.index() > than.version().value
-         && std::any_of(list.regions().begin(), list.regions().end(),
-                        [&](auto& one) {
-                          return one.id() >= than.next_region().value
-                                 && one.settings().durability() != 0;
-                        });
+         && std::any_of(
+             list.regions().begin(), list.regions().end(), [&](auto& one) {
+               auto* known = than.region(region_id{one.id()});
+               bool has_split =
+                   known && known->settings.entities
+                   && one.settings().partitions() > known->settings.partitions;
+               return (has_split || one.id() >= than.next_region().value)
+                      && one.settings().durability() != 0;
+             });
 }
 
 node_record record_of(const disk::identity& who) {

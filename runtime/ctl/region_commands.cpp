@@ -29,7 +29,9 @@ struct region_options {
   std::vector<std::string> wants;
   std::string spill;
   std::uint32_t copies_min = 0;
+  std::optional<std::uint32_t> grows_to;
   std::optional<std::uint64_t> if_version;
+  bool wait = false;
   bool force = false;
   bool dry_run = false;
 };
@@ -103,6 +105,12 @@ std::string show_region(const json& x) {
   return line("region", text_of(x, "region"))
          + line("version", text_of(x, "version"))
          + line("partitions", text_of(settings, "partitions"))
+         + (x.contains("growing")
+                ? line("growing to", text_of(x["growing"], "target"))
+                : "")
+         + (settings.contains("grows_to")
+                ? line("growth limit", text_of(settings, "grows_to"))
+                : "")
          + line("strategy", strategy)
          + line("roles", text_of(settings, "roles"))
          + line("keep running", text_of(settings, "keep_running"))
@@ -150,7 +158,11 @@ void region(session& with, const region_options& options) {
     body["spill"] = options.spill;
   if (options.copies_min != 0)
     body["copies_min"] = options.copies_min;
+  if (options.grows_to)
+    body["grows_to"] = *options.grows_to;
   if (body.is_null()) {
+    if (options.wait)
+      wait_for_splits(with, options.region);
     if (options.dry_run || options.force || options.if_version)
       throw failure{exit_code::usage, "no change was requested",
                     "name an option: troupectl region --help lists them"};
@@ -166,6 +178,10 @@ void region(session& with, const region_options& options) {
   auto text = with.post_text(
       target, body.dump(-1, ' ', false, json::error_handler_t::replace),
       options.dry_run ? effect::none : effect::some);
+  if (options.wait) {
+    wait_for_version(with, number_of(with.parse(text), "map_version"));
+    wait_for_splits(with, options.region);
+  }
   with.record(text, [&](const json& x) {
     if (options.dry_run)
       return show_trial(x, with.colours());
@@ -205,8 +221,9 @@ void add_region_commands(CLI::App& app, session& with) {
                         "troupectl region counter --weight 3=200");
   x->add_option("REGION", options->region, "The region's name")->required();
   x->add_option("--partitions", options->partitions,
-                "Partition count. Keys are remapped without their state, so a "
-                "region that has run requires --force")
+                "Partition count. Entities are split while they serve. Keys of "
+                "partition actors are remapped without their state, which "
+                "requires --force")
       ->check(CLI::Range(1u, partitions_max));
   x->add_option("--weight", options->weights,
                 "PARTITION=WEIGHT (default weight: 1); repeatable")
@@ -242,6 +259,10 @@ void add_region_commands(CLI::App& app, session& with) {
                 "Minimum number of replicas that store an event before it is "
                 "acknowledged")
       ->check(CLI::Range(1u, region_settings::copies));
+  x->add_option("--grows-to", options->grows_to,
+                "Entities split by themselves up to this many partitions; 0: "
+                "only on command")
+      ->check(CLI::Range(0u, partitions_max));
   x->add_option("--if-version", options->if_version,
                 "Apply only if the region still has this version")
       ->check(not_zero);
@@ -249,6 +270,8 @@ void add_region_commands(CLI::App& app, session& with) {
               "Change the partition count even if state may be lost");
   x->add_flag("--dry-run", options->dry_run,
               "Show the changes and moves without applying them");
+  x->add_flag("--wait", options->wait, "Wait until all splits have finished")
+      ->excludes("--dry-run");
   x->callback([&with, options] { region(with, *options); });
   add_delete(app, with);
 }

@@ -223,10 +223,18 @@ std::string show_moves(const json& x, bool colours) {
   auto& moves = member(x, "moves");
   std::string out;
   if (!moves.empty()) {
-    table rows({"REGION", "PARTITION", "FROM", "TO"});
-    for (auto& m : moves)
-      rows.add({text_of(m, "region"), text_of(m, "partition"),
-                text_of(m, "from"), text_of(m, "to")});
+    std::vector<std::string> headings{"REGION", "PARTITION", "FROM", "TO"};
+    if (std::ranges::any_of(moves,
+                            [](auto& m) { return m.contains("reason"); }))
+      headings.emplace_back("REASON");
+    table rows(headings);
+    for (auto& m : moves) {
+      std::vector cells{text_of(m, "region"), text_of(m, "partition"),
+                        text_of(m, "from"), text_of(m, "to"),
+                        text_of(m, "reason")};
+      cells.resize(headings.size());
+      rows.add(std::move(cells));
+    }
     out = rows.text(colours);
   }
   auto waits = printable(text_of(x, "waiting_for"));

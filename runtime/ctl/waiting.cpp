@@ -408,6 +408,20 @@ std::string wait_for_version(session& with, std::uint64_t map_version) {
   return text_of(status, "map_level");
 }
 
+void wait_for_splits(session& with, const std::string& region) {
+  for (json growing; true;) {
+    auto before = growing;
+    poll(with, "a split", [&] {
+      growing = read_region(with, region).value("growing", json::object());
+      return growing != before;
+    });
+    if (growing.empty())
+      return;
+    with.progress(text_of(growing, "partitions") + " of "
+                  + text_of(growing, "target") + " partitions");
+  }
+}
+
 std::string id_of(session& with, const std::string& node) {
   for (auto& x : rows_of(with.get("/v1/nodes?all=true"), "nodes"))
     if (text_of(x, "name") == node)

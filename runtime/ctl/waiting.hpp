@@ -50,6 +50,10 @@ void wait_for_drain(session& with, const std::string& node);
 /// Errors: throws `failure`: refused when the node died, deadline.
 void wait_for_undrain(session& with, const std::string& node);
 
+/// Waits until the region has finished growing. The timeout applies to each
+/// split.
+void wait_for_splits(session& with, const std::string& region);
+
 /// A node before its restart: what is to be there again afterwards.
 struct restart_plan {
   std::string life; // that is to end

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,14 +13,22 @@
 
 namespace troupe {
 
-/// The options of an entity type. They mean the same as in `region_options`.
+/// The options of an entity type. Those without a comment mean the same as in
+/// `region_options`.
 struct entity_options {
-  std::uint32_t partitions = 64;
+  /// The initial number of partitions. 0: it starts with 16 and grows by
+  /// itself.
+  std::uint32_t partitions = 0;
   troupe::durability durability = troupe::durability::replicated;
   std::uint32_t copies_min = 2;
   std::vector<std::string> roles{};
   /// The most threads that each of its effect functions uses on a node.
   std::size_t effect_threads = 16;
+  /// The region grows with its nodes and data up to this many partitions. 0:
+  /// up to 1,024 if `partitions` is 0, and otherwise only on command.
+  std::uint32_t grows_to = 0;
+  std::string strategy = "balanced";
+  std::map<std::string, std::string> strategy_options{};
 };
 
 } // namespace troupe

@@ -13,8 +13,8 @@ region node::add_entity(const entities::entity_type& type,
   std::string name{type.name};
   auto& runtime = static_cast<entities::entity_runtime&>(entity_port());
   impl_->events_.hide_data_of(name);
-  auto make =
-      runtime.add_type(type, options.partitions, options.effect_threads);
+  auto region = entities::region_options_of(options);
+  auto make = runtime.add_type(type, region.partitions, options.effect_threads);
   auto open = [&runtime, half = impl_->options_.settings.entity_memory
                                 / 2](auto& directory) {
     auto records = std::make_shared<storage::record_store>(
@@ -28,8 +28,7 @@ region node::add_entity(const entities::entity_type& type,
       impl_->refuse_region(name, why);
       hosts = false;
     }
-  return impl_->host(name, entities::region_options_of(options),
-                     hosts ? make : nullptr);
+  return impl_->host(name, std::move(region), hosts ? make : nullptr);
 }
 
 void program::add_entity(const entities::entity_type& type,

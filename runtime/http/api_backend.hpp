@@ -97,6 +97,12 @@ public:
     return false;
   }
 
+  /// The leader's measurements: all nodes, and the `limit` most loaded
+  /// partitions and keys of one region or (empty) of all.
+  virtual void load(std::string, std::uint32_t, callback<load_view> done) {
+    done(load_view{});
+  }
+
   // -- commands to the cluster -----------------------------------------------
   // `by`: whom events are to name.
 

@@ -127,6 +127,7 @@ struct region_settings {
   std::map<std::string, std::string> wants = {}; // labels, by "10-63"
   std::string spill = "60s";                     // or never
   std::uint32_t copies_min = 2;
+  std::optional<std::uint32_t> grows_to = {}; // only if it has entities
 };
 
 struct region_row {
@@ -170,6 +171,10 @@ struct region_view {
   std::vector<std::string> hosts;           // nodes that can run its partitions
   std::vector<partition_row> partitions;    // by partition, ascending
   std::vector<std::string> other_keys = {}; // hosts that name other ones
+  /// Of entities that are growing: the partitions that have their keys, and the
+  /// number that was requested.
+  std::uint32_t split_so_far = 0;
+  std::uint32_t split_target = 0;
 };
 
 struct setting_row {
@@ -268,6 +273,24 @@ struct planned_move {
   partition_id partition = 0;
   std::string from; // empty: unassigned until now
   std::string to;
+  std::string reason = {}; // of a move that evens out measured load
+};
+
+/// Of a node, a partition or a key.
+struct load_row {
+  std::string node;
+  std::string region;
+  partition_id partition = 0;
+  std::string key;
+  double calls_per_second = 0;
+  double busy = 0; // seconds in handlers, per second
+  std::uint64_t stored_bytes = 0;
+};
+
+struct load_view {
+  std::vector<load_row> nodes;
+  std::vector<load_row> partitions;
+  std::vector<load_row> keys;
 };
 
 struct plan_view {
@@ -307,6 +330,7 @@ struct region_change {
   std::optional<std::map<std::string, std::string>> wants = {};
   std::string spill = {};
   std::uint32_t copies_min = 0;
+  std::optional<std::uint32_t> grows_to = {};
 };
 
 struct region_changed {

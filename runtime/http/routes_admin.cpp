@@ -39,6 +39,28 @@ milliseconds post_rebalance(api_call& call, respond done) {
   return call.limits.command_timeout;
 }
 
+milliseconds get_load(api_call& call, respond done) {
+  constexpr std::uint64_t limit_max = 10'000;
+  auto scope = parse_scope(call);
+  auto limit =
+      parse_number("limit", call.query.emplace("limit", "100").first->second);
+  if (!scope || !limit) {
+    done(to_answer(scope ? limit.error() : scope.error()));
+    return {};
+  }
+  call.backend.load(
+      *scope, static_cast<std::uint32_t>(std::min(*limit, limit_max)),
+      [who = call.who, answer = answering<load_view>(std::move(done), 200)](
+          result<load_view> load) {
+        if (load)
+          std::erase_if(load->keys, [&](const load_row& row) {
+            return who.refusal(role::data, row.region).has_value();
+          });
+        answer(std::move(load));
+      });
+  return call.limits.command_timeout;
+}
+
 result<move_request> parse_move(const api_call& call) {
   auto members = split_json_object(call.body);
   if (!members)
@@ -146,6 +168,9 @@ milliseconds post_upgrade(api_call& call, respond done) {
 
 std::span<const route> admin_routes() {
   static const route table[] = {
+      // The measured load of all nodes, and of the busiest partitions and keys.
+      // Keys need the role `data`.
+      {"GET", "/v1/load", role::read, {"region", "limit"}, get_load},
       // Returns the moves that a rebalance would make, and any reason for
       // delay.
       {"POST", "/v1/plan", role::read, {"region"}, post_plan},

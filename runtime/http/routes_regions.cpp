@@ -155,6 +155,11 @@ constexpr change_member change_members[] = {
        return read_number(x, to.copies_min, 1u) && to.copies_min <= 3;
      },
      "write 1, 2 or 3"},
+    {"grows_to",
+     [](const json& x, region_change& to) {
+       return read_number(x, to.grows_to.emplace(), 0u);
+     },
+     "write a number of partitions, or 0 for no automatic growth"},
     {"if_version",
      [](const json& x, region_change& to) {
        return read_number(x, to.if_version, std::uint64_t{1});
@@ -199,10 +204,11 @@ result<region_change> parse_change(const api_call& call) {
                      "name the strategy that they are for"};
   if (out.partitions == 0 && out.weights.empty() && out.strategy.empty()
       && !out.roles && !out.keep_running && out.overrun.empty() && !out.wants
-      && out.spill.empty() && out.copies_min == 0)
-    return api_error{api_errc::malformed, "the body changes nothing",
-                     "give partitions, weights, a strategy, roles, "
-                     "keep_running, overrun, wants, spill or copies_min"};
+      && out.spill.empty() && out.copies_min == 0 && !out.grows_to)
+    return api_error{
+        api_errc::malformed, "the body changes nothing",
+        "give partitions, weights, a strategy, roles, "
+        "keep_running, overrun, wants, spill, copies_min or grows_to"};
   return out;
 }
 
@@ -210,7 +216,7 @@ result<region_change> parse_change(const api_call& call) {
 role needed_for(const region_change& x) {
   bool more = x.partitions != 0 || !x.strategy.empty() || x.roles
               || x.keep_running || !x.overrun.empty() || x.force || x.wants
-              || !x.spill.empty() || x.copies_min != 0;
+              || !x.spill.empty() || x.copies_min != 0 || x.grows_to;
   return more && !x.dry_run ? role::admin : role::operate;
 }
 

@@ -1,5 +1,7 @@
 #include <troupe/runtime/http/to_json.hpp>
 
+#include <cmath>
+
 namespace troupe::http {
 
 std::string_view to_string(member_kind x) {
@@ -126,16 +128,19 @@ json to_json(const node_row& x) {
 }
 
 json to_json(const region_settings& x) {
-  return {{"partitions", x.partitions},
-          {"strategy", x.strategy},
-          {"strategy_options", x.strategy_options},
-          {"roles", x.roles},
-          {"keep_running", x.keep_running},
-          {"overrun", x.overrun},
-          {"durability", x.durability},
-          {"wants", x.wants},
-          {"spill", x.spill},
-          {"copies_min", x.copies_min}};
+  json out{{"partitions", x.partitions},
+           {"strategy", x.strategy},
+           {"strategy_options", x.strategy_options},
+           {"roles", x.roles},
+           {"keep_running", x.keep_running},
+           {"overrun", x.overrun},
+           {"durability", x.durability},
+           {"wants", x.wants},
+           {"spill", x.spill},
+           {"copies_min", x.copies_min}};
+  if (x.grows_to)
+    out["grows_to"] = *x.grows_to;
+  return out;
 }
 
 json to_json(const region_row& x) {
@@ -187,6 +192,9 @@ json to_json(const region_view& x) {
            {"partitions", std::move(partitions)}};
   if (!x.other_keys.empty())
     out["other_keys"] = x.other_keys;
+  if (x.split_target > 0)
+    out["growing"] = {{"partitions", x.split_so_far},
+                      {"target", x.split_target}};
   return out;
 }
 
@@ -210,10 +218,35 @@ json to_json(const ping_reply& x) {
 }
 
 json to_json(const planned_move& x) {
-  return {{"region", x.region},
-          {"partition", x.partition},
-          {"from", name_json(x.from)},
-          {"to", name_json(x.to)}};
+  json out{{"region", x.region},
+           {"partition", x.partition},
+           {"from", name_json(x.from)},
+           {"to", name_json(x.to)}};
+  if (!x.reason.empty())
+    out["reason"] = x.reason;
+  return out;
+}
+
+json to_json(const load_view& x) {
+  auto rows_of = [](const std::vector<load_row>& all) {
+    auto rows = json::array();
+    for (auto& one : all) {
+      json row{{"node", name_json(one.node)},
+               {"calls_per_second", std::round(one.calls_per_second * 10) / 10},
+               {"busy", std::round(one.busy * 1e4) / 1e4}};
+      if (!one.region.empty())
+        row.update({{"region", one.region}, {"partition", one.partition}});
+      if (one.key.empty())
+        row["stored_bytes"] = one.stored_bytes;
+      else
+        row["key"] = one.key;
+      rows.push_back(std::move(row));
+    }
+    return rows;
+  };
+  return {{"nodes", rows_of(x.nodes)},
+          {"partitions", rows_of(x.partitions)},
+          {"keys", rows_of(x.keys)}};
 }
 
 json to_json(const plan_view& x) {

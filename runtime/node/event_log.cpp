@@ -144,6 +144,9 @@ std::optional<log_line> line_of(const proto::Event& x) {
   case proto::EVENT_KIND_PARTITION_RESUMED:
     return log_line{level_enum::info,
                     partition_in(x) + " is resumed" + more(x.cause())};
+  case proto::EVENT_KIND_SPLIT_FINISHED:
+    return log_line{level_enum::info,
+                    partition_in(x) + " has split " + for_people(x.text())};
   case proto::EVENT_KIND_PLAN_MADE:
     if (x.text().find(" moves, ") == std::string::npos)
       return log_line{level_enum::warn, "region " + in_quotes(x.region())

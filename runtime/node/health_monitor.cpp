@@ -12,6 +12,26 @@
 
 namespace troupe {
 
+// The key itself is data, which the role `read` must not see.
+std::optional<http::problem> health_monitor::hot_key_problem() const {
+  auto key = node_.actors->plane().meter().saturating_key();
+  if (!key)
+    return std::nullopt;
+  for (auto& region : node_.mirror.regions())
+    if (region.id.value == key->region())
+      return http::problem{
+          false,
+          "a single key is too hot for any node: it keeps partition "
+              + std::to_string(key->partition()) + " of region "
+              + region.settings.name + " on " + node_.identity.name + " busy",
+          "moves and splits cannot help; find the key with troupectl top "
+          "--region "
+              + region.settings.name
+              + ", then spread its work over several keys or shorten its "
+                "handler"};
+  return std::nullopt;
+}
+
 std::vector<http::problem> health_monitor::own_problems() {
   std::vector<http::problem> out;
   for (auto& one : node_.mirror.hanging(boot_now()))
@@ -41,6 +61,8 @@ std::vector<http::problem> health_monitor::own_problems() {
     for (auto& one : service->problems())
       out.push_back(
           {true, "on " + node_.identity.name + ", " + one.detail, one.hint});
+  if (auto problem = hot_key_problem())
+    out.push_back(std::move(*problem));
   if (auto since = disk_hangs_.load(); since != boot_time{0})
     out.push_back({true,
                    "the disk of " + node_.identity.name

@@ -87,6 +87,8 @@ public:
   std::atomic<boot_time> corrupt_frame_seen{};
 
 private:
+  std::optional<http::problem> hot_key_problem() const;
+
   void log(const std::optional<log_line>& line) const;
   std::optional<log_line> describe_drain(const node_core& core);
 

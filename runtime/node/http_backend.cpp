@@ -29,7 +29,8 @@ http::region_settings to_api(const region_settings& from) {
           std::string{to_string(from.durability)},
           to_texts(from.wants),
           spill_text(from.spill),
-          from.copies_min};
+          from.copies_min,
+          from.entities ? std::optional{from.grows_to} : std::nullopt};
 }
 
 http::message_counts to_api(const plane_counters& from) {
@@ -227,6 +228,10 @@ std::optional<http::region_view> http_backend::region(std::string_view name) {
   out.region = found->settings.name;
   out.version = found->version.value;
   out.settings = to_api(found->settings);
+  if (found->settings.entities && found->growth.is_growing()) {
+    out.split_so_far = found->growth.child();
+    out.split_target = found->growth.target;
+  }
   for (auto host : found->hosts)
     if (auto node = node_.map.node(host); node && node->is_member())
       out.hosts.push_back(node->name);

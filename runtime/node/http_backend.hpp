@@ -75,6 +75,8 @@ public:
                       http::callback<http::send_reply> done) override;
   void send(http::send_request request,
             http::callback<http::send_reply> done) override;
+  void load(std::string region, std::uint32_t limit,
+            http::callback<http::load_view> done) override;
   void plan(std::string region, http::callback<http::plan_view> done) override;
   void rebalance(const http::caller& by, std::string region,
                  http::callback<http::plan_view> done) override;

@@ -4,6 +4,7 @@
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/http_errors.hpp>
 
@@ -38,6 +39,8 @@ command_of(const http::region_change& change) {
     to_proto(wishes, *out.mutable_wants()->mutable_wants());
   }
   out.set_copies_min(change.copies_min);
+  if (change.grows_to)
+    out.set_grows_to(*change.grows_to);
   if (!change.spill.empty()) {
     auto spill = read_spill(change.spill);
     if (!spill)
@@ -56,7 +59,8 @@ http::plan_view to_plan(const proto::CommandReply& reply,
   out.map_version = map_version;
   out.waiting_for = reply.waiting_for();
   for (auto& m : reply.moves())
-    out.moves.push_back({m.region(), m.partition(), m.from(), m.to()});
+    out.moves.push_back(
+        {m.region(), m.partition(), m.from(), m.to(), m.reason()});
   return out;
 }
 
@@ -99,6 +103,32 @@ void http_backend::planned(const http::caller& by, std::string region,
     if (r.code() != 0)
       return done(to_api(r));
     done(to_plan(r, node_.map.state().version.value));
+  });
+}
+
+void http_backend::load(std::string region, std::uint32_t limit,
+                        http::callback<http::load_view> done) {
+  proto::CommandRequest what;
+  what.mutable_load()->set_region(region);
+  what.mutable_load()->set_limit(limit);
+  command({}, std::move(what), [done](const proto::CommandReply& reply) {
+    if (reply.code() != 0)
+      return done(to_api(reply));
+    if (!reply.has_load())
+      return done(http::api_error{
+          http::api_errc::no_quorum,
+          "only the leader knows the load, and this node cannot reach it",
+          "check troupectl health"});
+    auto rows_of = [](auto& all) {
+      std::vector<http::load_row> rows;
+      for (auto& x : all)
+        rows.push_back({x.node_name(), x.region_name(), x.partition(), x.key(),
+                        x.calls(), x.busy(), x.bytes()});
+      return rows;
+    };
+    auto& load = reply.load();
+    done(http::load_view{rows_of(load.nodes()), rows_of(load.partitions()),
+                         rows_of(load.keys())});
   });
 }
 
@@ -162,7 +192,7 @@ void http_backend::try_region(http::region_change change,
   if (!cmd)
     return done(cmd.error());
   node_.actors.post([cmd = *cmd, done](coordinator_actor& self) {
-    auto trial = self.core().try_region(cmd);
+    auto trial = self.core().try_region(boot_now(), cmd);
     if (trial.reply.code() != 0)
       return done(to_api(trial.reply));
     done(http::region_trial{cmd.region(), trial.change,

@@ -105,7 +105,8 @@ region cluster::add_entity(const entities::entity_type& type,
     throw std::logic_error{"all nodes of a test cluster host an entity type: "
                            "limit its owners with entity_options::roles"};
   auto add_to = [&type, options](process& node) {
-    return entities_of(node).add_type(type, options.partitions, 0);
+    return entities_of(node).add_type(
+        type, entities::region_options_of(options).partitions, 0);
   };
   prepare_all(*impl_, add_to);
   if (options.durability == durability::replicated)

@@ -97,7 +97,10 @@ std::uint32_t region::partitions() const {
 }
 
 partition_id region::partition_of(const std::string& key) const {
-  return troupe::partition_of(key, partitions());
+  auto* map = all_->newest_map();
+  auto* known = map ? map->region(name_) : nullptr;
+  return known ? known->layout().partition_for(key)
+               : troupe::partition_of(key, partitions());
 }
 
 std::optional<std::size_t> region::owner(partition_id p) const {
@@ -175,6 +178,20 @@ void region::ask_to_suspend(partition_id p, bool resume) const {
   command.set_resume(resume);
   all_->command(std::move(what),
                 "a change of partition " + std::to_string(p) + " of " + name_);
+}
+
+void region::grow_to(std::uint32_t count) const {
+  proto::CommandRequest what;
+  auto& change = *what.mutable_map()->mutable_configure_region();
+  change.set_region(name_);
+  change.set_partitions(count);
+  all_->command(std::move(what), "a change of region " + name_);
+}
+
+bool region::is_growing() const {
+  auto* map = all_->newest_map();
+  auto* known = map ? map->region(name_) : nullptr;
+  return known && known->settings.entities && known->growth.is_growing();
 }
 
 void region::set_copies_min(std::uint32_t copies) const {

@@ -112,6 +112,10 @@ public:
   void suspend(partition_id p) const { ask_to_suspend(p, false); }
   void resume(partition_id p) const { ask_to_suspend(p, true); }
 
+  /// RUNS until the map has the new target of a region of entities, as
+  /// `troupectl region --partitions`. The splits follow while it `is_growing`.
+  void grow_to(std::uint32_t count) const;
+  bool is_growing() const;
   /// RUNS until the map has it, as `troupectl region --copies-min`.
   void set_copies_min(std::uint32_t copies) const;
   /// RUNS until the map has it: as `troupectl region --roles`.

@@ -130,6 +130,7 @@ public:
         reports.push_back("unsaved" + at);
         break;
       case partition_report::kind::waits:
+      case partition_report::kind::split_ready:
         break;
       case partition_report::kind::loaded:
         reports.push_back("loaded");

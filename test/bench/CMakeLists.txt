@@ -36,6 +36,7 @@ if(TARGET troupe_nats AND NATS_SERVER)
   target_compile_definitions(bench_feed PRIVATE NATS_SERVER="${NATS_SERVER}")
   target_include_directories(bench_feed PRIVATE ${PROJECT_SOURCE_DIR})
 endif()
+troupe_bench(planner planner_bench.cpp troupe_placement)
 troupe_bench(raft_core raft_core_bench.cpp troupe_raft)
 troupe_bench(raft_group raft_group_bench.cpp troupe_group)
 

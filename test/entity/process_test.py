@@ -83,7 +83,7 @@ class Process(unittest.TestCase):
                 ("brokn = true", [], 2, "node.toml:4: app.brokn is not a setting"),
                 ("broken = 1", [], 2, "app.broken must be true or false"),
                 ("region.partitions = -1", [], 2, "must be between 0 and"),
-                ("region.partitions = 0", [], 2, "0 partitions"),
+                ("region.partitions = 2000000", [], 2, "2000000 partitions"),
                 ("", ["--data", "node.toml"], 1, "node.toml")]
         for app, args, status, text in cases:
             self.assertEqual(self.launch(app, *args).wait(60), status, text)

@@ -1,6 +1,7 @@
 """A cluster of ledger/main.cpp, and a client node that puts load on it."""
 
 import json
+import math
 import shutil
 import subprocess
 from typing import Any
@@ -36,6 +37,20 @@ class LedgerCase(ClusterCase):
     def load(self, *words: Any) -> Any:
         self.begin(*words)
         return self.result()
+
+    def stop_load(self) -> Any:
+        (self.folder / "stop").touch()
+        return self.result()
+
+    def partitions(self) -> int:
+        return len(self.get("/v1/regions/account")["partitions"])
+
+    def imbalance(self) -> float:
+        """The busiest node's load, relative to the best assignment's."""
+        busy = [row["busy"] for row in self.get("/v1/load?limit=9999")["partitions"]]
+        nodes = [row["busy"] for row in self.get("/v1/load")["nodes"]]
+        best = max([sum(busy) / len(self.nodes), *busy])  # a lower bound
+        return float(max(nodes) / best) if best else math.inf
 
     def delete_store(self, i: int) -> None:
         shutil.rmtree(self.folder / f"n{i}/entities", ignore_errors=True)

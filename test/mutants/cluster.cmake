@@ -13,7 +13,7 @@ set(networks "*whatever the network does*")
 mutant(margin_is_zero sim_cluster cluster/coordinator/failure_detector.hpp
   "> std::max(lease_, its_lease) + crash_grace_"
   "> std::max(lease_, its_lease) * 10 / 11 + crash_grace_"
-  cluster/coordinator/coordinator*.cpp ${slow_clock})
+  cluster/coordinator/*.cpp ${slow_clock})
 mutant(echo_index_ignored sim_cluster cluster/coordinator/lease.hpp
   "index > applied" "false"
   cluster/node/node_core*.cpp ${crossing_echo})
@@ -49,18 +49,18 @@ mutant(echo_needs_no_round sim_cluster cluster/node/node_core_messages.cpp
 mutant(new_leader_waits_for_no_old_lease sim_cluster
   cluster/coordinator/failure_detector.hpp
   "base_ = base" "base_ = boot_time{0}"
-  cluster/coordinator/coordinator*.cpp ${faulty})
+  cluster/coordinator/*.cpp ${faulty})
 mutant(lease_runs_twice_as_long sim_cluster cluster/coordinator/lease.hpp
   "end_ = sent + length_" "end_ = sent + 2 * length_"
   cluster/node/node_core*.cpp ${faulty})
 mutant(silence_counts_from_suspicion sim_cluster
   cluster/coordinator/failure_detector.hpp
   "> std::max(lease_, its_lease) + crash_grace_" "> suspicion_"
-  cluster/coordinator/coordinator*.cpp ${faulty})
+  cluster/coordinator/*.cpp ${faulty})
 mutant(only_the_leaders_lease_counts sim_cluster
   cluster/coordinator/failure_detector.hpp
   "> std::max(lease_, its_lease) + crash_grace_" "> lease_ + crash_grace_"
-  cluster/coordinator/coordinator*.cpp "*a longer lease than the leader's*")
+  cluster/coordinator/*.cpp "*a longer lease than the leader's*")
 mutant(a_voters_ticks_are_the_leaders sim_cluster
   cluster/node/node_core_messages.cpp
   "m.vote_reply().leader_ack_age_us() > 0" "false"
@@ -358,10 +358,10 @@ mutant(killed_owner_does_what_waited actor_durable actors/partition/output_buffe
 mutant(new_standby_begins_empty actor_durable actors/partition/lifecycle_driver.cpp
   "self_.journal()->has_loaded_replica()" "true" "*does not begin empty*")
 mutant(moves_wait_for_no_copy actor_durable
-  cluster/coordinator/coordinator_placement.cpp
-  "is_heir && awaits_copy(b, key, to)" "false" "*copy first*")
+  cluster/coordinator/ownership_placement.cpp
+  "is_heir && replicas_.awaits_copy(b, key, to)" "false" "*copy first*")
 mutant(moves_wait_for_no_standby actor_durable
-  cluster/coordinator/coordinator_keepers.cpp "*a.keepers, loads)"
+  cluster/coordinator/replica_planner.cpp "*a.keepers, loads)"
   "*a.keepers, false)" "*no state travels*")
 mutant(owner_stops_before_all_is_kept actor_durable
   actors/partition/lifecycle_driver.cpp "if (!self_.is_committed())" "if (false)"
@@ -382,7 +382,7 @@ mutant(no_keeper_is_ahead actor_durable cluster/keep/taker.cpp
 mutant(broken_keeper_stays_ahead actor_durable cluster/keep/taker.cpp
   "one->second.failed_at != node" "node" "*cannot start holds up*")
 mutant(giving_way_is_a_failure actor_durable
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "add_keeper_ahead(b, given_way, row)" "false" "*no start fails*")
 mutant(failed_node_waits_for_empty_keepers actor_durable
   cluster/coordinator/node_reports.cpp "(of(id).told.all() < a.version ||" "(true ||"
@@ -414,26 +414,26 @@ mutant(node_without_a_log_counts_as_heard sim_cluster
   cluster/node/node_core_messages.cpp
   "still_.has(from, now) && !beat.last()" "false" "*whose disk hangs*")
 mutant(late_pause_counts_as_confirmed unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "region->settings.overrun == overrun_policy::fence" "true")
 mutant(state_on_its_way_is_given_up unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  "reports_.of(a.owner).hanging.contains(key);" "true;"
+  cluster/coordinator/ownership_stages.cpp
+  "view_.reports.of(a.owner).hanging.contains(key);" "true;"
   "*a stop that hangs costs*")
 mutant(cut_way_takes_all_room unit_coordinator
   cluster/coordinator/move_traffic.hpp
   "way.moves < share_of_way(from) + lingering(way)" "true"
-  cluster/coordinator/coordinator*.cpp "*a way that is cut takes*")
+  cluster/coordinator/*.cpp "*a way that is cut takes*")
 mutant(state_is_given_up_too_soon unit_coordinator
   cluster/coordinator/node_reports.cpp
   "node.liveness == liveness::up && !said && (sees(id) || !long_ago)" "false")
 mutant(node_is_let_go_with_its_partitions unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp
+  cluster/coordinator/membership_leaves.cpp
   "owns_nothing(map, node.id)" "true")
 mutant(two_voters_are_enough sim_cluster cluster/coordinator/voter_plan.cpp
   "members.voters.size() == 3" "false" "*any one disk is lost*")
 mutant(majority_goes_before_all_is_saved sim_cluster
-  cluster/coordinator/coordinator_leaves.cpp
+  cluster/coordinator/membership_leaves.cpp
   "!is_at_rest(b)" "false"
   "*takes long to stop*")
 mutant(old_disk_is_believed_to_be_the_newest sim_cluster
@@ -524,63 +524,58 @@ mutant(start_without_a_state_counts_for_quarantine unit_coordinator
 mutant(closed_way_is_tried_at_once sim_cluster
   cluster/coordinator/partitions_under_way.hpp
   "way == closed_.end() ? boot_time{0} : way->second.until" "boot_time{0}"
-  cluster/coordinator/coordinator*.cpp "*moves to balance between*")
+  cluster/coordinator/*.cpp "*moves to balance between*")
 mutant(way_stays_closed_when_one_comes_over unit_coordinator
   cluster/coordinator/partitions_under_way.hpp
   "{from, a ? a->owner : node_id{}}" "{node_id{}, node_id{}}"
   test/unit/coordinator/partitions_under_way_test.cpp "*until one comes over*")
 mutant(state_without_an_owner_goes_as_planned sim_cluster
-  cluster/coordinator/coordinator_placement.cpp
+  cluster/coordinator/ownership_placement.cpp
   "if (holder && !closed(holder))" "if (false)"
   "*a start whose state lies behind a cut*")
 
 # Starts, restarts, and what is said of them.
 mutant(new_start_waits_for_no_old_lease unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  "if (old_runs && !detector_.expired(id, b.now, lease))" "if (false)"
+  cluster/coordinator/membership_planner.cpp
+  "if (old_runs && !view_.detector.expired(id, b.now, lease))" "if (false)"
   "*a node that starts anew is up when*")
 mutant(new_start_waits_for_who_begins_nothing_more unit_coordinator
   cluster/coordinator/failure_detector.hpp
   [==[return is_released(node)
            ||]==]
   "return false ||"
-  cluster/coordinator/coordinator*.cpp "*a node that starts anew is up when*")
+  cluster/coordinator/*.cpp "*a node that starts anew is up when*")
 mutant(who_speaks_again_has_still_gone unit_coordinator
   cluster/coordinator/failure_detector.hpp
   [==[    released_.erase(node);
 ]==]
   ""
-  cluster/coordinator/coordinator*.cpp "*and speaks again*")
+  cluster/coordinator/*.cpp "*and speaks again*")
 mutant(what_an_earlier_start_says_is_heard unit_coordinator
   cluster/coordinator/coordinator.cpp
-  [==[if (!leading_ || !node || node->incarnation != started)
-    return;
-  detector_]==]
-  [==[if (!leading_ || !node)
-    return;
-  detector_]==]
+  "if (!leading_ || !node || node->incarnation != started)\n    return;\n  view_.detector"
+  "if (!leading_ || !node)\n    return;\n  view_.detector"
   "*what an earlier start says*")
 mutant(restart_starts_empty_at_once unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  "b.now - std::max(since, nodes_changed_) < settings_.move_step" "false"
+  cluster/coordinator/ownership_stages.cpp
+  "b.now - std::max(since, view_.nodes_changed)\n             < view_.settings.move_step" "false"
   "*restarted partition starts empty*")
 mutant(restart_starts_empty_unheard unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "told.all() < a.version" "false"
   "*restarted partition starts empty*")
 mutant(restart_goes_on_in_the_process_that_ends unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "|| node->incarnation == process.second" ""
   "*by the process that is about to end*")
 mutant(anybody_holds_what_waits_for_a_restart unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  "reports_.holder_of(key, *a, node->id) == node->id"
-  "reports_.holder_of(key, *a)"
+  cluster/coordinator/ownership_stages.cpp
+  "view_.reports.holder_of(key, *a, node->id) == node->id"
+  "view_.reports.holder_of(key, *a)"
   "*only who is to start again*")
 mutant(restart_is_given_up_while_it_runs_on unit_coordinator
-  cluster/coordinator/coordinator.cpp
-  "node.intent == intent::restart && node.liveness != liveness::up);"
-  "node.intent == intent::restart);"
+  cluster/coordinator/leader_view.hpp "intent::restart && node.liveness != liveness::up);"
+  "intent::restart);" cluster/coordinator/*.cpp
   "*goes on running is not given up*")
 mutant(restart_forgets_what_waits_for_it unit_map
   cluster/map/shard_map_nodes.cpp
@@ -588,23 +583,22 @@ mutant(restart_forgets_what_waits_for_it unit_map
   "unassign_all(ctx, node.id, false);"
   "*keeps only what stopped for it*")
 mutant(confirmation_of_another_epoch_counts unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  [==[a->epoch.value == row.epoch()
-                                             && a->stage == stage::pausing]==]
+  cluster/coordinator/ownership_stages.cpp
+  "a->epoch.value == row.epoch()\n                                             && a->stage == stage::pausing"
   "a->stage == stage::pausing"
   "*about another epoch or stage*")
 mutant(failure_of_another_epoch_counts unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "a->epoch.value != row.epoch() || a->stage == stage::unassigned"
   "a->stage == stage::unassigned"
   "*about another epoch or stage*")
 mutant(confirmed_to_a_target_that_is_lost unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "if (!target || target->liveness != liveness::up || !b.claim(key))"
   "if (!target || !b.claim(key))"
   "*for a target that is lost*")
 mutant(partition_is_touched_twice_in_an_entry unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp
+  cluster/coordinator/ownership_placement.cpp
   "(row.state_lost() && region.settings.durable()) || !b.claim(key)"
   "(row.state_lost() && region.settings.durable())"
   "*one entry gives a partition*")
@@ -612,19 +606,16 @@ mutant(partition_is_touched_twice_in_an_entry unit_coordinator
 # What another leader does not know.
 mutant(leader_believes_what_the_last_one_heard unit_coordinator
   cluster/coordinator/coordinator.cpp
-  "  reports_ = {};" ""
+  "view_.reports = {};" ""
   "*a new leader believes nothing*")
 mutant(leader_lets_go_who_asked_the_last_one unit_coordinator
-  cluster/coordinator/coordinator.cpp
+  cluster/coordinator/membership_planner.cpp
   "std::exchange(leaves_, {})" "leaves_"
   "*a new leader believes nothing*")
 mutant(leader_forgets_what_was_cut_off unit_coordinator
-  cluster/coordinator/coordinator.cpp
-  [==[    work.cut = now;
-    work.unbalanced = true;
-]==]
-  [==[    work.unbalanced = true;
-]==]
+  cluster/coordinator/ownership_planner.cpp
+  "work.cut = now;\n    work.unbalanced = true;"
+  "    work.unbalanced = true;\n"
   "*may have been cut off*")
 mutant(lost_node_still_holds_states unit_coordinator
   cluster/coordinator/node_reports.cpp
@@ -638,11 +629,9 @@ mutant(holder_of_another_epoch_is_asked unit_coordinator
   "held == holders_.end()"
   "*a holder of an earlier state*")
 mutant(failed_proposal_is_not_made_again unit_coordinator
-  cluster/coordinator/coordinator.cpp
-  [==[      work_[region_id{row.region()}].orphaned = true;
-]==]
-  [==[      ;
-]==]
+  cluster/coordinator/ownership_planner.cpp
+  "work_[region_id{row.region()}].orphaned = true;"
+  "      ;\n"
   "*what a failed proposal was to place*")
 mutant(anybody_may_assign unit_coordinator
   cluster/coordinator/coordinator_requests.cpp
@@ -652,13 +641,13 @@ mutant(anybody_may_assign unit_coordinator
 mutant(entry_is_never_full unit_coordinator
   cluster/coordinator/entry_builder.hpp
   "touched.size() + unclaimed >= rows_max" "false"
-  cluster/coordinator/coordinator*.cpp "*names no more partitions*")
+  cluster/coordinator/*.cpp "*names no more partitions*")
 mutant(all_start_at_once unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp
-  "starting + count >= settings_.starts_max" "false"
+  cluster/coordinator/ownership_placement.cpp
+  "starting + count >= view_.settings.starts_max" "false"
   "*names no more partitions*")
 mutant(facts_without_room_are_forgotten unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "if (!b.full()) // else" "if (true) // else"
   "*facts that an entry has no room for*")
 mutant(part_of_the_facts_is_taken_for_all sim_cluster
@@ -691,15 +680,15 @@ mutant(request_without_room_is_refused unit_coordinator
   "b.full() || is_crowded" "is_crowded"
   "*request waits when the entry is full*")
 mutant(plan_outlives_the_nodes_that_it_is_for unit_coordinator
-  cluster/coordinator/coordinator.cpp
+  cluster/coordinator/ownership_planner.cpp
   "if (what.nodes || !what.regions.empty())" "if (false)"
   "*given up when something else*")
 mutant(plan_does_not_see_moves_by_hand unit_coordinator
-  cluster/coordinator/coordinator.cpp
+  cluster/coordinator/ownership_planner.cpp
   "!follows(*work.plan, key, map)" "false"
   "*does not reach one node*")
 mutant(plan_does_not_look_back_for_what_failed unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp
+  cluster/coordinator/ownership_placement.cpp
   "run.first = std::min(run.first, key.partition);" ""
   "*while the plan's moves go on*")
 mutant(moves_are_not_counted_where_they_go unit_coordinator
@@ -708,10 +697,10 @@ mutant(moves_are_not_counted_where_they_go unit_coordinator
       grow(nodes_[to]);
 ]==]
   ""
-  cluster/coordinator/coordinator*.cpp "*moves at a time are counted*")
+  cluster/coordinator/*.cpp "*moves at a time are counted*")
 mutant(moves_under_way_are_not_counted unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp
-  "      out.add(a->owner, final_owner(*a), {.moves = 1});" ";"
+  cluster/coordinator/ownership_placement.cpp
+  "out.add(a->owner, final_owner(*a), {.moves = 1});" ";"
   "*moves at a time are counted*")
 
 # What partitions want.
@@ -723,18 +712,16 @@ mutant(wishes_are_planned_from_the_last_round unit_placement
   "before_.empty() ? all_[i] : before_[i]" "all_[i]"
   "*others share the rest*")
 mutant(parked_partitions_never_spill unit_coordinator
-  cluster/coordinator/coordinator_input.cpp
+  cluster/coordinator/ownership_input.cpp
   "&& !parking_.is_over({region.id, p})" ""
   "*then any takes them*")
 mutant(next_leader_lets_them_wait_anew unit_coordinator
   cluster/coordinator/coordinator.cpp
-  [==[  detector_.lead(base, now);
-  look_at_all(now, map);]==]
-  [==[  detector_.lead(base, now);
-  restored(now, map);]==]
+  "view_.detector.lead(base, now);\n  look_at_all(now, map);"
+  "  view_.detector.lead(base, now);\n  restored(now, map);"
   "*counts on from when*")
 mutant(what_restarts_is_planned_elsewhere sim_cluster
-  cluster/coordinator/coordinator_input.cpp
+  cluster/coordinator/ownership_input.cpp
   "!keeping.contains(a.owner)" "true"
   "*rolling restart moves and parks nothing*")
 mutant(older_releases_get_what_they_cannot_read unit_coordinator
@@ -1110,8 +1097,8 @@ mutant(loss_is_not_counted actor_data_plane actors/plane/slot_env.hpp
 # How a node goes in order.
 set(restart_back "*taken back while the node ends*")
 mutant(restart_is_called_off_unheard sim_cluster
-  cluster/coordinator/coordinator_entry.cpp
-  "told.seen() >= nodes_at_;" "true;" ${restart_back})
+  cluster/coordinator/ownership_stages.cpp
+  "told.seen() >= view_.nodes_at;" "true;" ${restart_back})
 mutant(who_begins_nothing_more_speaks_of_maps unit_node
   cluster/node/node_core_messages.cpp
   "if (looked_ && !retired_)" "if (looked_)" "*begins nothing more*")
@@ -1119,16 +1106,14 @@ mutant(restart_without_the_wish_for_it unit_node cluster/node/departure.cpp
   "bool wished = shows_intent(core);" "bool wished = true;"
   "*whose restart is taken back*")
 mutant(who_had_gone_is_not_waited_for unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp
+  cluster/coordinator/membership_planner.cpp
   "if (node.liveness == liveness::up && node.intent != intent::restart"
   "if (false"
   "*when a restart is called off*")
 mutant(restart_is_forgotten_with_its_leader sim_cluster
-  cluster/coordinator/coordinator_leaves.cpp
-  [==[      && awaits_return(b.map, node.id))
-    add]==]
-  [==[      && false)
-    add]==]
+  cluster/coordinator/membership_planner.cpp
+  "&& awaits_return(b.map, node.id))\n    add"
+  "      && false)\n    add"
   "*the leader that it told*")
 mutant(gone_restart_is_taken_back unit_map cluster/map/shard_map_nodes.cpp
   "if (node.liveness != liveness::up && node.intent == intent::restart)"
@@ -1166,7 +1151,7 @@ mutant(departure_does_not_look_back sim_cluster cluster/node/departure.cpp
   "if (complete_ && !still && times_undone_ < undone_max) {" "if (false) {"
   "*drain is taken back when it has nothing left*")
 mutant(silent_node_stays_asked_to_restart sim_cluster
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/membership_planner.cpp
   "if (!anew && was_thought_to_restart(node))" "if (false)"
   "*is not asked for another*")
 mutant(who_leaves_takes_copies_along actor_durable cluster/node/standing.cpp
@@ -1198,20 +1183,20 @@ mutant(voters_are_exchanged_until_the_leader_is_up unit_coordinator
 mutant(who_waits_for_answers_is_in_the_way unit_coordinator
   cluster/coordinator/move_traffic.hpp
   "drains ? x.lingering : 0" "std::uint32_t{0}"
-  cluster/coordinator/coordinator*.cpp "*does not end for long*")
+  cluster/coordinator/*.cpp "*does not end for long*")
 mutant(who_only_balances_is_in_a_hurry unit_coordinator
   cluster/coordinator/move_traffic.hpp
   "drains ? x.lingering : 0" "x.lingering"
-  cluster/coordinator/coordinator*.cpp "*does not end for long*")
+  cluster/coordinator/*.cpp "*does not end for long*")
 mutant(freed_from_quarantine_without_its_state unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
-  "known = add_source(b, row, key_of(row), *a)" "known = true"
+  cluster/coordinator/coordinator_entry.cpp "known = ownership_.add_source(b, row, key_of(row), *a)"
+  "known = true"
   "*quarantined after a move*")
 mutant(cut_off_and_back_starts_at_once unit_coordinator
-  cluster/coordinator/coordinator.cpp "if (!a || !a->epoch)" "if (!a)"
+  cluster/coordinator/ownership_planner.cpp "if (!a || !a->epoch)" "if (!a)"
   "*back in the same entry*")
 mutant(what_is_under_way_is_looked_at_too_late unit_coordinator
-  cluster/coordinator/coordinator_entry.cpp
+  cluster/coordinator/ownership_stages.cpp
   "next_overdue_ = b.full() ? b.now :" "next_overdue_ ="
   "*all of very many partitions*")
 mutant(voter_goes_whose_vote_is_needed unit_coordinator
@@ -1225,7 +1210,7 @@ mutant(states_in_memory_are_not_waited_for unit_coordinator
   "if (a.owner != node && (runs || a.source != node))"
   "if (a.owner != node || !a.keepers)" "stand-ins*")
 mutant(restart_hands_over_what_needs_its_disk actor_durable
-  cluster/coordinator/coordinator_keepers.cpp "< b.map.keepers_min(region))"
+  cluster/coordinator/ownership_stages.cpp "< b.map.keepers_min(region))"
   "< 1)" "*no keeper is to take*")
 
 # -- the run queue -------------------------------------------------------------
@@ -1258,7 +1243,7 @@ mutant(refused_message_counts_as_done actor_durable actors/partition/journal.cpp
 mutant(busy_actor_never_moves actor_durable actors/partition/lifecycle_driver.cpp
   "machine_.waits.only_commit_remains(work())" "false" "*without end*")
 mutant(quarantine_is_a_rest actor_durable
-  cluster/coordinator/coordinator_leaves.cpp "a && !a->is_set_aside()" "a"
+  cluster/coordinator/membership_leaves.cpp "a && !a->is_set_aside()" "a"
   "*keep the cluster at rest*")
 mutant(direct_answer_does_not_wait actor_durable actors/partition/message_runner.cpp
   "x.mid.is_request() &&" "false &&" "*came by no router*")
@@ -1281,14 +1266,14 @@ mutant(what_has_waited_finds_the_link_full actor_testing
 mutant(replay_brings_what_was_skipped unit_feed cluster/feed/reader_core.cpp
   " || skipped_.contains(one.number)" "" "*in replays too*")
 mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
-  "split ? from.partitions :" "split && false ? from.partitions :"
+  "before = has_grown ?" "before = has_grown && false ?"
   "*split into*")
 mutant(crowded_outlet_slows_nothing actor_durable actors/partition/places.cpp
   "!brake_.expired() &&" "false &&" "*slows a feed*")
 mutant(kept_error_holds_a_feed actor_durable actors/partition/message_runner.cpp
   "respond(self_.place() ?" "respond(false ?" "*copy of a command*")
 mutant(last_keeper_is_replaced unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp "stranded == 0" "true"
+  cluster/coordinator/membership_planner.cpp "stranded == 0" "true"
   "*not given anew*")
 mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"
@@ -1297,32 +1282,34 @@ mutant(moves_go_where_no_link_is unit_coordinator
   cluster/coordinator/node_reports.cpp "if (are_apart(a.owner, to) &&"
   "if (false &&" "cuts:*")
 mutant(other_keepers_end_a_plan unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp "return bool{planned};"
+  cluster/coordinator/ownership_placement.cpp "return bool{planned};"
   "return a->owner == planned;" "*not made again for the copies*")
 mutant(moves_of_before_end_a_plan unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp "if (is_idle || !to ||"
+  cluster/coordinator/ownership_placement.cpp "if (is_idle || !to ||"
   "if (true || !to ||" "*made among moves*")
 mutant(most_disks_get_learners_first unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "1, most) == disks"
+  cluster/coordinator/replica_planner.cpp "1, most)\n                   == disks"
   "1, most) == 4 - disks" "*fewest disks*")
 mutant(plan_ignores_keepers actor_durable
-  cluster/coordinator/coordinator_input.cpp "row.keepers = a.keepers->nodes;"
+  cluster/coordinator/ownership_input.cpp "row.keepers = a.keepers->nodes;"
   "row.keepers = {};" "*move twice*")
 mutant(drain_leaves_one_zone actor_durable
-  cluster/coordinator/coordinator_keepers.cpp "return successor &&"
-  "return false && successor &&" "*in one zone*")
+  cluster/coordinator/replica_ranking.cpp "std::ranges::count(zones, x.zone)"
+  "x.needs_copy ? std::ranges::count(zones, x.zone) + 3 : 0" "*in one zone*")
 mutant(slow_learner_never_needed actor_durable cluster/keep/copies_watch.cpp
   "stuck + going > part.extra" "0 > part.extra" "*slow disk is waited for*")
 mutant(keeper_goes_for_its_owner unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "if (last > wanted ||" "if (true ||"
+  cluster/coordinator/replica_candidates.cpp "id == of.owner && !places_.goes(id)"
+  "id == of.owner"
   "*owner that goes*")
 mutant(plan_among_starts_is_made_again unit_coordinator
-  cluster/coordinator/coordinator_placement.cpp " && plan.assignments.empty();" ";"
+  cluster/coordinator/ownership_placement.cpp "&& plan.assignments.empty();" ";"
   "*made among starts*")
 mutant(time_without_lease_is_overrun unit_node cluster/node/node_core_commands.cpp
   "if (closed < now)" "if (false && closed < now)" "*handler that does not return*")
 mutant(heirs_wait_for_their_piece unit_coordinator
-  cluster/coordinator/coordinator_keepers.cpp "add_heirs(b, look, out);" "{}"
+  cluster/coordinator/replica_planner.cpp "add_move_targets(b, out);"
+  "{}"
   "*in pieces*")
 mutant(slow_learner_holds_its_place actor_durable cluster/node/node_core_messages.cpp
   "add_slow_disks(id.value)" "add_slow_disks(id.value * 0)" "*place of a slow learner*")
@@ -1350,7 +1337,7 @@ mutant(keys_come_before_the_start_is_over actor_durable cluster/handoff/lifecycl
   "  state_ = state_ == restart_pending ? running : starting;"
   "*on_keys waits for on_start after*")
 mutant(full_disk_gets_partitions actor_durable
-  cluster/coordinator/coordinator_input.cpp "out.insert(node->id);" "{}"
+  cluster/coordinator/ownership_input.cpp "out.insert(node->id);" "{}"
   "*full disk gets no partitions*")
 mutant(start_waits_for_room_for_ever unit_node cluster/node/node_core.cpp
   "give_up_starts_without_room(now);" ";" "*finds no room*")
@@ -1363,8 +1350,8 @@ mutant(full_keeper_stays actor_durable cluster/keep/copies_watch.cpp
 mutant(full_keeper_takes_all actor_durable cluster/keep/copies_watch.cpp
   "cramped_.insert(key);" ";" "*keeper that is needed is full*")
 mutant(full_keepers_are_not_replaced actor_durable
-  cluster/coordinator/coordinator_keepers.cpp
-  "wanted && places.is_cramped(a)" "wanted && false"
+  cluster/coordinator/replica_candidates.cpp "places_.is_cramped(a)"
+  "false"
   "*take the place of full keepers*")
 mutant(others_take_the_last_room actor_durable cluster/keep/replicator.cpp
   "starved_bytes_ <= half_a_file" "true || half_a_file" "*last room of a log*"
@@ -1374,19 +1361,20 @@ mutant(sender_writes_over_a_rest unit_link runtime/link/peer_link.cpp
   "  if (is_behind())\n    return false;" ""
   "*left over*")
 mutant(late_return_is_not_heard sim_cluster
-  cluster/coordinator/coordinator_placement.cpp
-  "b.now - came_up_ > settings_.move_step" "true"
+  cluster/coordinator/ownership_placement.cpp
+  "b.now - view_.came_up > view_.settings.move_step" "true"
   "*however late their node returns")
 mutant(loss_is_accepted_before_a_newcomer_tells actor_durable
   cluster/coordinator/coordinator_requests.cpp
-  "now - came_up_ < settings_.move_step / 3" "false"
+  "now - view_.came_up < view_.settings.move_step / 3" "false"
   "*just come up*")
 mutant(needed_keeper_goes_first unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp
+  cluster/coordinator/membership_leaves.cpp
   "round.needed.contains(id)" "false"
   "*goes once partitions rest")
-mutant(one_disk_is_enough_after_full_ones actor_durable cluster/coordinator/coordinator_keepers.cpp
-  "needs.up >= std::max<std::size_t>(look.keepers_min, 2)" "needs.up >= look.keepers_min"
+mutant(one_disk_is_enough_after_full_ones actor_durable
+  cluster/coordinator/replica_candidates.cpp "of.reachable >= std::max<std::size_t>(replicas_min_, 2)"
+  "of.reachable >= replicas_min_"
   "*second copy at once")
 mutant(owner_keeps_old_copies_min actor_durable cluster/node/replica_supervisor.cpp
   "least) == least)" "least) < 9)" "room: a greater copies_min*")
@@ -1394,7 +1382,7 @@ mutant(stop_waits_for_dead_keepers actor_durable
   cluster/node/node_core_disks.cpp "before.contains(id)" "false"
   "durable stops: partitions that lack*")
 mutant(rest_waits_for_dead_keepers actor_durable
-  cluster/coordinator/coordinator_leaves.cpp "places.is_stuck(a, stopped_) &&" "false &&"
+  cluster/coordinator/membership_leaves.cpp "places.is_stuck(a, view_.stopped) &&" "false &&"
   "durable stops: partitions that lack*")
 mutant(waits_use_up_a_drain actor_durable
   actors/coordinator/coordinator_actor.cpp
@@ -1412,13 +1400,13 @@ mutant(vote_goes_before_its_successor unit_coordinator cluster/coordinator/voter
   "leaving.contains(id) && keeps_vote(map, members, id, leaving, settled)"
   "voters: one of three that stops*")
 mutant(successor_is_awaited_for_ever unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp "is_one_of_three(b.members, id)" "false"
+  cluster/coordinator/membership_leaves.cpp "is_one_of_three(b.members, id)" "false"
   "*waits for a successor*")
 mutant(voter_stops_while_the_group_changes unit_coordinator
-  cluster/coordinator/coordinator_leaves.cpp "other_vote_goes(b, id)" "false"
+  cluster/coordinator/membership_leaves.cpp "other_vote_goes(b, id)" "false"
   "*about to lose one")
 mutant(failed_strategy_is_left_alone actor_durable
-  cluster/coordinator/coordinator_placement.cpp "work.retries.begin(b.now)" "false"
+  cluster/coordinator/ownership_placement.cpp "work.retries.begin(b.now)" "false"
   "*fails for a while*")
 mutant(killed_actor_waits_for_its_events actor_node actors/partition/output_buffer.cpp
   "bool is_killed = self_.life.is_killed();" "bool is_killed = false;" "*never kept*")
@@ -1426,9 +1414,9 @@ mutant(output_ends_with_a_lease actor_durable actors/partition/output_buffer.cpp
   "!has_lease && !is_early" "false" "*between two leases*")
 mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_plan.cpp
   "node.keeps_disk &&" "false &&" "*to none without")
-mutant(voters_that_are_up_stay actor_durable cluster/coordinator/coordinator_leaves.cpp
+mutant(voters_that_are_up_stay actor_durable cluster/coordinator/membership_leaves.cpp
   "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")
-mutant(long_doubt_saves_nothing actor_durable cluster/coordinator/coordinator_leaves.cpp
+mutant(long_doubt_saves_nothing actor_durable cluster/coordinator/membership_leaves.cpp
   "if (lasts <= voters_patience)" "if (lasts > voters_patience) return add_stopped(b, id); else"
   "*has died unnoticed" "*a voter is about to restart")
 mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp

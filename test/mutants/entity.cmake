@@ -47,3 +47,35 @@ mutant(entity_procedure_has_no_keys actor_entity cluster/entity/procedure.cpp
 mutant(entity_job_gets_a_new_id actor_entity actors/entity/job_runner.cpp
   "stream, entry.number.epoch," "stream, plane_.cfg().wall_ms(),"
   "*durable partition actors*")
+
+# -- splits ---------------------------------------------------------------------
+
+# INV-SPLIT-1
+mutant(split_accepts_any_modulus sim_entity cluster/entity/host.cpp
+  "header.modulus != splitter_.modulus()" "splitter_.modulus() == 0" "splits:*")
+mutant(split_parent_fires_moved_timers sim_entity cluster/entity/executor.cpp
+  "!own_.has(key)" "false" "splits:*")
+mutant(split_feed_names_no_modulus actor_entity actors/partition/places.cpp
+  "what.modulus > 0" "false" "*feed continues*")
+# INV-SPLIT-2
+mutant(split_misses_later_changes sim_entity cluster/entity/splitter.cpp
+  "add(in, key, value); // [INV-SPLIT-2]" "{}" "splits:*")
+# INV-SPLIT-3
+mutant(split_parent_keeps_its_keys sim_entity cluster/entity/splitter.cpp
+  [==[
+joined_fields(modulus));
+  set_modulus(modulus);]==] "joined_fields(modulus));" "splits:*")
+# INV-SPLIT-4
+mutant(split_child_has_no_cursors sim_entity cluster/entity/splitter.cpp
+  "data_.copy_cursors(cursors);" "" "splits:*")
+mutant(split_child_has_no_feed_position actor_entity cluster/entity/splitter.cpp
+  "cursors.put_record(table::places, stream, position);" "{}" "*feed continues*")
+# INV-SPLIT-5
+mutant(split_child_sends_at_once sim_entity cluster/entity/host.hpp
+  "splitter_.holds_outbox()" "false" test/sim/entity/world.cpp "splits:*")
+# INV-SPLIT-6
+mutant(split_ignores_a_lost_copy sim_entity cluster/entity/splitter.cpp
+  "&& state_.attempt == growth_.attempt" "" "splits:*")
+# INV-SPLIT-7
+mutant(split_scan_misses_the_child actor_entity cluster/entity/pages.cpp
+  "request.modulus() < own.modulus" "false" "*scan returns each key*")

@@ -1,4 +1,5 @@
-// The whole stack under random faults: real partitions, replication and moves.
+// The whole stack under random faults: real partitions, replication, moves and
+// splits.
 #include <test/sim/seeds.hpp>
 
 #include "fixture.hpp"
@@ -31,7 +32,12 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
                      seed % 2 == 0
                          ? without_cache(seed)
                          : troupe::testing::cluster_options{.seed = seed}};
+    std::uint32_t target = 3;
     for (int round = 0; round < 4; ++round) {
+      if (seed % 3 != 0) { // the fault meets some step of a split
+        c.probes.grow_to(target += 2);
+        c.run_for(1us * random.below(round % 2 == 0 ? 30'000 : 400'000));
+      }
       issue_calls(c, calls, random);
       auto node = random.below(c.size());
       auto meanwhile = [&] {
@@ -86,7 +92,7 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
       }
       c.settle();
     }
-    c.run_until([&] { return calls.is_answered(); });
+    c.run_until([&] { return calls.is_answered() && !c.probes.is_growing(); });
     c.run_for(4s);
     for (unsigned i = 0; i < ledger::keys; ++i)
       for (int waited = 0;

@@ -33,7 +33,7 @@ if(NOT TROUPE_SANITIZE) # the one row that takes no times
   set_target_properties(bench_compare_troupe PROPERTIES EXCLUDE_FROM_ALL FALSE)
   add_test(NAME compare_reports
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR}
-            --only idle --systems troupe --rounds 1)
+            --only idle --idle-partitions 20000 --systems troupe --rounds 1)
   set_tests_properties(compare_reports PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} RUN_SERIAL ON
     PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")

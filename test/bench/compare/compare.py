@@ -25,6 +25,7 @@ def arguments():
                         default=",".join(x.name for x in SYSTEMS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=1.5)
+    parser.add_argument("--idle-partitions", type=int, default=200_000)
     output = parser.add_mutually_exclusive_group()
     output.add_argument("--json", action="store_true")
     output.add_argument("--against")
@@ -89,7 +90,8 @@ def measure(wanted, systems, scratch, runs):
                 kind = row.removesuffix(BUSY)
                 if kind not in x.rows:
                     continue
-                with (Stage(scratch, wanted.seconds) as stage,
+                with (Stage(scratch, wanted.seconds,
+                            wanted.idle_partitions) as stage,
                       busy_neighbour(row.endswith(BUSY))):
                     found = x.measure(kind, stage)
                 runs += [{"round": i, "row": row, "system": name, **figures}

@@ -30,10 +30,11 @@ def stolen_seconds():
 class Stage:
     """The processes of one measurement, and what they write."""
 
-    def __init__(self, scratch, seconds):
+    def __init__(self, scratch, seconds, idle_partitions=200_000):
         self.log = os.path.join(scratch, "log")
         self.scratch = scratch
         self.seconds = seconds
+        self.idle_partitions = idle_partitions
         self.data = os.path.join(scratch, "data")
         self.all = []
 
@@ -122,7 +123,8 @@ class Program:
     def measure(self, row, stage):
         """One system or several: figures by name."""
         if row == "idle":
-            return {self.name: stage.figures(stage.start(self.path, "idle"))}
+            return {self.name: stage.figures(stage.start(
+                self.path, "idle", "--partitions", str(stage.idle_partitions)))}
         return {self.name: self.ask(row, ROWS[row].what, stage)}
 
     def ask(self, row, what, stage, during=lambda: None):

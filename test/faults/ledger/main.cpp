@@ -2,9 +2,12 @@
 //
 // With the setting `client`, the node hosts nothing. It reads commands from its
 // standard input, and answers each with one line of JSON:
-//   fill|write|transfer KEYS SECONDS OUTSTANDING CALLS_PER_SECOND
+//   fill|write|transfer|zipf KEYS SECONDS OUTSTANDING CALLS_PER_SECOND
 //   sum
+// A command also ends when the file `stop` appears.
+#include <algorithm>
 #include <condition_variable>
+#include <filesystem>
 #include <iostream>
 #include <mutex>
 #include <random>
@@ -24,10 +27,15 @@ using steady = std::chrono::steady_clock;
 struct account : troupe::entity<account, Account> {
   static constexpr auto name = "account";
   static constexpr troupe::map_of<int, Transfer> recent{"recent"};
-  using api = troupe::messages<Get, Write, Transfer>;
+  using api = troupe::messages<Get, Write, Transfer, Work>;
   using internal = troupe::messages<Credit>;
 
   Account on(const Get&) const { return state(); }
+  // It waits instead of computing, so that many nodes can share two cores.
+  void on(const Work& work) {
+    std::this_thread::sleep_for(1us * work.microseconds());
+    edit().set_changes(state().changes() + 1);
+  }
   void on(const Write& request) {
     edit().set_changes(state().changes() + 1);
     edit().set_note(request.note());
@@ -59,6 +67,10 @@ public:
       : app_(app), kind_(std::move(kind)) {
     std::cin >> keys_ >> seconds_ >> outstanding_ >> rate_;
     write_.set_note(std::string(194, 'x'));
+    if (kind_ == "zipf")
+      zipf_ = {static_cast<std::size_t>(keys_), 0.5,
+               static_cast<double>(keys_) + 0.5,
+               [](double rank) { return 1 / rank; }};
   }
 
   void run() {
@@ -66,16 +78,21 @@ public:
     for (std::int64_t i = 0;
          kind_ == "fill" ? i < keys_ : steady::now() - began < 1s * seconds_;
          ++i) {
-      if (rate_ > 0 && i % 64 == 0)
+      if (rate_ > 0 && i % (1 + rate_ / 1000) == 0)
         std::this_thread::sleep_until(began + 1'000'000us * i / rate_);
+      if (i % 256 == 0 && std::filesystem::remove("stop"))
+        break;
       admit();
       start(i);
     }
     std::unique_lock guard{mutex_};
     drained_.wait(guard, [this] { return open_ == 0; });
-    std::cout << R"({"changes":)" << changes_ << R"(,"unknown":)" << unknown_
+    std::ranges::sort(latencies_ms_);
+    std::cout << R"({"p99_ms":)"
+              << latencies_ms_[latencies_ms_.size() * 99 / 100]
+              << R"(,"changes":)" << changes_ << R"(,"unknown":)" << unknown_
               << R"(,"refused":)" << refused_ << R"(,"longest_ms":)"
-              << longest_ / 1.0ms << R"(,"seconds":)"
+              << latencies_ms_.back() << R"(,"seconds":)"
               << (steady::now() - began) / 1.0s << "}" << std::endl;
   }
 
@@ -89,6 +106,11 @@ private:
   }
 
   void start(std::int64_t index) {
+    if (kind_ == "zipf") {
+      Work work;
+      work.set_microseconds(2000);
+      return call(std::to_string(zipf_(random_)), work, 1);
+    }
     if (kind_ != "transfer")
       return call(kind_ == "fill" ? std::to_string(index) : any_key(), write_,
                   1);
@@ -111,7 +133,8 @@ private:
            : reply.code() == troupe::errc::outcome_unknown ? unknown_
                                                            : refused_) +=
               changes;
-          longest_ = std::max(longest_, steady::now() - sent);
+          latencies_ms_.push_back(
+              static_cast<float>((steady::now() - sent) / 1.0ms));
           if (--open_ <= outstanding_ * 3 / 4)
             drained_.notify_one();
         });
@@ -123,11 +146,12 @@ private:
   int seconds_ = 0, outstanding_ = 0;
   Write write_;
   std::minstd_rand random_{std::random_device{}()};
+  std::discrete_distribution<std::int64_t> zipf_;
   std::mutex mutex_; // guards the rest
   std::condition_variable drained_;
   int open_ = 0;
   std::int64_t changes_ = 0, unknown_ = 0, refused_ = 0;
-  steady::duration longest_{};
+  std::vector<float> latencies_ms_{0};
 };
 
 void sum(troupe::program& app) {

@@ -329,7 +329,7 @@ TEST_CASE("a restart that is taken back while the node ends is one all the "
   c.w.run_for(1s);
   lead->start();
   c.calm(30s);
-  CHECK(c.w.count_events(proto::EVENT_KIND_STATE_LOST) == 0);
+  CHECK(c.w.saved_states_lost() == 0);
 }
 
 TEST_CASE("a restart that is taken back while nobody takes over the lead is "

@@ -13,7 +13,7 @@ namespace {
 
 // Stored data: every later release has to read these bytes.
 const auto every_table = "TE\1"
-                         "M\0\5\0\1\131\1\1"
+                         "M\0\17\0\1\131\1\1\4\6\1\7\2\1\1k\2\0"
                          "E\1k\1s"
                          "N\1k\3\1t\5"
                          "T\14\200\0\0\0\0\0\0\5\1k\1t\6\5\2\1R\1p"
@@ -22,7 +22,7 @@ const auto every_table = "TE\1"
                          "L\1k\11\1m\0\1V\1\45\1e"
                          "K\5\1k\1me\3val"
                          "Q\3\1k\1\6\1N\1p\1t"
-                         "O\2\7\1\13\0\1r\3\1k\1N\1p\0"
+                         "O\2\7\1\14\0\1r\3\1k\1N\1p\0\0"
                          "S\3r/0\2\7\4"
                          "C\1c\3\11\6\0"s;
 
@@ -48,6 +48,7 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
     maps.put({"m", key_kind::text, "V"}, "e", std::move(value));
     maps.commit();
   };
+  data.split = {4, 6, 1, {7, 2}, {1, "k"}, {2}};
   data.states().write("k", "s");
   put_entry("val");
   data.timers().put("k", "t", {troupe::wall_time{5ms}, 2ms, "R", "p"},
@@ -70,7 +71,8 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
   data.erase_outgoing({7, 1});
   data.expire(troupe::wall_time{2h}, 10);
   replica.apply(data.take_writes());
-  CHECK(replica.snapshot() == "TE\1M\0\5\6\1\0\0\0S\3r/0\2\7\4"s);
+  CHECK(replica.snapshot()
+        == "TE\1M\0\17\6\1\0\0\0\4\6\1\7\2\1\1k\2\0S\3r/0\2\7\4"s);
   CHECK(replica.bytes() == 0);
   CHECK_THROWS_WITH(replica.apply("TE\2"),
                     troupe::test::has_text("newer release"));
@@ -108,7 +110,7 @@ TEST_CASE("entity format: corrupt batches and replies end each call once",
       sender.push(std::move(item));
     }
     auto batch = sender.take_batch(
-        {}, {world::partitions, "c", {}, troupe::wall_time{1h}});
+        {}, {world::initial_partitions, "c", {}, troupe::wall_time{1h}});
     std::string reply;
     w.host_of("k0").run_batch(i % 2 ? mutated(batch, random) : batch, reply);
     finished_calls finished;

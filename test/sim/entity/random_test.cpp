@@ -7,7 +7,7 @@ namespace probe {
 using namespace std::chrono_literals;
 
 static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
-  auto partition = static_cast<unsigned>(w.random.below(world::partitions));
+  auto partition = static_cast<unsigned>(w.random.below(w.partitions()));
   auto choice = w.random.below(40);
   if (choice < 8)
     w.restart(partition);
@@ -43,41 +43,78 @@ static void issue_call(world& w, ledger& calls) {
       });
 }
 
+static void step_split(world& w) {
+  auto choice = w.random.below(40);
+  if (choice < 3)
+    w.begin_split();
+  else if (choice < 4)
+    w.lose_copy();
+  else if (choice < 20)
+    w.apply_map(choice % world::nodes);
+  else
+    w.pass_time(5ms);
+}
+
+/// Returns the final number of partitions.
+static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
+  ledger calls;
+  std::optional<broken_handlers> broken;
+  for (int i = 0; i < steps; ++i) {
+    auto choice = w.random.below(100 + split_share);
+    if (choice >= 100)
+      step_split(w);
+    else if (choice < 9)
+      issue_call(w, calls);
+    else if (choice < 25)
+      w.send_batches();
+    else if (choice < 55)
+      w.deliver_any();
+    else if (choice < 82)
+      w.commit_one(w.random.below(w.partitions()));
+    else if (choice < 92)
+      w.pass_time(1ms * w.random.below(800));
+    else
+      inject_fault(w, broken);
+    // Without calm stretches, few splits would get beyond their copy.
+    if (split_share > 0 && w.random.below(12) == 0)
+      w.run_for(20ms);
+  }
+  auto reached = w.growth().layout.count;
+  broken.reset();
+  w.deliver_late();
+  for (unsigned p = 0; p < w.partitions(); ++p)
+    w.set_writable(p, true);
+  for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
+    REQUIRE(rounds < 200);
+    w.run_for(1s);
+  }
+  std::map<std::string, Record> records;
+  for (unsigned i = 0; i < ledger::keys; ++i)
+    records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
+  calls.audit(records);
+  return reached;
+}
+
 TEST_CASE("entities: everything takes effect once under random faults",
           "[sim][entity]") {
   for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_ENTITY", 1500, 500)) {
     INFO("replay with TROUPE_SIM_ENTITY_SEED=" << seed);
-    ledger calls;
     world w{seed};
-    std::optional<broken_handlers> broken;
-    for (int i = 0; i < 900; ++i) {
-      auto choice = w.random.below(100);
-      if (choice < 9)
-        issue_call(w, calls);
-      else if (choice < 25)
-        w.send_batches();
-      else if (choice < 55)
-        w.deliver_any();
-      else if (choice < 82)
-        w.commit_one(w.random.below(world::partitions));
-      else if (choice < 92)
-        w.pass_time(1ms * w.random.below(800));
-      else
-        inject_fault(w, broken);
-    }
-    broken.reset();
-    w.deliver_late();
-    for (unsigned p = 0; p < world::partitions; ++p)
-      w.set_writable(p, true);
-    for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
-      REQUIRE(rounds < 200);
-      w.run_for(1s);
-    }
-    std::map<std::string, Record> records;
-    for (unsigned i = 0; i < ledger::keys; ++i)
-      records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
-    calls.audit(records);
+    run_with_faults(w, 900, 0);
   }
+}
+
+TEST_CASE("splits: each key has one owner, and everything takes effect once",
+          "[sim][entity]") {
+  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_SPLIT", 4500, 500);
+  std::size_t switches = 0;
+  for (auto seed : seeds) {
+    INFO("replay with TROUPE_SIM_SPLIT_SEED=" << seed);
+    using limits = troupe::entities::splitter::limits;
+    world w{seed, seed % 2 == 0 ? limits{} : limits{1, 1000, 2000}};
+    switches += run_with_faults(w, 1200, 25) - world::initial_partitions;
+  }
+  CHECK(switches + 1 >= seeds.size()); // under faults, not afterwards
 }
 
 } // namespace probe

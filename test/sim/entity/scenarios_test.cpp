@@ -3,10 +3,13 @@
 namespace probe {
 
 using namespace std::chrono_literals;
+using namespace std::string_view_literals;
 using troupe::errc;
 using troupe::entities::typed_api;
 
 namespace {
+
+const auto k0 = key_in(0), k1 = key_in(1), k2 = key_in(2), k3 = key_in(0, 1);
 
 struct old_recorder : troupe::entity<old_recorder, OldRecord> {
   static constexpr auto name = "probe";
@@ -44,16 +47,16 @@ TEST_CASE("entities: two full outboxes do not wait for each other "
           "[sim][entity]") {
   world w{1};
   w.set_writable(1, false);
-  auto there = accepted_until_overload(w, "k0", {"k1", "k0"});
+  auto there = accepted_until_overload(w, k0, {k1, k0});
   w.set_writable(0, false);
   w.set_writable(1, true);
   w.calling_node = 1;
-  auto back = accepted_until_overload(w, "k1", {"k0", "k1"});
+  auto back = accepted_until_overload(w, k1, {k0, k1});
   w.set_writable(0, true);
   run_until_quiet(w);
   CHECK(there == 5);
-  CHECK(w.record_of("k0").notes_size() == there + back);
-  CHECK(w.record_of("k1").notes_size() == there + back);
+  CHECK(w.record_of(k0).notes_size() == there + back);
+  CHECK(w.record_of(k1).notes_size() == there + back);
 }
 
 TEST_CASE("entities: backpressure reaches the callers of a chain",
@@ -66,12 +69,12 @@ TEST_CASE("entities: backpressure reaches the callers of a chain",
   SECTION("an inbox is full") {
     broken.emplace();
   }
-  auto count = accepted_until_overload(w, "k0", {"k1", "k2"});
-  CHECK(w.call<recorder>("k0", step(2, {"k3"})).get());
+  auto count = accepted_until_overload(w, k0, {k1, k2});
+  CHECK(w.call<recorder>(k0, step(2, {k3})).get());
   broken.reset();
   w.set_writable(2, true);
   run_until_quiet(w);
-  CHECK(w.record_of("k2").notes_size() == count);
+  CHECK(w.record_of(k2).notes_size() == count);
 }
 
 TEST_CASE(
@@ -79,23 +82,23 @@ TEST_CASE(
     "[sim][entity]") {
   world w{1};
   w.set_writable(1, false);
-  auto first = step(1, {"k1"});
+  auto first = step(1, {k1});
   first.set_timer_ms(1000);
-  REQUIRE(w.call<recorder>("k0", first).get());
+  REQUIRE(w.call<recorder>(k0, first).get());
   w.deploy(typed_api<old_recorder>::type());
   w.set_writable(1, true);
-  REQUIRE(w.call<old_recorder>("k0", step(2)).get());
-  CHECK(w.call<recorder>("k0", Read{}).get().code() == errc::unknown_type);
+  REQUIRE(w.call<old_recorder>(k0, step(2)).get());
+  CHECK(w.call<recorder>(k0, Read{}).get().code() == errc::unknown_type);
   w.run_for(2s);
-  CHECK(w.host_of("k0").data().inbox_of("k0"));
-  CHECK(w.host_of("k1").data().inbox_of("k1"));
+  CHECK(w.host_of(k0).data().inbox_of(k0));
+  CHECK(w.host_of(k1).data().inbox_of(k1));
   w.deploy(typed_api<recorder>::type());
   run_until_quiet(w);
-  auto record = w.record_of("k0");
+  auto record = w.record_of(k0);
   CHECK(ids_in(record.steps()) == ids{1, 2});
-  CHECK(record.sent().at("k1") == 1);
+  CHECK(record.sent().at(k1) == 1);
   CHECK(ids_in(record.rings()) == ids{1});
-  CHECK(ids_in(w.record_of("k1").notes()) == ids{1});
+  CHECK(ids_in(w.record_of(k1).notes()) == ids{1});
 }
 
 TEST_CASE("entities: a node refuses calls beyond its queue's limit",
@@ -105,9 +108,9 @@ TEST_CASE("entities: a node refuses calls beyond its queue's limit",
   (*large.mutable_extra())[""].resize(1'000'000);
   std::map<errc, int> results;
   for (int i = 0; i < 40; ++i)
-    w.call<recorder>("k0", large).then([&](auto x) { ++results[x.code()]; });
+    w.call<recorder>(k0, large).then([&](auto x) { ++results[x.code()]; });
   CHECK(results[errc::overloaded] == 7);
-  CHECK(w.call<recorder>("k1", large).get());
+  CHECK(w.call<recorder>(k1, large).get());
   CHECK(results[errc::none] == 33);
 }
 
@@ -116,20 +119,22 @@ TEST_CASE("entities: a full partition refuses growth, and nothing else",
   world w{1};
   auto large = step(1);
   large.set_ballast_bytes(1000);
-  REQUIRE(w.call<recorder>("k0", large).get());
-  auto& data = w.host_of("k0").data();
-  data.states().write("huge0", std::string(10'000, 0));
+  REQUIRE(w.call<recorder>(k0, large).get());
+  auto& data = w.host_of(k0).data();
+  data.states().write(k3, std::string(10'000, 0));
   using troupe::entities::joined_fields;
   troupe::entities::write_list full{true};
   full.put_record(troupe::entities::table::meta, {},
-                  joined_fields(0, 0, data.bytes_max() + 1, 0, 0));
+                  joined_fields(0, 0, data.bytes_max() + 1, 0, 0,
+                                world::initial_partitions, 0, 0, 0, 0, 0, ""sv,
+                                troupe::entities::split_state::finished, ""sv));
   data.apply(full.take());
-  auto refused = w.call<recorder>("k0", large).get();
+  auto refused = w.call<recorder>(k0, large).get();
   CHECK(refused.code() == errc::overloaded);
   CHECK_THAT(refused.why(), troupe::test::has_text("the entity's partition"));
-  CHECK(w.call<recorder>("k0", step(2)).get());
-  CHECK(w.erase<recorder>("huge0").get());
-  CHECK(w.call<recorder>("k0", large).get());
+  CHECK(w.call<recorder>(k0, step(2)).get());
+  CHECK(w.erase<recorder>(k3).get());
+  CHECK(w.call<recorder>(k0, large).get());
 }
 
 } // namespace probe

@@ -13,6 +13,14 @@ static void complete(const finished_calls& calls) {
     one.item->request.done(one.result);
 }
 
+std::string key_in(unsigned partition, unsigned index) {
+  for (unsigned n = 0;; ++n)
+    if (auto key = ledger::key_of(n);
+        troupe::partition_of(key, world::initial_partitions) == partition
+        && index-- == 0)
+      return key;
+}
+
 /// One partition: its log, and its current owner.
 class world::replica : private host_environment {
 public:
@@ -24,22 +32,28 @@ public:
     effects_.clear();
     if (link_)
       link_->owner = nullptr;
-    owner.emplace(*world_.type_,
-                  host::config{number_, partitions, stored_.source.get()},
-                  static_cast<host_environment&>(*this));
+    owner.emplace(
+        *world_.type_,
+        host::config{number_, stored_.source.get(), world_.split_limits_},
+        static_cast<host_environment&>(*this));
     for (auto& [epoch, writes] : log_)
       owner->data().apply(writes);
     epoch_ = troupe::epoch{++world_.starts_};
     node = world_.random.below(nodes);
     link_ = std::make_shared<link>(*owner);
-    owner->start(epoch_);
+    while (world_.node_maps_[node].applied + 1 < world_.map_.size())
+      world_.apply_map(node); // an assignment is an entry of the map
+    owner->start(epoch_, growth());
     step([] {});
   }
 
   void step(const std::function<void()>& work) {
     owner->data().begin_entry({epoch_, log_.size() + 1});
     owner->begin_step(world_.now_);
+    owner->splits().follow(growth());
     work();
+    owner->end_step();
+    world_.check_single_owners();
     if (owner->data().writes().is_urgent()) {
       REQUIRE(writable);
       log_.emplace_back(epoch_, owner->data().take_writes());
@@ -77,7 +91,18 @@ public:
           owner->effect_finished(entry->number, name_of<Result>(),
                                  entry->payload);
     });
+    if (owner->splits().is_ready())
+      world_.network_.push_back({[&in = world_, seen = growth(), at = epoch_] {
+                                   in.advance_split(seen, at);
+                                 },
+                                 [](errc) {}, true});
   }
+
+  troupe::region_growth growth() const {
+    return world_.node_maps_[node].growth;
+  }
+  troupe::epoch epoch() const { return epoch_; }
+  void close() { link_->owner = nullptr; }
 
   std::optional<host> owner;
   unsigned node = 0;
@@ -98,7 +123,7 @@ private:
 
   std::optional<troupe::partition_id> locate(target_kind, std::string_view,
                                              std::string_view key) override {
-    return world_.partition_for(key, partitions);
+    return growth().layout.partition_for(key);
   }
   bool is_writable() override { return writable; }
   bool is_out_of_time() override { return world_.random.below(4) == 0; }
@@ -117,11 +142,16 @@ private:
   std::shared_ptr<link> link_;
 };
 
-world::world(std::uint64_t seed)
-    : random(seed), now_{troupe::wall_time{400'000h}, 1h}, dispatchers_(nodes) {
+world::world(std::uint64_t seed, splitter::limits split_limits)
+    : random(seed),
+      now_{troupe::wall_time{400'000h}, 1h},
+      split_limits_(split_limits),
+      dispatchers_(nodes) {
+  for (auto& one : node_maps_)
+    one.growth = growth();
   for (unsigned node = 0; node < nodes; ++node)
     restart_node(node);
-  for (unsigned p = 0; p < partitions; ++p)
+  for (unsigned p = 0; p < initial_partitions; ++p)
     replicas_.push_back(std::make_unique<replica>(*this, p));
   deploy(typed_api<recorder>::type());
 }
@@ -160,7 +190,12 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
                     const dispatcher::batch& batch) {
   auto& to = *replicas_[batch.partition];
   std::string reply;
-  to.step([&] { REQUIRE(!to.owner->run_batch(batch.bytes, reply)); });
+  troupe::failure refused;
+  to.step([&] { refused = to.owner->run_batch(batch.bytes, reply); });
+  if (refused) {
+    REQUIRE(refused.detail == is_being_split.bytes);
+    return from->failed(now_, batch.id, refused.code, refused.detail);
+  }
   to.when_committed([this, from, reply, id = batch.id] {
     network_.push_back(
         {[=, this] { complete(from->answered(now_, id, reply)); },
@@ -218,6 +253,8 @@ void world::pass_time(std::chrono::milliseconds span) {
 }
 
 void world::run_for(std::chrono::milliseconds span) {
+  for (unsigned node = 0; node < nodes; ++node)
+    apply_map(node);
   pass_time(span);
   do {
     while (!network_.empty())
@@ -228,6 +265,57 @@ void world::run_for(std::chrono::milliseconds span) {
   } while (!network_.empty());
 }
 
+void world::begin_split() {
+  if (growth().is_splitting())
+    return;
+  map_.push_back(
+      {growth().layout, partitions() + 1, troupe::split_phase::copying});
+  replicas_.push_back(std::make_unique<replica>(*this, growth().child()));
+  replicas_.back()->restart();
+}
+
+// As `shard_map` applies a Split.
+void world::advance_split(const troupe::region_growth& seen,
+                          troupe::epoch parent) {
+  if (seen != growth() || replicas_[seen.parent()]->epoch() != parent)
+    return;
+  auto next = seen;
+  if (seen.phase == troupe::split_phase::copying) {
+    next.phase = troupe::split_phase::switching;
+    ++next.layout.count;
+  } else {
+    next = {seen.layout, seen.target};
+  }
+  map_.push_back(next);
+}
+
+void world::apply_map(unsigned node) {
+  auto& known = node_maps_[node];
+  known.applied = std::min(known.applied + 1, map_.size() - 1);
+  known.growth = map_[known.applied];
+}
+
+void world::lose_copy() {
+  if (growth().phase != troupe::split_phase::copying)
+    return;
+  auto next = growth();
+  ++next.attempt;
+  map_.push_back(next);
+  replicas_.back()->close();
+  replicas_.back() = std::make_unique<replica>(*this, next.child());
+  replicas_.back()->restart();
+}
+
+void world::check_single_owners() const {
+  for (unsigned i = 0; growth().is_splitting() && i < ledger::keys; ++i)
+    if (auto key = ledger::key_of(i);
+        std::ranges::count_if(
+            replicas_,
+            [&](auto& one) { return one->owner->splits().owns(key); })
+        > 1)
+      FAIL(key << " has two owners [INV-SPLIT-1]");
+}
+
 void world::restart(unsigned partition) {
   replicas_[partition]->restart();
 }
@@ -235,8 +323,8 @@ void world::restart(unsigned partition) {
 void world::restart_node(unsigned node) {
   if (dispatchers_[node])
     complete(dispatchers_[node]->stop());
-  dispatchers_[node] = std::make_shared<dispatcher>(
-      std::to_string(++starts_), static_cast<directory&>(*this));
+  dispatchers_[node] =
+      std::make_shared<dispatcher>(std::to_string(++starts_), node_maps_[node]);
   for (auto& one : replicas_)
     if (one->node == node)
       one->restart();
@@ -253,15 +341,17 @@ void world::deploy(const entity_type& type) {
 }
 
 bool world::is_quiet() const {
-  return std::all_of(replicas_.begin(), replicas_.end(), [](auto& one) {
-    auto& data = one->owner->data();
-    return data.outbox().empty() && data.inboxes().empty()
-           && data.timers().schedule.count == 0;
-  });
+  return !growth().is_splitting()
+         && std::all_of(replicas_.begin(), replicas_.end(), [](auto& one) {
+              auto& data = one->owner->data();
+              return one->owner->splits().is_settled() && data.outbox().empty()
+                     && data.inboxes().empty()
+                     && data.timers().schedule.count == 0;
+            });
 }
 
 host& world::host_of(const std::string& key) {
-  return *replicas_[partition_for(key, partitions)]->owner;
+  return *replicas_[growth().layout.partition_for(key)]->owner;
 }
 
 Record world::record_of(const std::string& key) {

@@ -1,8 +1,9 @@
 // Real hosts and dispatchers on a model of the log and the network. The log
 // commits late and loses its uncommitted tail in a crash. The network loses,
-// delays and reorders.
+// delays and reorders. Each node learns of splits from the map at its own pace.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -14,14 +15,17 @@
 
 namespace probe {
 
+/// The key with this index among those of one initial partition.
+std::string key_in(unsigned partition, unsigned index = 0);
+
 class world : public troupe::entities::caller_access<world>,
-              private troupe::entities::call_port,
-              private troupe::entities::dispatcher::directory {
+              private troupe::entities::call_port {
 public:
-  static constexpr unsigned partitions = 3;
+  static constexpr unsigned initial_partitions = 3;
   static constexpr unsigned nodes = 2;
 
-  explicit world(std::uint64_t seed);
+  explicit world(std::uint64_t seed,
+                 troupe::entities::splitter::limits split_limits = {});
   ~world() override;
 
   troupe::raft::random_engine random;
@@ -35,6 +39,16 @@ public:
   void pass_time(std::chrono::milliseconds span);
   /// Runs without faults for that time.
   void run_for(std::chrono::milliseconds span);
+
+  // Splits.
+  const troupe::region_growth& growth() const { return map_.back(); }
+  unsigned partitions() const { return growth().partitions(); }
+  /// Does nothing during a split.
+  void begin_split();
+  /// The node applies its next entry of the map.
+  void apply_map(unsigned node);
+  /// The child of a copy starts empty, as after the loss of all its disks.
+  void lose_copy();
 
   // Faults.
   void lose_any();
@@ -56,6 +70,13 @@ public:
 
 private:
   class replica;
+  struct node_map final : troupe::entities::dispatcher::directory {
+    troupe::key_layout layout_of(std::string_view) override {
+      return growth.layout;
+    }
+    std::size_t applied = 0;
+    troupe::region_growth growth;
+  };
   struct packet {
     std::function<void()> arrive;
     std::function<void(troupe::errc)> fail;
@@ -64,18 +85,19 @@ private:
 
   troupe::errc start(troupe::entities::call&& request) override;
   void start_and_wait(troupe::entities::call&& request) override;
-  std::uint32_t partitions_of(std::string_view) override { return partitions; }
-  troupe::partition_id partition_for(std::string_view key,
-                                     std::uint32_t count) override {
-    return key.empty() ? 0 : static_cast<unsigned char>(key.back()) % count;
-  }
+  void advance_split(const troupe::region_growth& seen, troupe::epoch parent);
+  void check_single_owners() const;
   std::optional<packet> take_any();
   void receive(const std::shared_ptr<troupe::entities::dispatcher>& from,
                const troupe::entities::dispatcher::batch& batch);
 
   const troupe::entities::entity_type* type_;
   troupe::entities::moment now_;
+  troupe::entities::splitter::limits split_limits_;
   std::uint64_t starts_ = 0;
+  std::vector<troupe::region_growth> map_{
+      {{initial_partitions, initial_partitions}, initial_partitions}};
+  std::array<node_map, nodes> node_maps_;
   std::vector<std::shared_ptr<troupe::entities::dispatcher>> dispatchers_;
   std::vector<std::unique_ptr<replica>> replicas_;
   std::vector<packet> network_;

@@ -398,7 +398,7 @@ TEST_CASE(
 TEST_CASE("coordinator: the keepers of very many partitions are looked at in "
           "pieces, and those that are to move ahead of their turn",
           "[unit][coordinator]") {
-  constexpr std::uint32_t piece = keeper_look::piece_max;
+  constexpr std::uint32_t piece = replica_planner::piece_max;
   cluster_settings wide;
   wide.entry_partitions_max = 4 * piece;
   lab l{3, 3 * piece + 1, wide, {}, "balanced", {}, durability::replicated};

@@ -60,6 +60,7 @@ const std::map<std::string, std::string> needed = {
     {"GET /v1/health", "read"},
     {"GET /v1/settings", "read"},
     {"GET /metrics", "read"},
+    {"GET /v1/load", "read"},
     {"GET /v1/regions", "read"},
     {"GET /v1/regions/{region}", "read"},
     {"GET /v1/events", "read"},
@@ -308,6 +309,18 @@ TEST_CASE(
   append(2);
   CHECK(client.read_line() == "");
   CHECK(client.closed());
+}
+
+TEST_CASE("http: only a caller that may read data sees hot keys",
+          "[unit][http]") {
+  guarded g;
+  auto shows = [&](const std::string& caller, const std::string& text) {
+    return g.ask(caller, "GET", "/v1/load").body.find(text)
+           != std::string::npos;
+  };
+  CHECK(shows("admin", "user-7"));
+  CHECK(shows("read", "counter"));
+  CHECK_FALSE(shows("read", "user-7"));
 }
 
 TEST_CASE("http: strangers hear whether a node is ready, not of whom it waits",

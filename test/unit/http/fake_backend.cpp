@@ -359,6 +359,12 @@ void fake_backend::restart(const caller& by, std::string node,
   set_state(node, node_state::restarting, std::move(done), false);
 }
 
+void fake_backend::load(std::string, std::uint32_t, callback<load_view> done) {
+  done(load_view{.nodes = {{"n1", "", 0, "", 120, 0.5, 4096}},
+                 .partitions = {{"n1", "counter", 3, "", 120, 0.5, 4096}},
+                 .keys = {{"n1", "counter", 3, "user-7", 120, 0.5, 0}}});
+}
+
 void fake_backend::reload(std::string node, callback<options_reloaded> done) {
   if (failed(done))
     return;

@@ -66,6 +66,8 @@ public:
                callback<node_command_accepted> done) override;
   void restart(const caller& by, std::string node,
                callback<node_command_accepted> done) override;
+  void load(std::string region, std::uint32_t limit,
+            callback<load_view> done) override;
   void reload(std::string node, callback<options_reloaded> done) override;
   event_page events(event_sequence sequence, std::uint64_t since,
                     std::size_t count_max) override;

@@ -2,24 +2,26 @@
 // makes.
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/coordinator.hpp>
+#include <troupe/cluster/coordinator/ownership_planner.hpp>
 #include <troupe/cluster/fit.hpp>
 #include <troupe/cluster/user_code.hpp>
 
 namespace troupe {
 
 // May be given partitions of the region; not if it is about to leave.
-bool coordinator::takes_more(const region_record& region,
-                             const node_record& node) const {
-  return node.available() && !leaves_.contains(node.id)
+bool ownership_planner::takes_more(const region_record& region,
+                                   const node_record& node) const {
+  return node.available() && !membership_.is_leaving(node.id)
          && shard_map::can_host(region, node);
 }
 
 // Hosts that have no partition yet, and whose programs name no keys though
 // others do: the keys of what they got would rest.
-std::set<node_id> coordinator::keyless(const region_record& region,
-                                       const shard_map& map) const {
-  auto names = [&](node_id id) { return named_keys_.names(id, region.id); };
+std::set<node_id> ownership_planner::keyless(const region_record& region,
+                                             const shard_map& map) const {
+  auto names = [&](node_id id) {
+    return view_.named_keys.names(id, region.id);
+  };
   bool any =
       std::any_of(region.hosts.begin(), region.hosts.end(), [&](auto id) {
         auto* node = map.node(id);
@@ -38,14 +40,16 @@ std::set<node_id> coordinator::keyless(const region_record& region,
 // Hosts that lack disk space or memory, if others suit all partitions as well.
 // They keep their partitions, which still answer.
 std::set<node_id>
-coordinator::without_room(const region_record& region, const shard_map& map,
-                          const std::set<node_id>& keyless) const {
+ownership_planner::without_room(const region_record& region,
+                                const shard_map& map,
+                                const std::set<node_id>& keyless) const {
   std::vector<const node_record*> full;
   std::vector<const node_record*> others;
   for (auto id : region.hosts)
     if (auto* node = map.node(id);
         node && takes_more(region, *node) && !keyless.contains(id))
-      (reports_.is_short_of_room(id, region) ? full : others).push_back(node);
+      (view_.reports.is_short_of_room(id, region) ? full : others)
+          .push_back(node);
   std::set<node_id> out;
   for (auto* node : full) {
     auto has_peer = [&](std::string_view wants) {
@@ -62,8 +66,8 @@ coordinator::without_room(const region_record& region, const shard_map& map,
 }
 
 placement_input
-coordinator::input_for(const region_record& region, const shard_map& map,
-                       const region_loads::by_node& other) const {
+ownership_planner::input_for(const region_record& region, const shard_map& map,
+                             const region_loads::by_node& other) const {
   placement_input in;
   in.region = region.settings.name;
   in.roles = region.settings.roles;
@@ -108,26 +112,38 @@ coordinator::input_for(const region_record& region, const shard_map& map,
   return in;
 }
 
-plan_result coordinator::plan_for(const region_record& region,
-                                  const shard_map& map,
-                                  const region_loads::by_node& other) const {
-  placement_strategy_ptr strategy;
-  if (auto i = strategies_.find(region.settings.strategy);
-      i != strategies_.end()) {
-    strategy = i->second;
-  } else {
-    auto& options = region.settings.strategy_options;
-    auto made = make_strategy(region.settings.strategy,
-                              {options.begin(), options.end()});
-    if (auto* refused = std::get_if<placement_refusal>(&made))
-      return *refused;
-    strategy = std::get<placement_strategy_ptr>(made);
-  }
+strategy_result
+ownership_planner::strategy_of(const region_record& region) const {
+  if (auto own = strategies_.find(region.settings.strategy);
+      own != strategies_.end())
+    return own->second;
+  auto& options = region.settings.strategy_options;
+  return make_strategy(region.settings.strategy,
+                       {options.begin(), options.end()});
+}
+
+plan_result
+ownership_planner::plan_for(boot_time now, const region_record& region,
+                            const shard_map& map,
+                            const region_loads::by_node& other) const {
+  auto made = strategy_of(region);
+  if (auto* refused = std::get_if<placement_refusal>(&made))
+    return *refused;
+  auto& strategy = *std::get<placement_strategy_ptr>(made);
+  if (auto* by_load = dynamic_cast<const load_strategy*>(&strategy))
+    return balancer_.plan(now, region.id, input_for(region, map, other),
+                          *by_load);
   user_code running{[&](user_call& call) {
     call = {.region = region.settings.name,
             .activity = "the placement strategy"};
   }};
-  return make_plan(input_for(region, map, other), *strategy);
+  return make_plan(input_for(region, map, other), strategy);
+}
+
+plan_result ownership_planner::preview(boot_time now,
+                                       const region_record& region,
+                                       const shard_map& map) {
+  return plan_for(now, region, map, loads_.beside(region.id, map));
 }
 
 } // namespace troupe

@@ -2,7 +2,8 @@
 // that balance.
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/entry_builder.hpp>
+#include <troupe/cluster/coordinator/keeper_places.hpp>
+#include <troupe/cluster/coordinator/ownership_planner.hpp>
 #include <troupe/cluster/fit.hpp>
 
 namespace troupe {
@@ -39,7 +40,8 @@ bool is_stuck(const shard_map& map, partition_key key,
 
 // Whether a region may be given its first owners, or be balanced: at once when
 // every node hosts it, else when the view has been stable for a while.
-bool coordinator::settled(const builder& b, const region_record& region) const {
+bool ownership_planner::settled(const entry_builder& b,
+                                const region_record& region) const {
   if (b.now >= stable_at(region.id))
     return true;
   if (!untouched(region))
@@ -53,7 +55,7 @@ bool coordinator::settled(const builder& b, const region_record& region) const {
   });
 }
 
-void coordinator::add_placement(builder& b) {
+void ownership_planner::add_placement(entry_builder& b) {
   for (auto id : parking_.end(b.now, b.map)) {
     work_[id].orphaned = true;
     work_[id].plan.reset();
@@ -81,27 +83,27 @@ void coordinator::add_placement(builder& b) {
 
 // Whoever speaks first would get all durable partitions of a lost node: the one
 // that the plan names has a moment to say that its disk has what it needs.
-bool coordinator::is_awaited(const builder& b, partition_key key,
-                             const assignment& a, node_id planned) const {
+bool ownership_planner::is_awaited(const entry_builder& b, partition_key key,
+                                   const assignment& a, node_id planned) const {
   constexpr boot_time moment = std::chrono::milliseconds{100};
   auto* node = b.map.node(planned);
-  auto since = under_way_.stranded_since(key);
+  auto since = view_.under_way.stranded_since(key);
   return since && b.now - *since < moment && a.keepers
          && a.keepers->has(planned) && a.target != planned && node
          && node->liveness == liveness::up
-         && reports_.holder_of(key, a, planned) != planned;
+         && view_.reports.holder_of(key, a, planned) != planned;
 }
 
 // Where the state of a partition without an owner is. False: a node that may
 // hold it has not said yet whether it does.
-bool coordinator::add_source(builder& b, proto::PartitionRow& row,
-                             partition_key key, const assignment& a) {
+bool ownership_planner::add_source(entry_builder& b, proto::PartitionRow& row,
+                                   partition_key key, const assignment& a) {
   if (!a.source_epoch)
     return true;
-  bool all_had_time = under_way_.is_long_stranded(b.now, key)
-                      && b.now - came_up_ > settings_.move_step;
+  bool all_had_time = view_.under_way.is_long_stranded(b.now, key)
+                      && b.now - view_.came_up > view_.settings.move_step;
   auto source =
-      reports_.source_of(key, a, b.map, all_had_time, node_id{row.node()});
+      view_.reports.source_of(key, a, b.map, all_had_time, node_id{row.node()});
   if (!source)
     return false;
   row.set_source(source->value);
@@ -117,21 +119,20 @@ bool coordinator::add_source(builder& b, proto::PartitionRow& row,
 // with the least of those that are not closed to it. None of them may suit it
 // less than the planned one, or lack its keys or room, unless that is all there
 // is.
-node_id
-coordinator::elsewhere(const builder& b, const region_record& region,
-                       const plan_under_way& plan, partition_key key,
-                       node_id planned,
-                       const std::function<bool(node_id)>& closed) const {
+node_id ownership_planner::elsewhere(
+    const entry_builder& b, const region_record& region,
+    const plan_under_way& plan, partition_key key, node_id planned,
+    const std::function<bool(node_id)>& closed) const {
   auto holder =
-      reports_.holder_of(key, region.partitions[key.partition], planned);
+      view_.reports.holder_of(key, region.partitions[key.partition], planned);
   auto best = fit_of(region, key.partition, b.map.node(planned));
   auto suits = [&](const node_record& node) {
     return fit_of(region, key.partition, &node) <= best
-           && (named_keys_.names(node.id, region.id)
-               || !named_keys_.names(planned, region.id));
+           && (view_.named_keys.names(node.id, region.id)
+               || !view_.named_keys.names(planned, region.id));
   };
   auto is_full = [&](node_id id) {
-    return reports_.is_short_of_room(id, region);
+    return view_.reports.is_short_of_room(id, region);
   };
   node_id worse;
   if (holder && !closed(holder))
@@ -160,8 +161,8 @@ coordinator::elsewhere(const builder& b, const region_record& region,
 
 // Whether what became of a partition is what its plan says, or leaves the plan
 // as good as it was.
-bool coordinator::follows(plan_under_way& run, partition_key key,
-                          const shard_map& map) const {
+bool ownership_planner::follows(plan_under_way& run, partition_key key,
+                                const shard_map& map) const {
   auto* a = map.find(key);
   auto& owners = run.owners;
   if (!a || key.partition >= owners.size())
@@ -186,7 +187,8 @@ bool coordinator::follows(plan_under_way& run, partition_key key,
 
 // The plan of the region: the one that is under way, or a new one. Null: there
 // is none, and a command says why.
-auto coordinator::current_plan(builder& b, const region_record& region)
+auto ownership_planner::current_plan(entry_builder& b,
+                                     const region_record& region)
     -> plan_under_way* {
   auto id = region.id;
   auto& work = work_[id];
@@ -195,7 +197,7 @@ auto coordinator::current_plan(builder& b, const region_record& region)
   auto other = loads_.beside(id, b.map);
   for (auto& [node, weight] : b.given) // by this entry, to other regions'
     other[node] += weight;
-  auto result = plan_for(region, b.map, other);
+  auto result = plan_for(b.now, region, b.map, other);
   if (auto* refused = std::get_if<placement_refusal>(&result)) {
     work.is_balanced();
     work.orphaned = false;
@@ -212,6 +214,7 @@ auto coordinator::current_plan(builder& b, const region_record& region)
   run.owners = std::move(plan.owners);
   run.loads = std::move(plan.loads);
   run.parked = std::move(plan.parked);
+  run.reasons = std::move(plan.reasons);
   for (auto& move : plan.moves)
     run.moves[{move.from, move.to}].push_back(move.partition);
   // About those under way it was not asked: their end is news. A plan with work
@@ -233,8 +236,9 @@ auto coordinator::current_plan(builder& b, const region_record& region)
 
 // Those that are to wait for a node that has what they want. True: the map is
 // told of some.
-bool coordinator::add_parked(builder& b, const region_record& region,
-                             plan_under_way& run) {
+bool ownership_planner::add_parked(entry_builder& b,
+                                   const region_record& region,
+                                   plan_under_way& run) {
   proto::Park out;
   std::vector<partition_id> left;
   for (auto p : run.parked) {
@@ -254,18 +258,18 @@ bool coordinator::add_parked(builder& b, const region_record& region,
 }
 
 // Owners for what has none, so many at a time.
-std::uint32_t
-coordinator::add_assignments(builder& b, const region_record& region,
-                             plan_under_way& run, std::size_t starting,
-                             std::map<std::string, proto::Assign>& by_cause) {
+std::uint32_t ownership_planner::add_assignments(
+    entry_builder& b, const region_record& region, plan_under_way& run,
+    std::size_t starting, std::map<std::string, proto::Assign>& by_cause) {
   auto id = region.id;
   // A partition that was cut off and is back may still run where it was, until
   // that node's lease is over.
   auto& work = work_[id];
-  boot_time longest = settings_.lease + settings_.margin;
+  boot_time longest = view_.settings.lease + view_.settings.margin;
   for (auto& [other, node] : b.map.nodes())
     longest = std::max<boot_time>(longest, node.lease + node.margin);
-  bool lingers = work.cut && !untouched(region) && b.now - *work.cut <= longest;
+  bool lingers = work.cut && !region.settings.entities && !untouched(region)
+                 && b.now - *work.cut <= longest;
   auto& owners = run.owners;
   std::uint32_t count = 0;
   auto first_left = region.partitions.size(); // its turn is later
@@ -277,7 +281,7 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto leave = [&, left = std::size_t{p}] {
       first_left = std::min(first_left, left);
     };
-    if (b.full() || starting + count >= settings_.starts_max) {
+    if (b.full() || starting + count >= view_.settings.starts_max) {
       leave();
       break;
     }
@@ -290,10 +294,11 @@ coordinator::add_assignments(builder& b, const region_record& region,
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
-    if (auto other = reports_.missing_link(b.map, key, to)
-                         ? reports_.linked_keeper(b.map, key)
+    if (auto other = view_.reports.missing_link(b.map, key, to)
+                         ? view_.reports.linked_keeper(b.map, key)
                          : node_id{}) {
-      if (reports_.holder_of(key, a, other) != other) { // it has not said yet
+      if (view_.reports.holder_of(key, a, other)
+          != other) { // it has not said yet
         leave();
         continue;
       }
@@ -301,7 +306,7 @@ coordinator::add_assignments(builder& b, const region_record& region,
     }
     // It would hold up the stop that has just given it up.
     if (auto* node = b.map.node(to); node && node->intent != intent::none
-                                     && is_stuck(b.map, key, stopped_)) {
+                                     && is_stuck(b.map, key, view_.stopped)) {
       leave();
       continue;
     }
@@ -337,14 +342,32 @@ coordinator::add_assignments(builder& b, const region_record& region,
   return count;
 }
 
-move_traffic coordinator::count_traffic(const shard_map& map) const {
-  move_traffic out{settings_.moves_max};
-  for (auto& [key, step] : under_way_.moving())
-    if (auto* a = map.find(key); a && is_stuck(map, key, stopped_))
+// A start that takes long no longer counts, so that it delays only itself.
+bool ownership_planner::has_memory_for(entry_builder& b, partition_key key,
+                                       node_id to) const {
+  auto& report = view_.reports.of(to);
+  auto& keepers = b.map.find(key)->keepers;
+  if (report.memory.limit == 0
+      || (keepers && keepers->has(to) && report.has_standby(key)))
+    return true;
+  if (!b.arriving) {
+    b.arriving.emplace();
+    for (auto& [other, step] : view_.under_way.moving())
+      if (auto* a = b.map.find(other);
+          a && b.now - step.since < view_.settings.move_step)
+        ++(*b.arriving)[final_owner(*a)];
+  }
+  return (*b.arriving)[to] < report.memory.concurrent_starts_max();
+}
+
+move_traffic ownership_planner::count_traffic(const shard_map& map) const {
+  move_traffic out{view_.settings.moves_max};
+  for (auto& [key, step] : view_.under_way.moving())
+    if (auto* a = map.find(key); a && is_stuck(map, key, view_.stopped))
       out.add_stuck();
     else if (a)
       out.add(a->owner, final_owner(*a), {.moves = 1});
-  for (auto& [from, said] : reports_.by_node())
+  for (auto& [from, said] : view_.reports.by_node())
     for (auto& [to, partitions] : said.lingering)
       out.add(from, to, {.lingering = partitions});
   for (auto& [id, work] : work_)
@@ -358,9 +381,9 @@ move_traffic coordinator::count_traffic(const shard_map& map) const {
 // Begins the moves of the plan that there is room for, all ways in turn; the
 // others stay in it. Returns when one that was rolled back may be tried again.
 boot_time
-coordinator::add_moves(builder& b, const region_record& region,
-                       plan_under_way& run,
-                       std::map<std::string, proto::Pause>& by_cause) {
+ownership_planner::add_moves(entry_builder& b, const region_record& region,
+                             plan_under_way& run,
+                             std::map<std::string, proto::Pause>& by_cause) {
   auto again = boot_time::max();
   if (run.moves.empty())
     return again;
@@ -376,15 +399,16 @@ coordinator::add_moves(builder& b, const region_record& region,
     return a && a->stage == stage::running && a->owner == node ? a : nullptr;
   };
   if (region.settings.durable()) { // copies are made ahead of their turn
-    again = b.now + settings_.heartbeat / 2;
+    again = b.now + view_.settings.heartbeat / 2;
     constexpr std::size_t copies_per_move = 8; // that are made ahead
     for (auto& [way, partitions] : run.moves)
-      for (std::size_t i = 0;
-           i < partitions.size() && i / copies_per_move < settings_.moves_max;
+      for (std::size_t i = 0; i < partitions.size()
+                              && i / copies_per_move < view_.settings.moves_max;
            ++i)
         if (runs_at(way.first, partitions[i])
-            && !reports_.missing_link(b.map, {id, partitions[i]}, way.second))
-          (void)awaits_copy(b, {id, partitions[i]}, way.second);
+            && !view_.reports.missing_link(b.map, {id, partitions[i]},
+                                           way.second))
+          (void)replicas_.awaits_copy(b, {id, partitions[i]}, way.second);
   }
   // Whether the way's next move waits.
   auto waits = [&](node_id source, node_id planned, partition_id p) {
@@ -397,31 +421,37 @@ coordinator::add_moves(builder& b, const region_record& region,
     auto to = planned;
     if (drained)
       to = elsewhere(b, region, run, key, to, [&](node_id x) {
-        return b.now < under_way_.closed_until(source, x)
-               || reports_.missing_link(b.map, key, x);
+        return b.now < view_.under_way.closed_until(source, x)
+               || view_.reports.missing_link(b.map, key, x);
       });
-    if (reports_.missing_link(b.map, key, to) || !has_memory_for(b, key, to)) {
-      again = std::min<boot_time>(again, b.now + settings_.heartbeat);
+    if (view_.reports.missing_link(b.map, key, to)
+        || !has_memory_for(b, key, to)) {
+      again = std::min<boot_time>(again, b.now + view_.settings.heartbeat);
       return true;
     }
-    if (auto until = under_way_.closed_until(source, to);
+    if (auto until = view_.under_way.closed_until(source, to);
         b.now < until && asked.empty()) {
       again = std::min(again, until);
       return true;
     }
-    if (!b.moves->has_room_for_stuck() && is_stuck(b.map, key, stopped_))
+    if (!b.moves->has_room_for_stuck() && is_stuck(b.map, key, view_.stopped))
       return true;
     // No copy is made ahead for a node that lacks a link.
-    bool is_heir = to == planned || reports_.missing_link(b.map, key, planned);
-    if ((is_heir && awaits_copy(b, key, to))
+    bool is_heir =
+        to == planned || view_.reports.missing_link(b.map, key, planned);
+    if ((is_heir && replicas_.awaits_copy(b, key, to))
         || !b.moves->has_room(source, to, drained) || !b.claim(key))
       return true;
     b.moves->add(source, to, {.moves = 1});
     bool wished = fit_of(region, p, b.map.node(to)) < fit_of(region, p, from);
-    auto cause = drained          ? "drain"
-                 : !asked.empty() ? asked
-                 : wished         ? "wish"
-                                  : "balance";
+    std::string cause = drained          ? "drain"
+                        : !asked.empty() ? asked
+                        : wished         ? "wish"
+                                         : "balance";
+    if (auto reason = run.reasons.find(p); reason != run.reasons.end()) {
+      cause = reason->second;
+      balancer_.moved(b.now, key);
+    }
     set_row(*by_cause[cause].add_rows(), key, *a, to);
     b.give(to, *a);
     b.given[source] -= a->weight; // the sum is what counts
@@ -443,7 +473,8 @@ coordinator::add_moves(builder& b, const region_record& region,
 }
 
 // True if it changes anything.
-bool coordinator::add_region(builder& b, const region_record& region) {
+bool ownership_planner::add_region(entry_builder& b,
+                                   const region_record& region) {
   auto id = region.id;
   bool stable = settled(b, region);
   auto& work = work_[id];
@@ -454,7 +485,7 @@ bool coordinator::add_region(builder& b, const region_record& region) {
   if (!assign && work.idle_version == b.map.version()
       && b.now < work.idle_until)
     return false;
-  auto [under_way, starting] = under_way_.count(id);
+  auto [under_way, starting] = view_.under_way.count(id);
   // All of it is done: is there more to do, as things are now?
   if (work.plan && (!assign || work.plan->diverted) && under_way == 0
       && work.plan->moves.empty()) {
@@ -465,6 +496,7 @@ bool coordinator::add_region(builder& b, const region_record& region) {
   if (!run)
     return false;
   auto asked = work.asked;
+  bool is_for_load = !run->reasons.empty();
   bool parks = add_parked(b, region, *run);
   std::map<std::string, proto::Assign> assigned; // by cause
   auto assignments = add_assignments(b, region, *run, starting, assigned);
@@ -495,8 +527,9 @@ bool coordinator::add_region(builder& b, const region_record& region) {
     moves += static_cast<std::uint32_t>(pause.rows_size());
   made.set_moves(moves);
   made.set_cause(paused.count("drain") != 0 ? "drain"
-                 : asked.empty()            ? "nodes changed"
-                                            : asked);
+                 : !asked.empty()           ? asked
+                 : is_for_load              ? "load"
+                                            : "nodes changed");
   for (auto& [cause, assign] : assigned) {
     assign.set_cause(cause);
     *b.add().mutable_assign() = std::move(assign);

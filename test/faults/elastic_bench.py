@@ -1,0 +1,73 @@
+"""Reports the pauses of splits, and the effect of the strategy `load`.
+
+TROUPE_BENCH_KEYS sets the number of entities. Use an optimised build."""
+
+import os
+import time
+import unittest
+from typing import Any
+
+from ledger_case import LedgerCase
+
+KEYS = int(os.environ.get("TROUPE_BENCH_KEYS", 1_000_000))
+# With two processors, a node has one worker and serves 500 waiting calls a second.
+os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
+
+
+def describe(done: Any) -> str:
+    return (f"{done['changes'] / done['seconds']:.0f} calls/s, "
+            f"p99 {done['p99_ms']:.0f} ms, longest {done['longest_ms']:.0f} ms, "
+            f"{done['refused'] + done['unknown']} failed")
+
+
+class Bench(LedgerCase):
+    def test_split(self) -> None:
+        self.found(3, partitions=8)
+        self.start_client(8)
+        self.load("fill", KEYS, 0, 8192, 0)
+        full = self.load("write", KEYS, 10, 1024, 0)
+        half = int(full["changes"] / full["seconds"] / 2)
+        print("half load:", describe(self.load("write", KEYS, 10, 4096, half)))
+        self.begin("write", KEYS, 3600, 4096, half)
+        began = time.monotonic()
+        self.ctl("region", "account", "--partitions", 64, "--wait")
+        print(f"8 to 64 partitions in {time.monotonic() - began:.0f} s:",
+              describe(self.stop_load()), flush=True)
+
+    def report(self, label: str, rate: int) -> None:
+        paced = self.load("zipf", 10_000, 15, 4096, rate)
+        print(f"{label}: busiest node {self.imbalance():.2f} times the best; "
+              f"at {rate} calls/s, p99 {paced['p99_ms']:.0f} ms;",
+              "saturated:", describe(self.load("zipf", 10_000, 15, 256, 0)),
+              flush=True)
+
+    def serve(self, seconds: int, rate: int) -> None:
+        print(f"  for {seconds} s:",
+              describe(self.load("zipf", 10_000, seconds, 4096, rate)))
+
+    def test_skew(self) -> None:
+        self.found(5, partitions=64)
+        self.start_client(64)
+        self.report("balanced", 1300)
+        self.ctl("region", "account", "--strategy", "load")
+        self.serve(45, 1300)
+        self.report("load", 1300)
+        print("  moves:", self.events().count("of its share") // 3)
+
+    def test_growth(self) -> None:
+        for strategy in "balanced", "load":
+            self.found(3, partitions=64)
+            self.start_client(64)
+            self.ctl("region", "account", "--strategy", strategy)
+            self.serve(20, 800)
+            self.report(f"{strategy}, three nodes", 800)
+            for i in 4, 5, 6:
+                self.start(i)
+            self.serve(45, 800)
+            self.report(f"{strategy}, six nodes", 800)
+            self.client.kill()
+            self.destroy()
+
+
+if __name__ == "__main__":
+    unittest.main()
