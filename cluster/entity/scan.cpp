@@ -85,21 +85,33 @@ struct scan_cursor {
 
 class scan_procedure {
 public:
-  explicit scan_procedure(procedure_port& port)
-      : port_(port), layout_(port.layout()), cursor_{layout_.count} {}
+  explicit scan_procedure(procedure_port& port) : port_(port) {}
 
-  void start(std::string_view request) {
+  void start(const std::string& request) {
+    if (port_.layout().base > 0)
+      return begin(request);
+    // The region is new to this node. Any call waits until the map has it.
+    port_.start({.kind = item_kind::control,
+                 .region = port_.region(),
+                 .key = "-",
+                 .type = inspect_type,
+                 .done = [this, request](const outcome&) { begin(request); }});
+  }
+
+private:
+  void begin(const std::string& request) {
+    layout_ = port_.layout();
+    cursor_ = {layout_.count};
     if (layout_.base == 0)
       return port_.finish(
-          {errc::unknown_region, {}, "the cluster has no such entities yet"});
-    if (!request_.ParseFromString(std::string{request})
+          {errc::unknown_region, {}, "the region has no entities"});
+    if (!request_.ParseFromString(request)
         || !(request_.from().empty() || cursor_.read(request_.from(), layout_)))
       return port_.finish(
           {errc::malformed_message, {}, "the scan's cursor is not valid"});
     ask_partition();
   }
 
-private:
   void ask_partition() {
     if (cursor_.open.empty()) {
       auto p = cursor_.next++;
@@ -158,7 +170,7 @@ private:
 std::shared_ptr<void> start_scan(procedure_port& port,
                                  std::string_view request) {
   auto scan = std::make_shared<scan_procedure>(port);
-  scan->start(request);
+  scan->start(std::string{request});
   return scan;
 }
 

@@ -8,14 +8,14 @@ namespace troupe {
 std::uint32_t load_sampler::finish(boot_time now, boot_time took) {
   using namespace std::chrono_literals;
   constexpr boot_time work_per_sample = 200us;
-  constexpr std::int64_t interval_ms = 100;
+  constexpr std::int64_t interval_ms = 1000;
   constexpr std::int64_t stride_max = 256;
   auto now_ms = static_cast<std::uint32_t>(now / 1ms);
   std::int64_t elapsed_ms = now_ms - std::exchange(last_ms_, now_ms);
   auto mean = std::clamp<std::int64_t>(
       std::min(work_per_sample / std::max(took, 1ns),
                stride_ * interval_ms / std::max<std::int64_t>(elapsed_ms, 1)),
-      1, std::min<std::int64_t>(stride_max, std::int64_t{4} * stride_));
+      1, std::min<std::int64_t>(stride_max, std::int64_t{16} * stride_));
   // A fixed stride could follow a period in the calls.
   auto noise =
       (static_cast<std::uint64_t>(now.count()) + stride_) * 0x9e3779b97f4a7c15

@@ -6,12 +6,11 @@ import os
 import time
 import unittest
 from typing import Any
+from unittest import mock
 
 from ledger_case import LedgerCase
 
 KEYS = int(os.environ.get("TROUPE_BENCH_KEYS", 1_000_000))
-# With two processors, a node has one worker and serves 500 waiting calls a second.
-os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
 
 
 def describe(done: Any) -> str:
@@ -25,7 +24,7 @@ class Bench(LedgerCase):
         self.found(3, partitions=8)
         self.start_client(8)
         self.load("fill", KEYS, 0, 8192, 0)
-        full = self.load("write", KEYS, 10, 1024, 0)
+        full = self.load("write", KEYS, 30, 1024, 0)  # includes compactions
         half = int(full["changes"] / full["seconds"] / 2)
         print("half load:", describe(self.load("write", KEYS, 10, 4096, half)))
         self.begin("write", KEYS, 3600, 4096, half)
@@ -45,19 +44,23 @@ class Bench(LedgerCase):
         print(f"  for {seconds} s:",
               describe(self.load("zipf", 10_000, seconds, 4096, rate)))
 
-    def test_skew(self) -> None:
-        self.found(5, partitions=64)
+    def found_small_nodes(self, count: int) -> None:
+        """Each has one worker, and so serves under 500 waiting calls a second."""
+        self.enterContext(mock.patch.dict(os.environ, LEDGER_ONE_WORKER="1"))
+        self.found(count, partitions=64)
         self.start_client(64)
-        self.report("balanced", 1300)
+
+    def test_skew(self) -> None:
+        self.found_small_nodes(5)
+        self.report("balanced", 1100)
         self.ctl("region", "account", "--strategy", "load")
-        self.serve(45, 1300)
-        self.report("load", 1300)
+        self.serve(45, 1100)
+        self.report("load", 1100)
         print("  moves:", self.events().count("of its share") // 3)
 
     def test_growth(self) -> None:
         for strategy in "balanced", "load":
-            self.found(3, partitions=64)
-            self.start_client(64)
+            self.found_small_nodes(3)
             self.ctl("region", "account", "--strategy", strategy)
             self.serve(20, 800)
             self.report(f"{strategy}, three nodes", 800)

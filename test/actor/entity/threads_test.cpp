@@ -49,6 +49,7 @@ TEST_CASE("entity node: threads call it from its start to its stop",
   auto region = node.host<recorder>(in_memory);
   CHECK(node.call<recorder>("a", Read{}).get().code() == errc::wrong_state);
   REQUIRE(!node.start());
+  CHECK(node.scan<recorder>().get().code() == errc::none); // awaits the region
   auto caller = [&](int count) {
     auto code = errc::none;
     for (int i = 0; i < count && code == errc::none; ++i)

@@ -13,7 +13,10 @@
 #include <random>
 #include <thread>
 
+#include <caf/actor_system_config.hpp>
+
 #include <troupe/entity.hpp>
+#include <troupe/troupe.hpp>
 
 #include "ledger.pb.h"
 
@@ -173,7 +176,12 @@ void sum(troupe::program& app) {
 } // namespace
 
 int main(int argc, char** argv) {
-  return troupe::run(argc, argv, [](troupe::program& app) {
+  troupe::node_options defaults;
+  if (std::getenv("LEDGER_ONE_WORKER"))
+    defaults.configure_caf = [](caf::actor_system_config& config) {
+      config.set("scheduler.max-threads", 1);
+    };
+  return troupe::run(argc, argv, defaults, [](troupe::program& app) {
     troupe::entity_options options{.partitions = app.setting("partitions", 6u)};
     if (!app.setting("client", false))
       return void(app.host<account>(options));
