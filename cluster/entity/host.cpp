@@ -12,8 +12,6 @@ namespace {
 
 constexpr std::size_t step_bytes_max = 1u << 20;
 constexpr std::size_t step_items_max = 4096;
-// Between two steps of a split, while calls need the same threads and disks.
-constexpr std::chrono::milliseconds split_rest{30};
 
 constexpr item_result disk_is_full{
     item_result::status::not_run,
@@ -125,7 +123,6 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
     result.write(reply);
   }
   is_backlogged_ = items.has_next();
-  last_batch_ = now_.steady;
   session.close(); // in the same list as the calls' writes [INV-ENTITY-1]
   executor_.trim();
   std::string{}.swap(control_reply_);
@@ -216,9 +213,7 @@ void host::run_due() {
     more = executor_.retry_next_parked();
     more = executor_.fire_next_timer() || more;
   }
-  bool is_split_due = time_to_split().count() <= 0;
-  while (writable_ && is_split_due && splitter_.has_work()) {
-    last_split_step_ = now_.steady;
+  while (writable_ && splitter_.has_work()) {
     splitter_.work();
     if (data_.writes().size() >= step_bytes_max
         || environment_.is_out_of_time())
@@ -227,13 +222,6 @@ void host::run_due() {
   if (writable_ && has_keys)
     data_.expire(now_.wall, page_keys_max);
   executor_.trim();
-}
-
-std::chrono::nanoseconds host::time_to_split() const {
-  bool is_serving =
-      splitter_.modulus() > 0 && now_.steady < last_batch_ + split_rest;
-  return is_serving ? last_split_step_ + split_rest - now_.steady
-                    : std::chrono::nanoseconds{0};
 }
 
 // The wall clock may be set forward, so waits for it are limited.
@@ -246,7 +234,7 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
   };
   bool has_keys = splitter_.modulus() > 0;
   if (splitter_.has_work())
-    wake_in(time_to_split());
+    wake_in(0ms);
   else if (splitter_.is_ready())
     wake_in(splitter::report_interval);
   if (auto next = data_.timers().schedule.earliest(); next && has_keys)

@@ -79,7 +79,6 @@ private:
   outcome run_once(const batch_item& item, const method* to);
   outcome run(const batch_item& item, const method* to);
   bool is_step_full();
-  std::chrono::nanoseconds time_to_split() const;
 
   // host_control.cpp
   static bool is_query(const batch_item& item);
@@ -97,8 +96,6 @@ private:
   sequence released_;
   // Of the current step.
   moment now_;
-  std::chrono::nanoseconds last_batch_{0};
-  std::chrono::nanoseconds last_split_step_{0};
   bool is_backlogged_ = false;
   bool writable_ = true;
   std::size_t handled_ = 0;

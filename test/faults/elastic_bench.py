@@ -24,7 +24,7 @@ class Bench(LedgerCase):
         self.found(3, partitions=8)
         self.start_client(8)
         self.load("fill", KEYS, 0, 8192, 0)
-        full = self.load("write", KEYS, 30, 1024, 0)  # includes compactions
+        full = self.load("write", KEYS, 10, 1024, 0)
         half = int(full["changes"] / full["seconds"] / 2)
         print("half load:", describe(self.load("write", KEYS, 10, 4096, half)))
         self.begin("write", KEYS, 3600, 4096, half)
