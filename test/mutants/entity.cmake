@@ -59,7 +59,7 @@ mutant(split_feed_names_no_modulus actor_entity actors/partition/places.cpp
   "what.modulus > 0" "false" "*feed continues*")
 # INV-SPLIT-2
 mutant(split_misses_later_changes sim_entity cluster/entity/splitter.cpp
-  "add(in, key, value); // [INV-SPLIT-2]" "{}" "splits:*")
+  "add(in, key, value); // [INV-SPLIT-2]" "(void)value;" "splits:*")
 # INV-SPLIT-3
 mutant(split_parent_keeps_its_keys sim_entity cluster/entity/splitter.cpp
   [==[

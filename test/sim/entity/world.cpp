@@ -51,12 +51,17 @@ public:
     owner->data().begin_entry({epoch_, log_.size() + 1});
     owner->begin_step(world_.now_);
     owner->splits().follow(growth());
+    const key_range own{number_, owner->data().split.modulus};
     work();
     owner->end_step();
     world_.check_single_owners();
     if (owner->data().writes().is_urgent()) {
       REQUIRE(writable);
       log_.emplace_back(epoch_, owner->data().take_writes());
+      each_write(log_.back().second, [&](table in, auto key, auto value) {
+        if (in == table::states && value && own.modulus > 0 && !own.has(key))
+          FAIL("a partition has changed an entity that it has given up");
+      });
     }
     for (; applied_ < committed_ && world_.random.below(3) > 0; ++applied_)
       stored_.apply(log_[applied_].second,
