@@ -137,4 +137,31 @@ TEST_CASE("entities: a full partition refuses growth, and nothing else",
   CHECK(w.call<recorder>(k0, large).get());
 }
 
+TEST_CASE("splits: the child's messages do not overtake the parent's "
+          "[INV-SPLIT-5]",
+          "[sim][entity]") {
+  world w{GENERATE(range(1U, 17U))}; // in some, the two are on different nodes
+  constexpr unsigned child = world::initial_partitions;
+  std::string moving = "a";
+  while (troupe::partition_of(moving, 2 * child) != child)
+    moving += 'a';
+  auto run = [&] {
+    for (int i = 0; i < 300; ++i)
+      w.run_for(10ms);
+  };
+  w.begin_split();
+  w.set_writable(child, false); // delays the switch
+  w.set_writable(1, false);     // delays the messages
+  run();
+  REQUIRE(w.call<recorder>(moving, step(1, {k1})).get());
+  w.set_writable(child, true);
+  run();
+  REQUIRE(w.growth().phase == troupe::split_phase::switching);
+  REQUIRE(w.call<recorder>(moving, step(2, {k1})).get());
+  w.set_writable(1, true);
+  run();
+  CHECK(w.record_of(k1).notes_size() == 2);
+  CHECK(w.record_of(k1).out_of_order() == 0);
+}
+
 } // namespace probe
