@@ -89,7 +89,7 @@ endif()
 # links below make the source tree look like the installed one.
 set(TROUPE_INCLUDE ${PROJECT_BINARY_DIR}/include)
 file(MAKE_DIRECTORY ${TROUPE_INCLUDE}/troupe)
-foreach(path proto cluster actors runtime runtime/nats runtime/entity.hpp
+foreach(path proto cluster actors runtime runtime/nats runtime/entity.hpp runtime/client.hpp
         runtime/troupe.hpp runtime/testing.hpp runtime/nats/nats.hpp)
   cmake_path(GET path FILENAME name)
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${path}

@@ -1,4 +1,5 @@
 add_subdirectory(json)
+add_subdirectory(protobuf)
 add_subdirectory(payload)
 add_subdirectory(feed)
 add_subdirectory(entity)

@@ -7,10 +7,12 @@ foreach(schema ${schemas})
   get_filename_component(name ${schema} NAME_WE)
   set(files ${out}/troupe/proto/${name}.pb.cc ${out}/troupe/proto/${name}.pb.h)
   file(MAKE_DIRECTORY ${out}/troupe/proto)
+  file(STRINGS ${schema} imports REGEX "^import \"troupe/")
+  list(TRANSFORM imports REPLACE "^import \"([^\"]+).*" "${TROUPE_INCLUDE}/\\1")
   add_custom_command(OUTPUT ${files}
     COMMAND protobuf::protoc --proto_path=${TROUPE_INCLUDE} --cpp_out=${out}
             ${TROUPE_INCLUDE}/troupe/proto/${name}.proto
-    DEPENDS ${schemas} VERBATIM)
+    DEPENDS ${schema} ${imports} VERBATIM)
   list(APPEND generated ${files})
 endforeach()
 add_library(troupe_proto STATIC ${generated})

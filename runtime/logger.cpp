@@ -13,7 +13,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
-#include <troupe/actors/payload/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/runtime/line_output.hpp>
 #include <troupe/runtime/log_line.hpp>
 

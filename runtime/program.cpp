@@ -1,5 +1,7 @@
 #include <troupe/runtime/program.hpp>
 
+#include <sys/resource.h>
+
 #include <cstdio>
 #include <vector>
 
@@ -117,8 +119,19 @@ failure run_start_hooks(program::impl& parts) try {
   return {errc::handler_failed, std::string{"on_start: "} + error.what(), {}};
 }
 
+// Each client and watcher needs a descriptor, and the usual soft limit is
+// 1,024.
+void raise_descriptor_limit() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0)
+    return;
+  limit.rlim_cur = limit.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 failure serve_until_stopped(program::impl& parts) {
   auto& node = parts.node;
+  raise_descriptor_limit();
   stop_signals signals{node};
   if (auto why = node.start())
     return why;

@@ -90,6 +90,7 @@ endif()
 add_subdirectory(raft_script)
 add_subdirectory(fuzz)
 add_subdirectory(entity)
+add_subdirectory(clients)
 add_subdirectory(bench)
 add_subdirectory(mutants)
 

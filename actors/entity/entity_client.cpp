@@ -12,25 +12,17 @@ namespace {
 
 constexpr std::chrono::milliseconds tick_period{10};
 
-failure check_limits(const call& request) {
-  if (request.key.size() > key_bytes_max)
-    return limit_exceeded(errc::key_too_long, "the key", request.key.size(),
-                          key_bytes_max);
-  if (request.payload.size() > value_bytes_max)
-    return limit_exceeded(errc::message_too_large, request.type,
-                          request.payload.size(), value_bytes_max);
-  if (request.timeout > timeout_max)
-    return {errc::invalid_setting, "the timeout is longer than 10 minutes", {}};
-  if (request.timeout.count() <= 0)
-    return {errc::expired, "the timeout has passed", {}};
-  return {};
-}
-
 } // namespace
 
 moment now_of(const data_plane& plane) {
   return {wall_time{std::chrono::milliseconds{plane.cfg().wall_ms()}},
           plane.now()};
+}
+
+// A restored data directory repeats an incarnation, but not the seed.
+std::string run_id_of(const data_plane& plane) {
+  auto& node = plane.cfg();
+  return joined_fields(node.self.value, node.started.value, node.seed);
 }
 
 entity_client::entity_client(caf::actor_system& system, data_plane& plane)
@@ -52,11 +44,7 @@ failure entity_client::check_running() {
     return {};
   if (!plane_.is_attached())
     return {errc::wrong_state, "the calling node is not started", {}};
-  // A restored data directory repeats an incarnation, but not the seed.
-  auto& node = plane_.cfg();
-  dispatcher_.emplace(
-      joined_fields(node.self.value, node.started.value, node.seed),
-      static_cast<directory&>(*this));
+  dispatcher_.emplace(run_id_of(plane_), static_cast<directory&>(*this));
   return {};
 }
 
@@ -68,6 +56,7 @@ errc entity_client::submit(call&& request, unsigned depth) {
     guard.unlock();
     return refuse(std::move(request), std::move(why));
   }
+  bool awaits_flush = request.awaits_flush && !request.procedure;
   bool is_alone = dispatcher_->call_bytes() == 0 && !request.procedure;
   if (auto why = request.procedure
                      ? add_procedure(request, depth)
@@ -76,11 +65,11 @@ errc entity_client::submit(call&& request, unsigned depth) {
     return refuse(std::move(request), std::move(why));
   }
   // A single call has nothing to share a batch with, and saves a thread switch.
-  if (is_alone && !handling_now()) {
+  if (is_alone && !awaits_flush && !handling_now()) {
     guard.unlock();
     flush();
   } else {
-    schedule(std::move(guard));
+    schedule(std::move(guard), !awaits_flush);
   }
   return errc::none;
 }
@@ -137,11 +126,11 @@ void entity_client::send(const outbox_link_ptr& source,
 
 // The flush queues behind the replies that have arrived, so that the calls of
 // their callbacks share batches.
-void entity_client::schedule(lock guard) {
+void entity_client::schedule(lock guard, bool may_flush) {
   if (stopped_)
     return;
-  bool flushes =
-      dispatcher_->has_batches() && !std::exchange(flush_posted_, true);
+  bool flushes = may_flush && dispatcher_->has_batches()
+                 && !std::exchange(flush_posted_, true);
   bool ticks = !dispatcher_->is_idle() && !std::exchange(tick_posted_, true);
   guard.unlock();
   if (flushes)
@@ -153,7 +142,7 @@ void entity_client::schedule(lock guard) {
 void entity_client::flush() {
   lock guard{mutex_};
   flush_posted_ = false;
-  if (stopped_)
+  if (stopped_ || !dispatcher_)
     return;
   auto batches = dispatcher_->take_batches(now_of(plane_));
   schedule(std::move(guard));

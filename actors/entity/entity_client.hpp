@@ -16,6 +16,8 @@ namespace troupe::entities {
 
 /// Both clocks of a started node.
 moment now_of(const data_plane& plane);
+/// Differs for each run of each node.
+std::string run_id_of(const data_plane& plane);
 
 /// Connects a node's `dispatcher` to its data plane, and runs its procedures.
 /// A batch travels as the request `("", batch_version, bytes)`, a form that
@@ -32,6 +34,8 @@ public:
   errc refuse(call&& request, failure why);
   void send(const outbox_link_ptr& source,
             const std::vector<outgoing_ptr>& messages);
+
+  void flush();
 
   std::function<bool()> barrier();
   text_map<std::string> stalled_since(boot_time before);
@@ -52,8 +56,7 @@ private:
 
   failure check_running();
   failure add_procedure(call& request, unsigned depth);
-  void schedule(lock guard);
-  void flush();
+  void schedule(lock guard, bool may_flush = true);
   void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender);
   void discard(std::string_view region);
   void tick();

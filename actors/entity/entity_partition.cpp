@@ -1,5 +1,6 @@
 #include <troupe/actors/entity/entity_partition.hpp>
 
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -54,6 +55,11 @@ public:
       adopt_feed_positions();
     });
     on_start([this](troupe::epoch owner_epoch) { start(owner_epoch); });
+    partition_runtime::of(*this).own_hooks().drain = [this] {
+      if (!polls_.empty())
+        caf::anon_send(caf::actor_cast<caf::actor>(this),
+                       caf::flush_atom::value);
+    };
     set_default_handler(
         [this](caf::scheduled_actor*,
                caf::message_view& x) -> caf::result<caf::message> {
@@ -65,8 +71,15 @@ public:
           return step([&] { return run_single(x.content()); });
         });
     return {[this](const std::string&, std::uint8_t version,
-                   const std::string& batch) {
-              return step([&] { return run_batch(version, batch); });
+                   const std::string& bytes) -> caf::result<caf::message> {
+              if (version != watch_version)
+                return step([&] { return run_batch(version, bytes); });
+              polls_.emplace(++last_poll_, make_response_promise());
+              step([&] {
+                host_->data().watches.poll(step_began_, last_poll_, bytes);
+                return caf::message{};
+              });
+              return caf::delegated<caf::message>{};
             },
             [this](caf::tick_atom, std::int64_t at) {
               if (at != wake_at_.count())
@@ -82,6 +95,7 @@ public:
     if (auto link = std::exchange(link_, nullptr))
       link->close();
     set_backlogged(false);
+    polls_.clear();
     host_.reset();
     cache_.reset();
   }
@@ -153,6 +167,8 @@ private:
     data.check_reads();
     if (data.writes().is_urgent())
       write();
+    if (!data.watches.is_idle())
+      answer_polls();
     if (auto last = host_->last_sent();
         !data.outbox().empty() && std::exchange(announced_, last) != last)
       when_kept([this, last] { // [INV-ENTITY-2]
@@ -175,6 +191,22 @@ private:
       partition_runtime::of(*this).own_feeds().set_modulus(modulus);
     if (growth_.is_splitting())
       report_split();
+  }
+
+  // The answers wait for the commit like any response. [INV-WATCH-1] A move
+  // would wait for the polls, so they end when it begins.
+  void answer_polls() {
+    auto& data = host_->data();
+    bool is_moving = partition_runtime::of(*this).life->is_stopping();
+    for (auto& one : data.watches.take_answers(
+             step_began_, is_moving ? 0 : host_->splits().modulus(),
+             data.states())) {
+      auto promise = std::move(polls_.extract(one.ticket).mapped());
+      if (one.is_refused)
+        promise.deliver(make_error(errc::moved, "the watch must begin again"));
+      else
+        promise.deliver(std::move(one.reply));
+    }
   }
 
   void set_backlogged(bool value) {
@@ -365,6 +397,8 @@ private:
   std::size_t measured_bytes_ = 0;
   std::optional<host> host_; // none after the actor has ended
   outbox_link_ptr link_;     // of the current epoch
+  std::map<std::uint64_t, caf::response_promise> polls_; // by ticket
+  std::uint64_t last_poll_ = 0;
   proto::EntityWrites event_;
   sequence announced_; // the last outbox entry that has a `when_kept`
   boot_time step_began_{};

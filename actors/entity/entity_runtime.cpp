@@ -4,15 +4,13 @@
 #include <stdexcept>
 #include <utility>
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_gateway.hpp>
 #include <troupe/actors/entity/entity_partition.hpp>
 #include <troupe/actors/member/member.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/cluster/entity/control.hpp>
@@ -23,19 +21,6 @@ namespace troupe::entities {
 namespace {
 
 constexpr std::chrono::seconds stalled_after{30};
-
-// Protobuf serializes maps in a random order by default.
-std::uint64_t fingerprint_of(const call& request) {
-  std::string canonical;
-  {
-    google::protobuf::io::StringOutputStream to{&canonical};
-    google::protobuf::io::CodedOutputStream out{&to};
-    out.SetSerializationDeterministic(true);
-    std::ignore = parse_message(request.type, request.payload)
-                      ->SerializePartialToCodedStream(&out);
-  }
-  return hash_of(canonical);
-}
 
 } // namespace
 
@@ -53,6 +38,8 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
     : system_(system),
       plane_(plane),
       client_(system, plane),
+      requester_(system, plane),
+      watches_(plane, requester_),
       jobs_(system, plane, client_.loop(), kind == threads::real) {
 }
 
@@ -86,20 +73,8 @@ const entity_type* entity_runtime::find_type(std::string_view region) {
 // -- calls --------------------------------------------------------------------
 
 errc entity_runtime::submit(call&& request) {
-  if (!request.idempotency_key.empty()) {
-    if (auto size = request.idempotency_key.size() - 1; size > key_bytes_max)
-      return client_.refuse(std::move(request),
-                            limit_exceeded(errc::key_too_long,
-                                           "the idempotency key", size,
-                                           key_bytes_max));
-    try {
-      request.fingerprint = fingerprint_of(request);
-    } catch (const std::runtime_error&) {
-      return client_.refuse(
-          std::move(request),
-          {errc::malformed_message, "the message cannot be parsed", {}});
-    }
-  }
+  if (!request.idempotency_key.empty())
+    request.fingerprint = fingerprint_of(request.type, request.payload);
   return client_.submit(std::move(request), 0);
 }
 
@@ -148,6 +123,18 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
   else
     request.procedure = to ? to->procedure : nullptr;
   return submit(std::move(request));
+}
+
+void entity_runtime::run_batch(const entity_type& type, partition_id partition,
+                               std::string batch, completion done) {
+  requester_.request(type.name, partition, batch_version, std::move(batch),
+                     std::move(done));
+}
+
+std::unique_ptr<key_watch> entity_runtime::watch(const entity_type& type,
+                                                 std::string key,
+                                                 watch_callback callback) {
+  return watches_.add(type.name, std::move(key), std::move(callback));
 }
 
 // -- partitions ---------------------------------------------------------------
@@ -220,6 +207,8 @@ std::vector<failure> entity_runtime::problems() {
 void entity_runtime::stop() {
   jobs_.stop();
   client_.stop();
+  watches_.stop();
+  requester_.stop();
 }
 
 } // namespace troupe::entities

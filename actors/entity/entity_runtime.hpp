@@ -8,6 +8,7 @@
 #include <troupe/actors/entity/cache_budget.hpp>
 #include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/entity/job_runner.hpp>
+#include <troupe/actors/entity/watch_service.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
 #include <troupe/cluster/entity/record_source.hpp>
@@ -57,6 +58,11 @@ public:
   void start_and_wait(call&& request) override;
   const entity_type* find_type(std::string_view region) override;
   errc start_external(const entity_type& type, call&& request) override;
+  void flush() override { client_.flush(); }
+  void run_batch(const entity_type& type, partition_id partition,
+                 std::string batch, completion done) override;
+  std::unique_ptr<key_watch> watch(const entity_type& type, std::string key,
+                                   watch_callback callback) override;
   std::function<bool()> barrier() override { return client_.barrier(); }
   std::vector<failure> problems() override;
   void stop() override;
@@ -68,6 +74,8 @@ private:
   caf::actor_system& system_;
   data_plane& plane_;
   entity_client client_;
+  partition_requester requester_;
+  watch_service watches_;
   job_runner jobs_;
   std::shared_ptr<record_provider> records_;
   std::optional<cache_budget> budget_;

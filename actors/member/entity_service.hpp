@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/key_watch.hpp>
 
 namespace troupe::entities {
 
@@ -21,6 +22,14 @@ public:
   /// Starts a call from outside the program, such as HTTP. Its `type` need not
   /// have static storage.
   virtual errc start_external(const entity_type& type, call&& request) = 0;
+  /// Sends the calls that await it. Otherwise they leave with the next tick.
+  virtual void flush() = 0;
+  /// Sends a client's batch once. The outcome's bytes are the host's reply.
+  virtual void run_batch(const entity_type& type, partition_id partition,
+                         std::string batch, completion done) = 0;
+  /// For a started node. The watch must not outlive the service.
+  virtual std::unique_ptr<key_watch>
+  watch(const entity_type& type, std::string key, watch_callback callback) = 0;
   /// Returns a test for whether all calls started so far have finished.
   virtual std::function<bool()> barrier() = 0;
   /// For `health`: each has a description and a remedy, and no users' data.

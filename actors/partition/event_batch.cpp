@@ -5,7 +5,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/map/unknown_field.hpp>
 #include <troupe/cluster/varint.hpp>
 

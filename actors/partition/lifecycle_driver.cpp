@@ -359,6 +359,8 @@ void lifecycle_driver::drain() {
   if (!mailbox.empty() && !is_cut_off() && machine_.waits.take_round())
     return mailbox.post({kind::stop});
   machine_.drain();
+  if (auto* hooks = self_.hooks(); hooks && hooks->drain)
+    hooks->drain();
   // A request that is already older than the deadline may never get a response.
   auto deadline = self_.region().stop_deadline;
   auto patience = static_cast<std::uint32_t>(

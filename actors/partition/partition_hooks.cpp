@@ -4,7 +4,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/payload/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/cluster/node/state_transfer.hpp>
 
 namespace troupe {
@@ -19,6 +19,7 @@ thread_local constinit std::vector<partition_hooks::timer>* timers_of_start =
 
 void partition_hooks::clear() {
   start_ = {};
+  drain = {};
   stop = {};
   save = {};
   load = {};

@@ -20,6 +20,8 @@ public:
   explicit partition_hooks(partition_runtime& self) : self_(self) {}
   void clear();
 
+  /// For entities: a stop now waits for the open requests. It may only send.
+  std::function<void()> drain;
   std::function<void()> stop;
   std::function<std::string()> save;
   std::function<void(std::string_view)> load;

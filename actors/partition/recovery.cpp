@@ -4,7 +4,7 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/state_parts.hpp>
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/keep/checkpoint.hpp>
 
 namespace troupe::keep {

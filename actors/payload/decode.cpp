@@ -10,10 +10,10 @@
 
 #include <troupe/actors/payload/builtin_types.hpp>
 #include <troupe/actors/payload/format.hpp>
-#include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/payload/reader.hpp>
 #include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/varint.hpp>
 
 namespace troupe {

@@ -2,8 +2,8 @@
 
 #include <stdexcept>
 
-#include <troupe/actors/payload/protobuf_log.hpp>
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 
 namespace troupe {

@@ -5,8 +5,8 @@
 #include <caf/make_message.hpp>
 #include <caf/sec.hpp>
 
-#include <troupe/actors/payload/protobuf_parse.hpp>
 #include <troupe/actors/payload/writer.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 
 namespace troupe {

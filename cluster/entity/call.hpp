@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/entity/idempotency_key.hpp>
 #include <troupe/cluster/entity/limits.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
@@ -55,13 +56,38 @@ struct call {
   completion done{};
   /// Without a completion: an immediate `overloaded` is no dead letter.
   bool sender_retries = false;
+  /// The caller has more calls at hand, and will call `flush`.
+  bool awaits_flush = false;
 
-  /// The prefix keeps users' keys apart from those that procedures derive. An
-  /// empty key means none.
-  void set_idempotency_key(std::string_view text) {
-    idempotency_key = text.empty() ? "" : 'u' + std::string{text};
+  void set_idempotency_key(std::string_view text,
+                           std::string_view caller = {}) {
+    idempotency_key = scoped_idempotency_key(text, caller);
+  }
+  /// Its share of the limits for waiting calls.
+  std::size_t bytes() const {
+    return key.size() + payload.size() + idempotency_key.size()
+           + item_overhead_bytes;
   }
 };
+
+/// The limits that the caller's side enforces.
+inline failure check_limits(const call& request) {
+  if (request.key.size() > key_bytes_max)
+    return limit_exceeded(errc::key_too_long, "the key", request.key.size(),
+                          key_bytes_max);
+  if (auto size = idempotency_text(request.idempotency_key).size();
+      size > key_bytes_max)
+    return limit_exceeded(errc::key_too_long, "the idempotency key", size,
+                          key_bytes_max);
+  if (request.payload.size() > value_bytes_max)
+    return limit_exceeded(errc::message_too_large, request.type,
+                          request.payload.size(), value_bytes_max);
+  if (request.timeout > timeout_max)
+    return {errc::invalid_setting, "the timeout is longer than 10 minutes", {}};
+  if (request.timeout.count() <= 0)
+    return {errc::expired, "the timeout has passed", {}};
+  return {};
+}
 
 /// Carries calls: a node, a simulated node or a running procedure.
 class call_port {

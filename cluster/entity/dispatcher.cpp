@@ -73,8 +73,7 @@ failure dispatcher::add_call(moment now, call& request) {
   auto& to =
       route_of(known != regions_.end() ? *known : region_of(request.region),
                request, nullptr);
-  auto bytes = request.key.size() + request.payload.size()
-               + request.idempotency_key.size() + item_overhead_bytes;
+  auto bytes = request.bytes();
   if (call_bytes_ + bytes > queued_bytes_max
       || to.queue.call_bytes() + bytes > channel_bytes_max)
     return {errc::overloaded, "too many calls of this node are waiting", {}};
@@ -190,13 +189,12 @@ dispatcher::take_routes(region_entry& region,
   return items;
 }
 
-finished_calls dispatcher::stop() {
+finished_calls dispatcher::stop(errc code, const std::string& text) {
   finished_calls out;
   for (auto& region : regions_)
     for (auto& item : take_all(region))
       if (!item->message)
-        out.push_back(give_up(std::move(item), errc::stopping,
-                              "the calling node has stopped"));
+        out.push_back(give_up(std::move(item), code, text));
   release(out);
   return out;
 }

@@ -12,8 +12,8 @@
 
 namespace troupe::entities {
 
-/// The sending side of a node: sorts its calls and its partitions' messages
-/// into one `channel` for each destination partition.
+/// The sending side of a node or client: sorts its calls and its partitions'
+/// messages into one `channel` for each destination partition.
 ///
 /// In:      calls, committed messages, replies, ticks.
 /// Out:     batches to send, and calls that have finished.
@@ -53,7 +53,8 @@ public:
   std::size_t call_bytes() const { return call_bytes_; }
   finished_calls tick(moment now);
   /// Ends all calls, and drops all messages.
-  finished_calls stop();
+  finished_calls stop(errc code = errc::stopping,
+                      const std::string& text = "the calling node has stopped");
   /// Acknowledges and returns the messages to a region that was deleted, and
   /// ends the calls to it.
   std::vector<outgoing_ptr> discard(std::string_view region,

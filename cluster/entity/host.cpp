@@ -183,12 +183,14 @@ outcome host::run_once(const batch_item& item, const method* to) {
     return {repeated_.code, repeated_.type, repeated_.bytes};
   }
   auto result = run(item, to);
+  auto lifetime = is_temporary_key(item.idempotency_key) ? cursor_lifetime
+                                                         : idempotency_lifetime;
   // After any other error nothing has happened, and a repetition may succeed.
   if (result.code == errc::none || result.code == errc::rejected)
     data_.recorded().put(id,
-                         {now_.wall + idempotency_lifetime, item.fingerprint,
-                          result.code, std::string{result.type},
-                          std::string{result.bytes}, std::string{item.key}});
+                         {now_.wall + lifetime, item.fingerprint, result.code,
+                          std::string{result.type}, std::string{result.bytes},
+                          std::string{item.key}});
   return result;
 }
 
@@ -243,6 +245,8 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
     wake_at(*next + 1s, 1min); // late, to expire many records with one write
   if (auto* next = executor_.retries().next(); next && has_keys)
     wake_in(next->first - now_.steady);
+  if (auto next = data_.watches.next_deadline())
+    wake_in(*next - now_.steady);
   if (!data_.outbox().empty() || data_.writes().size() > 0)
     wake_in(100ms); // to collect acknowledgements and write the deletions
   if (wait == std::chrono::nanoseconds::max())

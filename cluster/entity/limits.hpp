@@ -31,6 +31,7 @@ inline constexpr std::size_t queued_bytes_max = 256u << 20;
 /// Added to the size of each queued or stored item.
 inline constexpr std::size_t item_overhead_bytes = 160;
 inline constexpr std::size_t procedures_max = 65536; // per node
+inline constexpr std::size_t watches_max = 262144;   // per node
 inline constexpr unsigned procedure_depth_max = 8;
 inline constexpr std::uint32_t page_keys_max = 1000;
 

@@ -93,7 +93,8 @@ private:
   void send(call&& inner) {
     if (!request_.idempotency_key.empty()) {
       inner.idempotency_key = joined_fields(
-          'p', request_.region, request_.key, request_.type,
+          is_temporary_key(request_.idempotency_key) ? 't' : 'p',
+          request_.region, request_.key, request_.type,
           request_.idempotency_key,
           ++ordinals_[joined_fields(inner.region, inner.key, inner.type)]);
       inner.fingerprint = request_.fingerprint;

@@ -10,6 +10,7 @@
 
 #include <troupe/cluster/entity/reply_table.hpp>
 #include <troupe/cluster/entity/timer_table.hpp>
+#include <troupe/cluster/entity/watch_table.hpp>
 
 namespace troupe::entities {
 
@@ -70,6 +71,8 @@ public:
   }
 
   // -- entities ---------------------------------------------------------------
+
+  watch_table watches; // not stored
 
   paged_table& states() { return states_; }
   timer_table& timers() { return timers_; }

@@ -87,6 +87,8 @@ void transaction::commit(sequence& last) {
     data_.states().replace(key, stored_, new_state);
   else if (erased_)
     data_.states().replace(key, stored_, std::nullopt);
+  if (edited || erased_)
+    data_.watches.changed(key);
   if (maps_)
     maps_->commit();
   for (auto& [name, change] : timers_) {

@@ -62,6 +62,10 @@ std::string_view to_string(errc code) {
     return "needs_replay";
   case errc::rejected:
     return "rejected";
+  case errc::unauthenticated:
+    return "unauthenticated";
+  case errc::forbidden:
+    return "forbidden";
   }
   return "unknown_error";
 }

@@ -71,9 +71,14 @@ enum class errc : std::uint8_t {
   /// An entity or procedure has rejected the call with `troupe::reject`. The
   /// rejecting handler has changed nothing.
   rejected = 28,
+  /// A client has no valid token or certificate, or does not trust the node's
+  /// certificate.
+  unauthenticated = 29,
+  /// A client lacks the role for this call or region.
+  forbidden = 30,
 };
 
-inline constexpr std::size_t errc_count = 29;
+inline constexpr std::size_t errc_count = 31;
 
 /// The code's name, such as "unknown_region".
 std::string_view to_string(errc code);

@@ -16,7 +16,8 @@ install(TARGETS
   troupe_metrics troupe_config troupe_log troupe_tls troupe_link troupe_http
   troupe_node_options troupe_store troupe_rocks troupe_runtime
   troupe_entity_core troupe_entity_actors troupe_entities
-  troupe_testing
+  troupe_parse troupe_codec troupe_protocol troupe_socket
+  troupe_client_core troupe_client troupe_testing
   EXPORT troupe
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 if(TARGET troupe_nats)
@@ -33,10 +34,10 @@ foreach(folder cluster actors runtime)
     FILES_MATCHING PATTERN "*.hpp"
     PATTERN ctl EXCLUDE PATTERN cmake EXCLUDE PATTERN troupe.hpp EXCLUDE
     PATTERN testing.hpp EXCLUDE PATTERN nats EXCLUDE PATTERN docs EXCLUDE
-    PATTERN entity.hpp EXCLUDE)
+    PATTERN entity.hpp EXCLUDE PATTERN client.hpp EXCLUDE PATTERN python EXCLUDE)
 endforeach()
 install(FILES runtime/troupe.hpp runtime/testing.hpp runtime/entity.hpp
-  DESTINATION ${headers})
+  runtime/client.hpp  DESTINATION ${headers})
 install(DIRECTORY proto ${PROJECT_BINARY_DIR}/generated/troupe/proto
   DESTINATION ${headers}
   FILES_MATCHING PATTERN "*.proto" PATTERN "*.pb.h")

@@ -4,17 +4,11 @@
 #include <string_view>
 #include <vector>
 
+#include <troupe/runtime/socket/address.hpp>
+
 namespace troupe::ctl {
 
-/// Where a node listens.
-struct address {
-  std::string host = "127.0.0.1";
-  std::string port = "8101";
-  bool tls = false;
-};
-
-/// "host:port", "[v6]:port"
-std::string to_string(const address& x);
+using http::address;
 
 /// Reads `host:port`, `host`, `:port` or `[v6]:port`, after an optional
 /// `http://` or `https://`. Throws `failure` (usage).

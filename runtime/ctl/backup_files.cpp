@@ -3,10 +3,10 @@
 #include <filesystem>
 
 #include <boost/algorithm/hex.hpp>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
 #include <openssl/sha.h>
 
+#include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
 #include <troupe/runtime/ctl/new_file.hpp>
 #include <troupe/runtime/log/file_system.hpp>
@@ -27,14 +27,7 @@ std::string checksum_of(std::string_view bytes) {
 
 std::string checksum_of(proto::BackupManifest manifest) {
   manifest.clear_sha256();
-  std::string bytes;
-  {
-    google::protobuf::io::StringOutputStream to{&bytes};
-    google::protobuf::io::CodedOutputStream out{&to};
-    out.SetSerializationDeterministic(true);
-    std::ignore = manifest.SerializeToCodedStream(&out);
-  }
-  return checksum_of(bytes);
+  return checksum_of(deterministic_bytes(manifest));
 }
 
 [[noreturn]] void refuse_backup(const std::string& path,

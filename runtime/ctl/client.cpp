@@ -1,6 +1,7 @@
 #include <troupe/runtime/ctl/client.hpp>
 
 #include <troupe/runtime/ctl/tls_environment.hpp>
+#include <troupe/runtime/tls/trust.hpp>
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/http/buffer_body.hpp>
@@ -164,7 +165,7 @@ void client::connect(clock::time_point until) {
 void client::shake_hands() {
   if (!context_)
     context_ = context_from_environment();
-  auto session = begin_session(*context_, nodes_[at_]);
+  auto session = tls::session_to_server(*context_, nodes_[at_].host);
   session_ = session.get();
   auto ec = wire_.shake_hands(std::move(session));
   if (!ec)

@@ -27,6 +27,9 @@ void add_health(CLI::App& app, session& with);
 /// ping, send
 void add_messages(CLI::App& app, session& with);
 
+/// describe
+void add_describe(CLI::App& app, session& with);
+
 /// retry
 void add_retry(CLI::App& app, session& with);
 

@@ -128,6 +128,7 @@ int run(int argc, char** argv) {
   add_config_commands(app, with);
   add_health(app, with);
   add_top(app, with);
+  add_describe(app, with);
   add_messages(app, with);
   add_cluster_commands(app, with);
   add_raft_commands(app);

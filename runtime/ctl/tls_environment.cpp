@@ -75,14 +75,6 @@ tls::context_ptr context_from_environment() {
   return out;
 }
 
-tls::session_ptr begin_session(SSL_CTX& context, const address& to) {
-  tls::session_ptr out{SSL_new(&context)};
-  if (!tls::is_ip(to.host))
-    SSL_set_tlsext_host_name(out.get(), to.host.c_str());
-  tls::expect(*out, SSL_VERIFY_PEER, {to.host, {}, false});
-  return out;
-}
-
 std::string way_to_trust(const SSL& session) {
   switch (SSL_get_verify_result(&session)) {
   case X509_V_OK:

@@ -13,9 +13,6 @@ namespace troupe::ctl {
 /// Throws `failure`.
 tls::context_ptr context_from_environment();
 
-/// For one connection to this node, whose certificate has to name its host.
-tls::session_ptr begin_session(SSL_CTX& context, const address& to);
-
 /// What to do after the node's certificate, or ours, was not believed.
 std::string way_to_trust(const SSL& session);
 

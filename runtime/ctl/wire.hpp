@@ -1,7 +1,7 @@
 #pragma once
 
 #include <troupe/runtime/ctl/address.hpp>
-#include <troupe/runtime/http/stream.hpp>
+#include <troupe/runtime/socket/stream.hpp>
 
 #include <boost/asio/io_context.hpp>
 
@@ -26,11 +26,12 @@ public:
   /// Runs one operation to its end; `start` gets the handler.
   template <class Start>
   error_code run(Start start) {
-    error_code out;
+    std::optional<error_code> out;
     start([&out](error_code ec, auto&&...) { out = ec; });
     context_.restart();
-    context_.run();
-    return out;
+    while (!out)
+      context_.run_one();
+    return *out;
   }
 
 private:

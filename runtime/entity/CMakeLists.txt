@@ -1,3 +1,9 @@
-troupe_library(troupe_entities troupe_entity_actors troupe_runtime troupe_rocks)
+# Clients share the codec, which needs no CAF.
+add_library(troupe_codec STATIC codec.cpp)
+target_link_libraries(troupe_codec PUBLIC troupe_options troupe_parse troupe_proto)
+
+add_library(troupe_entities STATIC hosting.cpp node_entities.cpp typed_api.cpp)
+target_link_libraries(troupe_entities PUBLIC troupe_codec troupe_entity_actors
+  troupe_runtime troupe_rocks)
 # Only programs that use this object file link RocksDB.
 set_source_files_properties(hosting.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

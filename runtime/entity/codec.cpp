@@ -1,6 +1,6 @@
 #include <troupe/runtime/entity/codec.hpp>
 
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>

@@ -101,7 +101,8 @@ public:
     return out;
   }
 
-  /// Calls `f(reply<T>)` once, on a thread of the node. `f` must not block.
+  /// Calls `f(reply<T>)` once, on a thread of the node or client. `f` must not
+  /// block.
   template <std::invocable<reply<T>> F>
   void then(F f)&& {
     request_.done =

@@ -81,6 +81,13 @@ constexpr void check_accepts() {
                 "entity's `api` or `internal` list");
 }
 
+template <class E, class M>
+constexpr void check_public() {
+  static_assert(is_listed<M, typename E::api> || !accepts<E, M>,
+                "this message type is in the entity's `internal` list: only "
+                "entities and procedures may send it");
+}
+
 /// For messages, timers and results of effects, which have no caller.
 template <class E, class M>
 constexpr void check_one_way() {

@@ -60,13 +60,13 @@ struct typed_api {
   template <class M>
   static auto call_public(call_port& port, std::string_view key,
                           const M& message) {
-    check_public<M>();
+    check_public<E, M>();
     return call_any(port, key, message);
   }
 
   template <class M>
   static errc tell(call_port& port, std::string_view key, const M& message) {
-    check_public<M>();
+    check_public<E, M>();
     return port.start(make_call(key, message));
   }
 
@@ -80,13 +80,6 @@ struct typed_api {
   }
 
 private:
-  template <class M>
-  static void check_public() {
-    static_assert(is_listed<M, typename E::api> || !accepts<E, M>,
-                  "this message type is in the entity's `internal` list: only "
-                  "entities and procedures may send it");
-  }
-
   template <class M>
   static call make_call(std::string_view key, const M& message) {
     check_accepts<E, M>();

@@ -73,12 +73,24 @@ bool caller::may(role needed, std::string_view region) const {
   if (everything_ || needed == role::none)
     return true;
   return std::any_of(entries_.begin(), entries_.end(), [&](auto* x) {
-    return has(x->roles, role::admin)
+    return needed == role::any || has(x->roles, role::admin)
            || (needed == role::read && has(x->roles, role::operate))
            || (has(x->roles, needed)
                && (!is_per_region(needed) || x->regions.empty()
                    || has(x->regions, region)));
   });
+}
+
+bool caller::may_use(std::string_view region) const {
+  return may(role::read, region) || may(role::send, region)
+         || may(role::data, region);
+}
+
+bool caller::has_same_rights(const caller& other) const {
+  return name_ == other.name_ && everything_ == other.everything_
+         && std::ranges::equal(entries_, other.entries_, [](auto* x, auto* y) {
+              return x->roles == y->roles && x->regions == y->regions;
+            });
 }
 
 std::optional<api_error> caller::refusal(role needed,

@@ -63,9 +63,12 @@ public:
   std::optional<api_error> refusal(role needed,
                                    std::string_view region = {}) const;
 
-private:
   bool may(role needed, std::string_view region) const;
+  /// It may learn the region's owners and message types.
+  bool may_use(std::string_view region) const;
+  bool has_same_rights(const caller& other) const;
 
+private:
   std::string name_;
   bool everything_ = false;
   std::shared_ptr<const guest_list> list_;

@@ -67,9 +67,9 @@ api_answer without_map(const health& why) {
 
 std::vector<route> all_routes() {
   std::vector<route> out;
-  for (auto group :
-       {status_routes(), region_routes(), message_routes(), admin_routes(),
-        event_routes(), feed_routes(), entity_routes(), data_routes()})
+  for (auto group : {status_routes(), region_routes(), message_routes(),
+                     admin_routes(), event_routes(), feed_routes(),
+                     entity_routes(), data_routes(), client_routes()})
     out.insert(out.end(), group.begin(), group.end());
   return out;
 }
@@ -113,8 +113,8 @@ result<caller> api::admit(const route& to, const std::vector<std::string>& args,
     return refuse({}, {api_errc::foreign_name,
                        "a web page asks for '" + from.host.substr(0, 300)
                            + "', which is not a known name of this node"});
-  auto who =
-      identify(std::move(list), from.shown, std::chrono::system_clock::now());
+  auto who = http::identify(std::move(list), from.shown,
+                            std::chrono::system_clock::now());
   if (to.needs == role::none)
     return who ? *who : caller{};
   if (!who)
@@ -122,6 +122,11 @@ result<caller> api::admit(const route& to, const std::vector<std::string>& args,
   if (auto no = who->refusal(to.needs, args.empty() ? "" : args[0]))
     return refuse(*who, *no);
   return who;
+}
+
+result<caller> api::identify(const credentials& shown) const {
+  return http::identify(guests_->now(), shown,
+                        std::chrono::system_clock::now());
 }
 
 std::optional<api_refusal> api::refusal(const api_request& request) const {

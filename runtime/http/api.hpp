@@ -38,6 +38,9 @@ public:
   /// as long as an answer goes on.
   std::optional<api_refusal> refusal(const api_request& request) const;
 
+  /// The caller of a request that was admitted earlier, by the current rules.
+  result<caller> identify(const credentials& shown) const;
+
   api_backend& backend() { return backend_; }
 
 private:

@@ -3,6 +3,7 @@
 #include <troupe/runtime/http/access.hpp>
 #include <troupe/runtime/http/api_error.hpp>
 #include <troupe/runtime/http/api_types.hpp>
+#include <troupe/runtime/http/client_backend.hpp>
 
 #include <functional>
 #include <memory>
@@ -83,11 +84,17 @@ public:
   /// `handler_failed` with a detail that says so.
   virtual void send(send_request request, callback<send_reply> done) = 0;
 
+  /// The server has no further request at hand. Calls may wait for this.
+  virtual void flush() {}
+
   /// Sends a request of proto/entity.proto to the host of an entity.
   virtual void control_entity(send_request request, callback<send_reply> done) {
     done(api_error{api_errc::unknown_region,
                    "there is no entity type '" + request.region + "'"});
   }
+
+  /// Null: the node serves no clients, schemas or watches.
+  virtual client_backend* clients() { return nullptr; }
 
   /// Empty if this node does not know the region as an entity type.
   virtual std::string entity_state_type(const std::string&) { return {}; }

@@ -104,6 +104,49 @@ int status_of(api_errc code) {
   return row_of(code).status;
 }
 
+api_errc to_api(errc code) {
+  switch (code) {
+  case errc::unknown_region:
+    return api_errc::unknown_region;
+  case errc::unknown_node:
+    return api_errc::unknown_node;
+  case errc::unknown_type:
+    return api_errc::unknown_type;
+  case errc::partition_out_of_range:
+    return api_errc::partition_out_of_range;
+  case errc::key_too_long:
+    return api_errc::key_too_large;
+  case errc::message_too_large:
+    return api_errc::body_too_large;
+  case errc::overloaded:
+    return api_errc::overloaded;
+  case errc::expired:
+    return api_errc::deadline;
+  case errc::no_owner:
+  case errc::quarantined:
+    return api_errc::no_owner;
+  case errc::no_quorum:
+  case errc::not_leader:
+    return api_errc::no_quorum;
+  case errc::moved: // its handler has run
+  case errc::outcome_unknown:
+    return api_errc::outcome_unknown;
+  case errc::stopping:
+  case errc::wrong_state:
+    return api_errc::stopping;
+  case errc::handler_failed:
+    return api_errc::handler_failed;
+  case errc::rejected:
+    return api_errc::rejected;
+  case errc::unauthenticated:
+    return api_errc::unauthenticated;
+  case errc::forbidden:
+    return api_errc::forbidden;
+  default:
+    return api_errc::refused;
+  }
+}
+
 std::string_view default_hint(api_errc code) {
   return row_of(code).hint;
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/result.hpp>
 
 namespace troupe::http {
@@ -91,6 +92,8 @@ std::string_view to_string(api_errc code);
 
 /// The HTTP status, for example 404.
 int status_of(api_errc code);
+
+api_errc to_api(errc code);
 
 /// A refusal: what happened, with the values, and what to do next. An empty
 /// hint is filled with the code's own.

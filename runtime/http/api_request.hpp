@@ -18,6 +18,8 @@ struct api_request {
   bool from_page = false;   // a web page may have sent it
   bool is_spare = false;    // its connection, which is not for messages
   std::string idempotency_key = {}; // the header; empty: none
+  bool is_protobuf = false;         // by its Content-Type
+  bool is_client = false; // it asks for a WebSocket with the client protocol
 };
 
 } // namespace troupe::http

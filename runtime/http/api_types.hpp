@@ -255,6 +255,7 @@ struct send_request {
   send_mode mode = send_mode::ask;
   std::chrono::milliseconds timeout{0};
   std::string idempotency_key = {}; // for entities; empty: none
+  std::string caller = {};          // the scope of that key
 };
 
 /// With `tell`: type and payload are empty, and so may node and path be.

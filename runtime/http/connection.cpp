@@ -1,17 +1,18 @@
 #include <troupe/runtime/http/connection.hpp>
 
+#include <troupe/runtime/http/client_connection.hpp>
+#include <troupe/runtime/http/event_writer.hpp>
 #include <troupe/runtime/http/header_checks.hpp>
 #include <troupe/runtime/http/sender.hpp>
+#include <troupe/runtime/http/state_writer.hpp>
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/read.hpp>
-#include <boost/beast/http/write.hpp>
 
 #include <poll.h>
 
 #include <algorithm>
-#include <sstream>
 #include <stdexcept>
 
 namespace troupe::http {
@@ -49,6 +50,29 @@ api_answer idle_answer() {
   return out;
 }
 
+// Beast's serializer would take a tenth of the time of a small request.
+std::string response_head(const api_answer& answer, unsigned version,
+                          bool keep_alive) {
+  auto reason = beast_http::obsolete_reason(
+      static_cast<beast_http::status>(answer.status));
+  std::string out;
+  out.reserve(256 + answer.body.size());
+  out.append(version == 10 ? "HTTP/1.0 " : "HTTP/1.1 ")
+      .append(std::to_string(answer.status));
+  out.append(" ").append(reason.data(), reason.size());
+  out.append("\r\nServer: troupe\r\nContent-Type: ")
+      .append(answer.content_type);
+  out.append("\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff");
+  for (auto& [name, value] : answer.headers)
+    out.append("\r\n").append(name).append(": ").append(value);
+  if (keep_alive == (version == 10))
+    out.append(keep_alive ? "\r\nConnection: keep-alive"
+                          : "\r\nConnection: close");
+  out.append("\r\nContent-Length: ").append(std::to_string(answer.body.size()));
+  out.append("\r\n\r\n");
+  return out;
+}
+
 std::string hint_for(boost::system::error_code ec) {
   if (ec == beast_http::error::bad_version) // or what stands where it should
     return "end the first line with HTTP/1.1 and CR LF, and write a space in "
@@ -67,9 +91,10 @@ connection::connection(std::shared_ptr<server_core> core,
 }
 
 connection::~connection() {
+  late_.stop();
   release_body();
   if (number_)
-    core_->leave(number_);
+    core_->leave(number_, promoted_);
 }
 
 bool connection::start() {
@@ -87,16 +112,7 @@ bool connection::start() {
 }
 
 void connection::turn_away(const api_answer& answer) {
-  beast_http::response<beast_http::string_body> message(
-      static_cast<beast_http::status>(answer.status), 11, answer.body);
-  message.set(beast_http::field::content_type, answer.content_type);
-  for (auto& [name, value] : answer.headers)
-    message.set(name, value);
-  message.keep_alive(false);
-  message.prepare_payload();
-  std::ostringstream text;
-  text << message;
-  stream_.say(text.str());
+  stream_.say(response_head(answer, 11, false) + answer.body);
   stream_.shut_down();
 }
 
@@ -105,8 +121,8 @@ void connection::finish() {
     self->stopping_ = true;
     if (self->state_ == state::idle)
       self->say_goodbye_after(self->core_->settings().idle_grace);
-    else if (auto events = self->events_)
-      events->finish();
+    else if (auto response = self->long_response_)
+      response->finish();
   });
 }
 
@@ -275,6 +291,12 @@ std::optional<api_error> connection::check_caller() {
   return std::move(refused->why);
 }
 
+/// All of it has arrived with the header.
+bool connection::has_small_body() const {
+  auto bytes = parser_->content_length_remaining();
+  return bytes && *bytes <= std::min(buffer_.size(), read_bytes);
+}
+
 /// What can be refused before the body is there.
 std::optional<api_error> connection::check_header() {
   if (auto error = check_protection())
@@ -286,7 +308,7 @@ std::optional<api_error> connection::check_header() {
     return error;
   if (parser_->is_done())
     return std::nullopt;
-  if (auto error = check_caller())
+  if (auto error = has_small_body() ? std::nullopt : check_caller())
     return error;
   auto coding = head[beast_http::field::content_encoding];
   if (!coding.empty() && !beast::iequals(coding, "identity"))
@@ -337,6 +359,12 @@ void connection::read_body() {
 void connection::read_more() {
   if (refused_)
     return refuse_and_close(stopping_error());
+  if (!parser_->is_done() && has_small_body()) {
+    error_code ec;
+    buffer_.consume(parser_->put(buffer_.data(), ec));
+    if (ec)
+      return on_read_error(ec);
+  }
   if (parser_->is_done())
     return answer();
   beast_http::async_read_some(
@@ -396,13 +424,11 @@ void connection::answer() {
 
 /// What holds the connection until the reply is the timer.
 void connection::wait_until(std::chrono::steady_clock::time_point end) {
-  late_.expires_at(
-      std::min(end, std::chrono::steady_clock::now() + look_pause));
-  late_.async_wait(
-      [self = shared_from_this(), n = request_, end](error_code ec) {
-        if (!ec && self->state_ == state::waiting && self->request_ == n)
-          self->look_at_wait(end);
-      });
+  late_.set(std::min(end, std::chrono::steady_clock::now() + look_pause),
+            [self = shared_from_this(), n = request_, end] {
+              if (self->state_ == state::waiting && self->request_ == n)
+                self->look_at_wait(end);
+            });
 }
 
 /// A client that has gone cannot be told from one that only sends no more, so
@@ -447,13 +473,57 @@ void connection::on_reply(std::uint64_t request, api_reply reply) {
   release_body();
   if (auto whole = std::get_if<api_answer>(&reply))
     return write(std::move(*whole));
-  auto& what = std::get<event_stream>(reply);
+  if (auto* events = std::get_if<event_stream>(&reply))
+    return stream_events(*events);
+  lend(std::move(reply));
+}
+
+void connection::lend(api_reply reply) {
+  if (parser_->get().method() == beast_http::verb::head)
+    return write({200, {}, "text/event-stream"});
+  if (stopping_)
+    return refuse_and_close(stopping_error());
+  promoted_ = core_->promote();
+  if (!promoted_)
+    return refuse_and_close(
+        {api_errc::too_many_connections,
+         "this node has no connection left for clients and watchers",
+         "raise its limit of open files (ulimit -n), or ask another node"});
+  state_ = state::streaming;
+  auto self = shared_from_this();
+  auto token = with_head(from_, parser_->get()).shown.authorization;
+  lent_connection lent{
+      core_,
+      {self, &stream_},
+      from_.address,
+      [this, token]() -> result<caller> {
+        if (auto error = check_protection())
+          return api_error{api_errc::unauthenticated, error->detail};
+        return core_->api().identify({token, from_.shown.certificate});
+      },
+      [this](bool is_quiet) {
+        auto ended = std::exchange(long_response_, nullptr);
+        is_quiet ? linger() : stream_.close();
+      }};
+  stream_.expires_never();
+  auto* upgrade = std::get_if<client_upgrade>(&reply);
+  core_->count_request(route_, upgrade ? 101 : 200, 0);
+  long_response_ =
+      upgrade ? serve_client(std::move(lent), parser_->get(), upgrade->welcome)
+              : write_states(std::move(lent),
+                             std::get<state_stream>(std::move(reply)));
+  parser_.reset();
+  buffer_.clear();
+  buffer_.shrink_to_fit();
+}
+
+void connection::stream_events(const event_stream& what) {
   if (parser_->get().method() == beast_http::verb::head)
     return write({200, {}, "application/x-ndjson"});
   state_ = state::streaming;
   core_->count_request(route_, 200, 0);
   auto done = [self = shared_from_this(), follow = what.follow](bool usable) {
-    self->events_.reset();
+    self->long_response_.reset();
     if (follow)
       self->stream_.close(); // the writer's read may still be under way
     else
@@ -466,10 +536,11 @@ void connection::on_reply(std::uint64_t request, api_reply reply) {
            && !self->core_->api().refusal(
                with_head(self->from_, self->parser_->get()));
   };
-  events_ = std::make_shared<event_writer>(core_, std::move(stream), what,
-                                           allowed, done);
-  events_->start(parser_->get().version(),
-                 !last_ && !stopping_ && !what.follow && parser_->keep_alive());
+  auto events = std::make_shared<event_writer>(core_, std::move(stream), what,
+                                               allowed, done);
+  long_response_ = events;
+  events->start(parser_->get().version(),
+                !last_ && !stopping_ && !what.follow && parser_->keep_alive());
 }
 
 void connection::write(api_answer answer) {
@@ -477,27 +548,26 @@ void connection::write(api_answer answer) {
   std::chrono::duration<double> took =
       std::chrono::steady_clock::now() - asked_;
   core_->count_request(route_, answer.status, took.count());
-  bool head = parser_->get().method() == beast_http::verb::head;
-  response_.emplace(static_cast<beast_http::status>(answer.status),
-                    parser_->get().version());
-  auto& x = *response_;
-  x.set(beast_http::field::server, "troupe");
-  x.set(beast_http::field::content_type, answer.content_type);
-  x.set(beast_http::field::cache_control, "no-store");
-  x.set("X-Content-Type-Options", "nosniff");
-  for (auto& [name, value] : answer.headers)
-    x.set(name, value);
-  x.keep_alive(!last_ && !stopping_ && parser_->keep_alive());
-  x.content_length(answer.body.size());
-  if (!head)
-    x.body() = std::move(answer.body);
+  // A browser's EventSource gives up after any other status than 200.
+  if (answer.status == 503
+      && parser_->get()[beast_http::field::accept] == "text/event-stream")
+    answer = {200, "retry: 1000\nevent: end\ndata: " + answer.body + '\n',
+              "text/event-stream"};
+  bool keep_alive = !last_ && !stopping_ && parser_->keep_alive();
+  response_ = response_head(answer, parser_->get().version(), keep_alive);
+  if (parser_->get().method() != beast_http::verb::head)
+    response_ += answer.body;
+  auto written = stream_.write_at_once(response_);
+  if (written == response_.size())
+    return next(keep_alive);
   stream_.expires_after(core_->settings().write_timeout);
-  beast_http::async_write(
-      stream_, x, [self = shared_from_this()](error_code ec, std::size_t) {
+  net::async_write(
+      stream_, net::buffer(response_) + written,
+      [self = shared_from_this(), keep_alive](error_code ec, std::size_t) {
         if (ec == beast::error::timeout)
           self->core_->count_closed("slow_reader");
         if (!ec)
-          self->next(self->response_->keep_alive());
+          self->next(keep_alive);
       });
 }
 
@@ -507,7 +577,7 @@ void connection::refuse_and_close(api_error error) {
 }
 
 void connection::next(bool keep_alive) {
-  response_.reset();
+  std::string{}.swap(response_);
   if (keep_alive) // it was told so, and may have sent the next request
     read_first();
   else
@@ -518,11 +588,9 @@ void connection::next(bool keep_alive) {
 
 /// Unless a request comes before.
 void connection::say_goodbye_after(std::chrono::milliseconds limit) {
-  late_.expires_after(limit);
-  late_.async_wait([weak = weak_from_this(), n = request_](error_code ec) {
-    auto self = weak.lock();
-    if (!ec && self && self->state_ == state::idle && self->request_ == n)
-      self->say_goodbye();
+  late_.set(std::chrono::steady_clock::now() + limit, [this, n = request_] {
+    if (state_ == state::idle && request_ == n)
+      say_goodbye();
   });
 }
 
@@ -531,11 +599,8 @@ void connection::say_goodbye_after(std::chrono::milliseconds limit) {
 void connection::say_goodbye() {
   turn_away(stopping_ ? to_answer(stopping_error()) : idle_answer());
   state_ = state::closing; // the read that is under way reads away
-  late_.expires_after(core_->settings().idle_grace);
-  late_.async_wait([weak = weak_from_this()](error_code ec) {
-    if (auto self = weak.lock(); self && !ec)
-      self->stream_.close();
-  });
+  late_.set(std::chrono::steady_clock::now() + core_->settings().idle_grace,
+            [this] { stream_.close(); });
 }
 
 /// Closing with input unread would make the kernel throw away what the client

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <troupe/runtime/http/event_writer.hpp>
+#include <troupe/runtime/http/long_response.hpp>
 #include <troupe/runtime/http/server_core.hpp>
-#include <troupe/runtime/http/stream.hpp>
+#include <troupe/runtime/socket/lazy_timer.hpp>
+#include <troupe/runtime/socket/stream.hpp>
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -75,6 +75,7 @@ private:
   void read_more();
   void on_read_error(error_code ec);
   std::optional<api_error> check_protection();
+  bool has_small_body() const;
   std::optional<api_error> check_header();
   std::optional<api_error> check_caller();
   std::optional<api_error> reserve_body(std::size_t bytes);
@@ -83,6 +84,8 @@ private:
   void wait_until(std::chrono::steady_clock::time_point end);
   void look_at_wait(std::chrono::steady_clock::time_point end);
   void on_reply(std::uint64_t request, api_reply reply);
+  void stream_events(const event_stream& what);
+  void lend(api_reply reply);
   void write(api_answer answer);
   void refuse_and_close(api_error error);
   void say_goodbye_after(std::chrono::milliseconds limit);
@@ -95,12 +98,11 @@ private:
   // Before everything that needs its I/O context to be destroyed.
   std::shared_ptr<server_core> core_;
   http::stream stream_;
-  boost::asio::steady_timer late_;
+  lazy_timer late_;
   boost::beast::flat_buffer buffer_;
   std::optional<parser> parser_;
-  std::optional<boost::beast::http::response<boost::beast::http::string_body>>
-      response_;
-  std::shared_ptr<event_writer> events_;
+  std::string response_; // while it is written
+  std::shared_ptr<long_response> long_response_;
   api_request from_;          // what each request says of its sender
   std::uint64_t number_ = 0;  // in the server; zero: not entered
   std::uint64_t request_ = 0; // counted on this connection
@@ -109,6 +111,7 @@ private:
   std::atomic<std::chrono::steady_clock::time_point> idle_since_{}; // 0: busy
   bool last_ = false;     // no request after this one
   bool spare_ = false;    // see server_core::place
+  bool promoted_ = false; // likewise
   bool stopping_ = false; // the server
   bool refused_ = false;  // the request, since the server stops
   std::string_view route_;

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <troupe/runtime/http/long_response.hpp>
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/server_core.hpp>
-#include <troupe/runtime/http/stream.hpp>
+#include <troupe/runtime/socket/stream.hpp>
 
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/message.hpp>
@@ -29,7 +30,8 @@ namespace troupe::http {
 ///          used again.
 /// Errors:  a client that leaves, or takes nothing for `write_timeout`, ends
 /// it. Threads: all members run on the strand of the stream.
-class event_writer : public std::enable_shared_from_this<event_writer> {
+class event_writer final : public long_response,
+                           public std::enable_shared_from_this<event_writer> {
 public:
   using on_done = std::function<void(bool usable)>;
   using check = std::function<bool()>;
@@ -41,7 +43,7 @@ public:
   void start(unsigned http_version, bool keep_alive);
 
   /// Follows no longer: ends in order after what is there.
-  void finish();
+  void finish() override;
 
 private:
   using error_code = boost::system::error_code;

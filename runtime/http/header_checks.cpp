@@ -33,7 +33,10 @@ std::optional<api_error> check_host(const beast_http::request_header<>& head) {
 std::optional<api_error>
 check_origin(const beast_http::request_header<>& head) {
   const std::string origin(head[beast_http::field::origin]);
-  if (origin.empty() || head.method() == beast_http::verb::get)
+  // Browsers let any page open a WebSocket to any host.
+  if (origin.empty()
+      || (head.method() == beast_http::verb::get
+          && head.count(beast_http::field::upgrade) == 0))
     return std::nullopt;
   auto at = origin.find("://");
   auto from = at == std::string::npos ? origin : origin.substr(at + 3);

@@ -88,12 +88,32 @@ private:
   void work() {
     for (;;) {
       try {
-        core_->context().run();
+        while (run_round()) {
+        }
         return;
       } catch (const std::exception&) {
         core_->count_closed("internal");
       }
     }
+  }
+
+  /// The calls of all requests that are ready leave together, and so share
+  /// batches. A single request waits for nothing.
+  bool run_round() {
+    constexpr int handlers_max = 512;
+    if (core_->context().run_one() == 0)
+      return false;
+    for (int i = 1; i < handlers_max && core_->context().poll_one() > 0; ++i) {
+    }
+    backend_.flush();
+    return true;
+  }
+
+  /// A single thread needs no strands.
+  net::any_io_executor new_executor() {
+    if (core_->settings().threads == 1)
+      return core_->context().get_executor();
+    return net::make_strand(core_->context());
   }
 
   void accept() {
@@ -114,7 +134,7 @@ private:
 
   boost::system::error_code accept_one() {
     boost::system::error_code ec;
-    tcp::socket socket(net::make_strand(core_->context()));
+    tcp::socket socket(new_executor());
     accept_own(acceptor_, socket, ec);
     if (out_of_descriptors(ec)) {
       backend_.out_of_descriptors();

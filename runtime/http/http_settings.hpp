@@ -1,7 +1,7 @@
 #pragma once
 
 #include <troupe/runtime/http/api.hpp>
-#include <troupe/runtime/http/encryption.hpp>
+#include <troupe/runtime/socket/encryption.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -19,6 +19,10 @@ struct http_settings {
   std::size_t header_bytes_max = 256 * 1024; // a key of 64 KiB, encoded, fits
   std::size_t body_bytes_max = 16 * 1024 * 1024;        // of one request
   std::size_t body_bytes_total_max = 256 * 1024 * 1024; // of all at a time
+  /// Clients and watchers have limits of their own.
+  std::size_t clients_max = 65536;
+  std::size_t client_bytes_max = 64 * 1024 * 1024;
+  std::size_t client_bytes_total_max = 256 * 1024 * 1024;
   std::chrono::milliseconds header_timeout{10'000};
   std::chrono::milliseconds body_timeout{30'000};
   std::chrono::milliseconds idle_timeout{75'000};  // between two requests

@@ -109,10 +109,15 @@ private:
   std::size_t at_ = 0;
 };
 
+std::string unquoted(std::string_view valid_string) {
+  if (valid_string.find('\\') == std::string_view::npos)
+    return std::string{valid_string.substr(1, valid_string.size() - 2)};
+  return plain_json::parse(valid_string).get<std::string>();
+}
+
 } // namespace
 
-result<json_members> split_json_object(std::string_view body) {
-  body = without_mark(body);
+std::optional<api_error> check_json(std::string_view body) {
   if (auto error = other_encoding(body))
     return *error;
   json_checker checker;
@@ -124,6 +129,13 @@ result<json_members> split_json_object(std::string_view body) {
                        "send a flatter message"};
     return not_json(body, checker.end, checker.error);
   }
+  return std::nullopt;
+}
+
+result<json_members> split_json_object(std::string_view body) {
+  body = without_mark(body);
+  if (auto error = check_json(body))
+    return *error;
   walker in(body);
   in.skip_space();
   if (in.peek() == '"')
@@ -135,7 +147,7 @@ result<json_members> split_json_object(std::string_view body) {
   in.step();
   json_members out;
   for (in.skip_space(); in.peek() == '"'; in.skip_space()) {
-    auto name = plain_json::parse(in.value()).get<std::string>();
+    auto name = unquoted(in.value());
     in.skip_space();
     in.step(); // the colon
     in.skip_space();
@@ -161,7 +173,7 @@ result<std::string> json_string(const json_members& members, const char* name) {
                      '"' + std::string(name)
                          + "\" is not a string, or is empty",
                      "give it a value in quotes"};
-  return plain_json::parse(i->second).get<std::string>();
+  return unquoted(i->second);
 }
 
 } // namespace troupe::http

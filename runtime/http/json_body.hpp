@@ -3,6 +3,7 @@
 #include <troupe/runtime/http/api_error.hpp>
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,9 @@ using json_members = std::map<std::string, std::string_view>;
 
 /// How deep objects and arrays may nest.
 inline constexpr int json_depth_max = 64;
+
+/// The errors of `split_json_object` for a text that is not JSON or too deep.
+std::optional<api_error> check_json(std::string_view body);
 
 /// Checks a body and splits it into its members. Values are not built: what a
 /// body costs is its own size, however it nests, and numbers keep their digits.

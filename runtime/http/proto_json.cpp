@@ -1,9 +1,13 @@
 #include <troupe/runtime/http/proto_json.hpp>
 
+#include <troupe/actors/json/simple_json.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
+
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <map>
 #include <memory>
 
 namespace troupe::http {
@@ -12,14 +16,22 @@ namespace {
 
 namespace pb = google::protobuf;
 
+// The pool and the factory each take a lock.
 std::unique_ptr<pb::Message> make(const std::string& type) {
-  auto* descriptor =
-      pb::DescriptorPool::generated_pool()->FindMessageTypeByName(type);
-  if (!descriptor)
-    return nullptr;
-  auto* prototype =
-      pb::MessageFactory::generated_factory()->GetPrototype(descriptor);
-  return std::unique_ptr<pb::Message>(prototype ? prototype->New() : nullptr);
+  thread_local std::map<std::string, const pb::Message*> prototypes;
+  auto known = prototypes.find(type);
+  if (known == prototypes.end()) {
+    auto* descriptor =
+        pb::DescriptorPool::generated_pool()->FindMessageTypeByName(type);
+    auto* prototype =
+        descriptor
+            ? pb::MessageFactory::generated_factory()->GetPrototype(descriptor)
+            : nullptr;
+    if (!prototype)
+      return nullptr;
+    known = prototypes.emplace(type, prototype).first;
+  }
+  return std::unique_ptr<pb::Message>(known->second->New());
 }
 
 api_error unknown_type(const std::string& type) {
@@ -34,6 +46,9 @@ result<std::string> proto_from_json(const std::string& type,
   auto message = make(type);
   if (!message)
     return unknown_type(type);
+  if (read_simple_json(json, *message) && message->IsInitialized())
+    return message->SerializeAsString();
+  message->Clear();
   auto status =
       pb::util::JsonStringToMessage({json.data(), json.size()}, message.get());
   if (!status.ok())
@@ -47,6 +62,16 @@ result<std::string> proto_from_json(const std::string& type,
   return message->SerializeAsString();
 }
 
+std::optional<api_error> check_protobuf(const std::string& type,
+                                        std::string_view bytes) {
+  auto message = make(type);
+  if (!message)
+    return unknown_type(type);
+  if (parse_protobuf(bytes, *message) && message->IsInitialized())
+    return std::nullopt;
+  return api_error{api_errc::wrong_message, "the body is not a valid " + type};
+}
+
 json_form proto_to_json(const std::string& type, std::string_view bytes) {
   auto message = make(type);
   if (!message)
@@ -56,6 +81,8 @@ json_form proto_to_json(const std::string& type, std::string_view bytes) {
             "the answer has a string that is not UTF-8 or more than 100 "
             "levels, or its bytes are not a valid "
                 + type};
+  if (std::string text; write_simple_json(*message, text))
+    return {std::move(text), {}};
   pb::util::JsonPrintOptions options;
 #if GOOGLE_PROTOBUF_VERSION >= 5026000
   options.always_print_fields_with_no_presence = true;

@@ -15,8 +15,12 @@ namespace troupe::http {
 result<std::string> proto_from_json(const std::string& type,
                                     std::string_view json);
 
-/// The reverse. Fields at their defaults are written too, and the remark is a
-/// sentence.
+/// The same errors for a message in protobuf's binary form.
+std::optional<api_error> check_protobuf(const std::string& type,
+                                        std::string_view bytes);
+
+/// The reverse of `proto_from_json`. Fields at their defaults are written too,
+/// and the remark is a sentence.
 json_form proto_to_json(const std::string& type, std::string_view bytes);
 
 } // namespace troupe::http

@@ -14,6 +14,7 @@ enum class role {
   send,    // messages to partitions, of all regions or of some
   read,    // whatever changes nothing
   data,    // the keys and states of entities, of all regions or of some
+  any,     // every caller that the node knows; the route checks the rest
   none,    // a route that is for everybody
 };
 

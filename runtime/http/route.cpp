@@ -33,6 +33,10 @@ api_answer to_answer(const api_error& error) {
   return out;
 }
 
+api_error to_api(const failure& why) {
+  return {to_api(why.code), why.detail, why.hint};
+}
+
 std::optional<api_error> refusal_of(const api_call& call, role needed,
                                     std::string_view region) {
   auto out = call.who.refusal(needed, region);

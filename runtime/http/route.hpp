@@ -32,7 +32,20 @@ struct event_stream {
   bool follow = true; // false: ends after what is there
 };
 
-using api_reply = std::variant<api_answer, event_stream>;
+/// An answer with the states of one entity, as server-sent events.
+struct state_stream {
+  std::string region;
+  std::string key;
+  std::string state_type;
+};
+
+/// The connection continues with the client protocol.
+struct client_upgrade {
+  v1::Welcome welcome;
+};
+
+using api_reply =
+    std::variant<api_answer, event_stream, state_stream, client_upgrade>;
 
 /// Takes the one reply of a request, from any thread.
 using respond = std::function<void(api_reply)>;
@@ -59,6 +72,16 @@ struct api_call {
 /// when it answered.
 using handler = std::chrono::milliseconds (*)(api_call& call, respond done);
 
+/// Describes a route in /v1/openapi.json and in the manual. A body is a type of
+/// openapi_types.cpp or a media type; empty: there is none.
+struct route_manual {
+  std::string_view operation;
+  std::string_view summary;
+  std::string_view request;
+  int status;
+  std::string_view response;
+};
+
 /// One path and method. Each group of routes is a table of these.
 struct route {
   std::string_view method;
@@ -66,6 +89,7 @@ struct route {
   role needs;               // for parts of a body a handler may ask for more
   std::vector<std::string_view> params; // query parameters that it takes
   handler handle;
+  route_manual manual;
 };
 
 std::span<const route> status_routes();
@@ -76,10 +100,13 @@ std::span<const route> event_routes();
 std::span<const route> feed_routes();
 std::span<const route> entity_routes();
 std::span<const route> data_routes();
+std::span<const route> client_routes();
 
 // -- what the groups share ----------------------------------------------------
 
 api_answer to_answer(const api_error& error);
+
+api_error to_api(const failure& why);
 
 judgement judgement_of(const api_request& request, const caller& who,
                        std::optional<api_error> refused = {});

@@ -141,21 +141,31 @@ milliseconds post_storage(api_call& call, respond done) {
 
 std::span<const route> data_routes() {
   static const route table[] = {
-      // JSON Lines: the `next` cursor, then one page of an entity region's
-      // records.
       {"GET",
        "/v1/regions/{region}/export",
        role::data,
        {"cursor"},
-       get_export},
-      // Stores up to 10,000 records in JSON Lines, without running handlers.
+       get_export,
+       {"exportEntities",
+        "JSON Lines: the `next` cursor, then one page of an entity region's "
+        "records.",
+        "", 200, "application/x-ndjson"}},
       {"POST",
        "/v1/regions/{region}/import",
        role::admin,
        {"first_line"},
-       post_import},
-      // One step of a backup, restore or compaction; for troupectl only.
-      {"POST", "/v1/storage", role::admin, {}, post_storage},
+       post_import,
+       {"importEntities",
+        "Stores up to 10,000 records in JSON Lines, without running handlers.",
+        "application/x-ndjson", 200, "Imported"}},
+      {"POST",
+       "/v1/storage",
+       role::admin,
+       {},
+       post_storage,
+       {"runStorageStep",
+        "One step of a backup, restore or compaction; for troupectl only.",
+        "application/x-protobuf", 200, "application/x-protobuf"}},
   };
   return table;
 }

@@ -140,32 +140,42 @@ milliseconds post_entity_erase(api_call& call, respond done) {
 
 std::span<const route> entity_routes() {
   static const route table[] = {
-      // One page of the keys of an entity region.
       {"GET",
        "/v1/regions/{region}/entities",
        role::data,
        {"prefix", "cursor", "limit", "parked"},
-       get_entities},
-      // An entity's state, timers, unfinished effects and parked messages.
-      {"GET", "/v1/regions/{region}/entity", role::data, {"key"}, get_entity},
-      // Retries an entity's parked messages now.
+       get_entities,
+       {"listEntities", "One page of the keys of an entity region.", "", 200,
+        "EntityPage"}},
+      {"GET",
+       "/v1/regions/{region}/entity",
+       role::data,
+       {"key"},
+       get_entity,
+       {"getEntity",
+        "An entity's state, timers, unfinished effects and parked messages.",
+        "", 200, "Entity"}},
       {"POST",
        "/v1/regions/{region}/entity/retry",
        role::operate,
        {"key"},
-       post_entity_retry},
-      // Discards one parked message or unfinished effect.
+       post_entity_retry,
+       {"retryParked", "Retries an entity's parked messages now.", "", 200,
+        "Empty"}},
       {"POST",
        "/v1/regions/{region}/entity/skip",
        role::operate,
        {"key", "id"},
-       post_entity_skip},
-      // Deletes an entity's state, maps and timers.
+       post_entity_skip,
+       {"skipParked", "Discards one parked message or unfinished effect.", "",
+        200, "Empty"}},
       {"POST",
        "/v1/regions/{region}/entity/erase",
        role::admin,
        {"key"},
-       post_entity_erase},
+       post_entity_erase,
+       {"eraseEntity", "Deletes an entity's state, maps and timers.", "", 200,
+        "Empty"}},
   };
   return table;
 }

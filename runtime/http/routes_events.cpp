@@ -38,12 +38,15 @@ std::chrono::milliseconds get_events(api_call& call, respond done) {
 
 std::span<const route> event_routes() {
   static const route table[] = {
-      // Streams retained events and then new events, one JSON object per line.
       {"GET",
        "/v1/events",
        role::read,
        {"since", "follow", "local"},
-       get_events},
+       get_events,
+       {"streamEvents",
+        "Streams retained events and then new events, one JSON object per "
+        "line.",
+        "", 200, "application/x-ndjson"}},
   };
   return table;
 }

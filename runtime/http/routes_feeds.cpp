@@ -209,38 +209,52 @@ milliseconds post_skip(api_call& call, respond done) {
 
 std::span<const route> feed_routes() {
   static const route table[] = {
-      // The streams that feed regions, with offsets, lag and failing messages.
-      {"GET", "/v1/feeds", role::read, {}, get_feeds},
-      // Redelivers the failing stream message with this sequence number.
+      {"GET",
+       "/v1/feeds",
+       role::read,
+       {},
+       get_feeds,
+       {"listFeeds",
+        "The streams that feed regions, with offsets, lag and failing "
+        "messages.",
+        "", 200, "FeedList"}},
       {"POST",
        "/v1/feeds/{region}/{stream}/retry",
        role::operate,
        {"number"},
-       post_retry},
-      // Skips one failing stream message, or all that fail up to `last`.
+       post_retry,
+       {"retryFeed",
+        "Redelivers the failing stream message with this sequence number.", "",
+        200, "Feed"}},
       {"POST",
        "/v1/feeds/{region}/{stream}/skip",
        role::operate,
        {"number", "last"},
-       post_skip},
-      // Stops delivering the stream's messages.
+       post_skip,
+       {"skipFeed",
+        "Skips one failing stream message, or all that fail up to `last`.", "",
+        200, "Feed"}},
       {"POST",
        "/v1/feeds/{region}/{stream}/pause",
        role::operate,
        {},
-       post_paused<true>},
-      // Resumes a paused feed.
+       post_paused<true>,
+       {"pauseFeed", "Stops delivering the stream's messages.", "", 200,
+        "Feed"}},
       {"POST",
        "/v1/feeds/{region}/{stream}/resume",
        role::operate,
        {},
-       post_paused<false>},
-      // Sets the next message of a paused feed: a sequence number, or `end`.
+       post_paused<false>,
+       {"resumeFeed", "Resumes a paused feed.", "", 200, "Feed"}},
       {"POST",
        "/v1/feeds/{region}/{stream}/seek",
        role::admin,
        {"number", "reprocess"},
-       post_seek},
+       post_seek,
+       {"seekFeed",
+        "Sets the next message of a paused feed: a sequence number, or `end`.",
+        "", 200, "Feed"}},
   };
   return table;
 }

@@ -266,15 +266,39 @@ milliseconds post_delete(api_call& call, respond done) {
 
 std::span<const route> region_routes() {
   static const route table[] = {
-      // All regions, with the number of partitions in each stage.
-      {"GET", "/v1/regions", role::read, {}, get_regions},
-      // A region's options and hosts, and the owner of each partition.
-      {"GET", "/v1/regions/{region}", role::read, {}, get_region},
-      // Changes partition weights or, with the `admin` role, region options.
-      {"POST", "/v1/regions/{region}", role::operate, {}, post_region},
-      // Deletes a region and all its data. The body `{"force": true}` deletes
-      // it even if members are still listed as its hosts.
-      {"POST", "/v1/regions/{region}/delete", role::admin, {}, post_delete},
+      {"GET",
+       "/v1/regions",
+       role::read,
+       {},
+       get_regions,
+       {"listRegions",
+        "All regions, with the number of partitions in each stage.", "", 200,
+        "RegionList"}},
+      {"GET",
+       "/v1/regions/{region}",
+       role::read,
+       {},
+       get_region,
+       {"getRegion",
+        "A region's options and hosts, and the owner of each partition.", "",
+        200, "Region"}},
+      {"POST",
+       "/v1/regions/{region}",
+       role::operate,
+       {},
+       post_region,
+       {"changeRegion",
+        "Changes partition weights or, with the `admin` role, region options.",
+        "RegionChange", 200, "RegionChanged"}},
+      {"POST",
+       "/v1/regions/{region}/delete",
+       role::admin,
+       {},
+       post_delete,
+       {"deleteRegion",
+        "Deletes a region and all its data. The body `{\"force\": true}` "
+        "deletes it even if members are still listed as its hosts.",
+        "RegionDeletion", 200, "RegionChanged"}},
   };
   return table;
 }

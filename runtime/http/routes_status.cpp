@@ -150,24 +150,72 @@ milliseconds get_metrics(api_call& call, respond done) {
 
 std::span<const route> status_routes() {
   static const route table[] = {
-      // An HTML page with the shard map. It warns if the node stops responding.
-      {"GET", "/", role::none, {}, get_page},
-      // The status of this node and its view of the cluster.
-      {"GET", "/v1/status", role::read, {}, get_status},
-      // The nodes and their partition counts. `all=1` includes nodes that left.
-      {"GET", "/v1/nodes", role::read, {"all"}, get_nodes},
-      // Problems of the cluster and all its nodes, each with a suggested
-      // action.
-      {"GET", "/v1/health", role::read, {}, get_health},
-      // This node's settings with their defaults, units and sources.
-      {"GET", "/v1/settings", role::read, {}, get_settings},
-      // Liveness probe: 200 if the node is alive, otherwise 503. Plain text.
-      {"GET", "/healthz", role::none, {}, get_live},
-      // Readiness probe: 200 if the node is a member and in contact with a
-      // majority, otherwise 503. Plain text.
-      {"GET", "/readyz", role::none, {}, get_ready},
-      // This node's metrics in the Prometheus text format.
-      {"GET", "/metrics", role::read, {}, get_metrics},
+      {"GET",
+       "/",
+       role::none,
+       {},
+       get_page,
+       {"getConsole",
+        "An HTML page with the shard map. It warns if the node stops "
+        "responding.",
+        "", 200, "text/html"}},
+      {"GET",
+       "/v1/status",
+       role::read,
+       {},
+       get_status,
+       {"getStatus", "The status of this node and its view of the cluster.", "",
+        200, "Status"}},
+      {"GET",
+       "/v1/nodes",
+       role::read,
+       {"all"},
+       get_nodes,
+       {"listNodes",
+        "The nodes and their partition counts. `all=1` includes nodes that "
+        "left.",
+        "", 200, "NodeList"}},
+      {"GET",
+       "/v1/health",
+       role::read,
+       {},
+       get_health,
+       {"getHealth",
+        "Problems of the cluster and all its nodes, each with a suggested "
+        "action.",
+        "", 200, "Health"}},
+      {"GET",
+       "/v1/settings",
+       role::read,
+       {},
+       get_settings,
+       {"listSettings",
+        "This node's settings with their defaults, units and sources.", "", 200,
+        "SettingList"}},
+      {"GET",
+       "/healthz",
+       role::none,
+       {},
+       get_live,
+       {"checkLiveness",
+        "Liveness probe: 200 if the node is alive, otherwise 503. Plain text.",
+        "", 200, "text/plain"}},
+      {"GET",
+       "/readyz",
+       role::none,
+       {},
+       get_ready,
+       {"checkReadiness",
+        "Readiness probe: 200 if the node is a member and in contact with a "
+        "majority, otherwise 503. Plain text.",
+        "", 200, "text/plain"}},
+      {"GET",
+       "/metrics",
+       role::read,
+       {},
+       get_metrics,
+       {"getMetrics", "This node's metrics in the Prometheus text format.", "",
+        200, "text/plain"}},
   };
   return table;
 }

@@ -1,6 +1,9 @@
 #include <troupe/runtime/http/sender.hpp>
 
+#include <troupe/cluster/protocol/protocol.hpp>
 #include <troupe/runtime/tls/certificate.hpp>
+
+#include <boost/beast/http/rfc7230.hpp>
 
 #include <algorithm>
 
@@ -41,6 +44,24 @@ bool may_be_from_page(const beast_http::fields& head) {
   return has("Origin") || (has("Accept-Language") && !program);
 }
 
+bool is_protobuf(const beast_http::fields& head) {
+  auto type = head[beast_http::field::content_type];
+  type = type.substr(0, type.find_first_of("; "));
+  return boost::beast::iequals(type, "application/x-protobuf")
+         || boost::beast::iequals(type, "application/protobuf");
+}
+
+bool asks_for_client_protocol(const beast_http::request_header<>& head) {
+  auto lists = [&](beast_http::field name, std::string_view token) {
+    return beast_http::token_list{head[name]}.exists(
+        {token.data(), token.size()});
+  };
+  return head.method() == beast_http::verb::get
+         && lists(beast_http::field::upgrade, "websocket")
+         && lists(beast_http::field::sec_websocket_protocol,
+                  protocol::subprotocol);
+}
+
 } // namespace
 
 api_request sender_of(stream& connection) {
@@ -61,6 +82,8 @@ api_request with_head(api_request sender,
   out.target = std::string(head.target());
   out.host = std::string(head[beast_http::field::host]);
   out.idempotency_key = std::string(head["Idempotency-Key"]);
+  out.is_protobuf = is_protobuf(head);
+  out.is_client = asks_for_client_protocol(head);
   out.from_page = may_be_from_page(head);
   auto [first, last] = head.equal_range(beast_http::field::authorization);
   for (; first != last; ++first) {

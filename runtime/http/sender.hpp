@@ -1,7 +1,7 @@
 #pragma once
 
 #include <troupe/runtime/http/api_request.hpp>
-#include <troupe/runtime/http/stream.hpp>
+#include <troupe/runtime/socket/stream.hpp>
 
 #include <boost/beast/http/message.hpp>
 

@@ -1,5 +1,9 @@
 #include <troupe/runtime/http/server_core.hpp>
 
+#include <sys/resource.h>
+
+#include <algorithm>
+
 namespace troupe::http {
 
 server_core::server_core(const http_settings& settings, api_backend& backend,
@@ -8,21 +12,37 @@ server_core::server_core(const http_settings& settings, api_backend& backend,
       api_(backend, settings.limits, settings.guests),
       metrics_(metrics),
       open_(metrics.level("troupe_http_connections", "Open HTTP connections.")),
+      clients_(metrics.level("troupe_client_connections",
+                             "Open connections of clients and watchers.")),
       context_(settings.threads) {
 }
 
 auto server_core::enter(std::weak_ptr<connection> x) -> place {
   std::lock_guard guard(mutex_);
   auto most = settings_.connections_max;
-  if (connections_.size() >= most + most / 8)
+  if (connections_.size() - promoted_ >= most + most / 8)
     return {};
   connections_.emplace(++last_, std::move(x));
   open_.set(static_cast<double>(connections_.size()));
-  return {last_, connections_.size() > most};
+  return {last_, connections_.size() - promoted_ > most};
 }
 
-void server_core::leave(std::uint64_t number) {
+// The node needs the other descriptors for its links and files.
+bool server_core::promote() {
+  rlimit descriptors{};
+  ::getrlimit(RLIMIT_NOFILE, &descriptors);
   std::lock_guard guard(mutex_);
+  if (promoted_
+      >= std::min<std::size_t>(settings_.clients_max, descriptors.rlim_cur / 2))
+    return false;
+  clients_.set(static_cast<double>(++promoted_));
+  return true;
+}
+
+void server_core::leave(std::uint64_t number, bool is_promoted) {
+  std::lock_guard guard(mutex_);
+  if (is_promoted)
+    clients_.set(static_cast<double>(--promoted_));
   connections_.erase(number);
   open_.set(static_cast<double>(connections_.size()));
   left_.notify_all();
@@ -30,7 +50,7 @@ void server_core::leave(std::uint64_t number) {
 
 bool server_core::is_half_full() {
   std::lock_guard guard(mutex_);
-  return 2 * connections_.size() > settings_.connections_max;
+  return 2 * (connections_.size() - promoted_) > settings_.connections_max;
 }
 
 std::vector<std::shared_ptr<connection>> server_core::connections() {
@@ -60,18 +80,35 @@ void server_core::release(std::size_t bytes) {
   body_bytes_ -= bytes;
 }
 
+bool server_core::reserve_for_clients(std::size_t bytes) {
+  std::lock_guard guard(mutex_);
+  if (bytes > settings_.client_bytes_total_max - client_bytes_)
+    return false;
+  client_bytes_ += bytes;
+  return true;
+}
+
+void server_core::release_for_clients(std::size_t bytes) {
+  std::lock_guard guard(mutex_);
+  client_bytes_ -= bytes;
+}
+
 void server_core::count_request(std::string_view route, int status,
                                 double seconds) {
-  std::string where(route.empty() ? "none" : route);
-  metrics_
-      .count("troupe_http_requests_total", "HTTP requests by route and status.",
-             {{"route", where}, {"code", std::to_string(status)}})
-      .inc();
-  metrics_
-      .distribution("troupe_http_request_seconds",
-                    "Time from a complete HTTP request to its response.",
-                    metrics::latency_bounds_s(), {{"route", where}})
-      .observe(seconds);
+  std::lock_guard guard(mutex_);
+  auto& [count, duration] = requests_[{route, status}];
+  if (!count) {
+    std::string where(route.empty() ? "none" : route);
+    duration = &metrics_.distribution(
+        "troupe_http_request_seconds",
+        "Time from a complete HTTP request to its response.",
+        metrics::latency_bounds_s(), {{"route", where}});
+    count = &metrics_.count(
+        "troupe_http_requests_total", "HTTP requests by route and status.",
+        {{"route", where}, {"code", std::to_string(status)}});
+  }
+  count->inc();
+  duration->observe(seconds);
 }
 
 void server_core::count_closed(const char* reason) {

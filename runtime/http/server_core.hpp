@@ -47,7 +47,11 @@ public:
   };
   place enter(std::weak_ptr<connection> x);
 
-  void leave(std::uint64_t number);
+  /// The connection becomes a client's or a watcher's, and frees its place.
+  /// False: there are too many of these.
+  bool promote();
+
+  void leave(std::uint64_t number, bool is_promoted);
 
   bool is_half_full();
 
@@ -62,6 +66,10 @@ public:
 
   void release(std::size_t bytes);
 
+  bool reserve_for_clients(std::size_t bytes);
+
+  void release_for_clients(std::size_t bytes);
+
   // -- metrics ----------------------------------------------------------------
 
   void count_request(std::string_view route, int status, double seconds);
@@ -74,11 +82,18 @@ private:
   http::api api_;
   metrics::registry& metrics_;
   metrics::gauge& open_;
+  metrics::gauge& clients_;
   std::mutex mutex_;
   std::condition_variable left_;
+  /// By route and status, because a lookup in the registry is slow.
+  std::map<std::pair<std::string_view, int>,
+           std::pair<metrics::counter*, metrics::histogram*>>
+      requests_;
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, std::weak_ptr<connection>> connections_;
+  std::size_t promoted_ = 0; // of the connections
   std::size_t body_bytes_ = 0;
+  std::size_t client_bytes_ = 0;
   boost::asio::io_context context_;
 };
 

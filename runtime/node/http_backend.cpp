@@ -301,6 +301,8 @@ std::vector<http::setting_row> http_backend::settings() {
 
 std::optional<http::api_error> http_backend::cut_off() const {
   auto now = boot_now();
+  if (now < node_.actors.plane().lease_end())
+    return std::nullopt;
   auto state = node_.map.state();
   auto since = state.silent_since(now);
   if (since == boot_time{0}

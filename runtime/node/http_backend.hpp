@@ -21,7 +21,8 @@ namespace troupe {
 ///
 /// Threads: as api_backend says; commands pass through the coordinator. Answers
 ///          may come after the server's end, until that of the actor system.
-class http_backend final : public http::api_backend {
+class http_backend final : public http::api_backend,
+                           private http::client_backend {
 public:
   struct parts {
     const node_options& options;
@@ -60,6 +61,7 @@ public:
   bool has_map() override { return node_.map.version() != log_index{}; }
   std::vector<http::setting_row> settings() override;
   http::health health() override;
+  http::client_backend* clients() override { return this; }
   std::string entity_state_type(const std::string& region) override;
   bool storage_request(std::string bytes,
                        std::function<void(std::string)> done) override {
@@ -75,6 +77,7 @@ public:
                       http::callback<http::send_reply> done) override;
   void send(http::send_request request,
             http::callback<http::send_reply> done) override;
+  void flush() override;
   void load(std::string region, std::uint32_t limit,
             http::callback<http::load_view> done) override;
   void plan(std::string region, http::callback<http::plan_view> done) override;
@@ -118,6 +121,21 @@ public:
   bool rests() { return asks_.rest(); }
 
 private:
+  // http_backend_clients.cpp
+  std::optional<v1::Welcome> welcome() override;
+  std::uint64_t map_version() override { return node_.map.version().value; }
+  failure describe(const std::string& region, v1::Region& out) override;
+  failure schema(const std::string& region, v1::Schema& out) override;
+  failure run_batch(const std::string& region, partition_id partition,
+                    std::string batch, entities::completion done) override;
+  void invoke(const std::string& region, entities::call request) override;
+  std::unique_ptr<entities::key_watch>
+  watch(const std::string& region, std::string key,
+        entities::watch_callback callback) override;
+  /// Why this node cannot serve the region as an entity type.
+  failure explain_unserved(const std::string& region);
+  failure ask_actor(const std::string& region, entities::call& request);
+
   // http_backend_entities.cpp
   const entities::entity_type* entity_type_of(const std::string& region);
   void call_entity(const entities::entity_type& type, entities::item_kind kind,
@@ -159,6 +177,7 @@ private:
 
   const parts node_;
   const boot_time started_at_;
+  std::atomic<bool> has_unflushed_calls_{false};
   open_asks asks_;
   caller_log callers_;
   node_metrics gauges_;

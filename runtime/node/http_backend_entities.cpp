@@ -35,6 +35,11 @@ std::string http_backend::entity_state_type(const std::string& region) {
   return std::string{type ? type->state_type : ""};
 }
 
+void http_backend::flush() {
+  if (has_unflushed_calls_.exchange(false))
+    node_.actors.entities()->flush();
+}
+
 void http_backend::control_entity(http::send_request request,
                                   http::callback<http::send_reply> done) {
   if (auto* type = entity_type_of(request.region))
@@ -69,9 +74,11 @@ void http_backend::call_entity(const entities::entity_type& type,
                       .key = std::move(*key),
                       .type = request.type,
                       .payload = std::move(request.payload),
-                      .timeout = request.timeout};
-  call.set_idempotency_key(request.idempotency_key);
+                      .timeout = request.timeout,
+                      .awaits_flush = true};
+  call.set_idempotency_key(request.idempotency_key, request.caller);
   auto& service = *node_.actors.entities();
+  has_unflushed_calls_ = true;
   if (request.mode == http::send_mode::tell) {
     call.timeout = std::max<std::chrono::milliseconds>(
         call.timeout, entities::timeout_default);

@@ -10,7 +10,7 @@ namespace troupe {
 
 // What the cluster refuses, in the words of the HTTP interface.
 
-http::api_errc to_api(errc code);
+using http::to_api;
 http::api_error to_api(const caf::error& err, caf::actor_system& sys);
 http::api_error to_api(const proto::CommandReply& reply);
 

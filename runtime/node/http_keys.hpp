@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include <troupe/runtime/http/encryption.hpp>
 #include <troupe/runtime/link/link_keys.hpp>
 #include <troupe/runtime/node_options.hpp>
+#include <troupe/runtime/socket/encryption.hpp>
 
 namespace troupe {
 

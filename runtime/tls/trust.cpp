@@ -143,6 +143,14 @@ void expect(SSL& session, int mode, expectation what) {
   SSL_set_verify(&session, mode, on_certificate);
 }
 
+session_ptr session_to_server(SSL_CTX& context, const std::string& host) {
+  session_ptr out{SSL_new(&context)};
+  if (!is_ip(host))
+    SSL_set_tlsext_host_name(out.get(), host.c_str());
+  expect(*out, SSL_VERIFY_PEER, {host, {}, false});
+  return out;
+}
+
 std::string distrust_of(const SSL& session) {
   auto* x = static_cast<verdict*>(SSL_get_ex_data(&session, verdict_index()));
   return x ? x->why : std::string{};

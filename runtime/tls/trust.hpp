@@ -28,6 +28,9 @@ struct expectation {
 /// for SSL_set_verify(3).
 void expect(SSL& session, int mode, expectation what);
 
+/// For one connection to an HTTP server, whose certificate must name the host.
+session_ptr session_to_server(SSL_CTX& context, const std::string& host);
+
 /// Why it was not believed, without a subject: "has expired on ...". Empty: it
 /// was, or there was none.
 std::string distrust_of(const SSL& session);

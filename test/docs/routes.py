@@ -1,33 +1,21 @@
-"""The table of HTTP routes.
+"""The table of HTTP routes, from a node's OpenAPI document."""
 
-A node lists its routes at GET /. Each summary is the comment above the route's row
-in runtime/http/routes_*.cpp.
-"""
+import json
+from typing import Any
 
-import re
-
-import source
-from pages import Table, code, require_same
+from pages import Table, code
 from sample import Node
 
-ROW = rf'({source.COMMENTS})\{{"(\w+)",\s*"([^"]+)",[^{{}}]*\{{[^{{}}]*\}}[^{{}}]*\}},'
-LISTED = r"<code>([A-Z]+ /[^?<]*)([^<]*)</code>(?: <span[^>]*>\[(\w+)\]</span>)?<br>"
 
-
-def summaries() -> dict[str, str]:
-    return {
-        f"{row[2]} {row[3]}": source.comment_text(row[1])
-        for path in source.ROOT.glob("runtime/http/routes_*.cpp")
-        for row in source.entries(path, "route table[]", ROW)
-    }
+def row(method: str, path: str, operation: Any) -> list[str]:
+    query = [one["name"] for one in operation["parameters"] if one["in"] == "query"]
+    role = operation["x-troupe-role"]
+    return [code(f"{method.upper()} {path}"), code(*query),
+            {"none": "", "any": "any"}.get(role, code(role)), operation["summary"]]
 
 
 def table(node: Node) -> Table:
-    listed = re.findall(LISTED, node.get("/"))
-    summary = summaries()
-    require_same("GET / and the route tables", (row[0] for row in listed), summary)
-    rows = [
-        [code(route), code(*re.findall(r"(\w+)=", query)), code(role), summary[route]]
-        for route, query, role in listed
-    ]
-    return Table(["Route", "Query parameters", "Role", "Description"], rows)
+    paths = json.loads(node.get("/v1/openapi.json"))["paths"]
+    return Table(["Route", "Query parameters", "Role", "Description"], [
+        row(method, path, operation)
+        for path, methods in paths.items() for method, operation in methods.items()])

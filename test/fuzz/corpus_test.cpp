@@ -78,3 +78,7 @@ TEST_CASE("fuzz: what a client asks for over HTTP [R-21]", "[unit][fuzz]") {
 TEST_CASE("fuzz: what people write in a file of options", "[unit][fuzz]") {
   feed("options", fuzz::options, 5000);
 }
+
+TEST_CASE("fuzz: the frames of the client protocol", "[unit][fuzz]") {
+  feed("client_frames", fuzz::client_frames, 5000);
+}

@@ -25,6 +25,9 @@ void plane(std::string_view input);
 /// What a client asks for over HTTP: a target, a line end, a body.
 void requests(std::string_view input);
 
+/// Frames of the client protocol, each after its length, for both ends.
+void client_frames(std::string_view input);
+
 /// A file that people write for a node.
 void options(std::string_view input);
 

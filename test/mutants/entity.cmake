@@ -79,3 +79,21 @@ mutant(split_ignores_a_lost_copy sim_entity cluster/entity/splitter.cpp
 # INV-SPLIT-7
 mutant(split_scan_misses_the_child actor_entity cluster/entity/pages.cpp
   "request.modulus() < own.modulus" "false" "*scan returns each key*")
+
+# Clients and watches.
+set(outside "clients: calls take effect once*")
+# INV-CLIENT-1
+mutant(client_cursor_has_no_caller sim_entity cluster/protocol/batch_codec.cpp
+  "(0, origin.caller, origin.client_id);" "(0, origin.client_id);" ${outside})
+# INV-CLIENT-3
+mutant(client_voids_started_requests sim_entity cluster/client/link_table.cpp
+  "one.first > goodbye.last_request()" "true" ${outside})
+# INV-CLIENT-4
+mutant(client_repeats_an_actor_call transcript_client cluster/client/single_calls.cpp
+  " && one.is != kind::actor" "" "*")
+# INV-WATCH-2
+mutant(watch_session_reads_nothing_again sim_entity cluster/entity/watch_hub.cpp
+  "one.edits.emplace_hint(one.edits.end(), key, true);" ";" ${outside})
+# INV-WATCH-3
+mutant(watcher_takes_an_earlier_answer sim_entity cluster/entity/watch_hub.cpp
+  "poll_id <= one.since || " "poll_id == 0 || " ${outside})

@@ -13,7 +13,7 @@
 #include <spdlog/sinks/ostream_sink.h>
 #include <spdlog/spdlog.h>
 
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/runtime/line_output.hpp>
 #include <troupe/runtime/logger.hpp>

@@ -1,6 +1,6 @@
 #include <test/sim/seeds.hpp>
 
-#include "world.hpp"
+#include "outsiders.hpp"
 
 namespace probe {
 
@@ -31,10 +31,11 @@ static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
     w.shift_wall_clock(2h); // cursors expire while calls are stalled
 }
 
-static void issue_call(world& w, ledger& calls) {
+template <class Caller>
+static void issue_call(world& w, Caller& caller, ledger& calls) {
   auto& entry = calls.draw(w.random);
   w.calling_node = w.random.below(world::nodes);
-  w.call<recorder>(entry.key, entry.request)
+  caller.template call<recorder>(entry.key, entry.request)
       .timeout(w.random.below(4) == 0 ? 500ms : 20s)
       .then([&entry](troupe::reply<Count> result) {
         REQUIRE(!entry.result);
@@ -64,7 +65,7 @@ static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
     if (choice >= 100)
       step_split(w);
     else if (choice < 9)
-      issue_call(w, calls);
+      issue_call(w, w, calls);
     else if (choice < 25)
       w.send_batches();
     else if (choice < 55)
@@ -115,6 +116,67 @@ TEST_CASE("splits: each key has one owner, and everything takes effect once",
     switches += run_with_faults(w, 1200, 25) - world::initial_partitions;
   }
   CHECK(switches + 1 >= seeds.size()); // under faults, not afterwards
+}
+
+TEST_CASE("clients: calls take effect once, and watchers see committed states",
+          "[sim][entity]") {
+  std::size_t steps = 0;
+  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_CLIENT", 1500, 500);
+  for (auto seed : seeds) {
+    INFO("replay with TROUPE_SIM_CLIENT_SEED=" << seed);
+    world w{seed};
+    outside_client clients[]{{w, "alice"}, {w, "bob"}};
+    watchers watching{w};
+    ledger calls;
+    std::optional<broken_handlers> broken;
+    auto run_for = [&](std::chrono::milliseconds span) {
+      for (auto& one : clients)
+        one.run();
+      watching.run();
+      w.run_for(span);
+    };
+    for (int i = 0; i < 1500; ++i) {
+      auto& client = clients[w.random.below(2)];
+      auto choice = w.random.below(100);
+      if (choice < 5)
+        issue_call(w, client, calls);
+      else if (choice < 35)
+        client.step(true);
+      else if (choice < 45)
+        watching.step();
+      else if (choice < 72)
+        w.deliver_any();
+      else if (choice < 86)
+        w.commit_one(w.random.below(w.partitions()));
+      else if (choice < 89)
+        w.pass_time(1ms * w.random.below(400));
+      else if (choice < 94)
+        step_split(w);
+      else if (choice < 96)
+        run_for(20ms);
+      else
+        inject_fault(w, broken);
+    }
+    broken.reset();
+    w.deliver_late();
+    for (unsigned p = 0; p < w.partitions(); ++p)
+      w.set_writable(p, true);
+    for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
+      REQUIRE(rounds < 200);
+      run_for(1s);
+    }
+    for (int i = 0; i < 16; ++i) // a lost poll takes 10 s
+      run_for(1s);
+    std::map<std::string, Record> records;
+    for (unsigned i = 0; i < ledger::keys; ++i) {
+      auto& record = records[ledger::key_of(i)] =
+          w.record_of(ledger::key_of(i));
+      steps += record.steps().size();
+    }
+    calls.audit(records);
+    watching.audit(records);
+  }
+  CHECK(steps > 20 * seeds.size());
 }
 
 } // namespace probe

@@ -30,6 +30,8 @@ public:
     log_.resize(committed_ + world_.random.below(log_.size() - committed_ + 1));
     held_.clear();
     effects_.clear();
+    for (auto& [ticket, done] : std::exchange(polls_, {}))
+      world_.send_reply(done, errc::outcome_unknown, {});
     if (link_)
       link_->owner = nullptr;
     owner.emplace(
@@ -66,6 +68,13 @@ public:
     for (; applied_ < committed_ && world_.random.below(3) > 0; ++applied_)
       stored_.apply(log_[applied_].second,
                     {log_[applied_].first, applied_ + 1});
+    for (auto& one : owner->data().watches.take_answers(
+             world_.now_.steady, owner->splits().modulus(),
+             owner->data().states()))
+      when_committed([this, one, done = polls_.extract(one.ticket).mapped()] {
+        world_.send_reply(done, one.is_refused ? errc::moved : errc::none,
+                          one.reply);
+      });
     owner->data().evict(world_.random.below(2) << 20);
     when_committed([this, last = owner->last_sent()] {
       for (auto& entry : owner->release(last))
@@ -73,6 +82,13 @@ public:
           effects_.insert(effects_.end(), 2, entry); // at least once
         else
           world_.dispatchers_[node]->add_message(link_, entry);
+    });
+  }
+
+  void poll(const std::string& request, completion done) {
+    polls_[++last_ticket_] = std::move(done);
+    step([&] {
+      owner->data().watches.poll(world_.now_.steady, last_ticket_, request);
     });
   }
 
@@ -144,6 +160,8 @@ private:
   std::size_t committed_ = 0;
   std::deque<std::pair<std::size_t, std::function<void()>>> held_;
   std::vector<outgoing_ptr> effects_;
+  std::map<std::uint64_t, completion> polls_;
+  std::uint64_t last_ticket_ = 0;
   std::shared_ptr<link> link_;
 };
 
@@ -209,6 +227,33 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   });
 }
 
+void world::request(troupe::partition_id partition, std::uint8_t version,
+                    std::string bytes, completion done) {
+  completion once =
+      [left = std::make_shared<completion>(std::move(done))](auto& result) {
+        if (auto first = std::exchange(*left, nullptr))
+          first(result);
+      };
+  timeouts_.emplace_back(now_.steady + 10s, once);
+  auto arrive = [=, this] {
+    auto& to = *replicas_[partition];
+    if (version == watch_version)
+      return to.poll(bytes, once);
+    std::string reply;
+    troupe::failure refused;
+    to.step([&] { refused = to.owner->run_batch(bytes, reply); });
+    to.when_committed([=, this] { send_reply(once, refused.code, reply); });
+  };
+  network_.push_back({arrive, [once](errc code) { once({code}); }, true});
+}
+
+void world::send_reply(const completion& to, errc code, std::string bytes) {
+  network_.push_back({[=] {
+                        to({code, {}, bytes});
+                      },
+                      [to](errc lost) { to({lost}); }, false});
+}
+
 auto world::take_any() -> std::optional<packet> {
   if (network_.empty())
     return std::nullopt;
@@ -253,6 +298,9 @@ void world::pass_time(std::chrono::milliseconds span) {
   now_.steady += span;
   for (auto& one : dispatchers_)
     complete(one->tick(now_));
+  for (; !timeouts_.empty() && timeouts_.front().first <= now_.steady;
+       timeouts_.pop_front())
+    timeouts_.front().second({errc::outcome_unknown});
   for (auto& one : replicas_)
     one->wake();
 }

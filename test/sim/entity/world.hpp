@@ -40,6 +40,17 @@ public:
   /// Runs without faults for that time.
   void run_for(std::chrono::milliseconds span);
 
+  /// As a node's `partition_requester`: `done` runs once, after 10 s at most.
+  void request(troupe::partition_id partition, std::uint8_t version,
+               std::string bytes, troupe::entities::completion done);
+  troupe::entities::moment now() const { return now_; }
+  troupe::entities::dispatcher::directory& map_of(unsigned node) {
+    return node_maps_[node];
+  }
+  std::size_t map_version_of(unsigned node) const {
+    return node_maps_[node].applied + 1;
+  }
+
   // Splits.
   const troupe::region_growth& growth() const { return map_.back(); }
   unsigned partitions() const { return growth().partitions(); }
@@ -87,6 +98,8 @@ private:
   void start_and_wait(troupe::entities::call&& request) override;
   void advance_split(const troupe::region_growth& seen, troupe::epoch parent);
   void check_single_owners() const;
+  void send_reply(const troupe::entities::completion& to, troupe::errc code,
+                  std::string bytes);
   std::optional<packet> take_any();
   void receive(const std::shared_ptr<troupe::entities::dispatcher>& from,
                const troupe::entities::dispatcher::batch& batch);
@@ -102,6 +115,8 @@ private:
   std::vector<std::unique_ptr<replica>> replicas_;
   std::vector<packet> network_;
   std::vector<packet> delayed_;
+  std::deque<std::pair<std::chrono::nanoseconds, troupe::entities::completion>>
+      timeouts_;
 };
 
 } // namespace probe

@@ -94,13 +94,21 @@ const std::map<std::string, std::string> needed = {
     {"GET /v1/regions/{region}/export", "data"},
     {"POST /v1/regions/{region}/import", "admin"},
     {"POST /v1/storage", "admin"},
+    {"POST /v1/regions/{region}/call/{type}", "send"},
+    {"GET /v1/regions/{region}/watch", "data"},
+    {"GET /v1/regions/{region}/schema", "any"},
+    {"GET /v1/connect", "any"},
+    {"GET /v1/openapi.json", "any"},
 };
 
 /// What each caller may do.
 const std::map<std::string, std::string> allowed = {
-    {"", "none"},          {"read", "none read"},
-    {"send", "none send"}, {"operate", "none read operate"},
-    {"data", "none data"}, {"admin", "none read send data operate admin"},
+    {"", "none"},
+    {"read", "none any read"},
+    {"send", "none any send"},
+    {"operate", "none any read operate"},
+    {"data", "none any data"},
+    {"admin", "none any read send data operate admin"},
 };
 
 std::string filled_in(std::string_view pattern) {

@@ -413,3 +413,20 @@ TEST_CASE("http: send takes one timeout, from the query or the body",
   CHECK(send("", R"(,"timeout_ms":6000.50)") == 400);
   CHECK(send("&timeout_ms=7000", R"(,"timeout_ms":6000)") == 400);
 }
+
+TEST_CASE("http: a browser's watch is told to retry while the node starts",
+          "[unit][http]") {
+  server_fixture f;
+  auto watch = [&](const std::string& accept) {
+    raw_client client(f.port);
+    client.send(
+        "GET /v1/regions/counter/watch?key=a HTTP/1.1\r\nHost: a\r\nAccept: "
+        + accept + "\r\n\r\n");
+    return client.read();
+  };
+  CHECK(watch("*/*").status == 503);
+  auto reply = watch("text/event-stream");
+  CHECK(reply.status == 200);
+  CHECK(reply.body.starts_with(
+      "retry: 1000\nevent: end\ndata: {\"error\":\"starting\""));
+}

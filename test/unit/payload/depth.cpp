@@ -8,8 +8,8 @@
 
 #include <test/catch.hpp>
 
-#include <troupe/actors/payload/protobuf_log.hpp>
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 
 namespace {
 

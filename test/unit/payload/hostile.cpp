@@ -2,7 +2,7 @@
 
 #include <test/quiet_protobuf.hpp>
 
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 
 using namespace payload_test;
 using troupe::test::Tree;

@@ -4,7 +4,7 @@
 #include <google/protobuf/struct.pb.h>
 
 #include <test/protos/legacy.pb.h>
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 
 using namespace payload_test;
 using troupe::test::Add;

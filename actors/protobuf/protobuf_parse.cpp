@@ -1,4 +1,4 @@
-#include <troupe/actors/payload/protobuf_parse.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 
 #include <climits>
 #include <memory>
@@ -9,7 +9,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include <troupe/actors/payload/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {

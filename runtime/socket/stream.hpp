@@ -1,7 +1,7 @@
 #pragma once
 
-#include <troupe/runtime/http/encryption.hpp>
-#include <troupe/runtime/http/io_handler.hpp>
+#include <troupe/runtime/socket/encryption.hpp>
+#include <troupe/runtime/socket/io_handler.hpp>
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/buffer.hpp>
@@ -76,6 +76,10 @@ public:
   /// What was wrong with TLS, for people, without a subject: "does not speak
   /// TLS". Empty: nothing.
   std::string trouble() const;
+
+  /// Writes a prefix without waiting, and returns its size. It reports no
+  /// error.
+  std::size_t write_at_once(std::string_view text);
 
   /// As far as that goes at once, and nothing to a client of whom it is not
   /// known yet how it speaks.

@@ -1,10 +1,14 @@
-#include <troupe/runtime/http/stream.hpp>
+#include <troupe/runtime/socket/stream.hpp>
 
+#include <troupe/runtime/socket/lazy_timer.hpp>
 #include <troupe/runtime/tls/channel.hpp>
 #include <troupe/runtime/tls/trust.hpp>
 
+#include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
+#include <boost/beast/core/error.hpp>
+
+#include <sys/socket.h>
 
 #include <cstring>
 #include <ctime>
@@ -25,17 +29,59 @@ constexpr std::size_t sealed_at_once = 64 * 1024;
 } // namespace
 
 struct stream::impl {
+  /// Reading or writing.
+  struct direction {
+    clock::time_point deadline = clock::time_point::max();
+    bool is_pending = false;
+  };
+
   impl(socket_type socket, protection x)
       : tcp(std::move(socket)), how(std::move(x)), known(!how.context) {}
+
+  ~impl() { timer.stop(); }
 
   /// From and to the socket, for all that is above: compiled once.
   template <class Next>
   void read(net::mutable_buffer to, Next next) {
-    tcp.async_read_some(to, io_handler(std::move(next)));
+    tcp.async_read_some(to, timed(reading, io_handler(std::move(next))));
   }
   template <class Next>
   void write(const parts& from, Next next) {
-    tcp.async_write_some(from, io_handler(std::move(next)));
+    tcp.async_write_some(from, timed(writing, io_handler(std::move(next))));
+  }
+
+  struct timed_handler {
+    impl& self;
+    direction& way;
+    io_handler next;
+
+    void operator()(error_code ec, std::size_t n) {
+      way.is_pending = false;
+      next(self.has_timed_out ? make_error_code(boost::beast::error::timeout)
+                              : ec,
+           n);
+    }
+  };
+  timed_handler timed(direction& way, io_handler next) {
+    way.is_pending = true;
+    watch_deadlines();
+    return {*this, way, std::move(next)};
+  }
+
+  clock::time_point next_deadline() const {
+    auto of = [](const direction& way) {
+      return way.is_pending ? way.deadline : clock::time_point::max();
+    };
+    return std::min(of(reading), of(writing));
+  }
+  void watch_deadlines() {
+    timer.set(next_deadline(), [this] {
+      if (clock::now() < next_deadline())
+        return watch_deadlines();
+      has_timed_out = true;
+      error_code ignored;
+      tcp.close(ignored);
+    });
   }
 
   void greet(io_handler done) {
@@ -75,7 +121,7 @@ struct stream::impl {
     auto status = seal->shake_hands(true);
     if (status == tls::channel::status::failed) {
       failed = true;
-      seal->write_to(tcp.socket().native_handle()); // the alert
+      seal->write_to(tcp.native_handle()); // the alert
       return done(make_error_code(not_trusted), 0);
     }
     out = seal->take();
@@ -136,7 +182,7 @@ struct stream::impl {
       failed = !seal->trouble().empty(); // else it was the end
       ec = failed ? make_error_code(not_trusted) : error_code{net::error::eof};
       if (!writes)
-        seal->write_to(tcp.socket().native_handle());
+        seal->write_to(tcp.native_handle());
     }
     finish(std::move(done), ec, n, at_once);
   }
@@ -149,7 +195,11 @@ struct stream::impl {
               [done = std::move(done), ec, n]() mutable { done(ec, n); });
   }
 
-  boost::beast::tcp_stream tcp;
+  socket_type tcp;
+  lazy_timer timer{tcp.get_executor()};
+  direction reading;
+  direction writing;
+  bool has_timed_out = false;
   const protection how;
   std::shared_ptr<SSL_CTX> believed_by = how.context; // the client, last
   std::string early; // what a plain client said first
@@ -173,27 +223,32 @@ stream::executor_type stream::get_executor() {
 }
 
 stream::socket_type& stream::socket() {
-  return impl_->tcp.socket();
+  return impl_->tcp;
 }
 
 void stream::expires_after(std::chrono::nanoseconds x) {
-  impl_->tcp.expires_after(x);
+  expires_at(clock::now() + x);
 }
 
 void stream::expires_at(clock::time_point x) {
-  impl_->tcp.expires_at(x);
+  for (auto* way : {&impl_->reading, &impl_->writing})
+    if (!way->is_pending)
+      way->deadline = x;
 }
 
 void stream::expires_never() {
-  impl_->tcp.expires_never();
+  expires_at(clock::time_point::max());
 }
 
 void stream::cancel() {
-  impl_->tcp.cancel();
+  error_code ignored;
+  impl_->tcp.cancel(ignored);
 }
 
 void stream::close() {
-  impl_->tcp.close();
+  error_code ignored;
+  impl_->tcp.close(ignored);
+  impl_->timer.cancel();
 }
 
 void stream::greet(io_handler done) {
@@ -202,9 +257,11 @@ void stream::greet(io_handler done) {
 
 void stream::connect(const net::ip::tcp::resolver::results_type& to,
                      io_handler done) {
-  impl_->tcp.async_connect(
-      to,
-      [done = std::move(done)](error_code ec, auto&&) mutable { done(ec, 0); });
+  net::async_connect(impl_->tcp, to,
+                     [done = impl_->timed(impl_->writing, std::move(done))](
+                         error_code ec, const net::ip::tcp::endpoint&) mutable {
+                       done(ec, 0);
+                     });
 }
 
 void stream::shake_hands(tls::session_ptr session, io_handler done) {
@@ -274,6 +331,13 @@ void stream::write(const parts& from, io_handler done) {
   x.write_out(0, [done = std::move(done), bytes](error_code ec) mutable {
     done(ec, ec ? 0 : bytes);
   });
+}
+
+std::size_t stream::write_at_once(std::string_view text) {
+  auto sent = impl_->seal ? 0
+                          : ::send(socket().native_handle(), text.data(),
+                                   text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  return static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
 }
 
 void stream::say(std::string_view text) {

@@ -1,4 +1,4 @@
-#include <troupe/actors/payload/protobuf_log.hpp>
+#include <troupe/actors/protobuf/protobuf_log.hpp>
 
 #include <atomic>
 #include <mutex>

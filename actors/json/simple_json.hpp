@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <google/protobuf/message.h>
+
+/// Protobuf's JSON mapping for the most common messages, about ten times faster
+/// than the converter of protobuf 3.21. It covers integers, booleans, enums,
+/// plain ASCII strings, and messages and lists of these.
+///
+/// Both functions return false for anything else, including all invalid input.
+/// The caller then uses protobuf's converter, which defines the result.
+namespace troupe {
+
+/// The text is valid JSON. After a failure, `to` is in no particular state.
+bool read_simple_json(std::string_view text, google::protobuf::Message& to);
+
+/// Appends the message, with the fields that have their default values.
+bool write_simple_json(const google::protobuf::Message& message,
+                       std::string& to);
+
+/// The text needs no escapes in JSON.
+bool is_plain_text(std::string_view text);
+
+} // namespace troupe

@@ -1,0 +1,2 @@
+troupe_library(troupe_client_core troupe_protocol troupe_entity_core)
+troupe_tune(troupe_client_core)

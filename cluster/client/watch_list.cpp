@@ -1,0 +1,68 @@
+#include <troupe/cluster/client/watch_list.hpp>
+
+namespace troupe::clients {
+
+void watch_list::add(watch_id id, std::string_view region, std::string key) {
+  if (watches_.size() >= protocol::watches_max)
+    return out_.watched(
+        id, false, {errc::overloaded, {}, "a client can have 16384 watches"});
+  watches_[id] = {regions_.find(region).name, std::move(key)};
+  unsent_.emplace(time{}, id);
+}
+
+void watch_list::remove(watch_id id) {
+  if (auto found = watches_.extract(id))
+    links_.cancel_watch(found.mapped().link, found.mapped().request);
+}
+
+void watch_list::flush(time now) {
+  for (; !unsent_.empty() && unsent_.begin()->first <= now;
+       unsent_.erase(unsent_.begin())) {
+    auto found = watches_.find(unsent_.begin()->second);
+    if (found == watches_.end())
+      continue;
+    auto& [id, one] = *found;
+    one.link = links_.choose(now, regions_.find(one.region), 0);
+    if (one.link == 0)
+      return;
+    auto& request = links_.add_request(
+        one.link, {open_request::kind::watch, one.region, id});
+    request.mutable_watch()->set_key(one.key);
+    one.request = request.id();
+  }
+}
+
+// A watch that was opened again begins with a state that may be known.
+void watch_list::received(watch_id id, const v1::State& state) {
+  auto found = watches_.find(id);
+  if (found == watches_.end())
+    return;
+  auto& one = found->second;
+  one.failures = 0;
+  links_.resume_watch(one.link, one.request);
+  if (one.last && one.last->first == state.stored()
+      && one.last->second == state.payload())
+    return;
+  one.last.emplace(state.stored(), state.payload());
+  out_.watched(id, state.stored(), {errc::none, state.type(), state.payload()});
+}
+
+void watch_list::failed(time now, watch_id id, const failure& why) {
+  auto found = watches_.find(id);
+  if (found == watches_.end())
+    return;
+  if (protocol::is_transient(why.code) || why.code == errc::outcome_unknown) {
+    found->second.link = 0;
+    unsent_.emplace(now + retry_pause(++found->second.failures), id);
+    return;
+  }
+  watches_.erase(found);
+  out_.watched(id, false, {why.code, {}, why.detail});
+}
+
+void watch_list::fail_all(const failure& why) {
+  for (auto& [id, one] : std::exchange(watches_, {}))
+    out_.watched(id, false, {why.code, {}, why.detail});
+}
+
+} // namespace troupe::clients

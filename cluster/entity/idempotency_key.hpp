@@ -1,0 +1,37 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+/// An idempotency key begins with its scope, so that a caller cannot obtain the
+/// reply that is stored for another caller or for a procedure. [INV-CLIENT-1]
+///
+///     u TEXT          the program itself, or a caller without a name
+///     n NAME \0 TEXT  an authenticated caller; names contain no \0
+///     p ...           derived by a procedure
+///     t ...           of a client's procedure that has no key, or derived from
+///     it
+namespace troupe::entities {
+
+/// An empty text means no key.
+inline std::string scoped_idempotency_key(std::string_view text,
+                                          std::string_view caller) {
+  if (text.empty())
+    return {};
+  auto scope = caller.empty() ? "u" : 'n' + std::string{caller} + '\0';
+  return scope.append(text);
+}
+
+/// Such a key is needed only as long as its client retries.
+inline bool is_temporary_key(std::string_view key) {
+  return key.starts_with('t');
+}
+
+/// The part that the caller has chosen.
+inline std::string_view idempotency_text(std::string_view key) {
+  if (key.starts_with('u'))
+    return key.substr(1);
+  return key.starts_with('n') ? key.substr(key.find('\0') + 1) : "";
+}
+
+} // namespace troupe::entities

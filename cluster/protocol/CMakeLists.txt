@@ -1,0 +1,1 @@
+troupe_library(troupe_protocol troupe_map)

@@ -1,0 +1,36 @@
+#include <troupe/cluster/protocol/protocol.hpp>
+
+#include <string>
+
+#include <troupe/cluster/text.hpp>
+
+namespace troupe::protocol {
+
+void write_error(errc code, std::string_view text, v1::Error& to) {
+  to.set_code(std::string{to_string(code)});
+  to.set_text(for_people(text, 2000));
+}
+
+errc code_of(const v1::Error& error) {
+  for (std::size_t number = 1; number < errc_count; ++number)
+    if (auto code = static_cast<errc>(number); to_string(code) == error.code())
+      return code;
+  return errc::outcome_unknown;
+}
+
+void write_result(const entities::outcome& result, v1::Result& to) {
+  if (result.code != errc::none)
+    return write_error(result.code, result.bytes, *to.mutable_error());
+  if (!result.type.empty())
+    to.set_type(result.type.data(), result.type.size());
+  if (!result.bytes.empty())
+    to.set_payload(result.bytes.data(), result.bytes.size());
+}
+
+entities::outcome outcome_of(const v1::Result& result) {
+  if (result.has_error())
+    return {code_of(result.error()), {}, result.error().text()};
+  return {errc::none, result.type(), result.payload()};
+}
+
+} // namespace troupe::protocol

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <string_view>
+
+#include <troupe/cluster/entity/call.hpp>
+#include <troupe/proto/client.pb.h>
+
+/// The parts of the client protocol that nodes and clients share. See
+/// runtime/docs/reference/client-protocol.md.
+namespace troupe::protocol {
+
+inline constexpr std::string_view path = "/v1/connect";
+inline constexpr std::string_view subprotocol = "troupe.v1";
+
+inline constexpr std::string_view erase_type = "troupe.v1.Erase";
+inline constexpr std::string_view scan_type = "troupe.v1.Scan";
+inline constexpr std::string_view schema_type = "troupe.v1.GetSchema";
+
+inline constexpr std::size_t client_id_bytes = 16;
+/// Of a region or a message type.
+inline constexpr std::size_t name_bytes_max = 255;
+inline constexpr std::size_t client_frame_bytes_max = 2u << 20;
+inline constexpr std::size_t node_frame_bytes_max = 32u << 20;
+/// A frame of this size takes no further request or response.
+inline constexpr std::size_t frame_bytes_full = 256u << 10;
+/// Per connection.
+inline constexpr std::size_t open_requests_max = 16384;
+inline constexpr std::size_t watches_max = 16384;
+
+inline constexpr std::chrono::seconds heartbeat_period{3};
+inline constexpr std::chrono::seconds silence_max{10};
+
+/// The request has had no effect, and may succeed at another node, or a moment
+/// later.
+inline bool is_transient(errc code) {
+  return code == errc::stopping || code == errc::wrong_state
+         || code == errc::no_quorum;
+}
+
+void write_error(errc code, std::string_view text, v1::Error& to);
+/// Never `errc::none`.
+errc code_of(const v1::Error& error);
+
+void write_result(const entities::outcome& result, v1::Result& to);
+/// The views point into `result`.
+entities::outcome outcome_of(const v1::Result& result);
+
+} // namespace troupe::protocol

@@ -1,0 +1,149 @@
+#pragma once
+
+/// `troupe::client` calls a cluster from a program that is not a member. This
+/// header includes no CAF, Boost or spdlog header. See
+/// runtime/docs/reference/clients.md.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <troupe/runtime/client/client_options.hpp>
+#include <troupe/runtime/client/client_port.hpp>
+#include <troupe/runtime/entity/traits.hpp>
+
+namespace troupe {
+
+/// An open watch. After `cancel` or the destructor has returned, its callback
+/// is not called again.
+class [[nodiscard("destroying the result ends the watch")]] watch_handle {
+public:
+  watch_handle() = default;
+  explicit watch_handle(std::shared_ptr<void> watch)
+      : watch_(std::move(watch)) {
+  }
+  watch_handle(watch_handle &&) = default;
+  watch_handle& operator=(watch_handle&&) = default;
+
+  void cancel() {
+    watch_.reset();
+  }
+
+private:
+  std::shared_ptr<void> watch_;
+};
+
+/// One client serves a whole program. It connects in the background, and again
+/// whenever that is necessary.
+///
+/// Each function has two forms. One takes an entity class `E`, and checks the
+/// message at compile time. The other takes the name of any region.
+///
+/// Errors:  the constructor throws `std::invalid_argument` for unusable
+///          options. All later errors are replies.
+/// Threads: any. Callbacks run on the client's own thread, and must not block.
+class client {
+public:
+  explicit client(client_options options)
+      : port_(clients::start(std::move(options))) {}
+  /// Takes "host:port" or "https://host:port", or several with commas.
+  explicit client(std::string addresses)
+      : client(client_options{.addresses = std::move(addresses)}) {}
+  client(const client&) = delete;
+  client& operator=(const client&) = delete;
+  /// Ends the watches, and waits until all calls have finished or timed out.
+  ~client() { port_->close(); }
+
+  /// Prepares a call; see `pending_call`.
+  template <class E, class M>
+  auto call(std::string_view key, const M& message) {
+    check_public<E, M>();
+    return pending_call<typename entities::result_of<E, M>::value>{
+        *port_, make_call(E::name, key, message)};
+  }
+  template <class Reply = void, entities::protobuf_message M>
+  pending_call<Reply> call(std::string_view region, std::string_view key,
+                           const M& message) {
+    return {*port_, make_call(port_->intern(region), key, message)};
+  }
+
+  /// A call whose reply is not needed. It waits while the client is full.
+  /// Returns an error code if it is refused at once. All failures also go to
+  /// `client_options::on_failure`.
+  template <class E, class M>
+  errc tell(std::string_view key, const M& message) {
+    check_public<E, M>();
+    return port_->start(make_call(E::name, key, message));
+  }
+  template <entities::protobuf_message M>
+  errc tell(std::string_view region, std::string_view key, const M& message) {
+    return port_->start(make_call(port_->intern(region), key, message));
+  }
+
+  /// Reads one `scan_page` of the stored keys that start with `prefix`.
+  template <clients::entity_class E>
+  auto scan(std::string_view prefix = {}, std::string_view cursor = {}) {
+    return scan<typename E::state_type>(E::name, prefix, cursor);
+  }
+  template <entities::protobuf_message State>
+  pending_call<scan_page<State>> scan(std::string_view region,
+                                      std::string_view prefix = {},
+                                      std::string_view cursor = {}) {
+    return {*port_, clients::scan_call(port_->intern(region), prefix, cursor)};
+  }
+
+  /// Deletes the state, maps and timers of one entity.
+  template <class E>
+  pending_call<void> erase(std::string_view key) {
+    return erase(E::name, key);
+  }
+  pending_call<void> erase(std::string_view region, std::string_view key) {
+    return {*port_, clients::erase_call(port_->intern(region), key)};
+  }
+
+  /// Calls `f(reply<std::optional<State>>)` with the entity's committed state,
+  /// and then after changes. The optional is empty while no state is stored.
+  /// An error ends the watch.
+  template <clients::entity_class E, class F>
+  watch_handle watch(std::string_view key, F f) {
+    return watch<typename E::state_type>(E::name, key, std::move(f));
+  }
+  template <entities::protobuf_message State,
+            std::invocable<reply<std::optional<State>>> F>
+  watch_handle watch(std::string_view region, std::string_view key, F f) {
+    using update = reply<std::optional<State>>;
+    return watch_handle{port_->watch(
+        region, key,
+        [f = std::move(f)](bool stored,
+                           const entities::outcome& result) mutable {
+          auto state = entities::decode_reply<State>(result);
+          if (!state)
+            f(update{state.error()});
+          else
+            f(stored ? update{std::optional{*std::move(state)}} : update{});
+        })};
+  }
+
+private:
+  template <class E, class M>
+  static void check_public() {
+    entities::check_accepts<E, M>();
+    entities::check_public<E, M>();
+  }
+
+  template <class M>
+  static entities::call make_call(std::string_view region, std::string_view key,
+                                  const M& message) {
+    entities::call request{entities::item_kind::call, region, std::string{key},
+                           entities::name_of<M>()};
+    entities::encode_unchecked(message, request.payload);
+    return request;
+  }
+
+  std::shared_ptr<clients::client_port> port_;
+};
+
+} // namespace troupe

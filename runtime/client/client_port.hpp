@@ -1,0 +1,38 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include <troupe/cluster/entity/call.hpp>
+#include <troupe/runtime/client/client_options.hpp>
+
+/// A client without its C++ types.
+namespace troupe::clients {
+
+template <class E>
+concept entity_class = requires {
+  typename E::state_type;
+};
+
+class client_port : public entities::call_port {
+public:
+  using watch_function =
+      std::function<void(bool stored, const entities::outcome&)>;
+
+  /// The result lives as long as the client.
+  virtual std::string_view intern(std::string_view region) = 0;
+  /// Destroying the result ends the watch.
+  virtual std::shared_ptr<void> watch(std::string_view region,
+                                      std::string_view key,
+                                      watch_function callback) = 0;
+  virtual void close() = 0;
+};
+
+std::shared_ptr<client_port> start(client_options options);
+
+entities::call scan_call(std::string_view region, std::string_view prefix,
+                         std::string_view cursor);
+entities::call erase_call(std::string_view region, std::string_view key);
+
+} // namespace troupe::clients

@@ -1,0 +1,79 @@
+"""A client's watches. Each is opened again after its link has ended."""
+
+import heapq
+from dataclasses import dataclass
+
+from troupe._links import Links, OpenRequest
+from troupe._protocol import (TRANSIENT, UNKNOWN, WATCHES_MAX, Failure, Ports, Reply,
+                              backoff)
+from troupe._regions import Regions
+from troupe.proto import client_pb2 as wire
+
+
+@dataclass
+class Watch:
+    region: str
+    key: bytes
+    link: int = 0
+    request: int = 0
+    failures: int = 0
+    last: tuple[bool, bytes] | None = None  # stored, and the state
+
+
+class Watches:
+    def __init__(self, links: Links, regions: Regions, out: Ports) -> None:
+        self._links = links
+        self._regions = regions
+        self._out = out
+        self._watches: dict[int, Watch] = {}
+        self._unsent: list[tuple[int, int]] = []  # a heap, by the time when it is due
+
+    def add(self, watch: int, region: str, key: bytes) -> None:
+        if len(self._watches) >= WATCHES_MAX:
+            why = Failure("overloaded", f"a client can have {WATCHES_MAX} watches")
+            self._out.watched(watch, False, why)
+        else:
+            self._watches[watch] = Watch(region, key)
+            heapq.heappush(self._unsent, (0, watch))
+
+    def remove(self, watch: int) -> None:
+        if one := self._watches.pop(watch, None):
+            self._links.cancel_watch(one.link, one.request)
+
+    def flush(self, now: int) -> None:
+        while self._unsent and self._unsent[0][0] <= now:
+            if one := self._watches.get(watch := self._unsent[0][1]):
+                one.link = self._links.choose(now, self._regions.find(one.region), 0)
+                if not one.link:
+                    return
+                request = self._links.add_request(
+                    one.link, OpenRequest("watch", one.region, watch))
+                request.watch.SetInParent()
+                request.watch.key, one.request = one.key, request.id
+            heapq.heappop(self._unsent)
+
+    def received(self, watch: int, state: wire.State) -> None:
+        if not (one := self._watches.get(watch)):
+            return
+        one.failures = 0
+        self._links.resume_watch(one.link, one.request)
+        # A watch that was opened again begins with a state that may be known.
+        if one.last != (state.stored, state.payload):
+            one.last = state.stored, state.payload
+            self._out.watched(watch, state.stored, Reply(state.type, state.payload))
+
+    def failed(self, now: int, watch: int, why: Failure) -> None:
+        if not (one := self._watches.get(watch)):
+            return
+        if why.code in TRANSIENT or why.code == UNKNOWN:
+            one.link = 0
+            one.failures += 1
+            heapq.heappush(self._unsent, (now + backoff(one.failures), watch))
+        else:
+            del self._watches[watch]
+            self._out.watched(watch, False, why)
+
+    def fail_all(self, why: Failure) -> None:
+        for watch in self._watches:
+            self._out.watched(watch, False, why)
+        self._watches.clear()

@@ -1,0 +1,44 @@
+// The entities that the tests of clients call.
+#pragma once
+
+#include <troupe/entity.hpp>
+
+#include "tally.pb.h"
+
+namespace tally {
+
+struct counter : troupe::entity<counter, Total> {
+  static constexpr auto name = "counter";
+  using api = troupe::messages<Get, Add, AddTwice, Fill, Echo>;
+  using internal = troupe::messages<Reset>;
+
+  Total on(const Get&) const { return state(); }
+  Echo on(const Echo& request) const { return request; }
+  troupe::reply<Total> on(const Add& request) {
+    if (request.by() < 0)
+      return troupe::reject{"a counter only grows"};
+    edit().set_total(state().total() + request.by());
+    return state();
+  }
+  void on(const Fill& request) {
+    edit().set_total(state().total() + 1);
+    edit().mutable_ballast()->assign(request.bytes(), 'x');
+  }
+  void on(const Reset&) { edit().Clear(); }
+  static troupe::task<Total> on(troupe::context cx, AddTwice) {
+    Add one;
+    one.set_by(1);
+    (co_await cx.call<counter>(cx.key(), one)).value();
+    co_return co_await cx.call<counter>(cx.key(), one);
+  }
+};
+
+/// For a second region, with other rights.
+struct vault : troupe::entity<vault, Total> {
+  static constexpr auto name = "vault";
+  using api = troupe::messages<Get>;
+
+  Total on(const Get&) const { return state(); }
+};
+
+} // namespace tally
