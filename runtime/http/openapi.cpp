@@ -59,7 +59,7 @@ json field_schema(const pb::FieldDescriptor& field) {
 }
 
 json message_schema(const pb::Descriptor& type) {
-  std::string name{type.name()};
+  std::string_view name = type.name();
   if (type.file()->package() == "google.protobuf") {
     if (name == "Timestamp" || name == "Duration" || name == "FieldMask")
       return typed("string", name == "Timestamp" ? "date-time" : nullptr);

@@ -164,7 +164,8 @@ std::span<const route> data_routes() {
        {},
        post_storage,
        {"runStorageStep",
-        "One step of a backup, restore or compaction; for troupectl only.",
+        "One step of a backup, restore or compaction. Internal: use the "
+        "commands instead.",
         "application/x-protobuf", 200, "application/x-protobuf"}},
   };
   return table;

@@ -80,10 +80,24 @@ class Protocol(ClientCase):
             self.assertEqual(
                 raw.ask(batch=batch).results.results[0].error.code, "unknown_type"
             )
-            response = raw.ask(invoke=dict(call=call, timeout_ms=9000))
+            invoke = dict(call=call, timeout_ms=9000, made_at_ms=raw.welcome.time_ms)
+            response = raw.ask(invoke=invoke)
             self.assertEqual(
                 response.error.code or response.result.error.code, "unknown_type"
             )
+        self.assertEqual(self.client().call("counter", "k", tally.Get()).total, 1)
+
+    def test_a_numbered_call_runs_once_and_not_after_its_records_expire(self):
+        self.found(1, partitions=1)
+        raw, payload = self.raw(), tally.Add(by=1).SerializeToString()
+
+        def invoke(number, age_ms):
+            call = dict(number=number, key=b"k", type="tally.Add", payload=payload)
+            made_at = raw.welcome.time_ms - age_ms
+            return raw.ask(invoke=dict(call=call, timeout_ms=9000, made_at_ms=made_at))
+
+        self.assertEqual(invoke(1, 0).result, invoke(1, 0).result)
+        self.assertEqual(invoke(2, 3_600_000).error.code, "expired")
         self.assertEqual(self.client().call("counter", "k", tally.Get()).total, 1)
 
     def test_a_client_that_does_not_read_costs_little(self):

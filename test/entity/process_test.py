@@ -106,14 +106,15 @@ class Process(unittest.TestCase):
         node.wait()
         self.start()
         self.assertEqual(self.send("a", key="k"), (200, {"steps": "1"}))
-        self.ctl("send", "probe", "--key", "a", "--idempotency-key", "k", "probe.Step",
-                 "{}").check_returncode()
+        for _ in range(2):  # another caller's key: the step runs, but only once
+            self.ctl("send", "probe", "--key", "a", "--idempotency-key", "k",
+                     "probe.Step", "{}").check_returncode()
         self.assertEqual(self.send("a", key="k", id=2), (409, "refused"))
         self.assertEqual(self.send("a", ending="REJECT"), (422, "rejected"))
         self.assertEqual(self.send("a", ending="THROW"), (409, "handler_failed"))
         self.assertEqual(self.send("a" * 1025), (413, "key_too_large"))
         self.assertEqual(self.send("p", "probe.Spread", keys=["a"]),
-                         (200, {"steps": "2"}))
+                         (200, {"steps": "3"}))
 
     def test_only_the_data_role_reads_entities(self) -> None:
         self.start()
