@@ -20,6 +20,10 @@ endforeach()
 if(TROUPE_BUILD_SAMPLES)
   add_fault_test(faults_backup backup ${NATS_SERVER})
 endif()
+find_program(PROMETHEUS prometheus)
+if(PROMETHEUS)
+  add_fault_test(faults_monitoring monitoring ${NATS_SERVER})
+endif()
 
 if(TROUPE_LONG_TESTS)
   add_test(NAME storage_soak COMMAND python3 -B
