@@ -93,7 +93,7 @@ mutant(client_repeats_an_actor_call transcript_client cluster/client/single_call
   " && one.is != kind::actor" "" "*")
 # INV-WATCH-2
 mutant(watch_session_reads_nothing_again sim_entity cluster/entity/watch_hub.cpp
-  "one.edits.emplace_hint(one.edits.end(), key, true);" ";" ${outside})
+  "one.edits.emplace_hint(one.edits.end(), key, true);" "std::ignore = key;" ${outside})
 # INV-WATCH-3
 mutant(watcher_takes_an_earlier_answer sim_entity cluster/entity/watch_hub.cpp
-  "poll_id <= one.since || " "poll_id == 0 || " ${outside})
+  "poll_id <= one.since || " "poll_id == 0 || " "watches: a new watcher*")
