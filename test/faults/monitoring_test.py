@@ -98,7 +98,9 @@ class Monitoring(ClusterCase):
         finally:
             connection.close()
         self.assertIn(response.status, (200, 503), (expression, body))
-        return json.loads(body)["data"]["result"] if response.status == 200 else []
+        if response.status == 503:
+            return []
+        return list(json.loads(body)["data"]["result"])
 
     def await_numbers(self, expression: str) -> None:
         def has_numbers() -> bool:
