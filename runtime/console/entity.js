@@ -1,0 +1,109 @@
+// One entity's state, timers, effects and parked messages.
+import {post, url} from './api.js';
+import {refreshAll} from './cache.js';
+import * as data from './data.js';
+import {commandButton} from './dialog.js';
+import {h} from './dom.js';
+import * as format from './format.js';
+import {nodeLink, partitionLink} from './names.js';
+import {may} from './session.js';
+import {badge, button, facts, failure, loaded, muted, paged, panel, table} from './widgets.js';
+
+/** @typedef {import('./types.js').Entity} Entity */
+/** @typedef {import('./types.js').Message} Message */
+
+/** @param {Message} value */
+export const messageBlock = ({message, detail}) => h('div', {},
+  message != null && h('pre', {tabindex: 0}, JSON.stringify(message, null, 2)),
+  detail && h('p.notice.warn', {}, detail));
+
+/** @param {Message} value */
+const messageLine = ({type, message, detail}) => h('div.message', {},
+  type, ' ', h('code', {}, JSON.stringify(message)), detail && h('span.hint', {}, detail));
+
+/** @param {string} region @param {string} key @param {string|number} id @param {Message} message */
+const discard = (region, key, id, message) => commandButton({
+  title: `Discard message ${id}`,
+  verb: 'Discard',
+  losesData: true,
+  preview: () => [h('p', {}, 'The message is deleted. This cannot be undone.'),
+    facts([['Entity', key], ['Message', messageLine(message)]])],
+  run: () => post(url(['regions', region, 'entity', 'skip'], {key, id})),
+  done: 'The message was discarded.',
+});
+
+/** @param {string} region @param {string} key @param {Entity} entity */
+const retry = (region, key, entity) => commandButton({
+  title: `Retry ${format.plural(entity.parked_count, 'parked message')}`,
+  verb: 'Retry',
+  preview: () => [h('p', {}, 'The messages run now, in order. One that fails stays parked.'),
+    facts([['Entity', key], ['First message', messageLine(entity.parked[0])],
+      ['Last error', entity.last_error]])],
+  run: () => post(url(['regions', region, 'entity', 'retry'], {key})),
+  done: 'The parked messages were retried.',
+});
+
+/** @param {string} region @param {string} key @param {Entity} entity */
+const parkedPanel = (region, key, entity) => panel('Parked messages',
+  [badge(format.count(entity.parked_count), 'bad'), retry(region, key, entity)],
+  entity.last_error &&
+    failure({message: entity.last_error, hint: format.plural(entity.attempts, 'failed attempt')}),
+  paged('parked', entity.parked, 5, rows => h('div.cards', {}, table(rows, [
+    ['Number', row => row.number],
+    ['Timer', row => row.timer ?? format.NONE, 'text'],
+    ['Message', messageLine, 'text long'],
+    ['', row => discard(region, key, row.number, row), 'number'],
+  ], row => ({key: row.number})))));
+
+/** @param {number} time */
+function due(time) {
+  const left = time - Date.now();
+  return [format.time(time), ' ', left >= 0
+    ? muted(`in ${format.duration(left)}`) : muted(`${format.duration(-left)} ago`)];
+}
+
+/** @param {Entity} entity */
+const timerPanel = ({timers}) => panel('Timers', null,
+  paged('timers', timers, 5, rows => h('div.cards', {}, table(rows, [
+    ['Name', timer => timer.name, 'text'],
+    ['Due', timer => due(timer.due_ms)],
+    ['Repeats', timer => timer.period_ms ? `every ${format.duration(timer.period_ms)}` : 'no'],
+    ['Message', messageLine, 'text long'],
+  ]))));
+
+/** @param {string} region @param {string} key @param {Entity} entity */
+const effectPanel = (region, key, {effects}) => panel('Unfinished effects', null,
+  paged('effects', effects, 5, rows => h('div.cards', {}, table(rows, [
+    ['ID', effect => effect.id, 'text long'],
+    ['Message', messageLine, 'text long'],
+    ['', effect => discard(region, key, effect.id, effect), 'number'],
+  ], effect => ({key: effect.id})))));
+
+/** @param {string} region @param {string} key @param {Entity} entity */
+function statePanel(region, key, entity) {
+  const owner = may('read') && data.owner(region, key).data;
+  const readAt = format.time(data.entity(region, key).time);
+  return panel('State', [muted(`Read at ${readAt}`), button('Refresh', refreshAll)],
+    facts([
+      ['Key', [key, ' ', !entity.stored && badge('not stored', 'warn')]],
+      ['Type', entity.state.type],
+      ['Partition', owner && [partitionLink({region, ...owner}), ' on ', nodeLink(owner.node)]],
+      ['Pending', [format.plural(entity.timers.length, 'timer'),
+        format.plural(entity.effects.length, 'effect'),
+        format.plural(entity.parked_count, 'parked message')].join(', ')],
+    ]),
+    messageBlock(entity.state),
+    entity.maps.length > 0 && table(entity.maps, [
+      ['Map', map => map.name, 'text'],
+      ['Value type', map => map.type, 'text'],
+      ['Entries', map => format.count(map.size), 'number'],
+    ]));
+}
+
+/** @param {string} region @param {string} key */
+export const entityPanels = (region, key) => loaded(data.entity(region, key), entity =>
+  h('div.stack', {},
+    entity.parked.length > 0 && parkedPanel(region, key, entity),
+    statePanel(region, key, entity),
+    entity.timers.length > 0 && timerPanel(entity),
+    entity.effects.length > 0 && effectPanel(region, key, entity)));
