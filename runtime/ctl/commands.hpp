@@ -18,6 +18,14 @@ void add_settings(CLI::App& app, session& with);
 /// config
 void add_config_commands(CLI::App& app, session& with);
 
+/// manual
+void add_manual(CLI::App& app);
+
+/// completion
+void add_completion(CLI::App& app);
+/// Prints the commands or options that could replace the last word.
+void print_completions(const CLI::App& app, std::vector<std::string> words);
+
 /// top
 void add_top(CLI::App& app, session& with);
 

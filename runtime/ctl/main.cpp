@@ -139,10 +139,16 @@ int run(int argc, char** argv) {
   add_feed_commands(app, with);
   add_token(app, with);
   add_certs_commands(app, with);
+  add_manual(app);
+  add_completion(app);
   read_numbers_as_decimal(app);
   if (argc < 2) {
     std::fputs(app.help().c_str(), stderr);
     return static_cast<int>(exit_code::usage);
+  }
+  if (argc > 2 && argv[1] == std::string_view{"__complete"}) {
+    print_completions(app, {argv + 2, argv + argc});
+    return 0;
   }
   // Wrong usage may end the parsing before it comes to the option.
   bool as_json =
