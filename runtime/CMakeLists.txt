@@ -8,10 +8,11 @@ add_subdirectory(link)
 add_subdirectory(options)
 add_subdirectory(group)
 add_subdirectory(http)
+add_subdirectory(trace)
 add_subdirectory(ctl)
 add_subdirectory(testing)
 troupe_library(troupe_runtime troupe_actors troupe_node_options troupe_store
-               troupe_link troupe_http troupe_metrics spdlog::spdlog)
+               troupe_link troupe_http troupe_metrics troupe_otlp spdlog::spdlog)
 file(GLOB node_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.cpp
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/*.cpp)
 target_sources(troupe_runtime PRIVATE ${node_sources})

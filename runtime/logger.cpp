@@ -1,12 +1,15 @@
 #include <troupe/runtime/logger.hpp>
 
 #include <array>
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include <fcntl.h>
+#include <nlohmann/json.hpp>
 #include <spdlog/details/os.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
@@ -30,7 +33,49 @@ std::unique_ptr<spdlog::formatter> our_formatter() {
       spdlog::pattern_time_type::utc);
 }
 
+constinit std::atomic<bool> is_json_log{false};
+
+struct log_nodes {
+  static log_nodes& get() {
+    static auto& it = *new log_nodes; // a node may run during `exit`
+    return it;
+  }
+
+  /// Returns the node that has logged the text, and removes its prefix.
+  std::string take_from(std::string_view& text) {
+    std::lock_guard guard{mutex};
+    auto end = text.find(": ");
+    auto found =
+        end == text.npos ? names.end() : names.find(text.substr(0, end));
+    if (found == names.end())
+      return names.size() == 1 ? *names.begin() : "";
+    text.remove_prefix(end + 2);
+    return *found;
+  }
+
+  std::mutex mutex;
+  std::set<std::string, std::less<>> names;
+};
+
+std::string json_line(const spdlog::details::log_msg& entry) {
+  using json = nlohmann::ordered_json;
+  spdlog::memory_buf_t time;
+  spdlog::pattern_formatter{"%Y-%m-%dT%H:%M:%S.%eZ",
+                            spdlog::pattern_time_type::utc, ""}
+      .format(entry, time);
+  auto level = spdlog::level::to_string_view(entry.level);
+  json out{{"time", std::string{time.data(), time.size()}},
+           {"level", std::string{level.data(), level.size()}}};
+  std::string_view text{entry.payload.data(), entry.payload.size()};
+  if (auto node = log_nodes::get().take_from(text); !node.empty())
+    out["node"] = node;
+  out["message"] = text;
+  return out.dump(-1, ' ', false, json::error_handler_t::replace) + '\n';
+}
+
 std::string line_of(spdlog::level::level_enum level, std::string_view text) {
+  if (is_json_log)
+    return json_line({log_name, level, text});
   auto shown = one_line(text);
   spdlog::memory_buf_t out;
   our_formatter()->format({log_name, level, shown}, out);
@@ -57,6 +102,10 @@ line_output& standard_error() {
 class error_sink final : public spdlog::sinks::base_sink<std::mutex> {
 private:
   void sink_it_(const spdlog::details::log_msg& what) override {
+    if (is_json_log) {
+      standard_error().put(json_line(what));
+      return;
+    }
     auto payload = one_line({what.payload.data(), what.payload.size()});
     auto shown = what;
     shown.payload = payload;
@@ -105,6 +154,21 @@ spdlog::logger& logger() {
 void tell_of_cluster() {
   if (made_once().ours && logger().level() == spdlog::level::warn)
     logger().set_level(spdlog::level::info);
+}
+
+void set_log_format(const std::string& format) {
+  if (!format.empty())
+    is_json_log = format == "json";
+}
+
+bool logs_json() {
+  return is_json_log;
+}
+
+void add_log_node(const std::string& name) {
+  auto& nodes = log_nodes::get();
+  std::lock_guard guard{nodes.mutex};
+  nodes.names.insert(name);
 }
 
 bool is_log_level(const std::string& text) {

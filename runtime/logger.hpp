@@ -23,6 +23,15 @@ spdlog::logger& logger();
 /// program has a logger or a level of its own.
 void tell_of_cluster();
 
+/// Applies `node_options::log_format`, unless it is empty. A logger that the
+/// program has registered keeps its own format.
+void set_log_format(const std::string& format);
+/// Safe in a signal handler.
+bool logs_json();
+
+/// In JSON, the prefix "NAME: " of a message becomes the field `node`.
+void add_log_node(const std::string& name);
+
 /// Whether `node_options::log` may say so: debug, info, warn, error or off.
 bool is_log_level(const std::string& text);
 

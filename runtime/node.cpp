@@ -171,6 +171,7 @@ node::impl::~impl() {
   // What the system does first, too; but they could not reach it by then.
   if (system_->await_actors_before_shutdown())
     await_actors();
+  activity_.reset(); // its thread reads the plane
   pools_.clear();
   system_.reset();
   arrivals_.reset(); // the last context of actors that ran there
@@ -255,6 +256,8 @@ void node::impl::plane_wakes() {
 }
 
 void node::impl::handler_failed(handler_failure what) {
+  if (auto* region = member_->plane().find(what.region))
+    region->meter->count_errors(errc::handler_failed);
   auto left_out = failures_.add(what.region, boot_now());
   if (!left_out)
     return;

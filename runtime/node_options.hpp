@@ -74,6 +74,14 @@ struct node_options {
   /// PEM files of a server certificate for HTTP. Empty: HTTP uses `tls.cert`.
   std::string http_cert{};
   std::string http_key{};
+  /// The format of the process's log: text or json. Empty: text.
+  std::string log_format{};
+  /// The URL of an OTLP/HTTP collector. Empty: no spans are recorded.
+  std::string trace_endpoint{};
+  /// One in so many calls without a trace context begins a trace; 0: none.
+  std::uint32_t trace_one_in = 1000;
+  /// The service name of the spans. Empty: the name of the program.
+  std::string trace_service{};
 };
 
 /// Reads options from where their users write them. Later ones win: what the

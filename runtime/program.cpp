@@ -11,6 +11,7 @@
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node.hpp>
+#include <troupe/runtime/node/node_impl.hpp>
 #include <troupe/runtime/node/stop_signals.hpp>
 #include <troupe/runtime/options/app_settings.hpp>
 #include <troupe/runtime/options/sources.hpp>
@@ -26,6 +27,7 @@ public:
   app_settings settings;
   troupe::node node;
   std::vector<std::function<void()>> start_hooks;
+  systemd_notifier systemd{[this] { return node.impl_->state_for_systemd(); }};
 };
 
 node& program::node() {
@@ -135,11 +137,13 @@ failure serve_until_stopped(program::impl& parts) {
   stop_signals signals{node};
   if (auto why = node.start())
     return why;
+  parts.systemd.report();
   auto http = node.http_url();
   print_line("node " + node.name() + " is up: links on " + node.address()
              + (http.empty() ? "" : ", " + http));
   auto hook_failure = run_start_hooks(parts);
   auto end = node.wait();
+  parts.systemd.report();
   if (!end.why)
     print_line("node " + node.name()
                + (end.how == node::stop_kind::restart ? " stops for a restart"
@@ -164,6 +168,7 @@ int detail::run_program(int argc, char** argv, const node_options* defaults,
                   name.c_str(), options_help().c_str());
       return 0;
     }
+  set_log_format(options.log_format);
   if (!invalid && argc > 1)
     invalid = {errc::invalid_setting,
                "unknown argument '" + for_people(argv[1], 100) + "'",

@@ -5,6 +5,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
 
@@ -48,7 +49,19 @@ failure entity_client::check_running() {
   return {};
 }
 
+// The calls of a procedure follow the sampling decision for the procedure.
+void entity_client::begin_span(call& request, unsigned depth) {
+  auto* tracer = plane_.tracer();
+  if (depth == 0 ? tracing::is_recorded_at_entry(tracer, request.trace)
+                 : tracing::is_recorded(tracer, request.trace))
+    request.span =
+        tracing::span{*tracer, request.trace, tracing::operation::call,
+                      request.region, request.type};
+}
+
 errc entity_client::submit(call&& request, unsigned depth) {
+  if (plane_.tracer())
+    begin_span(request, depth);
   if (auto why = check_limits(request))
     return refuse(std::move(request), std::move(why));
   lock guard{mutex_};
@@ -78,6 +91,8 @@ errc entity_client::refuse(call&& request, failure why) {
   auto code = why.code;
   if (request.sender_retries && code == errc::overloaded)
     return code;
+  if (auto* region = plane_.find(request.region))
+    region->meter->count_call_result(code);
   if (!request.done)
     complete(request, {code});
   else
@@ -98,6 +113,7 @@ failure entity_client::add_procedure(call& request, unsigned depth) {
   procedure_bytes_ += bytes;
   call outer{request.kind, request.region, request.key, request.type};
   outer.done = std::move(request.done);
+  outer.span = std::move(request.span);
   request.done = [this, id, bytes, outer](const outcome& result) {
     if (result.code == errc::handler_failed)
       report(outer, "the procedure ", std::string{result.bytes});
@@ -228,6 +244,8 @@ void entity_client::complete(const call& request, const outcome& result) try {
     now = {nullptr,     request.region, {}, "the caller's callback",
            request.key, request.type};
   }};
+  if (request.span) [[unlikely]]
+    request.span->end(result.code);
   if (request.done)
     request.done(result);
   else if (result.code != errc::none)
@@ -239,10 +257,26 @@ void entity_client::complete(const call& request, const outcome& result) try {
          text_of(error_of(std::current_exception())));
 }
 
+void entity_client::measure(const finished_call& finished,
+                            region_meter& meter) {
+  meter.count_call_result(finished.result.code);
+  if (!meter.request.is_due()) [[likely]]
+    return;
+  auto now = plane_.now();
+  auto began = finished.item->deadline - finished.item->request.timeout;
+  meter.request.histogram.add(now - began, meter.request.begin_sample(now));
+}
+
 // Each call is freed at once, so that the next callback's call gets its memory
 // from the allocator's thread cache.
 void entity_client::complete(finished_calls calls) {
+  std::string_view name;
+  region_plane* region = nullptr;
   for (auto& one : calls) {
+    if (auto next = one.item->request.region; next.data() != name.data())
+      region = plane_.find(name = next);
+    if (region && one.item->request.kind != item_kind::control)
+      measure(one, *region->meter);
     complete(one.item->request, one.result);
     one.item.reset();
   }

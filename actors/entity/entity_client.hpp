@@ -55,6 +55,8 @@ private:
   using lock = std::unique_lock<std::mutex>;
 
   failure check_running();
+  void begin_span(call& request, unsigned depth);
+  void measure(const finished_call& finished, region_meter& meter);
   failure add_procedure(call& request, unsigned depth);
   void schedule(lock guard, bool may_flush = true);
   void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender);

@@ -6,6 +6,7 @@
 
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
+#include <troupe/actors/entity/work_report.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
@@ -35,9 +36,10 @@ public:
         records_(context.region->durable ? runtime_.records().open(key())
                                          : nullptr),
         region_(*plane_.find(region())),
-        probe_{plane_.meter(), key()} {
+        probe_{plane_.meter(), key(), region_.meter->handler} {
     partition_runtime::of(*this).sampler.disable(); // a batch is many calls
     probe = &probe_;
+    tracer = plane_.tracer();
     if (records_)
       cache_.emplace(runtime_.budget());
     host_.emplace(type_, host::config{number(), records_.get()},
@@ -96,6 +98,7 @@ public:
       link->close();
     set_backlogged(false);
     polls_.clear();
+    report_.withdraw();
     host_.reset();
     cache_.reset();
   }
@@ -186,6 +189,7 @@ private:
     link_->parked_entities.store(data.inboxes().size(),
                                  std::memory_order_relaxed);
     publish_size(data.bytes());
+    report_.update(data);
     if (auto modulus = host_->splits().modulus();
         std::exchange(feed_modulus_, modulus) != modulus)
       partition_runtime::of(*this).own_feeds().set_modulus(modulus);
@@ -389,6 +393,7 @@ private:
   std::optional<cache_budget::account> cache_;   // likewise
   const region_plane& region_;
   load_probe probe_;
+  work_report report_{*region_.meter};
   region_growth growth_;
   std::uint32_t growth_version_ = 0;
   boot_time report_split_at_{};

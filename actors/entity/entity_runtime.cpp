@@ -7,6 +7,7 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_gateway.hpp>
 #include <troupe/actors/entity/entity_partition.hpp>
+#include <troupe/actors/entity/relayed_batch.hpp>
 #include <troupe/actors/member/member.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/handling.hpp>
@@ -127,6 +128,7 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
 
 void entity_runtime::run_batch(const entity_type& type, partition_id partition,
                                std::string batch, completion done) {
+  done = observe_relayed_batch(plane_, type, batch, std::move(done));
   requester_.request(type.name, partition, batch_version, std::move(batch),
                      std::move(done));
 }

@@ -10,6 +10,7 @@
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
 
@@ -146,6 +147,13 @@ void job_runner::run_effect(const job& next, report done) {
   auto task = [this, next, declared, done = std::move(done),
                function = functions_.at(declared->identity)] {
     auto& [source, entry, failures] = next;
+    attempt current{id_of(source->id(), *entry), entry->key, failures + 1,
+                    entry->trace};
+    std::optional<tracing::span> span;
+    if (source->is_open()
+        && tracing::is_recorded(plane_.tracer(), current.trace))
+      span.emplace(*plane_.tracer(), current.trace, tracing::operation::effect,
+                   source->type.name, entry->type);
     caf::error error;
     try {
       user_code running{[&](user_call& call) {
@@ -161,12 +169,12 @@ void job_runner::run_effect(const job& next, report done) {
         throw std::runtime_error{blocked_message_text};
       if (source->is_open())
         source->add_result({entry->number, declared->result_type,
-                            (*function)({id_of(source->id(), *entry),
-                                         entry->key, failures + 1},
-                                        entry->payload)});
+                            (*function)(current, entry->payload)});
     } catch (...) {
       error = error_of(std::current_exception());
     }
+    if (span)
+      span->end(error ? errc::handler_failed : errc::none);
     done(error);
   };
   if (use_threads_)

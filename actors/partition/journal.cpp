@@ -195,6 +195,8 @@ void journal::write(std::string_view body) {
             last_.epoch};
   last_ = {entry.epoch, entry.number};
   count_bytes(body.size());
+  if (!body.empty()) // the first entry of an epoch waits for new replicas
+    commit_timer_.written(entry.number, self_.region());
   output.require(last_.number);
   if (!delay_ && delayed_count_ == 0) {
     entry.body = body;
@@ -207,6 +209,11 @@ void journal::write(std::string_view body) {
   }
   delay_.reset();
   write_delayed();
+}
+
+void journal::committed(std::uint64_t index, caf::execution_unit* context) {
+  commit_timer_.committed(index, self_.region());
+  output.commit(index, context);
 }
 
 std::shared_ptr<void> journal::delay_commit() {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include <troupe/actors/partition/commands.hpp>
+#include <troupe/actors/partition/commit_timer.hpp>
 #include <troupe/actors/partition/event_batch.hpp>
 #include <troupe/actors/partition/output_buffer.hpp>
 #include <troupe/actors/partition/recovery.hpp>
@@ -99,10 +100,11 @@ private:
     std::weak_ptr<void> delay;
   };
 
-  void committed(std::uint64_t index, caf::execution_unit* context) override {
-    output.commit(index, context);
+  void committed(std::uint64_t index, caf::execution_unit* context) override;
+  void prefetch_for_commit() const override {
+    output.prefetch_for_release();
+    prefetch(&commit_timer_);
   }
-  void prefetch_for_commit() const override { output.prefetch_for_release(); }
   void request_snapshot() override;
   void load_replica() override;
   void follow(std::string records) override;
@@ -119,6 +121,7 @@ private:
   void take_snapshot();
 
   partition_runtime& self_;
+  commit_timer commit_timer_;
   replication_driver& replication_;
   std::unique_ptr<recovery> recovery_; // until the start
   std::unique_ptr<commands> commands_;

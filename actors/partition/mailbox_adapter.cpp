@@ -78,6 +78,11 @@ TROUPE_IN_PLACE void
 mailbox_adapter::enqueue_routed(caf::mailbox_element_ptr element,
                                 caf::execution_unit* context) {
   using caf::intrusive::inbox_result;
+  auto& region = partition_runtime::of(actor_).region();
+  region.meter.enqueued.add(1);
+  if (region.meter.queue.is_due()) [[unlikely]]
+    region.plane->stopwatches().start(stopwatch_id(*element),
+                                      region.meter.queue);
   element->mid.mark_as_answered();
   auto result = actor_.mailbox().push_back(std::move(element));
   TROUPE_ASSERT(result != inbox_result::queue_closed,
@@ -265,12 +270,15 @@ void mailbox_adapter::restore_set_aside() {
 }
 
 void mailbox_adapter::add_returned(caf::mailbox_element& x) {
-  if (is_routed(x))
-    unbegun().returned.emplace_back(
-        partition_runtime::of(actor_).plane().receiver().take_back(
-            x, unmarked(x.mid)));
-  else
+  if (!is_routed(x)) {
     unbegun().returned.emplace_back(control_in(x)->asked);
+    return;
+  }
+  auto& region = partition_runtime::of(actor_).region();
+  region.meter.enqueued.add(-1);
+  region.plane->stopwatches().stop(stopwatch_id(x));
+  unbegun().returned.emplace_back(
+      region.plane->receiver().take_back(x, unmarked(x.mid)));
 }
 
 bool mailbox_adapter::give_back(caf::mailbox_element& x) {

@@ -104,7 +104,8 @@ TROUPE_IN_PLACE auto message_runner::consume() -> result {
     std::optional<load_sample> measured;
     if (self_.sampler.is_due()) [[unlikely]]
       measured.emplace(self_.sampler, self_.plane().meter(), self_.key(),
-                       is_routed ? key_of(message_) : std::string_view{});
+                       is_routed ? key_of(message_) : std::string_view{},
+                       self_.region().meter.handler);
     auto outcome = is_routed ? run_routed() : run_direct();
     measured.reset();
     self_.life.check_stop();
@@ -232,6 +233,7 @@ auto message_runner::run_direct() -> result {
 TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   auto& plane = self_.plane();
   auto& open = self_.responses.open;
+  plane.stopwatches().stop(stopwatch_id(message_));
   id_ = message_.mid = mailbox_adapter::unmarked(message_.mid);
   caller_ = message_.sender.get();
   auto origin = remote_sender::origin_of(message_.sender);
@@ -387,6 +389,7 @@ TROUPE_IN_PLACE void message_runner::count_done(const node_start& router,
                                                 std::size_t payload_bytes) {
   constexpr auto relaxed = std::memory_order_relaxed;
   auto& plane = self_.plane();
+  self_.region().meter.finished.add(1);
   if (payload_bytes > 0)
     plane.counters().mailbox_payload.add(0 - payload_bytes);
   if (!router) {

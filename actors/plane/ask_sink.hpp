@@ -49,6 +49,8 @@ public:
            || was == state::begun;
   }
 
+  bool has_begun() const { return state_ == state::begun; }
+
   /// As `fail`, if the message has not begun: it never will. Else false.
   bool call_off(caf::error why) {
     auto was = state::waiting;

@@ -195,8 +195,13 @@ void data_plane::report(partition_report what) {
 
 void data_plane::ends_waiting(const caf::strong_actor_ptr& who,
                               caf::message_id request) {
+  stopwatches_.stop(stopwatch_id(who, request));
   if (timers_ && who->home_system == &sys_) // ids are unique only per system
     timers_->answered(who, request);
+}
+
+region_meter& meter_of(data_plane& plane, const std::string& region) {
+  return plane.regions().meter_of(region);
 }
 
 } // namespace troupe

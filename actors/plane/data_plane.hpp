@@ -18,6 +18,7 @@
 #include <troupe/actors/plane/refusal_handler.hpp>
 #include <troupe/actors/plane/remote_streams.hpp>
 #include <troupe/actors/plane/sender_table.hpp>
+#include <troupe/actors/plane/stopwatch_table.hpp>
 #include <troupe/actors/scheduling/thread_number.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/proto/message.pb.h>
@@ -27,6 +28,19 @@ namespace troupe {
 class actor_timers;
 namespace keep {
 class replication_driver;
+}
+namespace tracing {
+class tracer;
+}
+
+/// Odd, so that it differs from the address of any message.
+inline std::uint64_t stopwatch_id(const caf::strong_actor_ptr& caller,
+                                  caf::message_id request) {
+  return ((caller->id() << 32) + request.request_id().integer_value()) << 1 | 1;
+}
+
+inline std::uint64_t stopwatch_id(const caf::mailbox_element& message) {
+  return reinterpret_cast<std::uintptr_t>(&message);
 }
 
 /// The parts that carry messages between routers and partition actors, and the
@@ -73,6 +87,12 @@ public:
   sender_table& senders() { return *senders_; }
   message_blocklist& blocklist() { return blocklist_; }
   load_meter& meter() { return meter_; }
+  /// Times messages in mailboxes by their address, and requests by
+  /// `stopwatch_id`.
+  stopwatch_table& stopwatches() { return stopwatches_; }
+  /// Null unless spans are exported.
+  tracing::tracer* tracer() const { return tracer_; }
+  void set_tracer(tracing::tracer* value) { tracer_ = value; }
   plane_counters& counters() { return counters_; }
   plane_listener& listener() { return listener_; }
   caf::actor_system& system() { return sys_; }
@@ -148,7 +168,8 @@ public:
   using reporter = std::function<void(partition_report)>;
   void report_to(reporter whom);
   void report(partition_report what);
-  /// Cancels the timeout of a request whose response is being sent.
+  /// Ends the timeout and the stopwatch of a request whose response is being
+  /// sent.
   void ends_waiting(const caf::strong_actor_ptr& who, caf::message_id request);
 
 private:
@@ -170,6 +191,8 @@ private:
   std::shared_ptr<sender_table> senders_ = std::make_shared<sender_table>();
   plane_counters counters_;
   load_meter meter_{config_.now};
+  stopwatch_table stopwatches_{config_.now};
+  std::atomic<tracing::tracer*> tracer_{nullptr};
   std::atomic<std::uint64_t> malformed_{0};
   std::atomic<std::uint32_t> second_{0};
   std::atomic<std::uint32_t> level_{0};

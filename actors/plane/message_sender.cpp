@@ -11,6 +11,17 @@
 
 namespace troupe {
 
+// A delegated request is timed by its first router, and an entity call by its
+// dispatcher.
+static void time_request(data_plane& plane, region_plane& to,
+                         const caf::mailbox_element& message) {
+  if (message.mid.is_request() && to.meter->request.is_due()) [[unlikely]]
+    if (!to.gateway && message.stages.empty() && message.sender
+        && !remote_sender::of(message.sender) && plane.is_attached())
+      plane.stopwatches().start(stopwatch_id(message.sender, message.mid),
+                                to.meter->request);
+}
+
 errc message_sender::accept(region_plane& to, caf::mailbox_element_ptr&& what,
                             caf::execution_unit* ctx, overload keeps) {
   if (!plane_.is_attached())
@@ -76,6 +87,7 @@ errc message_sender::accept(region_plane& to, stream_place from,
 errc message_sender::accept_at(region_plane& to, partition_id p,
                                stream_place from,
                                caf::mailbox_element_ptr&& what) {
+  time_request(plane_, to, *what);
   return accept_locked(to, p, std::move(what), nullptr, {}, overload::is_told,
                        nullptr, std::move(from));
 }
@@ -85,6 +97,7 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
                                caf::execution_unit* ctx, boot_time expires,
                                overload keeps) {
   to.slots[p].prefetch();
+  time_request(plane_, to, *what);
   auto* by = handling_now();
   caf::strong_actor_ptr earlier; // the partition that delegated the message
   if (!by && plane_.has_durable()) {

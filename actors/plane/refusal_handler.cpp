@@ -102,6 +102,8 @@ void refusal_handler::refuse_to_actor(const caf::mailbox_element& what,
 // letters always agree.
 [[gnu::cold]] void refusal_handler::drop(dead_letter letter) {
   plane_.counters().drop(letter.why);
+  if (auto* region = plane_.find(letter.region))
+    region->count_lost(letter.why, 1);
   plane_.listener().lost_message(std::move(letter));
 }
 

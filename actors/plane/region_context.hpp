@@ -12,6 +12,9 @@
 namespace troupe {
 
 class data_plane;
+struct region_meter;
+
+region_meter& meter_of(data_plane& plane, const std::string& region);
 
 /// The effect of a handler's exception on its actor. The caller receives an
 /// error in either case.
@@ -27,6 +30,7 @@ struct region_context : caf::ref_counted {
                  caf::execution_unit* own = nullptr, bool lasts = false,
                  bool ahead = false)
       : plane(p),
+        meter(meter_of(*p, n)),
         name(std::move(n)),
         durable(lasts),
         standby(ahead),
@@ -36,6 +40,7 @@ struct region_context : caf::ref_counted {
         threads(own) {}
 
   data_plane* const plane; // outlives the actors
+  region_meter& meter;
   const std::string name;
   const bool durable; // events are committed before they are acknowledged
   const bool standby; // replicas on other nodes keep the state loaded

@@ -12,6 +12,7 @@ region_plane& region_table::find_or_add(
   if (!found) {
     found = std::make_unique<region_plane>();
     found->name = name;
+    found->meter = &meters_[name];
     by_number_[slots_] = found.get();
     found->slots.grow(partitions, slots_);
     found->partitions = partitions;
@@ -45,6 +46,11 @@ void region_table::set_id(region_plane& region, region_id id) {
 std::vector<region_plane*> region_table::all() {
   std::shared_lock guard{mutex_};
   return by_slot_;
+}
+
+region_meter& region_table::meter_of(const std::string& name) {
+  std::unique_lock guard{mutex_};
+  return meters_[name];
 }
 
 region_plane* region_table::find(std::string_view name) {

@@ -14,6 +14,7 @@
 
 #include <troupe/actors/plane/envelope.hpp>
 #include <troupe/actors/plane/key_list.hpp>
+#include <troupe/actors/plane/region_meter.hpp>
 #include <troupe/actors/plane/request_table.hpp>
 #include <troupe/actors/plane/slot_door.hpp>
 #include <troupe/actors/plane/slot_table.hpp>
@@ -78,12 +79,22 @@ struct region_plane {
   /// The partition of this process, if each one runs in a standalone process.
   std::atomic<partition_id> only{any_partition};
   static constexpr partition_id any_partition = ~partition_id{0};
+  region_meter* meter = nullptr;
   slot_table<slot> slots;
   caf::actor router;
   /// Of an entity region: takes the messages that actors send to the router.
   std::atomic<region_gateway*> gateway{nullptr};
   key_list keys; // its source calls the router until it ends
 
+  /// Handler runs on this node. The mailboxes of entities hold whole batches.
+  std::uint64_t calls() const {
+    return gateway ? meter->entity_handlers : meter->finished;
+  }
+  /// Lost batches of entities are resent, so their callers count the errors.
+  void count_lost(errc reason, std::uint64_t count) {
+    if (!gateway)
+      meter->count_errors(reason, count);
+  }
   key_layout layout() const {
     auto known = layout_.load(std::memory_order_acquire);
     return known.base > 0
@@ -136,6 +147,8 @@ public:
               bool only_if_deleted);
   void set_id(region_plane& region, region_id id);
 
+  /// It may be requested before the region is added.
+  region_meter& meter_of(const std::string& name);
   region_plane* find(std::string_view name);
   std::vector<region_plane*> all();
   slot* find_slot(partition_key key, region_plane** plane = nullptr);
@@ -148,6 +161,7 @@ private:
   std::shared_mutex mutex_; // guards the containers below, not the regions
   std::map<std::string, std::unique_ptr<region_plane>, std::less<>> by_name_;
   std::map<std::uint32_t, region_plane*> by_id_;
+  std::map<std::string, region_meter> meters_;
   std::vector<region_plane*> by_slot_; // in order of creation
   // Maps the start of each range of slot numbers to its region. The last range
   // may be empty.

@@ -233,10 +233,12 @@ void remote_streams::on_response(node_id from, std::string_view frame,
   auto element =
       wire_element::make(plane_.system(), std::nullopt, answer.payload);
   auto& asker = *waiting.source->get();
-  if (auto* sink = exactly<ask_sink>(asker))
+  if (auto* sink = exactly<ask_sink>(asker)) {
+    plane_.stopwatches().stop(stopwatch_id(waiting.source, waiting.mid));
     return sink->finish({element->move_content_to_message(),
                          epoch{header.epoch},
                          {plane_.cfg().self.value, from.value}});
+  }
   if (!waiting.stages) {
     plane_.ends_waiting(waiting.source, waiting.mid);
     element->mid = waiting.mid.response_id();

@@ -46,11 +46,15 @@ struct slot_env {
   bool hold(envelope& msg) {
     if (!plane.flow().hold(at, msg))
       return false;
+    ++region.meter->held;
     msg.deadline = plane.sender().hold_deadline(msg);
     plane.sender().note_active(region, p);
     return true;
   }
-  void unhold(const envelope& msg) { plane.flow().unhold(at, msg); }
+  void unhold(const envelope& msg) {
+    --region.meter->held;
+    plane.flow().unhold(at, msg);
+  }
   void drop(envelope&& msg, errc why) {
     refused = why;
     if (why == errc::overloaded && keeps_refused)
@@ -60,6 +64,7 @@ struct slot_env {
   }
   void lost(node_id owner, epoch e, std::uint64_t count) {
     plane.counters().unknown.add(count);
+    region.count_lost(errc::outcome_unknown, count);
     plane.streams().fail_requests(*this, [&](const open_request& one) {
       return one.owner == owner && one.epoch <= e;
     });

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include <troupe/cluster/protocol/batch_codec.hpp>
+
 namespace troupe::clients {
 
 single_calls::single_calls(link_table& links, region_directory& regions,
@@ -60,6 +62,7 @@ void single_calls::send(time now, link_id link, std::uint64_t id) {
   call.set_key(request.key);
   call.set_type(std::string{request.type});
   call.set_payload(request.payload);
+  protocol::set_trace(request.trace, call);
   call.set_idempotency_key(
       std::string{entities::idempotency_text(request.idempotency_key)});
 }

@@ -102,6 +102,9 @@ public:
   /// What would come of the command in this map. Any node can say it.
   region_trial try_region(const proto::ConfigureRegion& what, shard_map map,
                           boot_time now = boot_time::max()) const;
+  /// The moves that a drain of this node would make, or its refusal.
+  proto::CommandReply try_drain(node_id node, shard_map map,
+                                boot_time now) const;
 
   /// The map has changed. On every node.
   void applied(boot_time now, const troupe::applied& what,

@@ -97,13 +97,42 @@ failure coordinator::region_refusal(const proto::ConfigureRegion& what,
   return {};
 }
 
+static proto::CommandReply refusal_reply(const failure& why) {
+  proto::CommandReply reply;
+  reply.set_code(static_cast<std::uint32_t>(why.code));
+  reply.set_detail(why.detail);
+  reply.set_hint(why.hint);
+  return reply;
+}
+
+proto::CommandReply coordinator::try_drain(node_id node, shard_map map,
+                                           boot_time now) const {
+  proto::CommandReply reply;
+  reply.set_index(map.version().value);
+  proto::MapEntry entry;
+  auto& drain = *entry.add_commands()->mutable_set_intent();
+  drain.set_node(node.value);
+  drain.set_intent(proto::INTENT_DRAIN);
+  auto done = map.apply(log_index{map.version().value + 1}, entry);
+  if (auto& why = done.results[0].refused)
+    return refusal_reply(why);
+  region_loads loads;
+  for (auto& [id, region] : map.regions()) {
+    auto plan = ownership_.plan_for(now, region, map, loads.beside(id, map));
+    if (auto* refused = std::get_if<placement_refusal>(&plan))
+      return refusal_reply(
+          {errc::conflict, refused->text,
+           "correct the strategy of region '" + region.settings.name + "'"});
+    add_rows(reply, region, std::get<placement_plan>(plan), map);
+  }
+  return reply;
+}
+
 region_trial coordinator::try_region(const proto::ConfigureRegion& what,
                                      shard_map map, boot_time now) const {
   region_trial out;
   auto refuse = [&](const failure& why) {
-    out.reply.set_code(static_cast<std::uint32_t>(why.code));
-    out.reply.set_detail(why.detail);
-    out.reply.set_hint(why.hint);
+    out.reply = refusal_reply(why);
     return out;
   };
   if (auto why = region_refusal(what, map))

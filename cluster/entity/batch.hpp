@@ -46,8 +46,14 @@ struct batch_item {
   std::string_view source{};          // of a message
   std::string_view idempotency_key{}; // of a call
   std::uint64_t fingerprint = 0;
+  std::string_view trace{}; // a packed `trace_context`
+
+  /// Differs from each kind. It and the trace precede an item that has one.
+  static constexpr char trace_marker = 'T';
 
   void write(std::string& out) const {
+    if (!trace.empty()) [[unlikely]]
+      put_fields(out, trace_marker, trace);
     if (kind >= item_kind::message)
       put_fields(out, kind, number.counter, key, type, payload, source,
                  number.epoch);
@@ -56,6 +62,10 @@ struct batch_item {
                  fingerprint);
   }
   bool read(std::string_view& in) {
+    trace = {};
+    if (char marker = 0;
+        in.starts_with(trace_marker) && !take_fields(in, marker, trace))
+      return false;
     if (!take_fields(in, kind, number.counter, key, type, payload)
         || kind > item_kind::transfer)
       return false;

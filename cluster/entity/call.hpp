@@ -13,6 +13,7 @@
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/map/growth.hpp>
+#include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
 
@@ -58,6 +59,8 @@ struct call {
   bool sender_retries = false;
   /// The caller has more calls at hand, and will call `flush`.
   bool awaits_flush = false;
+  trace_context trace{};
+  rare<tracing::span> span{}; // ends with the call
 
   void set_idempotency_key(std::string_view text,
                            std::string_view caller = {}) {
@@ -66,7 +69,7 @@ struct call {
   /// Its share of the limits for waiting calls.
   std::size_t bytes() const {
     return key.size() + payload.size() + idempotency_key.size()
-           + item_overhead_bytes;
+           + trace.packed().size() + item_overhead_bytes;
   }
 };
 
@@ -104,6 +107,7 @@ public:
   virtual std::string_view region() const = 0;
   virtual const std::string& key() const = 0;
   virtual key_layout layout() const = 0;
+  virtual const trace_context& trace() const = 0;
   virtual void finish(const outcome& result) = 0;
 };
 

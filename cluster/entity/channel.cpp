@@ -39,10 +39,13 @@ batch_item view_of(const queued_item& item) {
             x->key,
             x->type,
             x->payload,
-            item.source->id()};
+            item.source->id(),
+            {},
+            0,
+            x->trace.packed()};
   auto& x = item.request;
-  return {x.kind, {0, item.order},   x.key,        x.type, x.payload,
-          {},     x.idempotency_key, x.fingerprint};
+  return {x.kind, {0, item.order},   x.key,         x.type,          x.payload,
+          {},     x.idempotency_key, x.fingerprint, x.trace.packed()};
 }
 
 } // namespace

@@ -24,6 +24,8 @@ struct attempt {
   std::string key;
   /// From 1. The count restarts when the partition gets another owner.
   unsigned number = 1;
+  /// Pass it to the other system to continue the trace of the handler.
+  trace_context trace{};
 };
 
 } // namespace troupe
@@ -102,6 +104,7 @@ public:
 
   std::string key;
   wall_time now;
+  trace_context trace;    // its messages and effects inherit it
   std::string_view state; // before the handler
   bool edited = false;
   std::string new_state; // if `edited`

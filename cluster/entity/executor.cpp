@@ -78,8 +78,30 @@ std::optional<load_sample> executor::measure(std::string_view key) const {
   auto* probe = environment_.probe;
   if (!probe || !probe->sampler.is_due()) [[likely]]
     return std::nullopt;
-  return std::optional<load_sample>{std::in_place, probe->sampler, probe->sink,
-                                    probe->partition, key};
+  return std::optional<load_sample>{std::in_place, probe->sampler,
+                                    probe->sink,   probe->partition,
+                                    key,           probe->durations};
+}
+
+inline errc executor::run(const method& to, std::string_view payload,
+                          std::string_view trace) {
+  ++data_.counts().handlers;
+  return trace.empty() ? current_.run(to, payload)
+                       : run_traced(to, payload, trace);
+}
+
+errc executor::run_traced(const method& to, std::string_view payload,
+                          std::string_view trace) {
+  current_.trace = trace_context::unpack(trace);
+  std::optional<tracing::span> span;
+  if (tracing::is_recorded(environment_.tracer, current_.trace))
+    span.emplace(*environment_.tracer, current_.trace,
+                 tracing::operation::handler, type_.name, to.request_type);
+  auto code = current_.run(to, payload);
+  if (span)
+    span->end(code);
+  current_.trace = {};
+  return code;
 }
 
 // -- calls --------------------------------------------------------------------
@@ -103,7 +125,7 @@ outcome executor::call(const batch_item& item, const method* to) {
     return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
   auto measured = measure(item.key);
   current_.begin(item.key);
-  auto code = current_.run(*to, item.payload);
+  auto code = run(*to, item.payload, item.trace);
   if (code == errc::handler_failed)
     environment_.handler_failed(item.key, item.type, current_.reply);
   if (data_.bytes() > data_.bytes_max()
@@ -131,9 +153,10 @@ void executor::erase(std::string_view key) {
 // -- messages and timers ------------------------------------------------------
 
 // After a failure the caller must park the message.
-bool executor::run_message(std::string_view type, std::string_view payload) {
+bool executor::run_message(std::string_view type, std::string_view payload,
+                           std::string_view trace) {
   auto* to = handler_for(item_kind::message, type);
-  if (to && current_.run(*to, payload) == errc::none)
+  if (to && run(*to, payload, trace) == errc::none)
     return true;
   if (!to)
     current_.reply = explain_unaccepted(type_, type);
@@ -144,18 +167,27 @@ bool executor::run_message(std::string_view type, std::string_view payload) {
 
 // Congestion never refuses a message. [INV-ENTITY-8]
 std::uint8_t executor::deliver(std::string_view key, std::string_view type,
-                               std::string_view payload) {
+                               std::string_view payload,
+                               std::string_view trace) {
   if (!data_.inbox_of(key)) {
     auto measured = measure(key);
     current_.begin(key);
-    if (run_message(type, payload)) {
+    if (run_message(type, payload, trace)) {
       auto pressure = find_congestion().pressure;
       current_.commit(last_sent_);
       return pressure <= pressure_hops_max ? pressure : 0;
     }
   }
-  data_.park(key, {std::string{type}, std::string{payload}});
+  data_.park(key, {std::string{type},
+                   std::string{payload},
+                   {},
+                   trace_context::unpack(trace)});
   return data_.inbox_of(key)->bytes > congestion_bytes ? 1 : 0;
+}
+
+void executor::count_timer(wall_time due) {
+  ++data_.counts().timers;
+  data_.counts().late_timers += due < current_.now - timer_late_after;
 }
 
 bool executor::fire_next_timer() {
@@ -182,14 +214,17 @@ bool executor::fire_next_timer() {
                          fired.payload);
     else
       current_.cancel_timer(name);
-    if (run_message(fired.type, fired.payload)) {
-      if (find_congestion().to)
+    if (run_message(fired.type, fired.payload, {})) {
+      if (find_congestion().to) {
         data_.timers().put(key, name, stored, now + slowdown_time);
-      else
+      } else {
+        count_timer(stored.due);
         current_.commit(last_sent_);
+      }
       return true;
     }
   }
+  count_timer(stored.due);
   if (!waiting || !waiting->by_timer.contains(name))
     data_.park(key, {fired.type, fired.payload, name});
   if (repeats)
@@ -208,7 +243,7 @@ bool executor::retry_next_parked() {
     TROUPE_ASSERT(!waiting->messages.empty(), "an empty inbox is stored");
     auto& [number, message] = *waiting->messages.begin();
     current_.begin(key);
-    if (!run_message(message.type, message.payload))
+    if (!run_message(message.type, message.payload, message.trace.packed()))
       return true;
     data_.erase_parked(key, number);
     current_.commit(last_sent_);

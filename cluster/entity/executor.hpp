@@ -33,9 +33,10 @@ public:
   const method* handler_for(item_kind kind, std::string_view type) const;
   /// The result is valid until the next handler runs.
   outcome call(const batch_item& item, const method* to);
-  /// Runs or parks a message, and returns its `item_result::pressure`.
+  /// Runs or parks a message, and returns its `item_result::pressure`. `trace`
+  /// is a packed context.
   std::uint8_t deliver(std::string_view key, std::string_view type,
-                       std::string_view payload);
+                       std::string_view payload, std::string_view trace);
   /// Each runs one handler; false if nothing is due.
   bool fire_next_timer();
   bool retry_next_parked();
@@ -64,7 +65,12 @@ private:
   };
 
   std::optional<load_sample> measure(std::string_view key) const;
-  bool run_message(std::string_view type, std::string_view payload);
+  errc run(const method& to, std::string_view payload, std::string_view trace);
+  errc run_traced(const method& to, std::string_view payload,
+                  std::string_view trace);
+  bool run_message(std::string_view type, std::string_view payload,
+                   std::string_view trace);
+  void count_timer(wall_time due);
   congestion find_congestion() const;
   outcome refuse(errc code, std::string text);
 

@@ -147,7 +147,8 @@ item_result host::receive_message(const batch_item& item) {
   if (!writable_)
     return disk_is_full;
   data_.put_source(item.source, item.number);
-  return {.pressure = executor_.deliver(item.key, item.type, item.payload)};
+  return {.pressure =
+              executor_.deliver(item.key, item.type, item.payload, item.trace)};
 }
 
 item_result host::receive_call(const batch_item& item,
@@ -280,8 +281,10 @@ void host::effect_finished(sequence number, std::string_view type,
   if (found == data_.outbox().end())
     return;
   auto entry = found->second;
-  acknowledged(number,
-               type.empty() ? 0 : executor_.deliver(entry->key, type, result));
+  acknowledged(number, type.empty()
+                           ? 0
+                           : executor_.deliver(entry->key, type, result,
+                                               entry->trace.packed()));
 }
 
 } // namespace troupe::entities

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/entity/record_source.hpp>
 #include <troupe/cluster/entity/state_table.hpp>
+#include <troupe/cluster/entity/work_counts.hpp>
 #include <troupe/cluster/entity/write_list.hpp>
 
 namespace troupe::entities {
@@ -21,6 +22,7 @@ struct table_context {
   std::exception_ptr read_error{};
   /// If set, sees each change of a paged record.
   std::function<void(table, std::string_view, record_value)> observer{};
+  work_counts counts{};
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or

@@ -62,6 +62,7 @@ public:
 
   std::string_view region() const override { return request_.region; }
   const std::string& key() const override { return request_.key; }
+  const trace_context& trace() const override { return request_.trace; }
   key_layout layout() const override {
     return environment_.layout_of(request_.region);
   }
@@ -91,6 +92,8 @@ private:
   using call_ptr = std::shared_ptr<const call>;
 
   void send(call&& inner) {
+    if (!inner.trace)
+      inner.trace = request_.trace;
     if (!request_.idempotency_key.empty()) {
       inner.idempotency_key = joined_fields(
           is_temporary_key(request_.idempotency_key) ? 't' : 'p',

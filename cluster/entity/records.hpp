@@ -32,6 +32,7 @@ struct parked_message {
   std::string type{};
   std::string payload{};
   std::string timer_name{}; // empty unless a timer sent it
+  trace_context trace{};
 };
 
 /// The parked messages of one entity, by number. It is never empty.
@@ -59,13 +60,15 @@ struct outgoing {
   std::string payload{};
   std::string sender{}; // its key; empty for a message to an entity
   std::string id{};     // of an effect that began in another partition
+  trace_context trace{};
 
   /// It is for the `job_queue`, not for a `channel`.
   bool is_job() const {
     return to.kind == target_kind::actor || to.kind == target_kind::effect;
   }
   std::size_t bytes() const {
-    return key.size() + sender.size() + payload.size() + item_overhead_bytes;
+    return key.size() + sender.size() + payload.size() + trace.packed().size()
+           + item_overhead_bytes;
   }
 };
 

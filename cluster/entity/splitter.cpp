@@ -227,7 +227,8 @@ void splitter::move_effects() {
     send(effect_transfer,
          joined_fields(entry->to.name, entry->key, entry->type, entry->payload,
                        entry->sender,
-                       id_of(source_name(region_, partition_), *entry)));
+                       id_of(source_name(region_, partition_), *entry),
+                       entry->trace.packed()));
     data_.erase_outgoing(entry->number);
   }
 }
@@ -291,6 +292,7 @@ bool splitter::receive(const batch_item& transfer) {
     outgoing effect{.to = {target_kind::effect}};
     read_fields(payload, effect.to.name, effect.key, effect.type,
                 effect.payload, effect.sender, effect.id);
+    effect.trace = read_trace(payload);
     runner_.enqueue(std::move(effect));
   } else {
     data_.inherit(payload);

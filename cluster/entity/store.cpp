@@ -104,7 +104,7 @@ void store::put_parked(std::string_view key, std::uint64_t number,
   waiting.bytes += weight_of(message.type, message.payload);
   if (!message.timer_name.empty())
     waiting.by_timer[message.timer_name] = number;
-  waiting.messages.emplace(number, std::move(message));
+  parked_count_ += waiting.messages.emplace(number, std::move(message)).second;
 }
 
 bool store::erase_parked(std::string_view key, std::uint64_t number) {
@@ -115,6 +115,7 @@ bool store::erase_parked(std::string_view key, std::uint64_t number) {
   auto erased = waiting.messages.extract(number);
   if (!erased)
     return false;
+  --parked_count_;
   writes().erase(table::parked, joined_fields(key, number));
   waiting.bytes -= weight_of(erased.mapped().type, erased.mapped().payload);
   waiting.by_timer.erase(erased.mapped().timer_name);

@@ -73,6 +73,7 @@ public:
   // -- entities ---------------------------------------------------------------
 
   watch_table watches; // not stored
+  work_counts& counts() { return context_.counts; }
 
   paged_table& states() { return states_; }
   timer_table& timers() { return timers_; }
@@ -81,6 +82,7 @@ public:
   paged_table& map_entries() { return map_entries_; }
 
   const text_map<inbox>& inboxes() const { return inboxes_; }
+  std::size_t parked_count() const { return parked_count_; }
   const inbox* inbox_of(std::string_view key) const;
   void park(std::string_view key, parked_message message);
   bool erase_parked(std::string_view key, std::uint64_t number);
@@ -136,6 +138,7 @@ private:
   std::string logged_meta_;
   text_map<inbox> inboxes_;
   std::uint64_t last_parked_ = 0;
+  std::size_t parked_count_ = 0;
   std::map<sequence, outgoing_ptr> outbox_;
   std::map<destination, std::size_t> outbox_bytes_;
   text_map<sequence> sources_;

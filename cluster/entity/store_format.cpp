@@ -26,6 +26,15 @@ void write_list::put(table in, std::string_view key, const Ts&... value) {
     put_fields(bytes_, in, key, (fields::size_of(value) + ...), value...);
 }
 
+template <class... Ts>
+void write_list::put_traced(table in, std::string_view key,
+                            const trace_context& trace, const Ts&... value) {
+  if (trace)
+    put(in, key, value..., trace.packed());
+  else
+    put(in, key, value...);
+}
+
 void write_list::erase(table in, std::string_view key) {
   if (begin_write(in, true))
     put_fields(bytes_, static_cast<std::uint8_t>(in) | deletion_bit, key);
@@ -45,13 +54,14 @@ void write_list::put_record(table in, std::string_view key,
 
 void write_list::put_parked(std::string_view key, std::uint64_t number,
                             const parked_message& x) {
-  put(table::parked, joined_fields(key, number), x.type, x.payload,
-      x.timer_name);
+  put_traced(table::parked, joined_fields(key, number), x.trace, x.type,
+             x.payload, x.timer_name);
 }
 
 void write_list::put_outgoing(const outgoing& x) {
-  put(table::outbox, joined_fields(x.number.epoch, x.number.counter), x.to.kind,
-      x.to.name, x.to.partition, x.key, x.type, x.payload, x.sender, x.id);
+  put_traced(table::outbox, joined_fields(x.number.epoch, x.number.counter),
+             x.trace, x.to.kind, x.to.name, x.to.partition, x.key, x.type,
+             x.payload, x.sender, x.id);
 }
 
 void write_list::put_source(std::string_view id, sequence last) {
@@ -143,6 +153,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     parked_message x;
     read_fields(key, entity, number);
     read_fields(value, x.type, x.payload, x.timer_name);
+    x.trace = read_trace(value);
     put_parked(entity, number, std::move(x));
   } else if (in == table::outbox) {
     outgoing x;
@@ -151,6 +162,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
                 x.payload, x.sender, x.id);
     if (x.to.kind > target_kind::child)
       throw malformed_data{};
+    x.trace = read_trace(value);
     put_outgoing(std::move(x));
   } else if (in == table::sources) {
     sequence last;

@@ -132,7 +132,9 @@ void transaction::send(target_kind kind, std::string_view target,
                     std::string{to_key},
                     std::string{type},
                     std::move(payload),
-                    kind == target_kind::entity ? "" : key});
+                    kind == target_kind::entity ? "" : key,
+                    {},
+                    trace});
 }
 
 void transaction::set_timer(std::string_view name, wall_time due,

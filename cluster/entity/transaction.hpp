@@ -8,6 +8,7 @@
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/entity/map_changes.hpp>
 #include <troupe/cluster/load/load_probe.hpp>
+#include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
 
@@ -31,6 +32,8 @@ public:
   virtual text_map<std::string> feed_positions() { return {}; }
   /// Null if the load is not measured.
   load_probe* probe = nullptr;
+  /// Null unless spans are exported.
+  tracing::tracer* tracer = nullptr;
 };
 
 /// Runs one handler after another, and buffers the changes of each until

@@ -61,6 +61,14 @@ void read_fields(std::string_view& in, Ts&... xs) {
     throw malformed_data{};
 }
 
+/// Takes the optional last field of a message.
+inline trace_context read_trace(std::string_view& in) {
+  std::string_view packed;
+  if (!in.empty())
+    read_fields(in, packed);
+  return trace_context::unpack(packed);
+}
+
 /// Calls `use(table, key, record_value)`. Throws `malformed_data`.
 template <class F>
 void each_write(std::string_view list, F use) {

@@ -36,6 +36,9 @@ private:
   bool begin_write(table in, bool erases);
   template <class... Ts>
   void put(table in, std::string_view key, const Ts&... value);
+  template <class... Ts>
+  void put_traced(table in, std::string_view key, const trace_context& trace,
+                  const Ts&... value);
 
   bool enabled_;
   bool urgent_ = false;

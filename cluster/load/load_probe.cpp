@@ -26,9 +26,11 @@ std::uint32_t load_sampler::finish(boot_time now, boot_time took) {
 }
 
 load_sample::load_sample(load_sampler& sampler, load_sink& sink,
-                         partition_key partition, std::string_view key)
+                         partition_key partition, std::string_view key,
+                         latency_histogram& durations)
     : sampler_(sampler),
       sink_(sink),
+      durations_(durations),
       partition_(partition),
       key_(key.substr(0, measured_key_bytes_max)),
       began_(sink.now()) {
@@ -37,6 +39,7 @@ load_sample::load_sample(load_sampler& sampler, load_sink& sink,
 load_sample::~load_sample() {
   auto now = sink_.now();
   auto calls = sampler_.finish(now, now - began_);
+  durations_.add(now - began_, calls);
   sink_.add(partition_, key_, calls, calls * (now - began_));
 }
 

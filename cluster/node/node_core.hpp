@@ -229,6 +229,9 @@ public:
                           const proto::ConfigureRegion& what) const {
     return coordinator_.try_region(what, map_, now);
   }
+  proto::CommandReply try_drain(boot_time now, node_id node) const {
+    return coordinator_.try_drain(node, map_, now);
+  }
   /// The next heartbeat carries it to the leader.
   void report_load(proto::NodeLoad load) { load_ = std::move(load); }
   const raft::leadership& leadership() const { return leadership_; }

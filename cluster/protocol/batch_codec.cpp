@@ -36,6 +36,8 @@ std::string to_host_batch(const v1::Batch& batch, int count,
       item.idempotency_key = key;
       item.fingerprint = origin.fingerprint(item.type, item.payload);
     }
+    auto trace = trace_of(call);
+    item.trace = trace.packed();
     item.write(out);
   }
   return out;
@@ -69,6 +71,13 @@ failure read_idempotency_key(const v1::Invoke& invoke,
   return {};
 }
 
+void set_trace(const trace_context& trace, v1::Call& to) {
+  if (!trace)
+    return;
+  to.set_traceparent(std::string{trace.traceparent()});
+  to.set_tracestate(std::string{trace.tracestate()});
+}
+
 void from_dispatcher_batch(std::string_view batch, v1::Batch& to) {
   entities::batch_header header;
   bool is_valid = header.read(batch);
@@ -85,6 +94,7 @@ void from_dispatcher_batch(std::string_view batch, v1::Batch& to) {
     if (auto key = entities::idempotency_text(item.idempotency_key);
         !key.empty())
       call.set_idempotency_key(key.data(), key.size());
+    set_trace(trace_context::unpack(item.trace), call);
   }
 }
 

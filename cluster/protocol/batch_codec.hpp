@@ -31,7 +31,12 @@ bool from_host_reply(std::string_view reply, v1::Results& to);
 failure read_idempotency_key(const v1::Invoke& invoke,
                              const batch_origin& origin, std::string& to);
 
+inline trace_context trace_of(const v1::Call& call) {
+  return trace_context{call.traceparent(), call.tracestate()};
+}
+
 /// For a client.
+void set_trace(const trace_context& trace, v1::Call& to);
 void from_dispatcher_batch(std::string_view batch, v1::Batch& to);
 std::string to_dispatcher_reply(const v1::Results& results);
 

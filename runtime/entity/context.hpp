@@ -16,6 +16,8 @@ public:
 
   /// The key that the procedure was called with.
   const std::string& key() const { return port_->key(); }
+  /// The trace context of the procedure. Its calls inherit it.
+  const trace_context& trace() const { return port_->trace(); }
 
   /// Yields a value or a rejection. Any other failure ends the procedure.
   template <class E, class M>

@@ -42,6 +42,8 @@ public:
 protected:
   const std::string& key() const { return turn_->key; }
   wall_time now() const { return turn_->now; }
+  /// The trace context of this handler. Its messages and effects inherit it.
+  const trace_context& trace() const { return turn_->trace; }
 
   const State& state() const { return *state_; }
   State& edit() {

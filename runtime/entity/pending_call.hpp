@@ -84,6 +84,14 @@ public:
     return std::move(*this);
   }
 
+  /// Makes the call part of a trace. The arguments are the values of the W3C
+  /// headers with these names.
+  pending_call trace(std::string_view traceparent,
+                     std::string_view tracestate = {})&& {
+    request_.trace = trace_context{traceparent, tracestate};
+    return std::move(*this);
+  }
+
   /// How long troupe retries the call: 30 s by default, 10 minutes at most.
   pending_call timeout(std::chrono::milliseconds limit)&& {
     request_.timeout = limit;

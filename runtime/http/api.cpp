@@ -67,9 +67,10 @@ api_answer without_map(const health& why) {
 
 std::vector<route> all_routes() {
   std::vector<route> out;
-  for (auto group : {status_routes(), region_routes(), message_routes(),
-                     admin_routes(), event_routes(), feed_routes(),
-                     entity_routes(), data_routes(), client_routes()})
+  for (auto group :
+       {console_routes(), status_routes(), region_routes(), message_routes(),
+        admin_routes(), event_routes(), feed_routes(), entity_routes(),
+        data_routes(), client_routes()})
     out.insert(out.end(), group.begin(), group.end());
   return out;
 }

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <troupe/proto/health.pb.h>
 #include <troupe/runtime/http/access.hpp>
 #include <troupe/runtime/http/api_error.hpp>
 #include <troupe/runtime/http/api_types.hpp>
 #include <troupe/runtime/http/client_backend.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +19,8 @@ namespace troupe::http {
 /// Called exactly once, from any thread, possibly before the command returns.
 template <class T>
 using callback = std::function<void(result<T>)>;
+
+using activity_by_node = std::map<std::string, proto::NodeActivity>;
 
 /// Who wanted what, and why it was refused, if it was.
 struct judgement {
@@ -73,6 +77,11 @@ public:
   virtual void ask_others(std::chrono::milliseconds within,
                           std::function<void(std::vector<problem>)> done) = 0;
 
+  /// The recent activity of all nodes that answer in time.
+  virtual void activity(const proto::ActivityQuery& query,
+                        std::chrono::milliseconds within,
+                        std::function<void(activity_by_node)> done) = 0;
+
   // -- messages --------------------------------------------------------------
 
   /// To the owner and back, as a message would go. `deadline` when the timeout
@@ -115,6 +124,9 @@ public:
 
   /// What a rebalance would do, for one region or (empty) for all.
   virtual void plan(std::string region, callback<plan_view> done) = 0;
+
+  /// The moves that a drain would make, by this node's copy of the map.
+  virtual void plan_drain(std::string node, callback<plan_view> done) = 0;
 
   /// Starts it, without waiting for a stable view, and answers with what was
   /// started; without moves when the map is balanced.

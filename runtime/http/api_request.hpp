@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/trace/trace_context.hpp>
 #include <troupe/runtime/http/access.hpp>
 
 #include <string>
@@ -20,6 +21,7 @@ struct api_request {
   std::string idempotency_key = {}; // the header; empty: none
   bool is_protobuf = false;         // by its Content-Type
   bool is_client = false; // it asks for a WebSocket with the client protocol
+  trace_context trace = {};
 };
 
 } // namespace troupe::http

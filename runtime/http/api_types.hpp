@@ -1,6 +1,7 @@
 #pragma once
 
 #include <troupe/cluster/ids.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -220,6 +221,7 @@ struct health {
   std::vector<problem> own = {}; // more that is wrong with this node
   /// Regions of its program that the map does not have for it yet.
   std::vector<std::string> unannounced = {};
+  bool is_stopping = false;
 };
 
 /// Which partition a message is for.
@@ -256,6 +258,7 @@ struct send_request {
   std::chrono::milliseconds timeout{0};
   std::string idempotency_key = {}; // for entities; empty: none
   std::string caller = {};          // the scope of that key
+  trace_context trace = {};
 };
 
 /// With `tell`: type and payload are empty, and so may node and path be.

@@ -186,7 +186,8 @@ failure client_requests::invoke(const v1::Request& request,
       .key = asked.key(),
       .type = asked.type(),
       .payload = asked.payload(),
-      .timeout = std::chrono::milliseconds{request.invoke().timeout_ms()}};
+      .timeout = std::chrono::milliseconds{request.invoke().timeout_ms()},
+      .trace = protocol::trace_of(asked)};
   if (auto why = protocol::read_idempotency_key(
           request.invoke(), origin(client_id), call.idempotency_key))
     return why;

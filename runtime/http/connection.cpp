@@ -233,7 +233,7 @@ void connection::skip_line_ends() {
 void connection::read_header() {
   state_ = state::reading;
   idle_since_ = std::chrono::steady_clock::time_point{};
-  refused_ = stopping_;
+  refused_ = stopping_ && !core_->is_draining;
   ++request_;
   route_ = {};
   asked_ = std::chrono::steady_clock::now();

@@ -81,6 +81,8 @@ public:
       thread.join();
   }
 
+  void serve_last_requests() { core_->is_draining = true; }
+
   std::uint16_t port() const { return port_; }
 
 private:
@@ -256,6 +258,12 @@ result<std::uint16_t> http_server::start() {
   running_ = std::move(x);
   running_->run();
   return port_ = running_->port();
+}
+
+void http_server::drain() {
+  if (std::lock_guard guard(mutex_); running_)
+    running_->serve_last_requests();
+  stop();
 }
 
 void http_server::stop() {

@@ -39,6 +39,10 @@ public:
   /// streams end within two `idle_grace`.
   void stop();
 
+  /// The same for a node that can still relay messages: the last request of
+  /// each connection is served, so that clients with keep-alive see no error.
+  void drain();
+
   /// As in the settings, with the real port: "127.0.0.1:8101".
   std::string address() const;
 

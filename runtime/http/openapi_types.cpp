@@ -13,6 +13,9 @@ namespace troupe::http {
 namespace {
 
 #define TROUPE_VIEW_AGE " quorum:bool age_ms:int has_map?:bool"
+#define TROUPE_RATES                                                           \
+  " calls_per_second:number errors_per_second:number p50_ms:number? "          \
+  "p99_ms:number?"
 
 constexpr std::pair<const char*, const char*> body_types[] = {
     {"Error",
@@ -80,6 +83,17 @@ constexpr std::pair<const char*, const char*> body_types[] = {
     {"SendReply", "type:text? message:any node:text? partition:int epoch:int? "
                   "path:[text] detail?:text"},
 
+    {"Caller", "name:text roles:[text] send:[text] data:[text]"},
+    {"RegionMap", "region:text nodes:[text] owners:[int] stages:text"},
+    {"Activity", "step_ms:int points:[ActivityPoint] regions:[RegionActivity] "
+                 "nodes:[NodeActivity]"},
+    {"ActivityPoint", "time_ms:int" TROUPE_RATES},
+    {"RegionActivity", "region:text outbox_messages:int parked_messages:int "
+                       "late_timers:int" TROUPE_RATES},
+    {"NodeActivity",
+     "node:text cpu:number calls_per_second:number memory_bytes:int "
+     "memory_limit_bytes:int disk_free_bytes:int disk_bytes:int"},
+
     {"Load", "nodes:[LoadRow] partitions:[LoadRow] keys:[LoadRow]"},
     {"LoadRow", "node:text? calls_per_second:number busy:number region?:text "
                 "partition?:int stored_bytes?:int key?:text"},
@@ -112,6 +126,7 @@ constexpr std::pair<const char*, const char*> body_types[] = {
 };
 
 #undef TROUPE_VIEW_AGE
+#undef TROUPE_RATES
 
 json member_schema(std::string_view type) {
   auto inner = [&] { return member_schema(type.substr(1, type.size() - 2)); };

@@ -138,4 +138,14 @@ result<target> parse_target(const api_call& call, const std::string& region) {
   return target(id);
 }
 
+result<std::string> parse_scope(const api_call& call) {
+  auto i = call.query.find("region");
+  if (i == call.query.end())
+    return std::string();
+  if (!call.backend.partition_count(i->second))
+    return api_error{api_errc::unknown_region,
+                     "there is no region '" + i->second + "'"};
+  return i->second;
+}
+
 } // namespace troupe::http

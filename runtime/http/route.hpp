@@ -92,6 +92,7 @@ struct route {
   route_manual manual;
 };
 
+std::span<const route> console_routes();
 std::span<const route> status_routes();
 std::span<const route> region_routes();
 std::span<const route> message_routes();
@@ -114,6 +115,9 @@ judgement judgement_of(const api_request& request, const caller& who,
 /// Why the caller may not do that, if it may not; the backend hears of it.
 std::optional<api_error> refusal_of(const api_call& call, role needed,
                                     std::string_view region = {});
+
+/// The region in `?region=`; empty: all regions.
+result<std::string> parse_scope(const api_call& call);
 
 /// A number from a query parameter, all digits.
 result<std::uint64_t> parse_number(std::string_view name,

@@ -7,24 +7,22 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The region that a plan is for; empty: all of them.
-result<std::string> parse_scope(const api_call& call) {
-  auto i = call.query.find("region");
-  if (i == call.query.end())
-    return std::string();
-  if (!call.backend.partition_count(i->second))
-    return api_error{api_errc::unknown_region,
-                     "there is no region '" + i->second + "'"};
-  return i->second;
-}
-
 milliseconds post_plan(api_call& call, respond done) {
   auto scope = parse_scope(call);
   if (!scope) {
     done(to_answer(scope.error()));
     return {};
   }
-  call.backend.plan(*scope, answering<plan_view>(std::move(done), 200));
+  auto answer = answering<plan_view>(std::move(done), 200);
+  if (auto node = call.query.find("drain"); node == call.query.end())
+    call.backend.plan(*scope, answer);
+  else
+    call.backend.plan_drain(node->second, [answer, only = *scope](
+                                              result<plan_view> plan) {
+      if (plan && !only.empty())
+        std::erase_if(plan->moves, [&](auto& x) { return x.region != only; });
+      answer(std::move(plan));
+    });
   return call.limits.command_timeout;
 }
 
@@ -180,11 +178,11 @@ std::span<const route> admin_routes() {
       {"POST",
        "/v1/plan",
        role::read,
-       {"region"},
+       {"region", "drain"},
        post_plan,
        {"plan",
         "Returns the moves that a rebalance would make, and any reason for "
-        "delay.",
+        "delay. With `drain`, the moves that a drain of that node would make.",
         "", 200, "Plan"}},
       {"POST",
        "/v1/rebalance",

@@ -62,6 +62,7 @@ result<send_request> begin_request(const api_call& call) {
   out.region = call.args[0];
   out.idempotency_key = call.request.idempotency_key;
   out.caller = call.who.name();
+  out.trace = call.request.trace;
   out.timeout = call.limits.message_timeout;
   auto to = parse_target(call, out.region);
   if (!to)

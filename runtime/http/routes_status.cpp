@@ -1,5 +1,4 @@
 #include <troupe/runtime/http/feed_readers.hpp>
-#include <troupe/runtime/http/page.hpp>
 #include <troupe/runtime/http/problems.hpp>
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/to_json.hpp>
@@ -13,11 +12,6 @@ namespace troupe::http {
 namespace {
 
 using std::chrono::milliseconds;
-
-milliseconds get_page(api_call&, respond done) {
-  done(page());
-  return {};
-}
 
 milliseconds get_status(api_call& call, respond done) {
   done(api_answer{200, to_line(with_age(to_json(call.backend.status()),
@@ -136,7 +130,9 @@ milliseconds get_ready(api_call& call, respond done) {
   auto x = call.backend.health();
   if (call.who.refusal(role::read)) // strangers need no names and addresses
     x.reason = x.reason.substr(0, x.reason.find(':'));
-  done(health_answer(x.live && x.ready, x));
+  if (x.is_stopping)
+    x.reason = "the node is stopping";
+  done(health_answer(x.live && x.ready && !x.is_stopping, x));
   return {};
 }
 
@@ -150,15 +146,6 @@ milliseconds get_metrics(api_call& call, respond done) {
 
 std::span<const route> status_routes() {
   static const route table[] = {
-      {"GET",
-       "/",
-       role::none,
-       {},
-       get_page,
-       {"getConsole",
-        "An HTML page with the shard map. It warns if the node stops "
-        "responding.",
-        "", 200, "text/html"}},
       {"GET",
        "/v1/status",
        role::read,
@@ -206,8 +193,8 @@ std::span<const route> status_routes() {
        {},
        get_ready,
        {"checkReadiness",
-        "Readiness probe: 200 if the node is a member and in contact with a "
-        "majority, otherwise 503. Plain text.",
+        "Readiness probe: 200 if the node is a member, in contact with a "
+        "majority and not stopping, otherwise 503. Plain text.",
         "", 200, "text/plain"}},
       {"GET",
        "/metrics",

@@ -75,6 +75,17 @@ api_request sender_of(stream& connection) {
   return out;
 }
 
+// HTTP defines repeated headers as one list. Two tokens or two values of
+// traceparent are thus invalid.
+static std::string joined_values(const beast_http::request_header<>& head,
+                                 boost::beast::string_view name) {
+  std::string out;
+  for (auto [next, end] = head.equal_range(name); next != end; ++next)
+    out.append(out.empty() ? "" : ", ")
+        .append(next->value().data(), next->value().size());
+  return out;
+}
+
 api_request with_head(api_request sender,
                       const beast_http::request_header<>& head) {
   auto out = std::move(sender);
@@ -85,12 +96,9 @@ api_request with_head(api_request sender,
   out.is_protobuf = is_protobuf(head);
   out.is_client = asks_for_client_protocol(head);
   out.from_page = may_be_from_page(head);
-  auto [first, last] = head.equal_range(beast_http::field::authorization);
-  for (; first != last; ++first) {
-    if (!out.shown.authorization.empty())
-      out.shown.authorization += ", "; // two are no token
-    out.shown.authorization += std::string(first->value());
-  }
+  out.shown.authorization = joined_values(head, "Authorization");
+  if (auto parent = joined_values(head, "traceparent"); !parent.empty())
+    out.trace = trace_context{parent, joined_values(head, "tracestate")};
   return out;
 }
 

@@ -6,6 +6,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <memory>
@@ -54,6 +55,9 @@ public:
   void leave(std::uint64_t number, bool is_promoted);
 
   bool is_half_full();
+
+  /// See `http_server::drain`.
+  std::atomic<bool> is_draining{false};
 
   std::vector<std::shared_ptr<connection>> connections();
 

@@ -150,41 +150,44 @@ json to_json(const region_row& x) {
           {"parked", x.parked}};
 }
 
+json to_json(const partition_row& p) {
+  json row{{"partition", p.partition},
+           {"owner", name_json(p.owner)},
+           {"epoch", epoch_json(p.epoch)},
+           {"stage", to_string(p.stage)}};
+  if (!p.next.empty())
+    row["next"] = p.next;
+  if (p.weight != 1)
+    row["weight"] = p.weight;
+  if (p.quarantined)
+    row["quarantined"] = true;
+  if (!p.suspension.empty())
+    row["suspended"] = p.suspension;
+  if (!p.blocked.empty())
+    row["blocked"] = p.blocked;
+  if (!p.failure.empty())
+    row["failure"] = p.failure;
+  if (!p.state_on.empty())
+    row["state_on"] = p.state_on;
+  if (!p.keepers.empty())
+    row["keepers"] = p.keepers;
+  if (!p.keepers_left.empty())
+    row["keepers_left"] = p.keepers_left;
+  if (!p.learner.empty())
+    row["learner"] = p.learner;
+  if (!p.wants.empty())
+    row["wants"] = p.wants;
+  if (!p.unmet.empty())
+    row["unmet"] = p.unmet;
+  if (p.parked)
+    row["parked"] = true;
+  return row;
+}
+
 json to_json(const region_view& x) {
   auto partitions = json::array();
-  for (auto& p : x.partitions) {
-    json row{{"partition", p.partition},
-             {"owner", name_json(p.owner)},
-             {"epoch", epoch_json(p.epoch)},
-             {"stage", to_string(p.stage)}};
-    if (!p.next.empty())
-      row["next"] = p.next;
-    if (p.weight != 1)
-      row["weight"] = p.weight;
-    if (p.quarantined)
-      row["quarantined"] = true;
-    if (!p.suspension.empty())
-      row["suspended"] = p.suspension;
-    if (!p.blocked.empty())
-      row["blocked"] = p.blocked;
-    if (!p.failure.empty())
-      row["failure"] = p.failure;
-    if (!p.state_on.empty())
-      row["state_on"] = p.state_on;
-    if (!p.keepers.empty())
-      row["keepers"] = p.keepers;
-    if (!p.keepers_left.empty())
-      row["keepers_left"] = p.keepers_left;
-    if (!p.learner.empty())
-      row["learner"] = p.learner;
-    if (!p.wants.empty())
-      row["wants"] = p.wants;
-    if (!p.unmet.empty())
-      row["unmet"] = p.unmet;
-    if (p.parked)
-      row["parked"] = true;
-    partitions.push_back(std::move(row));
-  }
+  for (auto& p : x.partitions)
+    partitions.push_back(to_json(p));
   json out{{"region", x.region},
            {"version", x.version},
            {"settings", to_json(x.settings)},

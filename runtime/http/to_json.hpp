@@ -22,6 +22,7 @@ json to_json(const node_status& x);
 json to_json(const node_row& x);
 json to_json(const region_settings& x);
 json to_json(const region_row& x);
+json to_json(const partition_row& p);
 json to_json(const region_view& x);
 json to_json(const setting_row& x);
 json to_json(const ping_reply& x);

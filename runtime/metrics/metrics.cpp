@@ -26,6 +26,14 @@ void histogram::observe(double x) {
   sum_.fetch_add(x, std::memory_order_relaxed);
 }
 
+void histogram::add(std::span<const std::uint64_t> counts, double sum) {
+  TROUPE_ASSERT(counts.size() == bounds_.size() + 1, "{} buckets",
+                counts.size());
+  for (std::size_t i = 0; i < counts.size(); ++i)
+    counts_[i].fetch_add(counts[i], std::memory_order_relaxed);
+  sum_.fetch_add(sum, std::memory_order_relaxed);
+}
+
 std::vector<std::uint64_t> histogram::counts() const {
   std::vector<std::uint64_t> out(bounds_.size() + 1);
   for (std::size_t i = 0; i < out.size(); ++i)

@@ -49,6 +49,8 @@ public:
   explicit histogram(std::span<const double> bounds);
 
   void observe(double x);
+  /// Adds observations that were counted elsewhere, in the same buckets.
+  void add(std::span<const std::uint64_t> counts, double sum);
 
   const std::vector<double>& bounds() const { return bounds_; }
 

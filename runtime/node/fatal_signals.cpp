@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <ctime>
 
+#include <troupe/runtime/logger.hpp>
+
 namespace troupe {
 
 namespace {
@@ -47,6 +49,20 @@ private:
   bool is_set_ = false;
 };
 
+// The line may end inside a UTF-8 sequence, so only ASCII is kept.
+fixed_line as_json(const fixed_line& line) {
+  fixed_line out;
+  out << R"({"level":"critical","message":")";
+  for (char c : line.text()) {
+    if (out.text().size() >= 1000)
+      break;
+    if (c == '"' || c == '\\')
+      out << "\\";
+    out << ((c & 0x80) == 0 ? std::string_view{&c, 1} : "?");
+  }
+  return out << "\"}";
+}
+
 void report_user_crash(std::string_view cause) {
   report_deadline deadline;
   auto call = user_code_level::current();
@@ -65,7 +81,8 @@ void report_user_crash(std::string_view cause) {
     line << ", partition " << *call->partition;
   if (call->key)
     line << ", key '" << call->key->substr(0, 256) << "'";
-  (line << ": " << summary.text()).write_to(STDERR_FILENO);
+  line << ": " << summary.text();
+  (logs_json() ? as_json(line) : line).write_to(STDERR_FILENO);
   on_crash.load()(*call, summary.text());
 }
 

@@ -343,6 +343,7 @@ http::health http_backend::health() {
   out.age = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::max(boot_time{0}, boot_now() - confirmed));
   out.little_room = node_.little_room;
+  out.is_stopping = node_.is_stopping();
   out.own = node_.problems();
   if (auto backup = backup_status(now.backup_time_ms,
                                   node_.options.settings.backup_age_max);
@@ -358,12 +359,10 @@ http::health http_backend::health() {
     out.reason =
         "no quorum of the coordinator group was reachable within the lease";
   // A lost quorum is no reason for a restart, but a stuck coordinator is.
-  auto& times = node_.options.settings;
-  if (auto silence = boot_now() - now.updated_at;
-      now.joined && silence > times.lease + times.stop_deadline) {
+  if (auto silence = now.stuck_for(boot_now(), node_.options.settings)) {
     out.live = false;
     out.reason =
-        "the coordinator thread has been stuck for " + seconds_of(silence);
+        "the coordinator thread has been stuck for " + seconds_of(*silence);
     out.own.push_back({true, out.reason,
                        "look for a blocking call in a placement strategy, and "
                        "restart the node"});

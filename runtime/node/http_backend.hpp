@@ -4,6 +4,7 @@
 #include <troupe/runtime/backup/storage_service.hpp>
 #include <troupe/runtime/http/http_server.hpp>
 #include <troupe/runtime/no_descriptors.hpp>
+#include <troupe/runtime/node/activity_recorder.hpp>
 #include <troupe/runtime/node/caller_log.hpp>
 #include <troupe/runtime/node/cluster_entry.hpp>
 #include <troupe/runtime/node/event_feed.hpp>
@@ -34,6 +35,8 @@ public:
     const std::atomic<bool>& little_room;
     /// What is wrong beside all that this looks at itself.
     std::function<std::vector<http::problem>()> problems;
+    std::function<bool()> is_stopping;
+    activity_recorder& activity;
     inquiries& others;
     storage_service& storage;
     const cluster_entry& entry;
@@ -71,6 +74,9 @@ public:
   ask_others(std::chrono::milliseconds within,
              std::function<void(std::vector<http::problem>)> done) override;
   std::string metrics_text() override;
+  void activity(const proto::ActivityQuery& query,
+                std::chrono::milliseconds within,
+                std::function<void(http::activity_by_node)> done) override;
   void ping(http::ping_request request,
             http::callback<http::ping_reply> done) override;
   void control_entity(http::send_request request,
@@ -81,6 +87,8 @@ public:
   void load(std::string region, std::uint32_t limit,
             http::callback<http::load_view> done) override;
   void plan(std::string region, http::callback<http::plan_view> done) override;
+  void plan_drain(std::string node,
+                  http::callback<http::plan_view> done) override;
   void rebalance(const http::caller& by, std::string region,
                  http::callback<http::plan_view> done) override;
   void move(const http::caller& by, http::move_request request,
@@ -150,6 +158,8 @@ private:
   /// The same for messages to the region. One that runs on without a lease
   /// takes them.
   std::optional<http::api_error> cut_off(const std::string& region) const;
+  /// The same for one message, which is counted as an error.
+  std::optional<http::api_error> refuse_if_cut_off(const std::string& region);
   void command(const http::caller& by, proto::CommandRequest what,
                std::function<void(const proto::CommandReply&)> done);
   void planned(const http::caller& by, std::string region, bool apply,
@@ -164,7 +174,7 @@ private:
   using traced = std::function<void(traced_answer, std::vector<std::string>)>;
   void ask(const std::string& region, const http::target& target,
            std::unique_ptr<google::protobuf::Message> message,
-           std::chrono::milliseconds timeout, traced done);
+           std::chrono::milliseconds timeout, trace_context trace, traced done);
 
   /// Once the majority is lost, nothing good comes of what was asked before:
   /// who waits is told so.

@@ -113,7 +113,7 @@ http_backend::watch(const std::string& region, std::string key,
 
 void http_backend::invoke(const std::string& region, entities::call request) {
   failure why;
-  if (auto lost = cut_off(region))
+  if (auto lost = refuse_if_cut_off(region))
     why = {errc::no_quorum, lost->detail, {}};
   else if (auto* type = entity_type_of(region))
     return void(
@@ -172,6 +172,7 @@ failure http_backend::ask_actor(const std::string& region,
   if (!parse_protobuf(request.payload, *message))
     return {errc::malformed_message, "the payload is not a valid " + type, {}};
   ask(region, request.key, std::move(message), request.timeout,
+      std::move(request.trace),
       [this, done = std::move(request.done)](const traced_answer& answer,
                                              const auto&) {
         complete_ask(answer, node_.system, done);

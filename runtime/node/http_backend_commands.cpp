@@ -137,6 +137,22 @@ void http_backend::plan(std::string region,
   planned({}, std::move(region), false, std::move(done));
 }
 
+void http_backend::plan_drain(std::string name,
+                              http::callback<http::plan_view> done) {
+  auto node = node_.map.node(name);
+  if (!node)
+    return done(http::api_error{http::api_errc::unknown_node,
+                                "no node '" + name + "'"});
+  if (auto lost = cut_off())
+    return done(*lost);
+  node_.actors.post([id = node->id, done](coordinator_actor& self) {
+    auto reply = self.core().try_drain(boot_now(), id);
+    if (reply.code() != 0)
+      return done(to_api(reply));
+    done(to_plan(reply, reply.index()));
+  });
+}
+
 void http_backend::rebalance(const http::caller& by, std::string region,
                              http::callback<http::plan_view> done) {
   planned(by, std::move(region), true, std::move(done));

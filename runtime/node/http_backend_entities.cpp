@@ -61,7 +61,7 @@ void http_backend::call_entity(const entities::entity_type& type,
     return done(http::api_error{
         http::api_errc::malformed,
         "an entity is addressed by key, not by partition", "use ?key="});
-  if (auto lost = cut_off(request.region))
+  if (auto lost = refuse_if_cut_off(request.region))
     return done(*lost);
   // A procedure would run before this node knows the blocked messages.
   if (node_.actors.plane().lease_end() == boot_time{0})
@@ -75,7 +75,8 @@ void http_backend::call_entity(const entities::entity_type& type,
                       .type = request.type,
                       .payload = std::move(request.payload),
                       .timeout = request.timeout,
-                      .awaits_flush = true};
+                      .awaits_flush = true,
+                      .trace = std::move(request.trace)};
   call.set_idempotency_key(request.idempotency_key, request.caller);
   auto& service = *node_.actors.entities();
   has_unflushed_calls_ = true;

@@ -61,6 +61,23 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
   return {why.code, problem.what, problem.step};
 }
 
+// An error of another category is the application's own reply.
+errc result_of(const caf::message& content) {
+  if (!content.match_elements<caf::error>())
+    return errc::none;
+  auto code = code_of(content.get_as<caf::error>(0));
+  return code == errc::none ? errc::rejected : code;
+}
+
+// A message that has not begun is counted when it is dropped.
+void abandon(data_plane& plane, const open_asks::ask& request,
+             std::string why) {
+  plane.stopwatches().stop(stopwatch_id(request.who, caf::make_message_id(1)));
+  if (request.sink().has_begun())
+    meter_of(plane, request.region).count_errors(errc::outcome_unknown);
+  request.sink().fail(make_error(errc::outcome_unknown, std::move(why)));
+}
+
 http::send_reply with_answer(http::send_reply out,
                              const caf::message& content) {
   if (content.empty())
@@ -98,14 +115,20 @@ errc http_backend::accept(const std::string& region, const http::target& target,
 
 void http_backend::ask(const std::string& region, const http::target& target,
                        std::unique_ptr<google::protobuf::Message> message,
-                       std::chrono::milliseconds timeout, traced done) {
+                       std::chrono::milliseconds timeout, trace_context trace,
+                       traced done) {
   if (!node_.actors.plane().find(region))
     return done({caf::make_message(make_error(errc::unknown_region)), {}, {}},
                 {});
+  rare<tracing::span> span;
+  if (auto* tracer = node_.actors.plane().tracer();
+      tracing::is_recorded_at_entry(tracer, trace))
+    span = tracing::span{*tracer, trace, tracing::operation::call, region,
+                         message->GetTypeName()};
   auto key = asks_.next(boot_now() + timeout);
   auto sink = make_plain_actor<ask_sink>(
       node_.system, node_.self.copy().node,
-      [this, key, done = std::move(done)](traced_answer answer) {
+      [this, key, span, done = std::move(done)](traced_answer answer) {
         asks_.remove(key);
         // It was asked before anybody knew that there is no majority.
         auto& content = answer.content;
@@ -114,6 +137,8 @@ void http_backend::ask(const std::string& region, const http::target& target,
           if (auto lost = cut_off())
             content =
                 caf::make_message(make_error(errc::no_quorum, lost->detail));
+        if (span)
+          span->end(result_of(content));
         std::vector<std::string> path;
         for (auto id : answer.path)
           path.push_back(node_.map.name_of(node_id{id}));
@@ -123,6 +148,14 @@ void http_backend::ask(const std::string& region, const http::target& target,
     node_.actors.tell(coordinator_wake{});
   // What is refused the sink is told.
   accept(region, target, std::move(message), key.first, std::move(sink));
+}
+
+std::optional<http::api_error>
+http_backend::refuse_if_cut_off(const std::string& region) {
+  auto lost = cut_off(region);
+  if (auto* plane = lost ? node_.actors.plane().find(region) : nullptr)
+    plane->meter->count_errors(errc::no_quorum);
+  return lost;
 }
 
 void http_backend::refuse_held(bool at_last) {
@@ -140,9 +173,8 @@ void http_backend::ticked(boot_time now, boot_time lease_end) {
   if (now >= lease_end)
     answer_if_cut_off();
   for (auto& one : asks_.until(now))
-    one.sink().fail(
-        make_error(errc::outcome_unknown,
-                   "no answer in time; the message may have been processed"));
+    abandon(node_.actors.plane(), one,
+            "no answer in time; the message may have been processed");
 }
 
 void http_backend::answer_if_cut_off() {
@@ -163,9 +195,8 @@ void http_backend::answer_if_cut_off() {
     if (why != lost.end()
         && !one.sink().call_off(
             make_error(errc::no_quorum, why->second->detail)))
-      one.sink().fail(make_error(
-          errc::outcome_unknown,
-          why->second->detail + "; the message may have been processed"));
+      abandon(node_.actors.plane(), one,
+              why->second->detail + "; the message may have been processed");
   }
 }
 
@@ -175,7 +206,7 @@ void http_backend::ping(http::ping_request request,
     return done(*lost);
   auto p = aimed_at(node_.actors.plane().find(request.region), request.target);
   ask(request.region, request.target, std::make_unique<proto::Ping>(),
-      request.timeout,
+      request.timeout, {},
       [this, region = request.region, p, done](traced_answer answer,
                                                std::vector<std::string> path) {
         auto& content = answer.content;
@@ -219,7 +250,7 @@ void http_backend::send(http::send_request request,
                                 "no message type '" + request.type + "'"});
   std::unique_ptr<google::protobuf::Message> message{type->New()};
   (void)message->ParseFromString(request.payload);
-  if (auto lost = cut_off(request.region))
+  if (auto lost = refuse_if_cut_off(request.region))
     return done(*lost);
   auto p = aimed_at(node_.actors.plane().find(request.region), request.target);
   if (request.mode == http::send_mode::tell) {
@@ -233,6 +264,7 @@ void http_backend::send(http::send_request request,
     return done(std::move(out));
   }
   ask(request.region, request.target, std::move(message), request.timeout,
+      std::move(request.trace),
       [this, region = request.region, p, done](traced_answer answer,
                                                std::vector<std::string> path) {
         auto& content = answer.content;

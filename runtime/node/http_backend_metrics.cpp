@@ -8,6 +8,7 @@
 #include <troupe/runtime/http/problem_rows.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 #include <troupe/runtime/node/backup_age.hpp>
+#include <troupe/runtime/node/region_metrics.hpp>
 
 namespace troupe {
 
@@ -51,6 +52,9 @@ std::string http_backend::metrics_text() {
                  {{"region", region.region}, {"stage", stage}})
           .set(count);
   }
+  for (auto* region : node_.actors.plane().regions().all())
+    if (!region->deleted)
+      add_region_metrics(of_regions, *region);
   auto counts = [&](node_id id) { return running.contains(id); };
   auto members = node_.map.nodes();
   auto blocked = node_.map.blocked();
@@ -87,11 +91,29 @@ std::string http_backend::metrics_text() {
                ? -1
                : std::chrono::duration<double>{backup_age(now.backup_time_ms)}
                      .count());
+  to.level("troupe_map_level",
+           "Cluster feature version of this node's shard map.")
+      .set(now.level);
   to.level("troupe_voters", "Voting members of the coordinator group.")
       .set(static_cast<double>(now.members.voters.size()));
   to.level("troupe_term", "Current Raft term of the coordinator group.")
       .set(static_cast<double>(now.leadership.term.value));
   return to.text() + of_regions.text();
+}
+
+void http_backend::activity(const proto::ActivityQuery& query,
+                            std::chrono::milliseconds within,
+                            std::function<void(http::activity_by_node)> done) {
+  node_.others.ask_activity(
+      query, within,
+      [this, own = node_.activity.read(query),
+       done = std::move(done)](inquiries::activities others) {
+        http::activity_by_node all{{node_.self.copy().name, own}};
+        for (auto& [id, activity] : others)
+          if (auto name = node_.map.name_of(id); !name.empty())
+            all.emplace(name, std::move(activity));
+        done(std::move(all));
+      });
 }
 
 } // namespace troupe

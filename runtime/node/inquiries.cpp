@@ -4,18 +4,57 @@
 #include <utility>
 
 #include <troupe/cluster/link/types.hpp>
-#include <troupe/proto/health.pb.h>
 
 namespace troupe {
 
-inquiries::inquiries(std::function<problems()> own, sender send)
-    : own_(std::move(own)), send_(std::move(send)), thread_([this] { run(); }) {
+inquiries::inquiries(std::function<problems()> own, sender send,
+                     activity_reader activity)
+    : own_(std::move(own)),
+      send_(std::move(send)),
+      activity_(std::move(activity)),
+      thread_([this] { run(); }) {
 }
 
 void inquiries::ask(const std::vector<node_id>& whom,
                     std::chrono::milliseconds within,
                     std::function<void(findings)> done) {
-  round next{clock::now() + within, {}, {}, std::move(done)};
+  begin_round({}, whom, within, [done = std::move(done)](const answers& all) {
+    findings out;
+    for (auto& [id, answer] : all) {
+      auto& found = out[id];
+      if (!answer)
+        continue;
+      found.emplace();
+      for (auto& one : answer->problems())
+        found->push_back({one.urgent(), one.what(), one.step(), one.remark()});
+    }
+    done(std::move(out));
+  });
+}
+
+void inquiries::ask_activity(const proto::ActivityQuery& query,
+                             std::chrono::milliseconds within,
+                             std::function<void(activities)> done) {
+  proto::Inquiry what;
+  *what.mutable_activity() = query;
+  std::unique_lock guard{mutex_};
+  std::vector whom(linked_.begin(), linked_.end());
+  guard.unlock();
+  begin_round(what, whom, within, [done = std::move(done)](const answers& all) {
+    activities out;
+    for (auto& [id, answer] : all)
+      if (answer && answer->has_activity())
+        out[id] = answer->activity();
+    done(std::move(out));
+  });
+}
+
+void inquiries::begin_round(proto::Inquiry what,
+                            const std::vector<node_id>& whom,
+                            std::chrono::milliseconds within,
+                            std::function<void(answers)> done) {
+  round next{
+      what.has_activity(), clock::now() + within, {}, {}, std::move(done)};
   std::unique_lock guard{mutex_};
   for (auto id : whom) {
     if (stopping_ || !linked_.contains(id))
@@ -28,7 +67,6 @@ void inquiries::ask(const std::vector<node_id>& whom,
     guard.unlock();
     return next.done(std::move(next.found));
   }
-  proto::Inquiry what;
   what.set_number(++last_number_);
   auto asked = next.awaited;
   rounds_.emplace(what.number(), std::move(next));
@@ -75,15 +113,21 @@ void inquiries::receive(node_id from, frame_kind kind,
                                static_cast<int>(payload.size()));
   };
   std::lock_guard guard{mutex_};
-  if (proto::Inquiry x; kind == frame_kind::inquiry && parses(x))
-    askers_[from] = std::max(askers_[from], x.number());
+  if (proto::Inquiry x; kind == frame_kind::inquiry && parses(x)) {
+    constexpr std::size_t queries_max = 256;
+    if (!x.has_activity() || !activity_)
+      askers_[from] = std::max(askers_[from], x.number());
+    else if (activity_queries_.size() < queries_max)
+      activity_queries_.emplace_back(from, std::move(x));
+  }
   if (proto::Findings x; kind == frame_kind::findings && parses(x)) {
-    problems all;
-    for (auto& one : x.problems())
-      all.push_back({one.urgent(), one.what(), one.step(), one.remark()});
-    for (auto& [number, one] : rounds_)
-      if (number <= x.number() && one.awaited.erase(from) > 0)
-        one.found[from] = all;
+    for (auto& [number, one] : rounds_) {
+      bool is_answer = one.is_for_activity || x.has_activity()
+                           ? number == x.number()
+                           : number <= x.number();
+      if (is_answer && one.awaited.erase(from) > 0)
+        one.found[from] = x;
+    }
   }
   changed_.notify_one();
 }
@@ -104,6 +148,15 @@ void inquiries::run() {
       auto askers = std::exchange(askers_, {});
       guard.unlock();
       answer(askers);
+      guard.lock();
+    } else if (!activity_queries_.empty()) {
+      auto [from, query] = std::move(activity_queries_.front());
+      activity_queries_.pop_front();
+      guard.unlock();
+      proto::Findings out;
+      out.set_number(query.number());
+      *out.mutable_activity() = activity_(query.activity());
+      send_(from, frame_kind::findings, out.SerializeAsString());
       guard.lock();
     } else if (rounds_.empty()) {
       changed_.wait(guard);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -15,11 +16,12 @@
 
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/node/frame_kind.hpp>
+#include <troupe/proto/health.pb.h>
 #include <troupe/runtime/http/api_types.hpp>
 
 namespace troupe {
 
-/// Asks other nodes what is wrong with them, and answers when they ask. Nothing
+/// Asks other nodes for their problems or activity, and answers them. Nothing
 /// is sent or looked at while nobody asks.
 ///
 /// Threads: any. One of its own looks at this node, since neither the links'
@@ -30,9 +32,13 @@ public:
   /// Nothing: that node has not answered in time, or is of a release that does
   /// not. Those without a connection are left out.
   using findings = std::map<node_id, std::optional<problems>>;
+  using activities = std::map<node_id, proto::NodeActivity>;
+  using activity_reader =
+      std::function<proto::NodeActivity(const proto::ActivityQuery&)>;
   using sender = std::function<void(node_id, frame_kind, std::string_view)>;
 
-  inquiries(std::function<problems()> own, sender send);
+  inquiries(std::function<problems()> own, sender send,
+            activity_reader activity = {});
   inquiries(const inquiries&) = delete;
   inquiries& operator=(const inquiries&) = delete;
   inquiries(inquiries&&) = delete;
@@ -42,6 +48,10 @@ public:
   /// `done` is called once, from any thread, perhaps before this returns.
   void ask(const std::vector<node_id>& whom, std::chrono::milliseconds within,
            std::function<void(findings)> done);
+  /// The same for the activity of all connected nodes that report it.
+  void ask_activity(const proto::ActivityQuery& query,
+                    std::chrono::milliseconds within,
+                    std::function<void(activities)> done);
   /// Who waits gets what has come. Nothing is sent or looked at afterwards.
   void stop();
 
@@ -53,18 +63,24 @@ public:
 
 private:
   using clock = std::chrono::steady_clock;
+  using answers = std::map<node_id, std::optional<proto::Findings>>;
   struct round {
+    bool is_for_activity;
     clock::time_point end;
     std::set<node_id> awaited;
-    findings found;
-    std::function<void(findings)> done;
+    answers found;
+    std::function<void(answers)> done;
   };
 
+  void begin_round(proto::Inquiry what, const std::vector<node_id>& whom,
+                   std::chrono::milliseconds within,
+                   std::function<void(answers)> done);
   void run();
   void answer(const std::map<node_id, std::uint64_t>& askers);
 
   const std::function<problems()> own_;
   const sender send_;
+  const activity_reader activity_;
   std::mutex mutex_; // guards all but the thread
   std::condition_variable changed_;
   std::map<node_id, std::uint32_t> protocols_;
@@ -72,6 +88,7 @@ private:
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, round> rounds_;
   std::map<node_id, std::uint64_t> askers_; // the last number of each
+  std::deque<std::pair<node_id, proto::Inquiry>> activity_queries_;
   bool stopping_ = false;
   std::thread thread_;
 };

@@ -51,6 +51,13 @@ public:
                                : std::max(lease_end, awake_since);
       return leadership.leader ? boot_time{0} : started_at;
     }
+    /// The time since the coordinator last ran, if that warrants a restart.
+    std::optional<boot_time> stuck_for(boot_time now,
+                                       const cluster_settings& times) const {
+      if (joined && now - updated_at > times.lease + times.stop_deadline)
+        return now - updated_at;
+      return std::nullopt;
+    }
   };
   /// A region that runs on here without a lease.
   struct degraded_region {

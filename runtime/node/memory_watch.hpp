@@ -24,6 +24,10 @@ public:
   void refresh();
   /// On any thread.
   std::vector<http::problem> problems() const;
+  /// On any thread. 0: there is none.
+  std::uint64_t limit() const {
+    return static_cast<std::uint64_t>(limit_gauge_.value());
+  }
 
 private:
   void report(const node_core& core);

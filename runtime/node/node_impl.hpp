@@ -28,6 +28,8 @@
 #include <troupe/runtime/node/link_metrics.hpp>
 #include <troupe/runtime/node/live_options.hpp>
 #include <troupe/runtime/node/store_driver.hpp>
+#include <troupe/runtime/node/systemd_notifier.hpp>
+#include <troupe/runtime/trace/span_exporter.hpp>
 
 namespace troupe {
 
@@ -53,6 +55,7 @@ public:
   reloaded reload();
   void request_reload() noexcept;
   end wait();
+  service_state state_for_systemd() const;
 
   region host(const std::string& name, region_options options,
               partition_factory make);
@@ -117,6 +120,7 @@ public:
   // -- parts ------------------------------------------------------------------
   node_options options_; // it was started with
   live_options live_;
+  std::optional<tracing::span_exporter> spans_; // outlives all actors
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
   std::optional<member> member_;
@@ -172,6 +176,7 @@ public:
       {identity_, data_, mirror_, member_, keys_, http_keys_, guests_, store_},
       metrics_};
   std::optional<crash_reporter> crashes_;
+  std::optional<activity_recorder> activity_;
   std::optional<inquiries> inquiries_;
   storage_service storage_;
   std::unique_ptr<http_backend> http_;
@@ -186,6 +191,7 @@ private:
   void reload_if_asked();
   void give_up(const failure& why);
   failure open_directory();
+  failure open_telemetry();
   failure find_open_ports();
   failure refuse_open_ports(const node_options& options) const;
   void open_inquiries();

@@ -192,6 +192,7 @@ void node::impl::open_storage_service() {
 
 void node::impl::open_inquiries() {
   constexpr std::size_t told_max = 20;
+  activity_.emplace(member_->plane().regions(), health_.memory, data_);
   inquiries_.emplace(
       [this] {
         return http::gravest_of(health_.own_problems(), told_max,
@@ -203,7 +204,8 @@ void node::impl::open_inquiries() {
                           static_cast<std::uint8_t>(kind),
                           {},
                           parts});
-      });
+      },
+      [this](auto& query) { return activity_->read(query); });
 }
 
 } // namespace troupe

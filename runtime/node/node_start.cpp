@@ -45,12 +45,13 @@ failure node::impl::start() {
     return {errc::wrong_state, "the node was started before",
             "create a new node"};
   keep_messages_harmless();
+  set_log_format(options_.log_format);
   // Both ports before anybody hears of this node: a start that fails for want
   // of one leaves nothing behind.
-  auto steps = {&impl::open_directory,   &impl::find_open_ports,
-                &impl::open_links,       &impl::open_http,
-                &impl::enter_cluster,    &impl::open_core,
-                &impl::wait_until_joined};
+  auto steps = {&impl::open_directory,  &impl::open_telemetry,
+                &impl::find_open_ports, &impl::open_links,
+                &impl::open_http,       &impl::enter_cluster,
+                &impl::open_core,       &impl::wait_until_joined};
   auto why = check(options_);
   if (!why)
     why = refuse_open_ports(options_);
@@ -147,6 +148,7 @@ failure node::impl::open_links() {
   settings.seed = boot_id_;
   links_ =
       std::make_unique<link::asio_transport>(settings, options_.listen, *this);
+  std::unique_lock guard{mutex_}; // for state_for_systemd
   entry_.emplace(cluster_entry::parts{
       .options = options_,
       .address = address_,
@@ -168,6 +170,7 @@ failure node::impl::open_links() {
               stop_process(why);
           },
       .stop = [this](const failure& why) { give_up(why); }});
+  guard.unlock();
   // The host as it was written: so it stands in join lists.
   address_ = options_.advertise.empty() ? options_.listen : options_.advertise;
   keys_.emplace(*links_);
@@ -414,22 +417,25 @@ failure node::impl::open_http() {
   expect_safety_reloads();
   settings.guests = guests_->book();
   http_ = std::make_unique<http_backend>(
-      http_backend::parts{.options = options_,
-                          .live = live_,
-                          .reload = [this] { return reload(); },
-                          .self = identity_,
-                          .address = address_,
-                          .data = data_,
-                          .little_room = health_.has_little_room,
-                          .problems = [this] { return health_.all_problems(); },
-                          .others = *inquiries_,
-                          .storage = storage_,
-                          .entry = *entry_,
-                          .map = mirror_,
-                          .events = events_,
-                          .metrics = metrics_,
-                          .system = *system_,
-                          .actors = *member_},
+      http_backend::parts{
+          .options = options_,
+          .live = live_,
+          .reload = [this] { return reload(); },
+          .self = identity_,
+          .address = address_,
+          .data = data_,
+          .little_room = health_.has_little_room,
+          .problems = [this] { return health_.all_problems(); },
+          .is_stopping = [this] { return phase_ > phase::started; },
+          .activity = *activity_,
+          .others = *inquiries_,
+          .storage = storage_,
+          .entry = *entry_,
+          .map = mirror_,
+          .events = events_,
+          .metrics = metrics_,
+          .system = *system_,
+          .actors = *member_},
       settings);
   auto port = http_->server().start();
   if (!port)

@@ -67,7 +67,7 @@ void node::impl::begin_repair_wait() {
 
 void node::impl::stop_serving_clients() {
   if (http_)
-    http_->server().stop();
+    http_->server().drain();
 }
 
 // Returns true if no other node waits for this one.
@@ -249,7 +249,8 @@ void node::impl::stop(stop_kind how) {
   storage_.stop();
   bool wished = before == phase::started && !broken_ && how != stop_kind::now;
   bool in_order = wished && leave(how);
-  stop_serving_clients();
+  if (http_)
+    http_->server().stop();
   if (inquiries_)
     inquiries_->stop();
   member_->plane().stop();
@@ -261,6 +262,8 @@ void node::impl::stop(stop_kind how) {
   stop_core();
   member_->plane().end();
   log_all(events_.take_lines(boot_now(), true)); // such as last dead letters
+  if (spans_)
+    spans_->stop();
   store_.stop();
   if (disk_)
     disk_->stop();

@@ -13,16 +13,6 @@ namespace troupe {
 
 namespace {
 
-double cpu_seconds() {
-  rusage used{};
-  ::getrusage(RUSAGE_SELF, &used);
-  auto seconds = [](const timeval& x) {
-    return static_cast<double>(x.tv_sec)
-           + static_cast<double>(x.tv_usec) / 1'000'000;
-  };
-  return seconds(used.ru_utime) + seconds(used.ru_stime);
-}
-
 double most_descriptors() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
@@ -41,6 +31,16 @@ double open_descriptors() {
 }
 
 } // namespace
+
+double cpu_seconds() {
+  rusage used{};
+  ::getrusage(RUSAGE_SELF, &used);
+  auto seconds = [](const timeval& x) {
+    return static_cast<double>(x.tv_sec)
+           + static_cast<double>(x.tv_usec) / 1'000'000;
+  };
+  return seconds(used.ru_utime) + seconds(used.ru_stime);
+}
 
 // proc(5): the second number is of resident pages.
 std::uint64_t resident_bytes() {

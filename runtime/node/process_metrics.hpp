@@ -14,5 +14,6 @@ std::vector<std::shared_ptr<void>> process_metrics(metrics::registry& to,
                                                    std::string directory);
 
 std::uint64_t resident_bytes();
+double cpu_seconds();
 
 } // namespace troupe

@@ -8,6 +8,7 @@
 #include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/link/host_port.hpp>
+#include <troupe/runtime/options/collector_url.hpp>
 #include <troupe/runtime/options/sources.hpp>
 
 namespace troupe {
@@ -94,6 +95,11 @@ failure flaw_of(const node_options& options) {
     if (name.find_first_of("/@ ") != name.npos)
       return invalid_setting("'" + name + "' in http.hosts is not a host name",
                              "write names alone, without http:// and paths");
+  if (!options.trace_endpoint.empty())
+    if (auto url = tracing::read_collector_url(options.trace_endpoint); !url)
+      return invalid_setting("trace.endpoint " + url.error(),
+                             "write the URL of an OTLP/HTTP receiver, for "
+                             "example http://127.0.0.1:4318");
   auto& tls = options.tls;
   auto mode = tls::mode_of(tls); // one of them, by its row
   if (*mode != tls::mode::off

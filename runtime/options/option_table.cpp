@@ -110,6 +110,17 @@ const option_row rows[] = {
                        "Relative capacity; 0 takes no partitions or replicas"),
     row_of<&n::log>("log", "level", 0, 0, at_once, "Log level",
                     "debug, info, warn, error, off"),
+    row_of<&n::log_format>("log_format", "format", 0, 0, here,
+                           "Format of log lines", "text, json"),
+    text_row<&n::trace_endpoint>(
+        "trace.endpoint", "URL",
+        "OTLP/HTTP collector for spans, such as http://127.0.0.1:4318"),
+    row_of<&n::trace_one_in>("trace.one_in", "calls", 0, 1'000'000'000, here,
+                             "Trace one in this many calls that have no trace "
+                             "context; 0 traces none"),
+    text_row<&n::trace_service>(
+        "trace.service_name", "",
+        "Service name in spans, if different from the program's name"),
     text_row<&n::http_advertise>(
         "http.advertise", "host:port",
         "HTTP address that clients use, if different from http.listen"),

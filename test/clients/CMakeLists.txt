@@ -7,7 +7,7 @@ add_executable(client_caller caller/main.cpp)
 target_link_libraries(client_caller PRIVATE client_tally troupe::client)
 add_dependencies(client_node troupectl)
 
-set(scripts transcripts calls protocol access http faults)
+set(scripts transcripts calls protocol access http faults tracing)
 if(TROUPE_BUILD_SAMPLES)
   list(APPEND scripts package)
 endif()

@@ -16,6 +16,7 @@ from troupe._errors import CallError, OutcomeUnknown
 from troupe._options import Credentials, Options
 from troupe._protocol import ERASE, GET_SCHEMA, SCAN, UNKNOWN, Call, Reply
 from troupe._schema import Schema, imported_class
+from troupe._trace import Headers, Trace, trace_in
 from troupe.proto import client_pb2 as wire
 
 M = TypeVar("M", bound=Message)
@@ -80,24 +81,29 @@ class AsyncClient:
     @overload
     async def call(self, region: str, key: Key, message: Message | str,
                    fields: Fields | None = None, *, reply: type[M],
-                   idempotency_key: Key = "", timeout: float = TIMEOUT) -> M: ...
+                   idempotency_key: Key = "", timeout: float = TIMEOUT,
+                   trace: Headers | None = None) -> M: ...
 
     @overload
     async def call(self, region: str, key: Key, message: Message | str,
                    fields: Fields | None = None, *, reply: None = None,
-                   idempotency_key: Key = "", timeout: float = TIMEOUT) -> Any: ...
+                   idempotency_key: Key = "", timeout: float = TIMEOUT,
+                   trace: Headers | None = None) -> Any: ...
 
     async def call(self, region: str, key: Key, message: Message | str,
                    fields: Fields | None = None, *, reply: type[Message] | None = None,
-                   idempotency_key: Key = "", timeout: float = TIMEOUT) -> Any:
+                   idempotency_key: Key = "", timeout: float = TIMEOUT,
+                   trace: Headers | None = None) -> Any:
         """Sends a protobuf message, or the name of a type with a dict of fields.
 
         The reply has the same form, unless `reply` names its class. It is None if
         the handler returns nothing. Cancelling the task does not withdraw the call.
+        `trace` holds the headers `traceparent` and `tracestate`; others are ignored.
         """
         deadline = deadline_after(timeout)
         return await self._call(region, key, message, fields, reply,
-                                isinstance(message, str), idempotency_key, deadline)
+                                isinstance(message, str), idempotency_key, deadline,
+                                trace_in(trace))
 
     async def erase(self, region: str, key: Key, *, timeout: float = TIMEOUT) -> None:
         """Deletes the state, maps and timers of one entity."""
@@ -151,22 +157,23 @@ class AsyncClient:
 
     async def _call(self, region: str, key: Key, message: Message | str,
                     fields: Fields | None, reply: type[Message] | None, as_dict: bool,
-                    idempotency_key: Key, deadline: int) -> Any:
+                    idempotency_key: Key, deadline: int, trace: Trace) -> Any:
         self._calls.add(ended := self._engine().loop.create_future())
         try:
             request = await self._build(region, message, fields, deadline)
             return await self._send(
-                region, key, request, reply, as_dict, idempotency_key, deadline)
+                region, key, request, reply, as_dict, idempotency_key, deadline, trace)
         finally:
             self._calls.remove(ended)
             ended.set_result(None)
 
     async def _send(self, region: str, key: Key, request: Message,
                     reply: type[Message] | None, as_dict: bool, idempotency_key: Key,
-                    deadline: int) -> Any:
+                    deadline: int, trace: Trace) -> Any:
         answer = await self._engine().call(Call(
             region, _bytes_of(key), request.DESCRIPTOR.full_name,
-            request.SerializeToString(), _bytes_of(idempotency_key), deadline))
+            request.SerializeToString(), _bytes_of(idempotency_key), deadline,
+            trace=trace))
         if not answer.type and not reply:
             return None
         try:

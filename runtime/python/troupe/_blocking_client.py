@@ -15,6 +15,7 @@ from troupe._async_client import TIMEOUT, AsyncClient, Fields, Key, M, deadline_
 from troupe._engine import now_ms
 from troupe._errors import CallError
 from troupe._options import Options
+from troupe._trace import Headers, trace_in
 
 T = TypeVar("T")
 
@@ -55,27 +56,32 @@ class Client:
     @overload
     def call(self, region: str, key: Key, message: Message | str,
              fields: Fields | None = None, *, reply: type[M],
-             idempotency_key: Key = "", timeout: float = TIMEOUT) -> M: ...
+             idempotency_key: Key = "", timeout: float = TIMEOUT,
+             trace: Headers | None = None) -> M: ...
 
     @overload
     def call(self, region: str, key: Key, message: Message | str,
              fields: Fields | None = None, *, reply: None = None,
-             idempotency_key: Key = "", timeout: float = TIMEOUT) -> Any: ...
+             idempotency_key: Key = "", timeout: float = TIMEOUT,
+             trace: Headers | None = None) -> Any: ...
 
     def call(self, region: str, key: Key, message: Message | str,
              fields: Fields | None = None, *, reply: type[Message] | None = None,
-             idempotency_key: Key = "", timeout: float = TIMEOUT) -> Any:
+             idempotency_key: Key = "", timeout: float = TIMEOUT,
+             trace: Headers | None = None) -> Any:
         return self._wait(self._client.call(
             region, key, message, fields, reply=reply, idempotency_key=idempotency_key,
-            timeout=timeout))
+            timeout=timeout, trace=trace))
 
     def submit(self, region: str, key: Key, message: Message | str,
                fields: Fields | None = None, *, reply: type[Message] | None = None,
-               idempotency_key: Key = "", timeout: float = TIMEOUT) -> Future[Any]:
+               idempotency_key: Key = "", timeout: float = TIMEOUT,
+               trace: Headers | None = None) -> Future[Any]:
         """Starts a call, so that one thread can fill batches. It waits while the
         client is full. Calls of one thread to the handlers of one entity run in
         their order."""
         deadline = deadline_after(timeout)
+        context = trace_in(trace)
         if isinstance(message, Message) and fields is None:
             request = type(message)()
             request.CopyFrom(message)  # the caller may change it
@@ -86,7 +92,7 @@ class Client:
             raise CallError("overloaded", "too many calls of this client are waiting")
         future = self._start(self._client._call(
             region, key, request, None, reply, isinstance(message, str),
-            idempotency_key, deadline))
+            idempotency_key, deadline, context))
         future.add_done_callback(lambda _: self._room.release())
         return future
 

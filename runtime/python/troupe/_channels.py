@@ -90,7 +90,8 @@ class Channels:
             now + self._links.clock_offset, *(call.made_at for call in calls))
         for call in calls:
             batch.calls.add(number=call.number, key=call.key, type=call.type,
-                            payload=call.payload, idempotency_key=call.idempotency_key)
+                            payload=call.payload, idempotency_key=call.idempotency_key,
+                            traceparent=call.trace.parent, tracestate=call.trace.state)
 
     def answered(self, now: int, batch: int, results: wire.Results) -> None:
         channel = self._in_flight.get(batch)

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
 from troupe._hash import key_hash
+from troupe._trace import NO_TRACE, Trace
 from troupe.proto import client_pb2 as wire
 
 PATH = "/v1/connect"
@@ -71,10 +72,12 @@ class Call:
     number: int = 0
     made_at: int = 0  # by the nodes' clocks, because they expire its cursor
     may_have_run: bool = False  # an attempt has had an unknown outcome
+    trace: Trace = NO_TRACE
 
     def size(self) -> int:
         scoped_key = len(self.idempotency_key) + bool(self.idempotency_key)
-        return len(self.key) + len(self.payload) + scoped_key + OVERHEAD_BYTES
+        trace = len(self.trace.parent) + len(self.trace.state)
+        return len(self.key) + len(self.payload) + scoped_key + trace + OVERHEAD_BYTES
 
     def without_reply(self, why: Failure) -> Failure:
         if not self.may_have_run:

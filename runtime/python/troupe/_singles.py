@@ -80,6 +80,7 @@ class Singles:
             invoke.call.key, invoke.call.type = call.key, call.type
             invoke.call.payload = call.payload
             invoke.call.idempotency_key = call.idempotency_key
+            invoke.call.traceparent, invoke.call.tracestate = call.trace
         lane.open += len(lane.unsent)
         lane.unsent.clear()
         return True

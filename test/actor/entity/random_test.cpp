@@ -103,6 +103,13 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
     for (unsigned i = 0; i < ledger::keys; ++i)
       records[ledger::key_of(i)] = c.read(ledger::key_of(i));
     calls.audit(records);
+    // No move, split or crash may leave a remainder in a gauge.
+    for (std::size_t node = 0; node < c.size(); ++node)
+      if (auto& process = machine_of(c, node).running)
+        c.run_until([&meter = meter_of(process->plane(), recorder::name)] {
+          return meter.enqueued == meter.finished && meter.held == 0
+                 && meter.outbox_messages == 0 && meter.parked_messages == 0;
+        });
   }
 }
 

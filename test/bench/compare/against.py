@@ -7,14 +7,14 @@ from concurrent.futures import ProcessPoolExecutor
 from statistics import median
 
 from rows import BUSY, ROWS
-from systems import Failure, Stage, Troupe
+from systems import Entities, Failure, Stage, Troupe
 
 
-def cpu_of_a_message(build, row, seconds):
+def cpu_of_a_message(program, row, seconds):
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     with (tempfile.TemporaryDirectory(prefix="troupe-compare.") as scratch,
           Stage(scratch, seconds) as stage):
-        found = Troupe(build).measure(row, stage)["troupe"]
+        found = program.measure(row, stage)[program.name]
     return found["cpu"] / found["messages"]
 
 
@@ -26,8 +26,9 @@ def ratio(builds, row, seconds):
 
 
 def print_ratios(wanted):
-    builds = wanted.build, wanted.against
-    for one in map(Troupe, builds):
+    kind = Entities if wanted.systems == ["entities"] else Troupe
+    builds = kind(wanted.build), kind(wanted.against)
+    for one in builds:
         if one.missing():
             raise Failure(f"{one.path} is missing: ninja bench_compare")
     rows = [x for x in wanted.only if ROWS[x].what and not x.endswith(BUSY)]

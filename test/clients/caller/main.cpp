@@ -2,6 +2,7 @@
 //
 //   checks     uses each function once
 //   probe      prints the error of one call
+//   trace PARENT STATE  calls a handler, a procedure and an actor in this trace
 //   watch KEY  prints each total
 //   entity|procedure|actor PREFIX LANES SECONDS  runs a load
 #include <future>
@@ -151,6 +152,11 @@ int main(int argc, char** argv) try {
   } else if (args[0] == "probe") {
     auto result = cluster.call<counter>("probe", Get{}).timeout(5s).get();
     std::cout << to_string(result.code()) << ": " << result.why() << '\n';
+  } else if (args[0] == "trace") {
+    for (auto call : {cluster.call<counter>("t", add(1)),
+                      cluster.call<counter>("t", AddTwice{}),
+                      cluster.call<Total>("actor", "t", add(1))})
+      expect(bool{std::move(call).trace(args.at(1), args.at(2)).get()});
   } else if (args[0] == "watch") {
     follow(cluster, args.at(1));
   } else {

@@ -5,6 +5,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/troupe.hpp>
 
+#include "../chain.hpp"
 #include "../load.hpp"
 
 using namespace tally;
@@ -59,6 +60,8 @@ int main(int argc, char** argv) {
     }
     app.host<counter>(options);
     app.host<vault>({.partitions = 1});
+    if (app.setting("chain", false))
+      app.host<chain>(options);
     app.node().spawn_region(
         "actor", count_in_actor,
         {.partitions = 3, .durability = troupe::durability::replicated});

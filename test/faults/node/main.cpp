@@ -27,6 +27,8 @@ void misbehave(const std::string& fault) {
     return;
   if (fault == "segv")
     *nowhere = 1;
+  if (fault.starts_with("throw"))
+    throw std::runtime_error{fault};
   if (fault == "abort")
     std::abort();
   if (fault == "exit")

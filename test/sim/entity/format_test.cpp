@@ -119,4 +119,18 @@ TEST_CASE("entity format: corrupt batches and replies end each call once",
   }
 }
 
+TEST_CASE("entity format: a trace context follows the fields of a message",
+          "[sim][entity]") {
+  auto parent =
+      "00-" + std::string(32, 'a') + '-' + std::string(16, 'b') + "-01";
+  troupe::trace_context trace{parent, "v=1"};
+  auto records = "Q\3\1k\1\100\1N\1p\0\72"s + parent + "v=1"
+                 + "O\2\7\1\107\0\1r\3\1k\1N\1p\0\0\72"s + parent + "v=1";
+  store data{nullptr};
+  data.apply("TE\1" + records);
+  CHECK(data.outbox().at({7, 1})->trace.packed() == trace.packed());
+  CHECK(data.inbox_of("k")->messages.at(1).trace.packed() == trace.packed());
+  CHECK(data.snapshot().ends_with(records));
+}
+
 } // namespace probe

@@ -195,18 +195,20 @@ TEST_CASE(
     "[unit][coordinator]") {
   counting_sink sink;
   load_sampler sampler;
+  latency_histogram durations;
   constexpr int calls = 1'000'000;
   for (int i = 0; i < calls; ++i) {
     std::optional<load_sample> sample;
     if (sampler.is_due())
       sample.emplace(sampler, sink, partition_key{},
-                     i % 4 == 0 ? "hot" : std::to_string(i));
+                     i % 4 == 0 ? "hot" : std::to_string(i), durations);
     sink.time += 1us;
   }
   CHECK(sink.samples < calls / 150);
   auto total = sink.window.partitions.at({});
   CHECK(calls - total.calls < 400);
   CHECK(total.time == total.calls * 1us);
+  CHECK(durations.counts().front() == total.calls);
   CHECK(sink.window.keys.size() == load_window::keys_max);
   auto hottest = std::ranges::max(sink.window.keys, {},
                                   [](auto& one) { return one.load.calls; });

@@ -108,3 +108,15 @@ TEST_CASE("coordinator: a durable region does not keep running when cut off",
   cmd.set_keep_running(false);
   CHECK(ask(l, cmd).code() == 0);
 }
+
+TEST_CASE("coordinator: the plan of a drain moves only that node's partitions",
+          "[unit][coordinator]") {
+  coordinator_lab l{3, 6};
+  l.run();
+  auto plan = l.leader.try_drain(node_id{2}, l.map, l.now);
+  REQUIRE(plan.moves_size() == 2);
+  for (auto& move : plan.moves())
+    CHECK(move.from() == "n2");
+  CHECK(plan.moves(0).to() != plan.moves(1).to());
+  CHECK(l.leader.try_drain(node_id{9}, l.map, l.now).code() != 0);
+}

@@ -53,6 +53,11 @@ struct guarded {
 /// As the manual has it.
 const std::map<std::string, std::string> needed = {
     {"GET /", "none"},
+    {"GET /console/{file}", "none"},
+    {"GET /v1/caller", "any"},
+    {"GET /v1/activity", "read"},
+    {"GET /v1/regions/{region}/map", "read"},
+    {"GET /v1/regions/{region}/partitions/{partition}", "read"},
     {"GET /healthz", "none"},
     {"GET /readyz", "none"},
     {"GET /v1/status", "read"},
@@ -389,4 +394,15 @@ TEST_CASE("http: a page on this machine is served under names of its own alone",
   char own[256] = {};
   REQUIRE(::gethostname(own, sizeof own - 1) == 0);
   CHECK(is_own_name(std::string{own} + ":8101", {}));
+}
+
+TEST_CASE("http: a caller can read its own effective roles", "[unit][http]") {
+  guarded g;
+  auto operate = parsed(g.ask("operate", "GET", "/v1/caller"));
+  CHECK(operate.at("roles") == json::array({"read", "operate"}));
+  CHECK(operate.at("send").empty());
+  auto send = parsed(g.ask("send", "GET", "/v1/caller"));
+  CHECK(send.at("roles").empty());
+  CHECK(send.at("send").at(0) == "counter");
+  CHECK(send.at("data").empty());
 }

@@ -38,6 +38,14 @@ public:
   void ping(ping_request request, callback<ping_reply> done) override;
   void send(send_request request, callback<send_reply> done) override;
   void plan(std::string region, callback<plan_view> done) override;
+  void plan_drain(std::string node, callback<plan_view> done) override {
+    done(plan_view{
+        100, {{"counter", 3, node, "n2"}, {"other", 0, node, "n2"}}, {}});
+  }
+  void activity(const proto::ActivityQuery&, std::chrono::milliseconds,
+                std::function<void(activity_by_node)> done) override {
+    done({});
+  }
   void rebalance(const caller& by, std::string region,
                  callback<plan_view> done) override;
   void move(const caller& by, move_request request,

@@ -259,7 +259,7 @@ TEST_CASE("http: metrics are Prometheus text and count requests",
   CHECK(has("troupe_http_request_seconds_count{route=\"/v1/status\"} 1\n"));
 }
 
-TEST_CASE("http: the page loads nothing from elsewhere and lists the routes",
+TEST_CASE("http: the console is built in, and loads nothing from elsewhere",
           "[unit][http]") {
   server_fixture f;
   auto reply = f.get("/");
@@ -268,9 +268,38 @@ TEST_CASE("http: the page loads nothing from elsewhere and lists the routes",
   CHECK(reply.headers.count("content-security-policy") == 1);
   CHECK(reply.body.find("http://") == std::string::npos);
   CHECK(reply.body.find("https://") == std::string::npos);
-  CHECK(reply.body.find("src=") == std::string::npos);
-  for (auto& x : all_routes())
-    CHECK(reply.body.find(x.pattern) != std::string::npos);
+  CHECK(f.get("/console/main.js").headers["content-type"]
+        == "text/javascript; charset=utf-8");
+  CHECK(f.get("/console/README.md").status == 404);
+  CHECK(f.get("/console/..%2Fnode.hpp").status == 404);
+}
+
+TEST_CASE("http: the compact map and single partitions agree with the region",
+          "[unit][http]") {
+  server_fixture f;
+  std::string path = "/v1/regions/counter";
+  auto rows = parsed(f.get(path)).at("partitions");
+  auto map = parsed(f.get(path + "/map"));
+  std::string stages;
+  for (auto& row : rows) {
+    int owner = map.at("owners").at(stages.size());
+    CHECK(row.at("owner") == (owner < 0 ? json() : map.at("nodes").at(owner)));
+    CHECK(row
+          == parsed(f.get(path + "/partitions/" + row.at("partition").dump())));
+    stages += row.at("stage").get<std::string>().front();
+  }
+  CHECK(map.at("stages") == stages);
+  CHECK(error_of(f.get(path + "/partitions/" + std::to_string(rows.size())))
+        == "partition_out_of_range");
+  CHECK(error_of(f.get("/v1/regions/none/map")) == "unknown_region");
+}
+
+TEST_CASE("http: the plan of a drain can be restricted to a region",
+          "[unit][http]") {
+  server_fixture f;
+  CHECK(parsed(f.post("/v1/plan?drain=n3")).at("moves").size() == 2);
+  CHECK(parsed(f.post("/v1/plan?drain=n3&region=counter")).at("moves").size()
+        == 1);
 }
 
 TEST_CASE("http: ping tells the owner and the way to it [SF-2]",

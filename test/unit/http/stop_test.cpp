@@ -76,6 +76,20 @@ TEST_CASE("http: a request that comes while the server stops is refused",
   stopping.join();
 }
 
+TEST_CASE("http: a draining server serves one more request on each connection",
+          "[unit][http]") {
+  server_fixture f(patient());
+  raw_client kept(f.port);
+  CHECK(kept.get("/healthz").status == 200);
+  std::thread stopping{[&] { f.server.drain(); }};
+  wait_until_refused(f.port);
+  auto reply = kept.post(ping_path_of_k);
+  CHECK(reply.status == 200);
+  CHECK(reply.headers["connection"] == "close");
+  CHECK(kept.closed());
+  stopping.join();
+}
+
 TEST_CASE("http: a request that crosses the end of its connection is answered",
           "[unit][http]") {
   http_settings settings;

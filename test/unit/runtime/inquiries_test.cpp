@@ -124,3 +124,23 @@ TEST_CASE("inquiries: an earlier release is not asked, nor a node without a "
   CHECK(found.size() == 1);
   CHECK(said(found, second) == "nothing");
 }
+
+TEST_CASE(
+    "inquiries: a report of activity does not pass for a clean bill of health",
+    "[unit][runtime]") {
+  asker x;
+  auto health = x.ask(never);
+  std::promise<inquiries::activities> done;
+  x.self.ask_activity({}, never, [&](auto all) { done.set_value(all); });
+  proto::Findings report;
+  report.set_number(2);
+  report.mutable_activity()->set_memory_bytes(7);
+  x.self.receive(second, frame_kind::findings, report.SerializeAsString());
+  x.hears(third, 2, "an earlier release");
+  auto activities = done.get_future().get();
+  CHECK(activities.size() == 1);
+  CHECK(activities[second].memory_bytes() == 7);
+  x.hears(second, 1, "a problem");
+  CHECK(said(health.get(), second) == "a problem");
+  x.self.stop();
+}

@@ -1,0 +1,85 @@
+#include <troupe/actors/entity/relayed_batch.hpp>
+
+#include <map>
+#include <utility>
+
+#include <troupe/cluster/entity/splitter.hpp>
+
+namespace troupe::entities {
+
+namespace {
+
+struct relayed_calls {
+  std::uint32_t count = 0;
+  std::map<std::uint32_t, tracing::span> spans; // by position in the batch
+};
+
+relayed_calls begin_relay(tracing::tracer* tracer, const entity_type& type,
+                          std::string& batch) {
+  relayed_calls calls;
+  std::string_view rest = batch;
+  if (!batch_header{}.read(rest))
+    return calls;
+  std::string rewritten;
+  const char* copied_until = batch.data();
+  for (batch_item item;; ++calls.count) {
+    const char* item_begin = rest.data();
+    if (!item.read(rest))
+      break;
+    auto context = trace_context::unpack(item.trace);
+    if (!tracing::is_recorded_at_entry(tracer, context))
+      continue;
+    calls.spans.try_emplace(calls.count, *tracer, context,
+                            tracing::operation::call, type.name,
+                            type.find_method(item.type) ? item.type : "");
+    item.trace = context.packed();
+    rewritten.append(std::exchange(copied_until, rest.data()), item_begin);
+    item.write(rewritten);
+  }
+  if (!calls.spans.empty())
+    batch = rewritten.append(batch, copied_until - batch.data());
+  return calls;
+}
+
+// No node sees a client give up, so each failed attempt counts, unless a move,
+// a split or a planned stop has caused it.
+void fail_relay(const relayed_calls& calls, const outcome& error,
+                region_meter& meter) {
+  auto code = error.code;
+  if (code != errc::moved && code != errc::wrong_state && code != errc::stopping
+      && !error.bytes.ends_with(is_being_split.bytes))
+    meter.count_errors(code, calls.count);
+  for (auto& [position, span] : calls.spans)
+    span.end(code);
+}
+
+// Returns the number of results. The client sends the other calls again.
+std::uint32_t end_relay(const relayed_calls& calls, std::string_view results,
+                        region_meter& meter) {
+  auto span = calls.spans.begin();
+  std::uint32_t count = 0;
+  for (item_result one; one.read(results); ++count) {
+    meter.count_call_result(one.result.code);
+    if (span != calls.spans.end() && span->first == count)
+      span++->second.end(one.result.code);
+  }
+  return count;
+}
+
+} // namespace
+
+completion observe_relayed_batch(data_plane& plane, const entity_type& type,
+                                 std::string& batch, completion done) {
+  return [&plane, &meter = *plane.find(type.name)->meter, began = plane.now(),
+          calls = begin_relay(plane.tracer(), type, batch),
+          done = std::move(done)](const outcome& reply) {
+    if (reply.code == errc::none)
+      meter.request.histogram.add(plane.now() - began,
+                                  end_relay(calls, reply.bytes, meter));
+    else
+      fail_relay(calls, reply, meter);
+    done(reply);
+  };
+}
+
+} // namespace troupe::entities

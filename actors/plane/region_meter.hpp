@@ -1,0 +1,56 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+#include <troupe/actors/plane/sampled_latency.hpp>
+#include <troupe/actors/scheduling/sharded_counter.hpp>
+#include <troupe/cluster/map/error.hpp>
+
+namespace troupe {
+
+/// The measurements of one region on one node.
+/// runtime/docs/reference/metrics.md defines them.
+///
+/// Threads: any.
+struct region_meter {
+  using number = std::atomic<std::uint64_t>;
+
+  sampled_latency request;
+  sampled_latency queue;
+  latency_histogram handler;
+  sampled_latency commit;
+
+  // Routed messages in the mailboxes of local partitions.
+  sharded_counter enqueued; // without those that were given back
+  sharded_counter finished;
+  number held{0};
+  std::array<number, errc_count> errors{};
+
+  // Of entities.
+  sharded_counter entity_handlers;
+  number cache_misses{0};
+  sharded_counter cache_hits;
+  number timers{0};
+  number late_timers{0};
+  number outbox_messages{0};
+  number parked_messages{0};
+
+  void count_errors(errc reason, std::uint64_t count = 1) {
+    if (auto index = static_cast<std::size_t>(reason); index < errors.size())
+      errors[index] += count;
+  }
+  /// The owner counts the failure of a handler, and a rejection is no error.
+  void count_call_result(errc code) {
+    if (code != errc::none && code != errc::rejected
+        && code != errc::handler_failed) [[unlikely]]
+      count_errors(code);
+  }
+  std::uint64_t mailbox_messages() const {
+    auto done = finished.value(); // first, since `enqueued` is ahead
+    return std::max(enqueued.value(), done) - done;
+  }
+};
+
+} // namespace troupe

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <optional>
+
+#include <troupe/cluster/map/settings.hpp>
+
+namespace troupe {
+
+/// The upper bounds of the buckets in seconds. An unbounded bucket follows.
+inline constexpr std::array latency_bucket_bounds{
+    0.000'001, 0.000'005, 0.000'025, 0.000'1, 0.000'25, 0.000'5, 0.001,
+    0.002'5,   0.005,     0.01,      0.025,   0.05,     0.1,     0.25,
+    0.5,       1.0,       2.5,       5.0,     30.0};
+
+using latency_counts =
+    std::array<std::uint64_t, latency_bucket_bounds.size() + 1>;
+
+/// In seconds, interpolated within its bucket. None if all counts are zero.
+std::optional<double> quantile(const latency_counts& counts, double fraction);
+
+/// A histogram of sampled durations.
+///
+/// Threads: any, without a lock.
+class latency_histogram {
+public:
+  /// The sample stands for `weight` operations.
+  void add(boot_time duration, std::uint32_t weight);
+
+  latency_counts counts() const;
+  double seconds() const { return seconds_.load(std::memory_order_relaxed); }
+
+private:
+  std::array<std::atomic<std::uint64_t>, latency_counts{}.size()> counts_{};
+  std::atomic<double> seconds_{0};
+};
+
+} // namespace troupe

@@ -1,0 +1,1 @@
+troupe_library(troupe_trace troupe_map)

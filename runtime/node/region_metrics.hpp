@@ -1,0 +1,11 @@
+#pragma once
+
+#include <troupe/actors/plane/region_table.hpp>
+#include <troupe/runtime/metrics/registry.hpp>
+
+namespace troupe {
+
+/// Copies a region's measurements into the registry of one scrape.
+void add_region_metrics(metrics::registry& to, const region_plane& region);
+
+} // namespace troupe

@@ -1,0 +1,138 @@
+#include <troupe/runtime/trace/collector_client.hpp>
+
+#include <optional>
+#include <stdexcept>
+#include <utility>
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+#include <troupe/runtime/link/name_lookup.hpp>
+#include <troupe/runtime/socket/stream.hpp>
+#include <troupe/runtime/tls/trust.hpp>
+
+namespace troupe::tracing {
+
+namespace net = boost::asio;
+namespace beast = boost::beast;
+
+class collector_client::impl {
+public:
+  using clock = std::chrono::steady_clock;
+
+  explicit impl(collector_url url) : url_(std::move(url)) {
+    if (!url_.uses_tls)
+      return;
+    tls_.reset(SSL_CTX_new(TLS_client_method()));
+    SSL_CTX_set_min_proto_version(tls_.get(), TLS1_2_VERSION);
+    SSL_CTX_set_default_verify_paths(tls_.get());
+  }
+
+  /// Throws the cause of a failure.
+  void post(const std::string& body) {
+    deadline_ = clock::now() + std::chrono::seconds{5};
+    auto endpoints = resolve();
+    http::stream stream{net::ip::tcp::socket{io_}};
+    await(stream, [&](auto done) {
+      stream.connect(endpoints, http::io_handler{done});
+    });
+    if (tls_)
+      await(stream, [&](auto done) {
+        stream.shake_hands(tls::session_to_server(*tls_, url_.address.host),
+                           http::io_handler{done});
+      });
+    auto request = "POST " + url_.target
+                   + " HTTP/1.1\r\nHost: " + url_.authority
+                   + "\r\nContent-Type: application/json\r\nConnection: "
+                     "close\r\nContent-Length: "
+                   + std::to_string(body.size()) + "\r\n\r\n" + body;
+    await(stream, [&](auto done) {
+      net::async_write(stream, net::buffer(request), done);
+    });
+    beast::flat_buffer input;
+    beast::http::response_parser<beast::http::string_body> response;
+    await(stream, [&](auto done) {
+      beast::http::async_read(stream, input, response, done);
+    });
+    if (auto status = response.get().result_int(); status / 100 != 2)
+      throw std::runtime_error{"status " + std::to_string(status)};
+  }
+
+  void give_up_at(clock::time_point time) {
+    net::post(io_, [this, time] { last_deadline_ = time; });
+  }
+
+  const collector_url url_;
+
+private:
+  using endpoint_list = net::ip::tcp::resolver::results_type;
+
+  /// False after the deadline.
+  bool run_one() {
+    return io_.run_one_until(std::min(deadline_, last_deadline_)) > 0;
+  }
+
+  endpoint_list resolve() {
+    auto answer = std::make_shared<std::optional<link::name_lookup::answer>>();
+    names_.find(url_.address, [answer](auto& found) { *answer = found; });
+    while (!*answer)
+      if (!run_one())
+        throw std::runtime_error{"timeout"};
+    auto& [error, found] = **answer;
+    if (error)
+      throw std::runtime_error{error.message()};
+    return endpoint_list::create(found.begin(), found.end(), "", "");
+  }
+
+  template <class Start>
+  void await(http::stream& stream, Start start) {
+    std::optional<beast::error_code> result;
+    start([&result](beast::error_code error, std::size_t) { result = error; });
+    while (!result && run_one()) {
+    }
+    if (!result) {
+      for (; !result; io_.run_one())
+        stream.close();
+      throw std::runtime_error{"timeout"};
+    }
+    if (auto trouble = stream.trouble(); *result)
+      throw std::runtime_error{trouble.empty() ? result->message()
+                                               : "it " + trouble};
+  }
+
+  net::io_context io_;
+  net::executor_work_guard<net::io_context::executor_type> work_{
+      io_.get_executor()};
+  link::name_lookup names_{io_};
+  tls::context_ptr tls_;
+  clock::time_point deadline_;
+  clock::time_point last_deadline_ = clock::time_point::max();
+};
+
+collector_client::collector_client(collector_url url)
+    : impl_(std::make_unique<impl>(std::move(url))) {
+}
+
+collector_client::~collector_client() = default;
+
+std::string collector_client::post(const std::string& body) try {
+  impl_->post(body);
+  return {};
+} catch (const std::exception& error) {
+  constexpr std::uint16_t grpc_port = 4317;
+  auto& url = impl_->url_;
+  return "the collector at " + url.authority + " failed: " + error.what()
+         + (url.address.port == grpc_port ? "; this is the usual port of "
+                                            "OTLP/gRPC, and OTLP/HTTP has 4318"
+                                          : "");
+}
+
+void collector_client::give_up_after(std::chrono::milliseconds time) {
+  impl_->give_up_at(impl::clock::now() + time);
+}
+
+} // namespace troupe::tracing

@@ -1,0 +1,84 @@
+#include <troupe/runtime/trace/span_exporter.hpp>
+
+#include <random>
+#include <utility>
+#include <vector>
+
+namespace troupe::tracing {
+
+static constexpr std::size_t queue_max = 8192;
+static constexpr std::size_t batch_max = 1024;
+static constexpr std::chrono::seconds export_period{1};
+
+span_exporter::span_exporter(config settings)
+    : config_(std::move(settings)),
+      sampled_below_(config_.one_in == 0 ? 0
+                                         : ~std::uint64_t{0} / config_.one_in),
+      collector_(config_.collector),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {
+}
+
+void span_exporter::stop() {
+  collector_.give_up_after(std::chrono::seconds{1});
+  thread_ = {};
+}
+
+bool span_exporter::begins_trace() {
+  return sampled_below_ > 0 && random() < sampled_below_;
+}
+
+std::uint64_t span_exporter::random() {
+  thread_local auto generator = [] {
+    std::random_device device;
+    std::seed_seq seed{device(), device(), device(), device()};
+    return std::mt19937_64{seed};
+  }();
+  return generator();
+}
+
+std::chrono::nanoseconds span_exporter::now() {
+  return std::chrono::system_clock::now().time_since_epoch();
+}
+
+void span_exporter::record(span_record finished) {
+  std::lock_guard guard{mutex_};
+  if (queue_.size() == queue_max) {
+    ++overflow_;
+    return;
+  }
+  queue_.push_back(std::move(finished));
+  if (queue_.size() == 1 || queue_.size() == batch_max)
+    changed_.notify_one();
+}
+
+// After a failure it waits for a whole period, however many spans arrive.
+void span_exporter::run(const std::stop_token& stop) {
+  std::string error;
+  std::unique_lock guard{mutex_};
+  while (changed_.wait(guard, stop, [&] { return !queue_.empty(); })) {
+    changed_.wait_for(guard, stop, export_period, [&] {
+      return error.empty() && queue_.size() >= batch_max;
+    });
+    auto end =
+        queue_.begin()
+        + static_cast<std::ptrdiff_t>(std::min(queue_.size(), batch_max));
+    std::vector batch(std::move_iterator{queue_.begin()},
+                      std::move_iterator{end});
+    queue_.erase(queue_.begin(), end);
+    auto overflow = std::exchange(overflow_, 0);
+    guard.unlock();
+    error = collector_.post(to_otlp_json(config_.source, batch));
+    if (error.empty())
+      config_.on_exported(batch.size());
+    else
+      config_.on_dropped(batch.size(), error);
+    if (overflow > 0)
+      config_.on_dropped(overflow,
+                         "they arrive faster than the collector takes them");
+    if (!error.empty() && stop.stop_requested())
+      return;
+    guard.lock();
+  }
+}
+
+} // namespace troupe::tracing

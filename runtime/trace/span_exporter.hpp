@@ -1,0 +1,52 @@
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+#include <troupe/runtime/trace/collector_client.hpp>
+#include <troupe/runtime/trace/otlp_json.hpp>
+
+namespace troupe::tracing {
+
+/// Sends spans to an OTLP collector. Callers only append to a bounded queue, so
+/// an absent or slow collector costs spans and nothing else.
+///
+/// Threads: any. One of its own sends, and runs the callbacks until `stop`.
+class span_exporter final : public tracer {
+public:
+  struct config {
+    collector_url collector;
+    span_source source;
+    std::uint32_t one_in = 0; // as `node_options::trace_one_in`
+    std::function<void(std::size_t count)> on_exported;
+    std::function<void(std::size_t count, const std::string& cause)> on_dropped;
+  };
+
+  explicit span_exporter(config settings);
+  ~span_exporter() { stop(); }
+
+  /// Sends the queued spans for at most a second.
+  void stop();
+
+  bool begins_trace() override;
+  std::uint64_t random() override;
+  std::chrono::nanoseconds now() override;
+  void record(span_record finished) override;
+
+private:
+  void run(const std::stop_token& stop);
+
+  const config config_;
+  const std::uint64_t sampled_below_;
+  collector_client collector_;
+  std::mutex mutex_; // guards the next three
+  std::condition_variable_any changed_;
+  std::deque<span_record> queue_;
+  std::size_t overflow_ = 0;
+  std::jthread thread_;
+};
+
+} // namespace troupe::tracing
