@@ -139,7 +139,12 @@ class Http(ClientCase):
             "partition": 0,
             "to": "n1" if owner == "n2" else "n2",
         }
+        self.eventually(  # so that the activity has no empty list
+            lambda: self.request("/v1/regions/counter/call/tally.Add?key=a", {"by": 1})
+            and self.get("/v1/activity")["regions"]
+        )
         for name, body in [
+            ("getActivity", None),
             ("counterAdd", {"by": "1"}),
             ("counterEcho", echo),
             ("counterFill", {}),
@@ -152,7 +157,8 @@ class Http(ClientCase):
                 for name in (
                     "getStatus listNodes getHealth listSettings listRegions getRegion "
                     "ping getLoad plan rebalance listFeeds listEntities getEntity "
-                    "describeRegion eraseEntity reloadNode finishUpgrade undrainNode"
+                    "describeRegion eraseEntity reloadNode finishUpgrade undrainNode "
+                    "getCaller getRegionMap getPartition"
                 ).split()
             ),
         ]:
@@ -161,7 +167,7 @@ class Http(ClientCase):
                 if any(one["name"] == "key" for one in operation["parameters"]):
                     path += "?key=a"
                 response = self.http(
-                    path.format(region="counter", name="n1"),
+                    path.format(region="counter", name="n1", partition=0),
                     None
                     if method == "get"
                     else ""

@@ -14,7 +14,7 @@ function(add_fault_test name script server)
   set_tests_properties(${name} PROPERTIES LABELS chaos TIMEOUT ${time_limit} COST 900)
 endfunction()
 
-foreach(script crashes capacity elastic feeds storage)
+foreach(script crashes capacity elastic feeds storage telemetry)
   add_fault_test(faults_${script} ${script} ${NATS_SERVER})
 endforeach()
 if(TROUPE_BUILD_SAMPLES)
