@@ -151,6 +151,52 @@ groups:
           summary: "Messages in {{ $labels.stream }} have waited over five minutes for {{ $labels.region }}."
           description: "Run `troupectl health` for the cause and the remedy."
 
+  - name: troupe-regions
+    rules:
+      - alert: TroupeCallsFailing
+        expr: |
+          sum by (job, region) (rate(troupe_errors_total{reason!="handler_failed"}[5m]))
+          > 0.05 * sum by (job, region) (rate(troupe_calls_total[5m]))
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.region }} has more than 5 errors per 100 handled calls."
+          description: "The dashboard shows the reasons. Run `troupectl health` for the cause."
+      - alert: TroupeRequestsSlow
+        expr: |
+          histogram_quantile(0.99,
+            sum by (job, region, le) (rate(troupe_request_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1 % of the requests to {{ $labels.region }} take more than a second."
+          description: "Compare the queue, handler and commit times on the dashboard."
+      - alert: TroupeOutboxBacklog
+        expr: |
+          sum by (job, region) (troupe_entity_outbox_messages) > 10000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 10,000 messages and effects of {{ $labels.region }} are unfinished."
+          description: "Check their receivers, and the services that the effects call."
+      - alert: TroupeMessagesParked
+        expr: |
+          sum by (job, region) (troupe_entity_parked_messages) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Entities of {{ $labels.region }} have parked messages."
+          description: "`troupectl entities {{ $labels.region }} --parked` lists them."
+      - alert: TroupeTimersLate
+        expr: |
+          sum by (job, region) (rate(troupe_entity_late_timers_total[5m]))
+          > 0.1 * sum by (job, region) (rate(troupe_entity_timers_total[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 10 % of the timers of {{ $labels.region }} fire late."
+          description: "Look for busy partitions with `troupectl top`, and for a full outbox."
+
   - name: troupe-resources
     rules:
       - alert: TroupeDiskNearlyFull

@@ -43,6 +43,21 @@ CAUSES = {
     "HandlersFailing": {"troupe_handler_failures_total{}": "0+1x20"},
     "MessagesDropped": {"troupe_messages_dropped_total{}": "0+1x20"},
     "FeedStalled": {"troupe_feed_oldest_seconds{}": "0+60x20"},
+    "CallsFailing": {
+        'troupe_errors_total{reason="expired"}': "0+6x20",
+        "troupe_calls_total{}": "0+100x20",
+    },
+    "RequestsSlow": {
+        'troupe_request_seconds_bucket{le="1"}': "0+98x20",
+        'troupe_request_seconds_bucket{le="2.5"}': "0+100x20",
+        'troupe_request_seconds_bucket{le="+Inf"}': "0+100x20",
+    },
+    "OutboxBacklog": {"troupe_entity_outbox_messages{}": "10001+0x20"},
+    "MessagesParked": {"troupe_entity_parked_messages{}": "1+0x20"},
+    "TimersLate": {
+        "troupe_entity_late_timers_total{}": "0+11x20",
+        "troupe_entity_timers_total{}": "0+100x20",
+    },
     "DiskNearlyFull": {"troupe_data_free_bytes{}": "1000+0x20"},
     "MemoryNearlyFull": {
         "process_resident_memory_bytes{}": "95+0x20",
@@ -105,6 +120,7 @@ class Monitoring(ClusterCase):
     def await_numbers(self, expression: str) -> None:
         def has_numbers() -> bool:
             self.order("k")  # rates and quantiles need traffic
+            self.order("k", "throw", "entity")
             return any(math.isfinite(float(series["value"][1]))
                        for series in self.query(expression))
         with self.subTest(expression):
@@ -133,6 +149,7 @@ class Monitoring(ClusterCase):
         for panel in json.loads((SAMPLE / "dashboard.json").read_text())["panels"]:
             for target in panel.get("targets", []):
                 self.await_numbers(target["expr"].replace("$job", "troupe")
+                                   .replace("$region", ".*")
                                    .replace("$__rate_interval", "1m"))
         for selector in set(re.findall(r"(?:troupe|process)_\w+(?:\{.*?\})?", RULES)):
             self.await_numbers(f"count({selector})")
