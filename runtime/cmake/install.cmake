@@ -1,43 +1,47 @@
-# What `cmake --install` puts down: headers as <troupe/...>, the schemas, the
-# static libraries, troupectl, and what find_package(troupe) reads.
+# What `cmake --install` installs. Each component is also a Debian package.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
+include(runtime/packaging/link_closure.cmake)
+include(runtime/packaging/dependencies.cmake)
+include(runtime/packaging/pkg_config.cmake)
 
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME troupectl)
+install(TARGETS troupectl)
+if(NOT CMAKE_CROSSCOMPILING)
+  include(runtime/packaging/troupectl_help.cmake)
+endif()
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME libtroupe-dev)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/troupe)
-install(TARGETS
-  troupe troupe_options troupe_text troupe_proto
-  troupe_raft troupe_map troupe_handoff troupe_keep troupe_feed
-  troupe_load troupe_placement
-  troupe_coordinator
-  troupe_bootstrap troupe_cluster_link troupe_cluster
-  troupe_json troupe_payload troupe_actors troupe_feeds
-  troupe_group_core troupe_group
-  troupe_metrics troupe_config troupe_log troupe_tls troupe_link troupe_http
-  troupe_node_options troupe_store troupe_rocks troupe_runtime
-  troupe_entity_core troupe_entity_actors troupe_entities
-  troupe_parse troupe_codec troupe_protocol troupe_socket
-  troupe_client_core troupe_client troupe_testing
-  EXPORT troupe
-  INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+set(public_libraries troupe troupe_client troupe_testing)
+set(top_headers runtime/troupe.hpp runtime/testing.hpp runtime/entity.hpp
+  runtime/client.hpp)
 if(TARGET troupe_nats)
-  install(TARGETS troupe_nats EXPORT troupe)
-  install(DIRECTORY runtime/nats DESTINATION ${headers}
-    FILES_MATCHING PATTERN "client.hpp")
-  install(FILES runtime/nats/nats.hpp DESTINATION ${headers})
+  list(APPEND public_libraries troupe_nats)
+  list(APPEND top_headers runtime/nats/nats.hpp)
+  install(FILES runtime/nats/client.hpp DESTINATION ${headers}/nats)
 endif()
+
+troupe_link_closure(own_libraries external_libraries ${public_libraries})
+install(TARGETS ${own_libraries} EXPORT troupe
+  INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(EXPORT troupe NAMESPACE troupe:: FILE troupeTargets.cmake
   DESTINATION ${package})
-install(TARGETS troupectl)
-foreach(folder cluster actors runtime)
-  install(DIRECTORY ${folder} DESTINATION ${headers}
-    FILES_MATCHING PATTERN "*.hpp"
-    PATTERN ctl EXCLUDE PATTERN cmake EXCLUDE PATTERN troupe.hpp EXCLUDE
-    PATTERN testing.hpp EXCLUDE PATTERN nats EXCLUDE PATTERN docs EXCLUDE
-    PATTERN entity.hpp EXCLUDE PATTERN client.hpp EXCLUDE PATTERN python EXCLUDE)
+foreach(library IN LISTS public_libraries)
+  troupe_install_pkg_config(${library})
 endforeach()
-install(FILES runtime/troupe.hpp runtime/testing.hpp runtime/entity.hpp
-  runtime/client.hpp  DESTINATION ${headers})
+
+# File by file, because install(DIRECTORY) also creates folders without headers.
+file(GLOB_RECURSE nested_headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+  cluster/*.hpp actors/*.hpp runtime/*.hpp)
+list(FILTER nested_headers EXCLUDE REGEX "^runtime/(cmake|ctl|nats)/")
+list(REMOVE_ITEM nested_headers ${top_headers})
+foreach(header IN LISTS nested_headers)
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${header} DESTINATION ${headers}/${folder})
+endforeach()
+install(FILES ${top_headers} DESTINATION ${headers})
 install(DIRECTORY proto ${PROJECT_BINARY_DIR}/generated/troupe/proto
   DESTINATION ${headers}
   FILES_MATCHING PATTERN "*.proto" PATTERN "*.pb.h")
@@ -51,3 +55,9 @@ install(FILES ${PROJECT_BINARY_DIR}/troupeConfig.cmake
   ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake actors/cmake/FindCAF.cmake
   runtime/cmake/protobuf.cmake runtime/cmake/rocksdb.cmake
   DESTINATION ${package})
+install(FILES samples/systemd/wallet.service
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libtroupe-dev/examples)
+
+if(PROJECT_IS_TOP_LEVEL)
+  include(runtime/packaging/debian.cmake)
+endif()
