@@ -315,6 +315,7 @@ class Show:
         self.screen.heading(f"Every promise was kept, in {took:.0f} s.")
         self.say("Next: by hand in four terminals, see samples/README.md; "
                  "the smallest program is samples/hello")
+        self.say("To watch a cluster in your browser: samples/demo --keep")
         return 0
 
 

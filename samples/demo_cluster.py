@@ -11,17 +11,19 @@ import socket
 import subprocess
 import sys
 import time
+from collections.abc import Callable, Sequence
+from typing import Any
 
 REGION = "counter"
 
 
-def unwind_at_signals():
+def unwind_at_signals() -> None:
     """So that `finally` ends the nodes, which get no signal of the terminal."""
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda got, _: sys.exit(128 + got))
 
 
-def begin(usage):
+def begin(usage: str) -> str:
     """A script whose first argument is a build directory; returns that."""
     if any(word.startswith("-") for word in sys.argv[1:]):
         print(usage.strip())
@@ -31,7 +33,7 @@ def begin(usage):
     return sys.argv[1] if sys.argv[1:] else os.path.join(tree, "build", "quick")
 
 
-def nats_server():
+def nats_server() -> str | None:
     """Debian's is not on everybody's path. None: there is none."""
     return shutil.which("nats-server",
                         path=os.environ.get("PATH", "") + ":/usr/sbin")
@@ -40,7 +42,7 @@ def nats_server():
 class Refused(Exception):
     """A node's answer that is no success; `code` is its error."""
 
-    def __init__(self, status, body):
+    def __init__(self, status: int, body: str) -> None:
         try:
             answer = json.loads(body)
         except ValueError:
@@ -52,11 +54,11 @@ class Refused(Exception):
 class Client:
     """One kept connection to a node's HTTP interface; for one thread."""
 
-    def __init__(self, port):
+    def __init__(self, port: int) -> None:
         self.connection = http.client.HTTPConnection("127.0.0.1", port,
                                                      timeout=20)
 
-    def call(self, method, path, body=None):
+    def call(self, method: str, path: str, body: Any = None) -> str:
         # A node ends a connection that is idle for long, with the status 408.
         if (kept := self.connection.sock) and select.select([kept], [], [], 0)[0]:
             self.connection.close()
@@ -75,40 +77,41 @@ class Client:
             raise Refused(answer.status, text)
         return text
 
-    def get(self, path):
+    def get(self, path: str) -> Any:
         return json.loads(self.call("GET", path))
 
-    def send(self, key, kind, message, region=None):
+    def send(self, key: str, kind: str, message: Any, region: str = "") -> Any:
         return json.loads(self.call(
             "POST", f"/v1/regions/{region or REGION}/send?key={key}",
             {"type": kind, "message": message, "timeout_ms": 10_000}))
 
-    def ping(self, key):
+    def ping(self, key: str) -> Any:
         return json.loads(self.call(
             "POST", f"/v1/regions/{REGION}/ping?key={key}"))
 
-    def partitions(self):
+    def partitions(self) -> Any:
         return self.get(f"/v1/regions/{REGION}")["partitions"]
 
-    def events(self, since=0):
+    def events(self, since: int = 0) -> list[Any]:
         text = self.call("GET", f"/v1/events?follow=false&since={since}")
         return [json.loads(line) for line in text.splitlines()]
 
 
 class Node:
-    """A `counter node` process."""
+    """A node's process."""
 
-    def __init__(self, name, link_port, http_port):
+    def __init__(self, name: str, link_port: int, http_port: int) -> None:
         self.name = name
         self.link = f"127.0.0.1:{link_port}"
         self.http_port = http_port
-        self.process = None
+        self.process: subprocess.Popen[bytes] | None = None
         self.ending = False  # somebody asked it to
         self.client = Client(http_port)
 
-    def start(self, program, folder, join, expect=0, flags=()):
+    def start(self, program: str, folder: str, join: Sequence[str], expect: int = 0,
+              flags: Sequence[str] = (), verb: Sequence[str] = ("node",)) -> None:
         self.log = os.path.join(folder, self.name + ".log")
-        command = [program, "node", "--name", self.name, "--listen", self.link,
+        command = [program, *verb, "--name", self.name, "--listen", self.link,
                    "--http", f"127.0.0.1:{self.http_port}",
                    "--data", os.path.join(folder, self.name),
                    "--join", ",".join(join), "--expect", str(expect), *flags]
@@ -118,22 +121,23 @@ class Node:
                                             stdin=subprocess.DEVNULL,
                                             start_new_session=True)
 
-    def alive(self):
+    def alive(self) -> bool:
         return self.process is not None and self.process.poll() is None
 
-    def leave(self):
+    def leave(self) -> int:
         """As ctrl-C would; its exit code."""
         self.ending = True
+        assert self.process
         self.process.terminate()
         return self.process.wait(timeout=60)
 
-    def kill(self):
+    def kill(self) -> None:
         self.ending = True
         if self.process is not None:
             self.process.kill()
             self.process.wait()
 
-    def last_words(self):
+    def last_words(self) -> str:
         with open(self.log, errors="replace") as log:
             return "".join(log.readlines()[-3:]).strip()
 
@@ -141,7 +145,7 @@ class Node:
 class Nats:
     """A nats-server of its own."""
 
-    def __init__(self, program, folder):
+    def __init__(self, program: str, folder: str) -> None:
         self.port = free_ports(1)[0]
         host = "127.0.0.2"  # nobody else takes the port there while it is away
         self.address = host, self.port
@@ -151,15 +155,15 @@ class Nats:
         self.log = os.path.join(folder, "nats.log")
         self.start()
 
-    def start(self):
+    def start(self) -> None:
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
 
-    def listens(self):
+    def listens(self) -> bool:
         with socket.socket() as line:
             return line.connect_ex(self.address) == 0
 
-    def kill(self):
+    def kill(self) -> None:
         self.process.kill()
         self.process.wait()
 
@@ -167,41 +171,42 @@ class Nats:
 class Cluster:
     """The nodes that were started, by name, in order."""
 
-    def __init__(self, build, folder, flags=()):
+    def __init__(self, build: str, folder: str, flags: Sequence[str] = ()) -> None:
         self.flags = flags  # of every node
         self.program = os.path.join(build, "samples", "counter")
+        self.verb = ["node"]  # the subcommand that runs a node, if there is one
         self.troupectl = os.path.join(build, "runtime", "ctl", "troupectl")
         self.folder = folder
-        self.nodes = {}
+        self.nodes: dict[str, Node] = {}
 
-    def add(self, names, expect=0):
+    def add(self, names: Sequence[str], expect: int = 0) -> list[Node]:
         ports = free_ports(2 * len(names))
         made = [Node(name, ports[2 * i], ports[2 * i + 1])
                 for i, name in enumerate(names)]
         self.nodes.update({node.name: node for node in made})
         join = [node.link for node in self.nodes.values()]
         for node in made:
-            node.start(self.program, self.folder, join, expect, self.flags)
+            node.start(self.program, self.folder, join, expect, self.flags, self.verb)
         return made
 
-    def living(self):
+    def living(self) -> list[Node]:
         return [node for node in self.nodes.values() if node.alive()]
 
-    def any(self):
+    def any(self) -> Client:
         return self.living()[0].client
 
-    def stop(self):
+    def stop(self) -> None:
         for node in self.nodes.values():
             node.kill()
 
-    def ctl(self, *args, through):
+    def ctl(self, *args: str, through: Node) -> tuple[int, str]:
         """Runs troupectl; its exit code and what it said."""
         done = subprocess.run(
             [self.troupectl, "--addr", f"127.0.0.1:{through.http_port}", *args],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return done.returncode, done.stdout
 
-    def condition(self):
+    def condition(self) -> str:
         """What each node says of the cluster, and logged last."""
         out = ""
         for node in self.living():
@@ -209,7 +214,8 @@ class Cluster:
             out += f"\n{node.name}:\n{nodes}{node.last_words()}\n"
         return out
 
-    def wait(self, what, check, seconds=30, pause=0.02):
+    def wait(self, what: str, check: Callable[[], Any], seconds: float = 30,
+             pause: float = 0.02) -> Any:
         """Asks until `check` says something true, and returns that."""
         end = time.monotonic() + seconds
         while True:
@@ -219,7 +225,7 @@ class Cluster:
             except (OSError, http.client.HTTPException, Refused):
                 pass  # not yet up, or not yet a member
             for node in self.nodes.values():
-                if not node.alive() and not node.ending:
+                if node.process and not node.alive() and not node.ending:
                     raise SystemExit(f"{node.name} exited unexpectedly, with "
                                      f"{node.process.returncode}:\n"
                                      + node.last_words())
@@ -231,10 +237,10 @@ class Cluster:
             time.sleep(pause)
 
 
-def free_ports(count):
+def free_ports(count: int) -> list[int]:
     """Below those that the system gives to clients: none is in the way when a
     node comes back."""
-    held = []
+    held: list[socket.socket] = []
     while len(held) < count:
         try:
             port = random.randrange(15000, 32000)
