@@ -19,7 +19,7 @@ const CHARTS = [
     series: [{measure: 'calls_per_second', label: 'calls/s', tone: 'info'}]},
   {name: 'Latency', text: format.duration,
     series: [{measure: 'p50_ms', label: 'p50', tone: 'info'},
-      {measure: 'p99_ms', label: 'p99', tone: 'warn'}]},
+      {measure: 'p99_ms', label: 'p99', tone: 'tail'}]},
   {name: 'Errors', text: format.short,
     series: [{measure: 'errors_per_second', label: 'errors/s', tone: 'bad'}]},
 ];
@@ -84,19 +84,21 @@ function chartPanel({name, text, series}, activity) {
   const {points} = activity;
   const end = points.at(-1)?.time_ms ?? Date.now();
   const start = Math.min(points[0]?.time_ms ?? end, end - MIN_SPAN_MS);
-  const top = axisTop(Math.max(
-    ...series.flatMap(({measure}) => points.map(point => point[measure] ?? 0))));
+  const peak = Math.max(
+    0, ...series.flatMap(({measure}) => points.map(point => point[measure] ?? 0)));
+  const top = axisTop(peak);
+  const lines = series.map(line => peak ? line : {...line, tone: 'plain'});
   const x = (/** @type {number} */ time) => 100 * (time - start) / (end - start);
   const y = (/** @type {number} */ value) => 100 - 100 * value / top;
   const selected = points.find(point => point.time_ms === cursor);
   const shown = selected ?? points.at(-1);
 
-  const paths = series.flatMap(({measure, tone}) => segments(activity, measure).flatMap(run => {
+  const paths = lines.flatMap(({measure, tone}) => segments(activity, measure).flatMap(run => {
     const line = `M${run.map(({time, value}) => `${x(time)},${y(value)}`).join('L')}`;
     return [h('path.area', {class: tone, d: `${line}V100H${x(run[0].time)}Z`}),
       h('path.line', {class: tone, d: `${line}h0`})];
   }));
-  const readings = series.map(({measure, label, tone}) => h('span.reading', {},
+  const readings = lines.map(({measure, label, tone}) => h('span.reading', {},
     h('strong', {}, text(shown?.[measure])), ' ', h('span', {class: tone}, label)));
 
   return panel(name, readings, h('div.chart', {},

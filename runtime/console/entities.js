@@ -64,7 +64,7 @@ export function entitiesView() {
     heading('Entities'),
     form({class: 'tools'}, ({key}) => location.assign(hrefWith({key})),
       select('Region', region, names, name => location.assign(href('entities', {region: name}))),
-      field('Key', h('input', {name: 'key', value: parameter('key'), required: true, size: 24})),
+      field('Key', h('input', {name: 'key', value: parameter('key'), required: true})),
       h('button.primary', {}, 'Look up')),
     loaded(data.schema(region), schema => workspace(region, schema)),
   ];

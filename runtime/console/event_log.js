@@ -34,6 +34,11 @@ class EventLog {
     else if (!this.connection) this.connect();
   }
 
+  /** Whether every event since the first one is here. */
+  get isComplete() {
+    return this.data.length === this.since;
+  }
+
   async connect() {
     // Each process numbers its local events from 1.
     const process = `${session.status?.node.name} ${session.status?.node.incarnation}`;

@@ -17,9 +17,6 @@ export const short = value =>
 /** @param {number} value @param {string} noun */
 export const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
-/** @param {number} fraction */
-export const percent = fraction => `${(fraction * 100).toFixed(fraction < 0.1 ? 1 : 0)}%`;
-
 /** @param {number} value */
 export function bytes(value) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
@@ -76,6 +73,6 @@ export const distinct = names =>
  */
 export function some(names, limit = 3) {
   const all = distinct(names);
-  const others = all.length > limit ? ` and ${count(all.length - limit)} more` : '';
-  return all.slice(0, limit).join(', ') + others;
+  if (all.length <= limit + 1) return all.join(', ');
+  return `${all.slice(0, limit).join(', ')} and ${count(all.length - limit)} more`;
 }

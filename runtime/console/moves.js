@@ -14,6 +14,7 @@
  * @property {number} began
  * @property {number} [middle] When a move was confirmed, or a split paused.
  * @property {number} [ended]
+ * @property {number} [failedAt]
  * @property {string} [failure] Why it did not finish.
  */
 
@@ -41,6 +42,13 @@ function reconstruct(events) {
    * @type {Map<string, string>}
    */
   const changes = new Map();
+  /**
+   * An assignment after a crash does not name the lost owner.
+   * @type {Map<string, string|undefined>}
+   */
+  const owners = new Map();
+  /** @type {Map<string, string|undefined>} */
+  const splitTargets = new Map();
   /** @param {Move} move @param {string} id @param {string} failure */
   const abandon = (move, id, failure) => {
     move.failure = failure;
@@ -55,15 +63,19 @@ function reconstruct(events) {
     const id = `${isSplit} ${partition} ${region}`;
     const move = unfinished.get(id);
     const kind = BEGINNINGS[event];
+    if (event === 'partition_started') owners.set(id, more.node);
     if (kind) {
       if (move) abandon(move, id, 'superseded');
       // A suspension also pauses the partition, but does not move it.
       if (cause === 'suspended') continue;
+      // The first start of a split's new partition is part of that split.
+      if (cause === 'first' && splitTargets.get(region) === `partition ${partition}`) continue;
       const begun = {
-        seq, kind, region, partition, began: time_ms, from: more.node,
+        seq, kind, region, partition, began: time_ms, from: more.node ?? owners.get(id),
         to: isSplit ? more.detail?.replace(/^into /, '') : more.to,
-        reason: (isSplit && changes.get(region)) || cause,
+        reason: (isSplit && changes.get(region)) || (cause === 'first' ? 'first start' : cause),
       };
+      if (isSplit) splitTargets.set(region, begun.to);
       moves.push(begun);
       unfinished.set(id, begun);
     } else if (move && MIDDLES.includes(event)) {
@@ -72,6 +84,7 @@ function reconstruct(events) {
       move.ended = time_ms;
       unfinished.delete(id);
     } else if (move && FAILURES.includes(event)) {
+      move.failedAt = time_ms;
       abandon(move, id, `${event.replace('partition_', '')}: ${cause}`);
     }
   }

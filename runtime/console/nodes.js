@@ -36,7 +36,7 @@ const capacity = (text, used) =>
 
 /** @param {NodeActivity} usage */
 const memory = ({memory_bytes: used, memory_limit_bytes: limit}) => limit
-  ? capacity(`${format.bytes(used)} of ${format.bytes(limit)}`, used / limit)
+  ? capacity(`${format.bytes(used)} / ${format.bytes(limit)}`, used / limit)
   : format.bytes(used);
 
 /** @param {NodeActivity} usage */
@@ -69,13 +69,23 @@ function nodeRows(nodes) {
   ], node => ({key: node.id, class: !isRunning(node) && 'dead'})));
 }
 
+/** @param {Member[]} nodes */
+const configurationRows = nodes => h('div.cards', {}, table(nodes, [
+  ['Node', node => nodeLink(node.name), 'text'],
+  ['Weight', node => node.weight],
+  ['Roles', node => node.roles.join(', ') || muted(format.NONE), 'text'],
+  ['Labels', node => labels(node).join(', ') || muted(format.NONE), 'text'],
+  ['Address', node => node.address, 'text'],
+  ['HTTP', node => node.http, 'text'],
+], node => ({key: node.id})));
+
 /** Nodes that are not running come first. */
-export const nodeTable = (filter = '') => loaded(data.nodes(), all => {
+export const nodeTable = (filter = '', view = nodeRows) => loaded(data.nodes(), all => {
   const nodes = all
     .filter(node => [node.name, node.status, node.version, node.address, ...node.roles,
       ...labels(node)].join(' ').toLowerCase().includes(filter.toLowerCase()))
     .sort((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
-  return nodes.length ? paged('nodes', nodes, 15, nodeRows) : empty('No node matches.');
+  return nodes.length ? paged('nodes', nodes, 15, view) : empty('No node matches.');
 });
 
 /** @param {Member} node */
@@ -103,7 +113,8 @@ export function nodesView() {
     return [
       heading('Nodes', input('Filter', parameter('filter'), filter => setParameters({filter}),
         {placeholder: 'Name, status, role or label'})),
-      panel('Members', null, nodeTable(parameter('filter'))),
+      panel('Resources', null, nodeTable(parameter('filter'))),
+      panel('Configuration', null, nodeTable(parameter('filter'), configurationRows)),
     ];
   return [
     heading([muted('Node '), name]),

@@ -7,13 +7,14 @@ import {FAINT, STAGES} from './map_colours.js';
  * @typedef {object} MapOptions
  * @property {import('./types.js').RegionMap} map
  * @property {import('./map_colours.js').Colouring} colouring
+ * @property {number[]} order The partition in each cell.
  * @property {Set<number>} marked Partitions that are moving or have just moved.
  * @property {number|undefined} selected
  * @property {(partition: number) => void} select
  */
 
 const MAX_HEIGHT = 400;
-const MAX_CELL = 52;
+const MAX_CELL = 54;
 const MIN_NUMBERED_CELL = 26;
 const INK = '#141a26';
 
@@ -31,8 +32,8 @@ function grid(canvas, count) {
 }
 
 /** @param {HTMLCanvasElement} canvas @param {MapOptions} options */
-function paint(canvas, {map, colouring, marked, selected}) {
-  const {cell, columns, width, height} = grid(canvas, map.owners.length);
+function paint(canvas, {order, colouring, marked, selected}) {
+  const {cell, columns, width, height} = grid(canvas, order.length);
   canvas.style.height = `${height}px`;
   canvas.width = width * devicePixelRatio;
   canvas.height = height * devicePixelRatio;
@@ -45,8 +46,8 @@ function paint(canvas, {map, colouring, marked, selected}) {
   const side = cell - (isNumbered ? 3 : cell > 3 ? 1 : 0);
   const corner = (/** @type {number} */ i) => [i % columns * cell, Math.floor(i / columns) * cell];
 
-  for (let partition = 0; partition < map.owners.length; partition += 1) {
-    const [x, y] = corner(partition);
+  for (const [index, partition] of order.entries()) {
+    const [x, y] = corner(index);
     const colour = colouring.colour(partition);
     pen.fillStyle = colour;
     pen.fillRect(x, y, side, side);
@@ -57,33 +58,33 @@ function paint(canvas, {map, colouring, marked, selected}) {
       pen.fill(new Path2D(`M${x + side},${y}v${size}l${-size},${-size}Z`));
     }
   }
-  if (selected !== undefined) {
-    const [x, y] = corner(selected);
+  if (selected !== undefined && selected < order.length) {
+    const [x, y] = corner(order.indexOf(selected));
     const margin = isNumbered ? -1.5 : 3;
     Object.assign(pen, {strokeStyle: color, lineWidth: 3});
     pen.strokeRect(x - margin, y - margin, side + 2 * margin, side + 2 * margin);
   }
 }
 
-/** @param {MouseEvent} event @param {number} count */
-function partitionAt({target, offsetX, offsetY}, count) {
-  const {cell, columns} = grid(/** @type {HTMLCanvasElement} */ (target), count);
+/** @param {MouseEvent} event @param {MapOptions} options */
+function partitionAt({target, offsetX, offsetY}, {order}) {
+  const {cell, columns} = grid(/** @type {HTMLCanvasElement} */ (target), order.length);
   const column = Math.floor(offsetX / cell);
-  const partition = Math.floor(offsetY / cell) * columns + column;
-  return column < columns && partition >= 0 && partition < count ? partition : undefined;
+  return column < columns ? order[Math.floor(offsetY / cell) * columns + column] : undefined;
 }
 
 /** @param {KeyboardEvent} event @param {MapOptions} options */
-function selectByKey(event, {map, selected, select}) {
-  const count = map.owners.length;
+function selectByKey(event, {order, selected, select}) {
+  const count = order.length;
   const {columns} = grid(/** @type {HTMLCanvasElement} */ (event.target), count);
-  const step = (/** @type {number} */ by) => selected === undefined ? 0 : selected + by;
+  const step = (/** @type {number} */ by) =>
+    selected === undefined ? 0 : order.indexOf(selected) + by;
   const next = {ArrowLeft: step(-1), ArrowRight: step(1), ArrowUp: step(-columns),
     ArrowDown: step(columns), Home: 0, End: count - 1}[event.key];
   if (next === undefined || event.altKey) return;
   event.preventDefault();
   hovered = undefined;
-  if (next >= 0 && next < count) select(next);
+  if (next >= 0 && next < count) select(order[next]);
 }
 
 /** @param {number} [partition] */
@@ -110,14 +111,14 @@ export function partitionMap(options) {
       'aria-label': `Map of ${plural(count, 'partition')}. The arrow keys select one.`,
       after: (/** @type {HTMLCanvasElement} */ canvas) => paint(canvas, options),
       onkeydown: (/** @type {KeyboardEvent} */ event) => selectByKey(event, options),
-      onmousemove: (/** @type {MouseEvent} */ event) => hover(partitionAt(event, count)),
+      onmousemove: (/** @type {MouseEvent} */ event) => hover(partitionAt(event, options)),
       onmouseleave: () => hover(),
       onclick: (/** @type {MouseEvent} */ event) => {
-        const partition = partitionAt(event, count);
+        const partition = partitionAt(event, options);
         if (partition !== undefined) options.select(partition);
       },
     }),
     h('ul.legend', {}, options.colouring.legend,
-      options.marked.size > 0 && h('li.muted', {}, h('span.swatch.mark'), 'just moved')),
+      options.marked.size > 0 && h('li.muted', {}, h('span.swatch.mark'), 'just moved or split')),
     h('p.readout.muted', {'aria-live': 'polite'}, readout(options)));
 }

@@ -11,10 +11,28 @@ import {partitionMap} from './partition_map.js';
 import {move, rebalance, resume} from './placement_commands.js';
 import {parameter, setParameters} from './route.js';
 import {timeline, timelineLegend} from './timeline.js';
-import {badge, button, empty, facts, heading, input, link, loaded, panel, select}
+import {badge, button, empty, facts, heading, input, link, loaded, muted, panel, select}
   from './widgets.js';
 
 const MARK_MS = 10000;
+// In a larger region, the colours of interleaved owners blur into one.
+const MAX_ORDERED_BY_NUMBER = 512;
+
+/** @param {import('./types.js').RegionMap} map @param {string} order */
+function arrange({nodes, owners}, order) {
+  const partitions = [...owners.keys()];
+  if (order !== 'owner') return partitions;
+  const names = format.distinct(nodes);
+  const ranks = nodes.map(name => names.indexOf(name));
+  return partitions.sort((a, b) => (ranks[owners[a]] ?? -1) - (ranks[owners[b]] ?? -1));
+}
+
+/** @param {string} name A parameter. @param {string} value @param {string[]} choices */
+const switcher = (name, value, choices) =>
+  h('div.switcher', {role: 'group', 'aria-label': format.title(name)}, muted(format.title(name)),
+    h('div.segments', {}, choices.map(choice =>
+      button(format.title(choice), () => setParameters({[name]: choice}),
+        {'aria-pressed': String(choice === value)}))));
 
 /** @param {import('./types.js').Partition} partition */
 function stageBadge({suspended, quarantined, parked, stage}) {
@@ -58,12 +76,14 @@ function mapPanel(region, moves, selected) {
   const modes = [...COLOURINGS];
   const [mode, colouring] = modes.find(([name]) => name === parameter('colour')) ?? modes[0];
   const recent = moves.filter(one => isUnderWay(one) || Date.now() - (one.ended ?? 0) < MARK_MS);
+  const isLarge = (data.regionMap(region).data?.owners.length ?? 0) > MAX_ORDERED_BY_NUMBER;
+  const order = parameter('order') || (isLarge ? 'owner' : 'number');
   return panel('Map',
-    h('div.segments', {role: 'group', 'aria-label': 'Colour by'}, modes.map(([colour]) =>
-      button(format.title(colour), () => setParameters({colour}),
-        {'aria-pressed': String(colour === mode)}))),
+    [switcher('order', order, ['number', 'owner']),
+      switcher('colour', mode, [...COLOURINGS.keys()])],
     loaded(data.regionMap(region), map => partitionMap({
       map,
+      order: arrange(map, order),
       colouring: colouring(map, region),
       marked: new Set(recent.map(one => one.partition)),
       selected,
@@ -84,6 +104,10 @@ export function rebalancingView() {
       select('Region', region, names, name => setParameters({region: name, partition: null})),
       commandButton(rebalance(region))),
     h('div.aside-right', {}, mapPanel(region, moves, selected), partitionPanel(region, selected)),
-    panel('Timeline', timelineLegend(), loaded(clusterLog, () => timeline(moves))),
+    panel('Timeline', timelineLegend(), loaded(clusterLog, () => [
+      timeline(moves),
+      !clusterLog.isComplete &&
+        h('p.more.muted', {}, 'Some events are no longer retained, so moves may be missing.'),
+    ])),
   ];
 }

@@ -72,7 +72,7 @@ function hotSpots(region) {
     ['Partition', partitionLink],
     ['Node', row => nodeLink(row.node), 'wide'],
     ['Calls/s', row => format.short(row.calls_per_second), 'number'],
-    ['Busy', row => format.percent(row.busy), 'number'],
+    ['Busy', row => `${format.duration(row.busy * 1000)}/s`, 'number'],
   ];
   return h('div.halves', {},
     panel('Hot keys', null, !seesKeys ? empty('Keys need the role data.') : loaded(load, ({keys}) =>

@@ -16,7 +16,7 @@ const KINDS = {
 };
 
 /** @param {Move} move */
-const endOf = move => move.ended ??
+const endOf = move => move.ended ?? move.failedAt ??
   Math.max(move.middle ?? move.began, isUnderWay(move) ? Date.now() : 0);
 
 /** @param {Move} move @param {number} start @param {number} span */
@@ -33,8 +33,15 @@ function bar(move, start, span) {
 const offset = (move, time) => time
   ? `+${format.duration(time - move.began)}` : muted(isUnderWay(move) ? 'waiting' : format.NONE);
 
-/** @param {Move[]} moves @param {number} start @param {number} span */
-function moveTable(moves, start, span) {
+/** @param {Move[]} moves */
+function extent(moves) {
+  const start = Math.min(...moves.map(move => move.began));
+  return {start, span: Math.max(1, ...moves.map(move => endOf(move) - start))};
+}
+
+/** @param {Move[]} moves */
+function moveTable(moves) {
+  const {start, span} = extent(moves);
   const [first, second, third] = KINDS[moves[0].kind].steps;
   return h('div.cards', {}, table(moves, [
     ['Partition', ({partition}) => h('a', {href: hrefWith({partition})}, partition)],
@@ -51,7 +58,7 @@ function moveTable(moves, start, span) {
 /** @param {Move[]} moves @param {number} index */
 function batchView(moves, index) {
   const [{seq, kind, began}] = moves;
-  const span = Math.max(1, ...moves.map(move => endOf(move) - began));
+  const {span} = extent(moves);
   const waiting = moves.filter(isUnderWay).length;
   const failed = moves.filter(move => move.failure).length;
   const from = format.some(moves.map(move => move.from));
@@ -60,12 +67,14 @@ function batchView(moves, index) {
     h('time', {}, format.time(began)),
     h('strong', {}, format.plural(moves.length, kind)),
     badge(shortReason(moves[0])),
-    h('span.grow', {}, kind === 'split' ? `on ${from}` : `${from} → ${to}`),
+    h('span.grow', {}, kind === 'split' || !from ? `on ${from || to}` : `${from} → ${to}`),
     failed > 0 && badge(`${format.count(failed)} not completed`, 'bad'),
     waiting ? badge(`${format.count(waiting)} under way`, 'warn') : muted(format.duration(span)),
   ];
-  return disclosure(`batch ${seq}`, summary,
-    () => paged(`batch ${seq}`, moves, 8, rows => moveTable(rows, began, span)), index === 0);
+  // Unfinished moves come first, then the newest.
+  const rows = () => [...moves].reverse().sort((a, b) => Number(!b.ended) - Number(!a.ended));
+  const id = `batch ${seq}`;
+  return disclosure(id, summary, () => paged(id, rows(), 8, moveTable), index === 0);
 }
 
 export const timelineLegend = () => h('ul.legend', {}, ['copying', 'paused', 'starting'].map(
