@@ -14,7 +14,8 @@ import {FAINT, STAGES} from './map_colours.js';
  */
 
 const MAX_HEIGHT = 400;
-const MAX_CELL = 54;
+const MAX_CELL = 60;
+const COLUMN_STEP = 8;
 const MIN_NUMBERED_CELL = 26;
 const INK = '#141a26';
 
@@ -24,10 +25,13 @@ let hovered;
 /** @param {HTMLCanvasElement} canvas @param {number} count */
 function grid(canvas, count) {
   const width = Math.max(canvas.clientWidth, MAX_CELL);
-  for (let cell = MAX_CELL; ; cell -= 1) {
-    const columns = Math.floor(width / cell);
+  for (let columns = COLUMN_STEP; ; columns += COLUMN_STEP) {
+    const cell = Math.floor(width / columns);
+    const isWidest = columns + COLUMN_STEP > width;
+    const fillsWidth = Math.floor(width / (columns + COLUMN_STEP)) < cell;
     const height = Math.ceil(count / columns) * cell;
-    if (height <= MAX_HEIGHT || cell === 1) return {cell, columns, width, height};
+    if (isWidest || (fillsWidth && cell <= MAX_CELL && height <= MAX_HEIGHT))
+      return {cell, columns, width, height};
   }
 }
 
