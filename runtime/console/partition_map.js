@@ -78,7 +78,8 @@ function partitionAt({target, offsetX, offsetY}, {order}) {
 }
 
 /** @param {KeyboardEvent} event @param {MapOptions} options */
-function selectByKey(event, {order, selected, select}) {
+function selectByKey(event, options) {
+  const {order, selected, select} = options;
   const count = order.length;
   const {columns} = grid(/** @type {HTMLCanvasElement} */ (event.target), count);
   const step = (/** @type {number} */ by) =>
@@ -88,7 +89,9 @@ function selectByKey(event, {order, selected, select}) {
   if (next === undefined || event.altKey) return;
   event.preventDefault();
   hovered = undefined;
-  if (next >= 0 && next < count) select(order[next]);
+  if (next < 0 || next >= count) return;
+  options.selected = order[next]; // Another key may arrive before the next render.
+  select(order[next]);
 }
 
 /** @param {number} [partition] */

@@ -35,20 +35,11 @@ const planView = moves => !moves.length ? empty('No partition would move.') : h(
     [moves.some(row => row.reason) ? 'Reason' : '', row => row.reason, 'text'],
   ]))));
 
-/** @param {string} name @param {PlannedMove[]} moves */
-function leftBehind(name, moves) {
-  const owned = data.nodes().data?.find(node => node.name === name)?.partitions ?? {};
-  const left = format.sum(Object.values(owned)) - moves.filter(({from}) => from === name).length;
-  return left > 0 &&
-    h('p.notice.warn', {}, `This plan leaves ${format.plural(left, 'partition')} on ${name}.`);
-}
-
 /** @param {string} explanation @param {{region?: string, drain?: string}} scope */
 const planned = (explanation, scope) => ({
   isReady: () => Boolean(data.plan(scope).data) && !data.plan(scope).error,
   preview: () => [h('p', {}, explanation), loaded(data.plan(scope), plan => [
     plan.waiting_for && h('p.notice.warn', {}, `Waiting for: ${plan.waiting_for}`),
-    scope.drain && leftBehind(scope.drain, plan.moves),
     planView(plan.moves),
   ])],
 });
