@@ -10,6 +10,7 @@ COPY actors actors
 COPY cluster cluster
 COPY proto proto
 COPY runtime runtime
+COPY samples/systemd samples/systemd
 RUN runtime/packaging/build-packages /packages
 
 FROM debian:12-slim AS program

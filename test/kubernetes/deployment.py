@@ -28,8 +28,8 @@ class Deployment:
     def __init__(self) -> None:
         create_bridge()
         self.api = ControlPlane()
-        self.kubelet = Kubelet(self.api)
         self._routing = ServiceRouting(self.api)
+        self.kubelet = Kubelet(self.api, self._routing)
         kubectl("create", "namespace", NAMESPACE)
         kubectl("label", "namespace", NAMESPACE,
                 "pod-security.kubernetes.io/enforce=restricted")
@@ -41,7 +41,8 @@ class Deployment:
         token = CERTS / f"{name}.token"
         with (CERTS / "http-access.toml").open("a") as access:
             subprocess.run(["troupectl", "token", name, "--role", "send",
-                            "--file", token], stdout=access, check=True)
+                            "--file", token],
+                           stdout=access, stderr=subprocess.DEVNULL, check=True)
         run(SAMPLE / "make-secret", NAMESPACE, CERTS)
         return token.read_text().strip()
 

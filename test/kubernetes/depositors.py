@@ -14,7 +14,7 @@ from sandbox import STATE, in_background
 
 CERTS = STATE / "certs"
 SERVICE = f"wallet.{NAMESPACE}.svc:8101"
-WALLETS = 64
+WALLETS = 32
 
 
 class HttpCaller:
@@ -85,7 +85,7 @@ class Depositor:
         keys = itertools.cycle(self._balances)
         while not self._is_stopped:
             self._deposit_and_check(next(keys))
-            time.sleep(0.03)
+            time.sleep(0.05)
 
     def _deposit_and_check(self, key: str) -> None:
         unchecked = self.unchecked

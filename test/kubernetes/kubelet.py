@@ -9,7 +9,8 @@ from control_plane import CORE, ApiError, ControlPlane
 from pod_container import Container
 from pod_network import PodNetwork
 from pod_volumes import PodVolumes
-from sandbox import in_background, log
+from sandbox import in_background, log, wait_until
+from service_routing import PROXY_LAG_SECONDS, ServiceRouting
 
 MACHINE = "machine"
 
@@ -20,9 +21,10 @@ class PodWorker:
     network: PodNetwork
     container: Container
 
-    def __init__(self, api: ControlPlane, pod: Any,
+    def __init__(self, api: ControlPlane, routing: ServiceRouting, pod: Any,
                  exits: list[tuple[str, int]]) -> None:
         self._api = api
+        self._routing = routing
         self._pod = pod
         self._exits = exits
         self._name, self._uid = pod["metadata"]["name"], pod["metadata"]["uid"]
@@ -58,20 +60,31 @@ class PodWorker:
         self._report("Failed" if code else "Succeeded", False)
         self._write("DELETE", "", {"gracePeriodSeconds": 0,
                                    "preconditions": {"uid": self._uid}})
+        self._await_proxy()
+        self.network.forget_connections()
 
     def _run_container(self) -> int:
         log(f"{self._name} starts at {self.network.address}")
         container = Container(self._pod, self.network, self._volumes.paths)
         self.container = container
         while (container.exit_code() is None and not container.has_failed_probe
-               and not self._deleted.wait(0.5)):
+               and not self._deleted.wait(1)):
             self._report("Running", container.is_ready)
             self._volumes.sync()
-        code = container.stop(self._grace_seconds)
+        code = container.stop(self._grace_seconds, self._let_proxy_catch_up)
         log(f"{self._name} exited with status {code}")
         self._report("Running", False)
         self._exits.append((self._name, code))
         return code
+
+    def _let_proxy_catch_up(self, seconds: float) -> None:
+        """A busy machine must not stretch the proxy's lag beyond a longer preStop."""
+        if self._deleted.is_set() and seconds > PROXY_LAG_SECONDS:
+            self._await_proxy()
+
+    def _await_proxy(self) -> None:
+        wait_until(f"the Service has dropped {self._name}",
+                   lambda: not self._routing.serves(self.network.address))
 
     def _report(self, phase: str, is_ready: bool) -> None:
         if self._reported == (phase, is_ready):
@@ -96,8 +109,9 @@ class PodWorker:
 
 
 class Kubelet:
-    def __init__(self, api: ControlPlane) -> None:
+    def __init__(self, api: ControlPlane, routing: ServiceRouting) -> None:
         self._api = api
+        self._routing = routing
         self._workers: dict[str, PodWorker] = {}
         #: The pod's name and the exit status, for each container that has ended.
         self.exits: list[tuple[str, int]] = []
@@ -115,8 +129,9 @@ class Kubelet:
                 self._workers.pop(uid).delete(0)
             for uid, pod in pods.items():
                 if uid not in self._workers:
-                    self._workers[uid] = PodWorker(self._api, pod, self.exits)
+                    self._workers[uid] = PodWorker(
+                        self._api, self._routing, pod, self.exits)
                 grace = pod["metadata"].get("deletionGracePeriodSeconds")
                 if grace is not None:
                     self._workers[uid].delete(grace)
-            time.sleep(0.25)
+            time.sleep(0.5)

@@ -11,7 +11,7 @@ import signal
 import ssl
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -80,7 +80,8 @@ class Container:
                 f"--regid={user['runAsGroup']}", f"--groups={user['fsGroup']}",
                 "--inh-caps=-all", "--bounding-set=-all",
                 *(expand(word, variables) for word in command(self._spec))],
-                env=variables, stdout=output, stderr=output, pass_fds=[writer])
+                env=variables, stdout=output, stderr=output, pass_fds=[writer],
+                start_new_session=True)
         os.close(writer)
         with open(reader) as info:
             self._pid = json.load(info)["child-pid"]
@@ -94,11 +95,15 @@ class Container:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self._pid, number)
 
-    def stop(self, grace_seconds: float) -> int:
-        """preStop, SIGTERM, and SIGKILL after the grace period. Returns the status."""
+    def stop(self, grace_seconds: float, catch_up: Callable[[float], None]) -> int:
+        """preStop, SIGTERM, and SIGKILL after the grace period. Returns the status.
+
+        `catch_up` is called after preStop, with its duration."""
         deadline = time.monotonic() + grace_seconds
         if hook := self._spec.get("lifecycle", {}).get("preStop"):
-            self._wait(min(hook["sleep"]["seconds"], grace_seconds))
+            seconds = min(hook["sleep"]["seconds"], grace_seconds)
+            self._wait(seconds)
+            catch_up(seconds)
         self.send_signal(signal.SIGTERM)
         self._wait(max(2, deadline - time.monotonic()))
         self.send_signal(signal.SIGKILL)

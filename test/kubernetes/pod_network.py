@@ -2,7 +2,7 @@
 
 import itertools
 
-from sandbox import run
+from sandbox import attempt, run
 
 GATEWAY = "10.244.0.1"
 SERVICE_RANGE = "10.96.0.0/24"
@@ -39,6 +39,11 @@ class PodNetwork:
 
     def disconnect(self) -> None:
         run("ip", "link", "set", self.name, "down")
+
+    def forget_connections(self) -> None:
+        """Otherwise a client that reuses a port is sent to this address again."""
+        result = attempt("conntrack", "--delete", "--reply-src", self.address)
+        assert "have been deleted" in result.stdout, result.stdout
 
     def remove(self) -> None:
         run("ip", "link", "delete", self.name)

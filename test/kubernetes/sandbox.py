@@ -42,7 +42,8 @@ def run(*command: Any, stdin: str = "") -> str:
 
 def spawn(*command: str) -> subprocess.Popen[bytes]:
     with (LOGS / f"{command[0]}.log").open("a") as output:
-        return subprocess.Popen(command, stdout=output, stderr=output)
+        return subprocess.Popen(command, stdout=output, stderr=output,
+                                start_new_session=True)
 
 
 def log(text: str) -> None:

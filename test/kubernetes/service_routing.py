@@ -72,7 +72,7 @@ def nat_rules(services: Any, slices: Any) -> str:
                 for i, target in enumerate(targets)]
     lines += ["add chain services unserved { type filter hook output priority 0; }",
               f"add rule services unserved ip daddr {SERVICE_RANGE} "
-              "reject with tcp reset\n"]
+              "ct state new reject with tcp reset\n"]
     return "\n".join(lines)
 
 
@@ -99,8 +99,10 @@ class ServiceRouting:
 
     def reaches_all_pods(self) -> bool:
         addresses = [x["status"]["podIP"] for x in self._api.objects("pods").values()]
-        return all(f"{x} " in self._dns.applied and f"{x}:" in self._proxy.applied
-                   for x in addresses)
+        return all(f"{x} " in self._dns.applied and self.serves(x) for x in addresses)
+
+    def serves(self, address: str) -> bool:
+        return f"{address}:" in self._proxy.applied
 
     def _follow(self) -> None:
         while True:
@@ -108,7 +110,7 @@ class ServiceRouting:
             slices = self._api.objects("endpointslices", "discovery.k8s.io")
             self._dns.update(hosts_file(services, slices))
             self._proxy.update(nat_rules(services, slices))
-            time.sleep(0.25)
+            time.sleep(0.5)
 
     def _publish_names(self, hosts: str) -> None:
         (STATE / "hosts.new").write_text(hosts)
