@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include <troupe/cluster/feed/reader_region.hpp>
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/node/process_metrics.hpp>
 #include <troupe/runtime/node/room_watch.hpp>
@@ -66,7 +67,9 @@ void activity_recorder::end_step_if_due() {
     return;
   activity_history::readings readings;
   for (auto* region : regions_.all()) {
-    readings[region->name] = reading_of(*region);
+    // The region of a feed's reader gets only the requests of operators.
+    if (!feed::reader_region::from(region->name))
+      readings[region->name] = reading_of(*region);
     auto& meter = *region->meter;
     for (auto* latency : {&meter.request, &meter.queue, &meter.commit})
       latency->reset_probability();
