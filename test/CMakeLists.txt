@@ -152,10 +152,10 @@ if(TROUPE_BUILD_SAMPLES)
   # Skipped where nats-server or libnats-dev is not installed.
   add_test(NAME orders
     COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR})
-  # Skipped where nodejs or node-jsdom is not installed.
-  add_test(NAME status_page
-    COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/page/run ${PROJECT_BINARY_DIR})
-  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders status_page
+  # Skipped where Chromium, Selenium or NATS is not installed.
+  add_test(NAME console
+    COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run ${PROJECT_BINARY_DIR})
+  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders console
     certificates
     PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
@@ -164,6 +164,11 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME manual_is_current
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/reference.py ${PROJECT_BINARY_DIR})
   set_tests_properties(manual_is_current PROPERTIES LABELS unit TIMEOUT ${time_limit})
+  foreach(name notify help)
+    add_test(NAME install_${name} COMMAND python3 -B
+      ${CMAKE_CURRENT_SOURCE_DIR}/install/${name}_test.py ${PROJECT_BINARY_DIR})
+    set_tests_properties(install_${name} PROPERTIES LABELS unit TIMEOUT ${time_limit})
+  endforeach()
 endif()
 if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES)
   add_test(NAME upgrade
@@ -171,4 +176,14 @@ if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES)
             ${PROJECT_BINARY_DIR})
   set_tests_properties(upgrade PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 4 SKIP_RETURN_CODE 77)
+endif()
+# Both are skipped without root.
+if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
+  add_test(NAME install_packages
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/packages ${PROJECT_BINARY_DIR})
+  add_test(NAME kubernetes
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes/run ${PROJECT_BINARY_DIR})
+  set_tests_properties(install_packages kubernetes PROPERTIES
+    LABELS chaos TIMEOUT ${time_limit} SKIP_RETURN_CODE 77 COST 1500)
+  set_tests_properties(kubernetes PROPERTIES RUN_SERIAL ON)
 endif()
