@@ -152,10 +152,12 @@ if(TROUPE_BUILD_SAMPLES)
   # Skipped where nats-server or libnats-dev is not installed.
   add_test(NAME orders
     COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR})
-  # Skipped where Chromium, Selenium or NATS is not installed.
-  add_test(NAME console
-    COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run ${PROJECT_BINARY_DIR})
-  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders console
+  if(TARGET faults_node)
+    set(console console) # skipped where Chromium or Selenium is not installed
+    add_test(NAME console
+      COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run ${PROJECT_BINARY_DIR})
+  endif()
+  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders ${console}
     certificates
     PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
