@@ -399,7 +399,7 @@ TEST_CASE("http: a page on this machine is served under names of its own alone",
 TEST_CASE("http: a caller can read its own effective roles", "[unit][http]") {
   guarded g;
   auto operate = parsed(g.ask("operate", "GET", "/v1/caller"));
-  CHECK(operate.at("roles") == json::array({"read", "operate"}));
+  CHECK(operate.at("roles").dump() == R"(["read","operate"])");
   CHECK(operate.at("send").empty());
   auto send = parsed(g.ask("send", "GET", "/v1/caller"));
   CHECK(send.at("roles").empty());
