@@ -58,12 +58,13 @@ TEST_CASE("node options: each field has a row, which sets it and nothing else",
         !row.value.empty()
         && row.value.find_first_not_of("0123456789") == row.value.npos;
     auto other = number ? std::to_string(std::stoull(row.value) + 1)
-                 : row.name == "labels"   ? "a=1,b=x=y"
-                 : row.name == "log"      ? "debug"
-                 : row.name == "tls.mode" ? "allow"
-                 : row.value == "true"    ? "false"
-                 : row.value == "false"   ? "true"
-                                          : "a,b";
+                 : row.name == "labels"     ? "a=1,b=x=y"
+                 : row.name == "log"        ? "debug"
+                 : row.name == "tls.mode"   ? "allow"
+                 : row.name == "log_format" ? "json"
+                 : row.value == "true"      ? "false"
+                 : row.value == "false"     ? "true"
+                                            : "a,b";
     node_options changed;
     REQUIRE_FALSE(set_setting(changed, row.name + "=" + other));
     for (auto& after : settings_of(changed))
