@@ -19,7 +19,7 @@ const std::map<std::string, std::string> completion_scripts{
   [[ $line == *[[:space:]] ]] && words+=("")
   mapfile -t COMPREPLY < <("${words[0]}" __complete "${words[@]:1}" 2>/dev/null)
 }
-complete -o default -F _troupectl troupectl
+complete -o default -F _troupectl 'troupectl'
 )sh"},
     {"zsh", R"sh(#compdef troupectl
 _troupectl() {
@@ -29,7 +29,7 @@ _troupectl() {
 if [[ $funcstack[1] == _troupectl ]]; then
   _troupectl
 else
-  compdef _troupectl troupectl
+  compdef _troupectl 'troupectl'
 fi
 )sh"},
     {"fish", R"sh(function __troupectl_candidates

@@ -65,7 +65,7 @@ std::string manual_page(const CLI::App& app) {
          ".SH NAME\ntroupectl \\- inspect and manage a troupe cluster\n"
          ".SH SYNOPSIS\n.B troupectl\n[OPTIONS] COMMAND [ARGUMENTS]\n"
          ".SH DESCRIPTION\n"
-         "troupectl uses the HTTP interface of any node of a troupe cluster.\n"
+         "This tool uses the HTTP interface of any node of a troupe cluster.\n"
          + roff_verbatim(app.get_footer()) + ".SH OPTIONS\n" + roff_options(app)
          + ".SH COMMANDS\n" + roff_commands(app, "troupectl");
 }
