@@ -738,7 +738,10 @@ TEST_CASE("feed: whatever goes wrong, each message counts once and in order",
     }
     std::fill(w.stuck.begin(), w.stuck.end(), false);
     w.fail.clear();
-    w.run(3000);
+    // The late lane may stay silent. A slow partition then waits for that
+    // lane's timeout after every few messages, but it must keep advancing.
+    for (auto before = decltype(w.did){}; before != w.did; w.run(3000))
+      before = w.did;
     CHECK(bool(w.did == w.due()));
     CHECK(w.reader->behind() == 0);
     if (w.queue)
