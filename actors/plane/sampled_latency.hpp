@@ -4,7 +4,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include <troupe/cluster/load/latency_histogram.hpp>
+#include <troupe/actors/plane/latency_histogram.hpp>
 
 namespace troupe {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/load/latency_histogram.hpp>
+#include <troupe/cluster/load/latency.hpp>
 #include <troupe/proto/health.pb.h>
 
 namespace troupe {

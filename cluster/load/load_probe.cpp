@@ -27,7 +27,7 @@ std::uint32_t load_sampler::finish(boot_time now, boot_time took) {
 
 load_sample::load_sample(load_sampler& sampler, load_sink& sink,
                          partition_key partition, std::string_view key,
-                         latency_histogram& durations)
+                         latency_sink& durations)
     : sampler_(sampler),
       sink_(sink),
       durations_(durations),

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/load/latency_histogram.hpp>
+#include <troupe/cluster/load/latency.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/map/types.hpp>
 
@@ -44,7 +44,7 @@ private:
 class load_sample {
 public:
   load_sample(load_sampler& sampler, load_sink& sink, partition_key partition,
-              std::string_view key, latency_histogram& durations);
+              std::string_view key, latency_sink& durations);
   load_sample(const load_sample&) = delete;
   load_sample& operator=(const load_sample&) = delete;
   ~load_sample();
@@ -52,7 +52,7 @@ public:
 private:
   load_sampler& sampler_;
   load_sink& sink_;
-  latency_histogram& durations_;
+  latency_sink& durations_;
   partition_key partition_;
   std::string key_;
   boot_time began_;
@@ -62,7 +62,7 @@ private:
 struct load_probe {
   load_sink& sink;
   partition_key partition;
-  latency_histogram& durations;
+  latency_sink& durations;
   load_sampler sampler{};
 };
 

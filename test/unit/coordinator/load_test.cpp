@@ -84,15 +84,19 @@ struct loaded_lab : coordinator_lab {
   std::map<node_id, load_history> histories;
 };
 
-struct counting_sink final : load_sink {
+struct counting_sink final : load_sink, latency_sink {
   boot_time now() const override { return time; }
   void add(partition_key partition, std::string_view key, std::uint32_t calls,
            boot_time took) override {
     ++samples;
     window.add(partition, key, {calls, took});
   }
+  void add(boot_time duration, std::uint32_t weight) override {
+    weighted_time += duration * weight;
+  }
 
   boot_time time = 1h;
+  boot_time weighted_time{};
   int samples = 0;
   load_window window;
 };
@@ -112,7 +116,15 @@ TEST_CASE("load: a skewed load is evened out with few moves, and then stays "
                                  &proto::Event::kind);
   CHECK_THAT(first->cause(), test::has_text(" % of its share"));
   l.serve(10min);
-  CHECK(l.serve(test::scaled(24 * 60) * 1min) == 0);
+  // Noise can hide a real excess over the tolerance for hours. Only its one
+  // correction may still move partitions.
+  constexpr double tolerated = 1.08;
+  for (auto minutes = test::scaled(24 * 60); minutes > 0; --minutes)
+    if (auto before = l.busiest(); l.serve(1min) > 0) {
+      CHECK(l.noise > 0);
+      CHECK(before > tolerated);
+      CHECK(l.busiest() < tolerated);
+    }
 }
 
 TEST_CASE("load: noise alone moves nothing in a day", "[unit][coordinator]") {
@@ -195,20 +207,19 @@ TEST_CASE(
     "[unit][coordinator]") {
   counting_sink sink;
   load_sampler sampler;
-  latency_histogram durations;
   constexpr int calls = 1'000'000;
   for (int i = 0; i < calls; ++i) {
     std::optional<load_sample> sample;
     if (sampler.is_due())
       sample.emplace(sampler, sink, partition_key{},
-                     i % 4 == 0 ? "hot" : std::to_string(i), durations);
+                     i % 4 == 0 ? "hot" : std::to_string(i), sink);
     sink.time += 1us;
   }
   CHECK(sink.samples < calls / 150);
   auto total = sink.window.partitions.at({});
   CHECK(calls - total.calls < 400);
   CHECK(total.time == total.calls * 1us);
-  CHECK(durations.counts().front() == total.calls);
+  CHECK(sink.weighted_time == total.time);
   CHECK(sink.window.keys.size() == load_window::keys_max);
   auto hottest = std::ranges::max(sink.window.keys, {},
                                   [](auto& one) { return one.load.calls; });

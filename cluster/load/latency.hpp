@@ -1,7 +1,6 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <cstdint>
 #include <optional>
 
@@ -21,20 +20,13 @@ using latency_counts =
 /// In seconds, interpolated within its bucket. None if all counts are zero.
 std::optional<double> quantile(const latency_counts& counts, double fraction);
 
-/// A histogram of sampled durations.
-///
-/// Threads: any, without a lock.
-class latency_histogram {
+class latency_sink {
 public:
   /// The sample stands for `weight` operations.
-  void add(boot_time duration, std::uint32_t weight);
+  virtual void add(boot_time duration, std::uint32_t weight) = 0;
 
-  latency_counts counts() const;
-  double seconds() const { return seconds_.load(std::memory_order_relaxed); }
-
-private:
-  std::array<std::atomic<std::uint64_t>, latency_counts{}.size()> counts_{};
-  std::atomic<double> seconds_{0};
+protected:
+  ~latency_sink() = default;
 };
 
 } // namespace troupe

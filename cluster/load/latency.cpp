@@ -1,6 +1,5 @@
-#include <troupe/cluster/load/latency_histogram.hpp>
+#include <troupe/cluster/load/latency.hpp>
 
-#include <algorithm>
 #include <numeric>
 
 namespace troupe {
@@ -19,20 +18,6 @@ std::optional<double> quantile(const latency_counts& counts, double fraction) {
     lower = latency_bucket_bounds[i];
   }
   return lower;
-}
-
-void latency_histogram::add(boot_time duration, std::uint32_t weight) {
-  auto seconds = std::max(0.0, std::chrono::duration<double>{duration}.count());
-  auto& bounds = latency_bucket_bounds;
-  counts_[std::ranges::lower_bound(bounds, seconds) - bounds.begin()].fetch_add(
-      weight, std::memory_order_relaxed);
-  seconds_.fetch_add(seconds * weight, std::memory_order_relaxed);
-}
-
-latency_counts latency_histogram::counts() const {
-  latency_counts out;
-  std::copy(counts_.begin(), counts_.end(), out.begin());
-  return out;
 }
 
 } // namespace troupe
