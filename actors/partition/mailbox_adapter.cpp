@@ -12,6 +12,7 @@
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -93,8 +94,8 @@ mailbox_adapter::enqueue_routed(caf::mailbox_element_ptr element,
   context = partition_runtime::of(actor_).threads_or(context);
   if (actor_.getf(partition::is_detached_flag))
     actor_.private_thread_->resume();
-  else if (context && &context->system() == &actor_.home_system())
-    context->exec_later(&actor_); // another system might end first
+  else if (home_context(*actor_.ctrl(), context))
+    context->exec_later(&actor_);
   else
     actor_.home_system().scheduler().enqueue(&actor_);
 }

@@ -9,6 +9,7 @@
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -126,7 +127,7 @@ void responder::send(caf::mailbox_element_ptr response, bool has_lease,
     return next->enqueue(caf::make_mailbox_element(std::move(response->sender),
                                                    id, std::move(stages),
                                                    std::move(content)),
-                         context);
+                         home_context(*next, context));
   }
   if (auto* remote = remote_sender::of(response->sender)) {
     remote->answer(id, self_.epoch(), response->content());
@@ -136,7 +137,7 @@ void responder::send(caf::mailbox_element_ptr response, bool has_lease,
   auto caller = std::exchange(response->sender, self_.address());
   self_.plane().ends_waiting(caller, id);
   response->mid = id.response_id();
-  caller->enqueue(std::move(response), context);
+  caller->enqueue(std::move(response), home_context(*caller, context));
 }
 
 node_path responder::forwarded(const caf::strong_actor_ptr& caller,

@@ -25,7 +25,7 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
         caf::make_message(make_error(
             errc::outcome_unknown, "a sender on another node can receive "
                                    "messages, but cannot respond to requests")),
-        ctx);
+        nullptr);
   auto* from = partition_endpoint::find(what->sender);
   if (!from && !what->mid.is_response()) // as by anon_send
     from = handling_now();

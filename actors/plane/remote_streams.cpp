@@ -9,6 +9,7 @@
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
@@ -199,7 +200,7 @@ void remote_streams::on_response(node_id from, std::string_view frame,
     if (static_cast<wire_element&>(*word).read())
       return plane_.refusals().drop_unaccepted(
           {{}, 0, {}, errc::unknown_type, type_name_of(answer.payload)});
-    return source->enqueue(std::move(word), ctx);
+    return source->enqueue(std::move(word), home_context(*source, ctx));
   }
   auto seq = sequence_of(header.request);
   auto* found = plane_.regions().find_slot_numbered(
@@ -242,7 +243,7 @@ void remote_streams::on_response(node_id from, std::string_view frame,
   if (!waiting.stages) {
     plane_.ends_waiting(waiting.source, waiting.mid);
     element->mid = waiting.mid.response_id();
-    asker.enqueue(std::move(element), ctx);
+    asker.enqueue(std::move(element), home_context(*waiting.source, ctx));
     return;
   }
   auto next = std::move(waiting.stages->back());
@@ -250,7 +251,7 @@ void remote_streams::on_response(node_id from, std::string_view frame,
   element->sender = std::move(waiting.source);
   element->mid = waiting.mid;
   element->stages = std::move(*waiting.stages);
-  next->enqueue(std::move(element), ctx);
+  next->enqueue(std::move(element), home_context(*next, ctx));
 }
 
 void remote_streams::on_give_back(node_id from, std::string_view frame) {

@@ -32,7 +32,7 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
           caf::make_message(make_error(errc::outcome_unknown,
                                        "a partition cannot delegate through "
                                        "CAF's middleman: use request")),
-          ctx);
+          nullptr);
     return;
   }
   bool acted = voucher::has_acted(what->stages.back());

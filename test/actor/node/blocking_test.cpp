@@ -160,7 +160,7 @@ TEST_CASE("node: handlers run in threads that the hooks have seen",
                  [](const caf::error& why) { FAIL(to_string(why)); });
 }
 
-TEST_CASE("node: a partition does not run in the system of who has sent to it",
+TEST_CASE("node: a partition and its caller each run in their own actor system",
           "[actor][node]") {
   node n;
   auto r = n.spawn_region(
@@ -178,8 +178,11 @@ TEST_CASE("node: a partition does not run in the system of who has sent to it",
     std::promise<bool> at_home;
     auto guest = guests.spawn([&](caf::event_based_actor* self) {
       self->request(r.router(), 20s, std::string{"k"}, 1)
-          .then([&](bool is) { at_home.set_value(is); },
-                [&](const caf::error&) { at_home.set_value(false); });
+          .then(
+              [&, self](bool is) {
+                at_home.set_value(is && &self->context()->system() == &guests);
+              },
+              [&](const caf::error&) { at_home.set_value(false); });
     });
     CHECK(at_home.get_future().get());
     guests.await_all_actors_done();
