@@ -27,6 +27,10 @@ const node_core& member::start(const surroundings& in, node_config config,
   self.boot = config.boot_id;
   self.name = config.name;
   self.address = config.address;
+  {
+    std::lock_guard guard{mutex_};
+    early_mail_.emplace();
+  }
   in.links.set_identity(self);
   std::erase_if(first, [&](auto& one) { return one.id == self.node; });
   in.links.set_peers(first);
@@ -34,8 +38,6 @@ const node_core& member::start(const surroundings& in, node_config config,
                                           in.clock.now());
   auto& out = *core;
   std::lock_guard guard{mutex_};
-  for (auto id : linked_)
-    core->reachable(id);
   auto spawn = [&](auto how) {
     return system_.spawn<coordinator_actor, how()>(std::move(core), in.process,
                                                    in.disk, *plane_, in.links,
@@ -47,6 +49,9 @@ const node_core& member::start(const surroundings& in, node_config config,
           ? spawn(std::integral_constant<spawn_options, caf::detached>{})
           : spawn(
               std::integral_constant<spawn_options, caf::no_spawn_options>{});
+  for (auto& message : *early_mail_)
+    caf::anon_send(coordinator_, std::move(message));
+  early_mail_.reset();
   return out;
 }
 
@@ -93,10 +98,6 @@ void member::on_connected(const link::identity& peer) {
   sessions_[peer.node] = peer.incarnation;
   plane_->streams().connected(peer.node, peer.incarnation);
   replication_->connected(peer.node);
-  {
-    std::lock_guard guard{mutex_};
-    linked_.insert(peer.node);
-  }
   post([id = peer.node, start = peer.incarnation](coordinator_actor& self) {
     self.is_at_least(id, start);
     self.core().reachable(id);
@@ -104,10 +105,6 @@ void member::on_connected(const link::identity& peer) {
 }
 
 void member::on_disconnected(node_id peer) {
-  {
-    std::lock_guard guard{mutex_};
-    linked_.erase(peer);
-  }
   post([peer](coordinator_actor& self) { self.core().unreachable(peer); });
 }
 

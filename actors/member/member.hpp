@@ -90,7 +90,7 @@ public:
     departure_ = std::move(state);
   }
 
-  // What is said to the coordinator before it is there, or later, is dropped.
+  // Messages to the coordinator are dropped before `start` and after `end`.
 
   /// Runs `f` on its thread.
   void post(std::function<void(coordinator_actor&)> f) {
@@ -101,6 +101,8 @@ public:
     std::lock_guard guard{mutex_};
     if (coordinator_)
       caf::anon_send(coordinator_, std::move(what));
+    else if (early_mail_)
+      early_mail_->push_back(caf::make_message(std::move(what)));
   }
 
   // -- from the links ---------------------------------------------------------
@@ -119,9 +121,11 @@ private:
   std::unique_ptr<entities::entity_service> entity_owner_;
   std::atomic<entities::entity_service*> entities_{nullptr};
   mutable std::mutex mutex_;
-  caf::actor coordinator_;   // guarded by it
-  departing departure_;      // too
-  std::set<node_id> linked_; // too: links may be there before the coordinator
+  caf::actor coordinator_; // guarded by it
+  departing departure_;    // too
+  /// Guarded too. The links are open while `start` replays the log, and peers
+  /// send some frames, such as a partition's state, only once.
+  std::optional<std::vector<caf::message>> early_mail_;
   std::map<node_id, incarnation> sessions_; // the links' thread
 };
 

@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/coordinator/coordinator_actor.hpp>
+#include <troupe/actors/member/member.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
 
@@ -12,6 +13,32 @@ using namespace troupe;
 using namespace troupe::test;
 
 namespace {
+
+node_recovered founder_disk() {
+  std::string uuid(16, 'u');
+  proto::MapSnapshot first;
+  shard_map::found(std::string(16, 'c'), {{node_id{1}, uuid, "one", "a:1"}},
+                   log_index{1})
+      .save(first);
+  node_recovered disk;
+  disk.log.snapshot = {log_index{1}, raft::term{1}, {}};
+  disk.log.snapshot.conf.voters = {node_id{1}};
+  disk.log.hard = {raft::term{1}, {}, log_index{1}};
+  disk.snapshot =
+      std::make_shared<const std::string>(first.SerializeAsString());
+  return disk;
+}
+
+node_config founder_config() {
+  node_config what;
+  what.self = node_id{1};
+  what.started = incarnation{1};
+  what.boot_id = 7;
+  what.seed = 7;
+  what.name = "one";
+  what.address = "a:1";
+  return what;
+}
 
 // One node of a cluster of one, on the test scheduler's clock.
 struct lone_node final : coordinator_ports, disk_port, plane_listener {
@@ -36,27 +63,8 @@ struct lone_node final : coordinator_ports, disk_port, plane_listener {
     cluster_settings settings;
     plane->attach({node_id{1}, settings, [this] { return now; }}, silent,
                   &replication);
-    std::string uuid(16, 'u');
-    proto::MapSnapshot first;
-    shard_map::found(std::string(16, 'c'), {{node_id{1}, uuid, "one", "a:1"}},
-                     log_index{1})
-        .save(first);
-    node_recovered disk;
-    disk.log.snapshot = {log_index{1}, raft::term{1}, {}};
-    disk.log.snapshot.conf.voters = {node_id{1}};
-    disk.log.hard = {raft::term{1}, {}, log_index{1}};
-    disk.snapshot =
-        std::make_shared<const std::string>(first.SerializeAsString());
-    node_config what;
-    what.self = node_id{1};
-    what.started = incarnation{1};
-    what.boot_id = 7;
-    what.seed = 7;
-    what.name = "one";
-    what.address = "a:1";
-    what.settings = settings;
     auto made =
-        std::make_unique<node_core>(std::move(what), std::move(disk), now);
+        std::make_unique<node_core>(founder_config(), founder_disk(), now);
     core = made.get();
     coordinator = sys.spawn<coordinator_actor>(
         std::move(made), static_cast<coordinator_ports&>(*this),
@@ -280,4 +288,43 @@ TEST_CASE("coordinator: what it throws stops the process, and says why",
   CHECK(n.killed == 4);
   REQUIRE(n.stopped);
   CHECK(n.stopped->detail.find("odd") != std::string::npos);
+}
+
+TEST_CASE("coordinator: a state that arrives during the node's start is taken",
+          "[actor][coordinator]") {
+  struct eager_links : quiet_links {
+    member* receiver = nullptr;
+    int acknowledgements = 0;
+
+    void set_identity(const link::identity&) override {
+      proto::State state;
+      state.set_region(1);
+      state.set_epoch(100);
+      receiver->on_frame(node_id{2},
+                         static_cast<std::uint8_t>(frame_kind::state),
+                         state.SerializeAsString());
+    }
+    link::send_result send(node_id to,
+                           const link::outgoing_frame& frame) override {
+      if (to == node_id{2} && frame_kind{frame.kind} == frame_kind::state_taken)
+        ++acknowledgements;
+      return link::send_result::accepted;
+    }
+  } links;
+  lone_node ports;
+  ports.shut_down();
+  member starting{ports.sys, ports};
+  links.receiver = &starting;
+  starting.start({.process = ports,
+                  .disk = ports,
+                  .links = links,
+                  .clock = {[&] { return ports.now; }, [] { return 1u; }},
+                  .own_thread = false},
+                 founder_config(), founder_disk(), {}, {});
+  ports.run();
+  CHECK(links.acknowledgements == 1);
+  starting.plane().stop();
+  starting.post([](coordinator_actor& c) { c.shut_down(); });
+  starting.end();
+  ports.run();
 }
