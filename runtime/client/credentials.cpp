@@ -80,14 +80,10 @@ std::string credentials::token() const {
 }
 
 tls::context_ptr credentials::read_context() const {
-  tls::context_ptr context{SSL_CTX_new(TLS_client_method())};
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  if (options_.ca.empty())
-    SSL_CTX_set_default_verify_paths(context.get());
-  else
-    SSL_CTX_set_cert_store(
-        context.get(),
-        tls::store_of(checked(tls::read_certificates(options_.ca))).release());
+  tls::store_ptr cas;
+  if (!options_.ca.empty())
+    cas = tls::store_of(checked(tls::read_certificates(options_.ca)));
+  auto context = tls::client_context(std::move(cas));
   if (options_.cert.empty())
     return context;
   auto chain = checked(tls::read_certificates(options_.cert));

@@ -61,15 +61,10 @@ void show_certificate(SSL_CTX& to, const std::string& file) {
 } // namespace
 
 tls::context_ptr context_from_environment() {
-  tls::context_ptr out{SSL_CTX_new(TLS_client_method())};
-  SSL_CTX_set_min_proto_version(out.get(), TLS1_2_VERSION);
+  tls::store_ptr cas;
   if (auto file = beside_cert("TROUPE_CA", "ca.pem"); !file.empty())
-    SSL_CTX_set_cert_store(
-        out.get(),
-        tls::store_of(of_variable("TROUPE_CA", tls::read_certificates(file)))
-            .release());
-  else
-    SSL_CTX_set_default_verify_paths(out.get());
+    cas = tls::store_of(of_variable("TROUPE_CA", tls::read_certificates(file)));
+  auto out = tls::client_context(std::move(cas));
   if (auto file = variable("TROUPE_CERT"); !file.empty())
     show_certificate(*out, file);
   return out;

@@ -143,6 +143,18 @@ void expect(SSL& session, int mode, expectation what) {
   SSL_set_verify(&session, mode, on_certificate);
 }
 
+context_ptr client_context(store_ptr cas) {
+  context_ptr out{SSL_CTX_new(TLS_client_method())};
+  if (!out)
+    throw std::bad_alloc{};
+  SSL_CTX_set_min_proto_version(out.get(), TLS1_2_VERSION);
+  if (cas)
+    SSL_CTX_set_cert_store(out.get(), cas.release());
+  else
+    SSL_CTX_set_default_verify_paths(out.get());
+  return out;
+}
+
 session_ptr session_to_server(SSL_CTX& context, const std::string& host) {
   session_ptr out{SSL_new(&context)};
   if (!is_ip(host))

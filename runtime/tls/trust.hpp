@@ -28,6 +28,9 @@ struct expectation {
 /// for SSL_set_verify(3).
 void expect(SSL& session, int mode, expectation what);
 
+/// For connections to HTTP servers. Without `cas`, it trusts the system's CAs.
+context_ptr client_context(store_ptr cas = nullptr);
+
 /// For one connection to an HTTP server, whose certificate must name the host.
 session_ptr session_to_server(SSL_CTX& context, const std::string& host);
 

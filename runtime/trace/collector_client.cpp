@@ -25,11 +25,8 @@ public:
   using clock = std::chrono::steady_clock;
 
   explicit impl(collector_url url) : url_(std::move(url)) {
-    if (!url_.uses_tls)
-      return;
-    tls_.reset(SSL_CTX_new(TLS_client_method()));
-    SSL_CTX_set_min_proto_version(tls_.get(), TLS1_2_VERSION);
-    SSL_CTX_set_default_verify_paths(tls_.get());
+    if (url_.uses_tls)
+      tls_ = tls::client_context();
   }
 
   /// Throws the cause of a failure.
