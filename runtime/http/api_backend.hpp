@@ -55,8 +55,15 @@ public:
   /// All regions, by name.
   virtual std::vector<region_row> regions() = 0;
 
+  /// Their names, sorted. The cost does not depend on their partitions.
+  virtual std::vector<std::string> region_names() = 0;
+
   /// The map of one region; nothing when there is no such region.
   virtual std::optional<region_view> region(std::string_view name) = 0;
+
+  /// One row of that map; nothing when there is no such partition.
+  virtual std::optional<partition_row> partition(std::string_view region,
+                                                 std::uint64_t number) = 0;
 
   /// How many partitions a region has; nothing when there is no such region.
   /// Asked before every message, so cheap.

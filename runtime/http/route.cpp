@@ -103,8 +103,7 @@ result<target> parse_target(const api_call& call, const std::string& region) {
   if (!count) // it may have come between the two questions
     count = call.backend.partition_count(region);
   if (!count)
-    return api_error{api_errc::unknown_region,
-                     "there is no region '" + region + "'"};
+    return region_not_found(region);
   auto key = call.query.find("key");
   auto partition = call.query.find("partition");
   auto none = call.query.end();
@@ -138,13 +137,16 @@ result<target> parse_target(const api_call& call, const std::string& region) {
   return target(id);
 }
 
+api_error region_not_found(const std::string& region) {
+  return {api_errc::unknown_region, "there is no region '" + region + "'"};
+}
+
 result<std::string> parse_scope(const api_call& call) {
   auto i = call.query.find("region");
   if (i == call.query.end())
     return std::string();
   if (!call.backend.partition_count(i->second))
-    return api_error{api_errc::unknown_region,
-                     "there is no region '" + i->second + "'"};
+    return region_not_found(i->second);
   return i->second;
 }
 

@@ -116,6 +116,8 @@ judgement judgement_of(const api_request& request, const caller& who,
 std::optional<api_error> refusal_of(const api_call& call, role needed,
                                     std::string_view region = {});
 
+api_error region_not_found(const std::string& region);
+
 /// The region in `?region=`; empty: all regions.
 result<std::string> parse_scope(const api_call& call);
 

@@ -43,14 +43,14 @@ api_answer get_console_file(const api_call& call) {
 
 api_answer get_caller(const api_call& call) {
   json out{{"name", call.who.name()}, {"roles", json::array()}};
-  auto regions = call.backend.regions();
+  auto regions = call.backend.region_names();
   for (auto one : caller_roles) {
     std::string name{to_string(one)};
     if (is_per_region(one)) {
       out[name] = json::array();
-      for (auto& row : regions)
-        if (call.who.may(one, row.region))
-          out[name].push_back(row.region);
+      for (auto& region : regions)
+        if (call.who.may(one, region))
+          out[name].push_back(region);
     } else if (call.who.may(one, {})) {
       out["roles"].push_back(name);
     }
@@ -80,11 +80,6 @@ milliseconds get_activity(api_call& call, respond done) {
   return patience;
 }
 
-api_answer region_not_found(const api_call& call) {
-  return to_answer(
-      {api_errc::unknown_region, "there is no region '" + call.args[0] + "'"});
-}
-
 char stage_letter(const partition_row& row) {
   return !row.suspension.empty() ? 'x'
          : row.quarantined       ? 'q'
@@ -95,7 +90,7 @@ char stage_letter(const partition_row& row) {
 api_answer get_region_map(const api_call& call) {
   auto view = call.backend.region(call.args[0]);
   if (!view)
-    return region_not_found(call);
+    return to_answer(region_not_found(call.args[0]));
   std::map<std::string, int> indexes{{"", -1}};
   std::vector<std::string> nodes;
   std::vector<int> owners;
@@ -114,18 +109,18 @@ api_answer get_region_map(const api_call& call) {
 }
 
 api_answer get_partition(const api_call& call) {
-  auto view = call.backend.region(call.args[0]);
-  if (!view)
-    return region_not_found(call);
+  auto& region = call.args[0];
+  auto count = call.backend.partition_count(region);
+  if (!count)
+    return to_answer(region_not_found(region));
   auto number = parse_number("partition", call.args[1]);
   if (!number)
     return to_answer(number.error());
-  if (*number >= view->partitions.size())
-    return to_answer({api_errc::partition_out_of_range,
-                      "the region has "
-                          + std::to_string(view->partitions.size())
-                          + " partitions, counted from 0"});
-  return {200, to_line(to_json(view->partitions[*number]))};
+  if (auto row = call.backend.partition(region, *number))
+    return {200, to_line(to_json(*row))};
+  return to_answer({api_errc::partition_out_of_range,
+                    "the region has " + std::to_string(*count)
+                        + " partitions, counted from 0"});
 }
 
 } // namespace

@@ -28,8 +28,7 @@ milliseconds get_region(api_call& call, respond done) {
     done(api_answer{200,
                     to_line(with_age(to_json(*view), call.backend.health()))});
   else
-    done(to_answer({api_errc::unknown_region,
-                    "there is no region '" + call.args[0] + "'"}));
+    done(to_answer(region_not_found(call.args[0])));
   return {};
 }
 
@@ -177,8 +176,7 @@ result<region_change> parse_change(const api_call& call) {
   region_change out;
   out.region = call.args[0];
   if (!call.backend.partition_count(out.region))
-    return api_error{api_errc::unknown_region,
-                     "there is no region '" + out.region + "'"};
+    return region_not_found(out.region);
   auto members = split_json_object(call.body);
   if (!members)
     return members.error();

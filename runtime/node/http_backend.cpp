@@ -220,6 +220,66 @@ std::vector<http::region_row> http_backend::regions() {
   return out;
 }
 
+std::vector<std::string> http_backend::region_names() {
+  std::vector<std::string> names;
+  for (auto& one : node_.map.regions())
+    names.push_back(one.settings.name);
+  std::ranges::sort(names);
+  return names;
+}
+
+std::vector<http::partition_row>
+http_backend::partition_rows(const region_record& region, partition_id first,
+                             std::size_t count) const {
+  std::map<node_id, std::string> names;
+  auto name_of = [&](node_id id) -> const std::string& {
+    auto [i, is_new] = names.try_emplace(id);
+    if (is_new)
+      i->second = node_.map.name_of(id);
+    return i->second;
+  };
+  auto nodes = node_.map.nodes();
+  unmet_wishes wishes{region, nodes};
+  std::vector<http::partition_row> out;
+  for (auto p = first; out.size() < count; ++p) {
+    auto& a = region.partitions[p];
+    http::partition_row row;
+    row.partition = p;
+    row.wants = wanted_by(region.settings.wants, p);
+    row.unmet = wishes.of(p);
+    row.parked = a.parked;
+    row.owner = name_of(a.owner);
+    row.epoch = a.epoch;
+    row.stage = static_cast<http::partition_stage>(
+        static_cast<int>(a.stage) - static_cast<int>(stage::unassigned));
+    if (a.stage == stage::pausing)
+      row.next = name_of(a.target);
+    row.weight = a.weight;
+    row.quarantined = a.quarantined;
+    if (a.containment) {
+      row.suspension = a.containment->suspension;
+      for (auto& crash : a.containment->crashes)
+        if (a.containment->blocks(crash.message))
+          row.blocked = crash.text + ", last on " + name_of(crash.node);
+    }
+    bool waits = region.settings.durable() && a.stage == stage::unassigned;
+    if ((a.is_set_aside() || waits) && a.source_epoch)
+      row.state_on = name_of(a.source);
+    if (a.keepers) {
+      for (auto node : a.keepers->nodes) {
+        row.keepers.push_back(name_of(node));
+        if (!is_member(nodes, node))
+          row.keepers_left.push_back(name_of(node));
+      }
+      row.learner = name_of(a.keepers->learner);
+    }
+    if (a.failure)
+      row.failure = *a.failure;
+    out.push_back(std::move(row));
+  }
+  return out;
+}
+
 std::optional<http::region_view> http_backend::region(std::string_view name) {
   auto found = node_.map.find(name);
   if (!found)
@@ -238,52 +298,16 @@ std::optional<http::region_view> http_backend::region(std::string_view name) {
   auto other_keys = node_.map.state().other_keys;
   for (auto node : other_keys[found->id])
     out.other_keys.push_back(node_.map.name_of(node));
-  std::map<node_id, std::string> names;
-  auto name_of = [&](node_id id) -> const std::string& {
-    auto [i, first] = names.try_emplace(id);
-    if (first)
-      i->second = node_.map.name_of(id);
-    return i->second;
-  };
-  auto nodes = node_.map.nodes();
-  unmet_wishes wishes{*found, nodes};
-  partition_id p = 0;
-  for (auto& a : found->partitions) {
-    http::partition_row row;
-    row.partition = p;
-    row.wants = wanted_by(found->settings.wants, p);
-    row.unmet = wishes.of(p++);
-    row.parked = a.parked;
-    row.owner = name_of(a.owner);
-    row.epoch = a.epoch;
-    row.stage = static_cast<http::partition_stage>(
-        static_cast<int>(a.stage) - static_cast<int>(stage::unassigned));
-    if (a.stage == stage::pausing)
-      row.next = name_of(a.target);
-    row.weight = a.weight;
-    row.quarantined = a.quarantined;
-    if (a.containment) {
-      row.suspension = a.containment->suspension;
-      for (auto& crash : a.containment->crashes)
-        if (a.containment->blocks(crash.message))
-          row.blocked = crash.text + ", last on " + name_of(crash.node);
-    }
-    bool waits = found->settings.durable() && a.stage == stage::unassigned;
-    if ((a.is_set_aside() || waits) && a.source_epoch)
-      row.state_on = name_of(a.source);
-    if (a.keepers) {
-      for (auto node : a.keepers->nodes) {
-        row.keepers.push_back(name_of(node));
-        if (!is_member(nodes, node))
-          row.keepers_left.push_back(name_of(node));
-      }
-      row.learner = name_of(a.keepers->learner);
-    }
-    if (a.failure)
-      row.failure = *a.failure;
-    out.partitions.push_back(std::move(row));
-  }
+  out.partitions = partition_rows(*found, 0, found->partitions.size());
   return out;
+}
+
+std::optional<http::partition_row>
+http_backend::partition(std::string_view region, std::uint64_t number) {
+  auto found = node_.map.find(region);
+  if (!found || number >= found->partitions.size())
+    return std::nullopt;
+  return partition_rows(*found, static_cast<partition_id>(number), 1).front();
 }
 
 std::optional<std::uint32_t>

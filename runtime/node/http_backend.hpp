@@ -58,7 +58,10 @@ public:
   http::node_status status() override;
   std::vector<http::node_row> nodes() override;
   std::vector<http::region_row> regions() override;
+  std::vector<std::string> region_names() override;
   std::optional<http::region_view> region(std::string_view name) override;
+  std::optional<http::partition_row> partition(std::string_view region,
+                                               std::uint64_t number) override;
   std::optional<std::uint32_t>
   partition_count(std::string_view region) override;
   bool has_map() override { return node_.map.version() != log_index{}; }
@@ -179,6 +182,9 @@ private:
   /// Once the majority is lost, nothing good comes of what was asked before:
   /// who waits is told so.
   void answer_if_cut_off();
+  std::vector<http::partition_row> partition_rows(const region_record& region,
+                                                  partition_id first,
+                                                  std::size_t count) const;
   /// Who has left may return with its disk, but nobody is to count on that.
   static bool is_member(const std::map<node_id, node_record>& all, node_id id) {
     auto found = all.find(id);

@@ -39,10 +39,7 @@ failure http_backend::explain_unserved(const std::string& region) {
       || std::ranges::count(node_.map.state().unannounced, region) > 0)
     return {errc::wrong_state, "region " + name + " is not in the map yet",
             "try again"};
-  std::vector<std::string> names;
-  for (auto& one : node_.map.regions())
-    names.push_back(one.settings.name);
-  auto nearest = config::nearest_name(region, names);
+  auto nearest = config::nearest_name(region, region_names());
   return {errc::unknown_region,
           "there is no region " + name
               + (nearest.empty() ? "" : "; did you mean '" + nearest + "'?"),

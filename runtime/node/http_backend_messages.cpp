@@ -73,8 +73,9 @@ errc result_of(const caf::message& content) {
 void abandon(data_plane& plane, const open_asks::ask& request,
              std::string why) {
   plane.stopwatches().stop(stopwatch_id(request.who, caf::make_message_id(1)));
-  if (request.sink().has_begun())
-    meter_of(plane, request.region).count_errors(errc::outcome_unknown);
+  if (auto* region = plane.find(request.region);
+      region && request.sink().has_begun())
+    region->meter->count_errors(errc::outcome_unknown);
   request.sink().fail(make_error(errc::outcome_unknown, std::move(why)));
 }
 

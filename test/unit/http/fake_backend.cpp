@@ -125,6 +125,21 @@ std::optional<region_view> fake_backend::region(std::string_view name) {
   return std::nullopt;
 }
 
+std::vector<std::string> fake_backend::region_names() {
+  std::vector<std::string> names;
+  for (auto& row : regions())
+    names.push_back(row.region);
+  return names;
+}
+
+std::optional<partition_row> fake_backend::partition(std::string_view region,
+                                                     std::uint64_t number) {
+  auto view = this->region(region);
+  if (!view || number >= view->partitions.size())
+    return std::nullopt;
+  return view->partitions[number];
+}
+
 std::optional<std::uint32_t>
 fake_backend::partition_count(std::string_view region) {
   if (region == "counter")

@@ -25,7 +25,10 @@ public:
   node_status status() override;
   std::vector<node_row> nodes() override;
   std::vector<region_row> regions() override;
+  std::vector<std::string> region_names() override;
   std::optional<region_view> region(std::string_view name) override;
+  std::optional<partition_row> partition(std::string_view region,
+                                         std::uint64_t number) override;
   std::optional<std::uint32_t>
   partition_count(std::string_view region) override;
   std::vector<setting_row> settings() override;
