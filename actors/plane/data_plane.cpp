@@ -171,6 +171,8 @@ void data_plane::lease_extended(boot_time end) {
   {
     std::lock_guard guard{mutex_};
     woken.swap(stalled_);
+    if (!woken.empty())
+      stalled_ids_.clear();
   }
   for (auto& who : woken)
     partition_endpoint::of(who).lease_extended();
@@ -178,7 +180,7 @@ void data_plane::lease_extended(boot_time end) {
 
 void data_plane::notify_of_lease(caf::strong_actor_ptr who) {
   std::lock_guard guard{mutex_};
-  if (!ended_)
+  if (!ended_ && stalled_ids_.insert(who->id()).second)
     stalled_.push_back(std::move(who));
 }
 

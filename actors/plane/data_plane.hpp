@@ -7,6 +7,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include <troupe/actors/plane/flow_control.hpp>
@@ -149,7 +150,8 @@ public:
     return boot_time{lease_end_.load(std::memory_order_acquire)};
   }
   void lease_extended(boot_time end);
-  /// Calls the partition's `lease_extended` at the next extension.
+  /// Calls the partition's `lease_extended` once at the next extension, however
+  /// often it asks. Each call may cause two new requests, for mail and output.
   void notify_of_lease(caf::strong_actor_ptr who);
   /// The node must stop within this time. After a third of it, partitions wait
   /// neither for children nor for the requests of their hooks.
@@ -209,7 +211,8 @@ private:
   reporter reporter_;
   std::mutex mutex_; // guards the rest
   bool ended_ = false;
-  std::vector<caf::strong_actor_ptr> stalled_;
+  std::vector<caf::strong_actor_ptr> stalled_; // in order of arrival
+  std::unordered_set<caf::actor_id> stalled_ids_;
 };
 
 } // namespace troupe
