@@ -17,15 +17,29 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"]
 
 
+class ServiceForRoot(Service):
+    """As root, Chromium would raise its threads to nice -8, and take the CPU from
+    the nodes of this test and of others."""
+
+    def __init__(self) -> None:
+        super().__init__("setpriv")
+
+    def command_line_args(self) -> list[str]:
+        return ["--bounding-set=-sys_nice", "--inh-caps=-sys_nice", "chromedriver",
+                *super().command_line_args()]
+
+
 class Browser:
     def __init__(self) -> None:
         options: Any = Options()
         options.binary_location = shutil.which("chromium")
-        for flag in FLAGS + (["--no-sandbox"] if os.geteuid() == 0 else []):
+        is_root = os.geteuid() == 0
+        for flag in FLAGS + (["--no-sandbox"] if is_root else []):
             options.add_argument(flag)
         options.set_capability(
             "goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
-        self.driver: Any = WebDriver(service=Service("chromedriver"), options=options)
+        service = ServiceForRoot() if is_root else Service("chromedriver")
+        self.driver: Any = WebDriver(service=service, options=options)
         self.network: list[Any] = []
         atexit.register(self.driver.quit)
 
