@@ -150,8 +150,12 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME certificates
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/access/certificates.py ${PROJECT_BINARY_DIR})
   # Skipped where nats-server or libnats-dev is not installed.
+  set(orders_load)
+  if(CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT TROUPE_SANITIZE)
+    set(orders_load 15 1000) # other builds need three processors for this rate
+  endif()
   add_test(NAME orders
-    COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR})
+    COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR} ${orders_load})
   if(TARGET faults_node)
     set(console console) # skipped where Chromium or Selenium is not installed
     add_test(NAME console
