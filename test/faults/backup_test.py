@@ -35,9 +35,17 @@ class Totals(ClusterCase):
             source, target = random.sample(ACCOUNTS, 2)
             self.send(source, "Transfer", to=target, cents=random.randint(1, 99))
 
+    def restart_n5_if_a_split_needs_it(self) -> None:
+        """A new partition has one replica at first, and waits for that node."""
+        def partitions() -> Any:
+            return self.get(f"/v1/regions/{self.sample}")["partitions"]
+        self.eventually(lambda: all(x["owner"] != "n5" for x in partitions()))
+        if self.sample == "wallet" and partitions()[-1].get("keepers") == ["n5"]:
+            self.start(5)
+
     def back_up_under_faults(self) -> list[str]:
         stop, complete = threading.Event(), []
-        with ThreadPoolExecutor(9) as pool:
+        with ThreadPoolExecutor(10) as pool:
             try:
                 for _ in range(8):
                     pool.submit(self.transfer_until, stop)
@@ -46,12 +54,14 @@ class Totals(ClusterCase):
                 backup = pool.submit(self.try_ctl, "backup", "create", "kill", via=[1])
                 self.eventually((self.folder / "kill").exists)
                 self.kill(5)
+                restart = pool.submit(self.restart_n5_if_a_split_needs_it)
                 if backup.result().returncode == 0:
                     complete.append("kill")
                 else:
                     self.assertIn("no backup was made", backup.result().stdout)
                     self.refuses("manifest.json is missing", "backup", "verify", "kill")
-                self.ctl("backup", "create", "failover")
+                self.ctl("backup", "create", "failover", via=[1, 2, 3, 4])
+                restart.result()
             finally:
                 stop.set()
         return ["moves", "failover", *complete]
