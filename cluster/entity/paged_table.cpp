@@ -51,15 +51,14 @@ void paged_table::scan(std::string_view from, std::string_view until,
 
 void paged_table::replace(std::string_view key, record_value before,
                           record_value value) {
-  constexpr std::size_t framing_bytes = 4;
   if (!before && !value)
     return;
   if (context_.observer)
     context_.observer(letter_, key, value);
   if (before)
-    context_.stored_bytes -= key.size() + before->size() + framing_bytes;
+    context_.stored_bytes -= bytes_of(key, *before);
   if (value) {
-    context_.stored_bytes += key.size() + value->size() + framing_bytes;
+    context_.stored_bytes += bytes_of(key, *value);
     context_.writes.put_record(letter_, key, *value);
   } else {
     context_.writes.erase(letter_, key);

@@ -35,6 +35,12 @@ public:
   paged_table(table letter, table_context& context)
       : letter_(letter), context_(context) {}
 
+  /// A record's share of `table_context::stored_bytes`.
+  static std::size_t bytes_of(std::string_view key, std::string_view value) {
+    constexpr std::size_t framing_bytes = 4;
+    return key.size() + value.size() + framing_bytes;
+  }
+
   record_value find(std::string_view key);
   /// As `record_source::scan`. The visitor must not use this table.
   void scan(std::string_view from, std::string_view until,

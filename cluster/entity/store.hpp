@@ -35,6 +35,8 @@ public:
   /// The size of the paged tables: on disk if they are durable, else in memory.
   std::size_t bytes() const;
   std::size_t bytes_max() const;
+  /// The size of the paged records, as counted when they were written.
+  std::uint64_t stored_bytes() const { return context_.stored_bytes; }
 
   // -- the cache --------------------------------------------------------------
 

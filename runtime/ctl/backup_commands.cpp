@@ -1,5 +1,7 @@
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/backup.hpp>
 #include <troupe/runtime/ctl/commands.hpp>
+#include <troupe/runtime/ctl/entity_checks.hpp>
 #include <troupe/runtime/ctl/table.hpp>
 #include <troupe/runtime/ctl/utc_text.hpp>
 
@@ -41,12 +43,19 @@ void add_backup_commands(CLI::App& app, session& with) {
       });
   add("verify", "Check a backup's files, without a cluster",
       [&with](auto& directory) {
-        report_backup(with, backup_files::verify(directory), "intact");
+        auto files = backup_files::verify(directory);
+        if (auto flaws = audit_backup(files); !flaws.empty())
+          throw failure{exit_code::refused, list_of(flaws),
+                        incomplete_copy_hint};
+        report_backup(with, files, "intact");
       });
   add("restore", "Load a backup into a new, running cluster",
       [&with](auto& directory) {
         auto files = backup_files::verify(directory);
-        report_backup(with, files, "restored", restore_backup(with, files));
+        auto notices = restore_backup(with, files);
+        for (auto& flaw : audit_backup(files))
+          notices.push_back(flaw + ": " + incomplete_copy_hint);
+        report_backup(with, files, "restored", notices);
       });
   add_command(app, "compact", "Remove erased data from the nodes' files",
               "troupectl compact")

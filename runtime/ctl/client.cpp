@@ -65,6 +65,7 @@ void client::disconnect() {
   if (connected_)
     wire_.stream().close();
   buffer_.clear();
+  buffer_.reserve(64u << 10); // otherwise Beast reads 512 bytes at a time
   connected_ = false;
 }
 

@@ -17,10 +17,14 @@
 #include <troupe/cluster/raft/settings.hpp>
 #include <troupe/runtime/ctl/commands.hpp>
 #include <troupe/runtime/ctl/disk_refusals.hpp>
+#include <troupe/runtime/ctl/entity_checks.hpp>
 #include <troupe/runtime/ctl/node_logs.hpp>
 #include <troupe/runtime/ctl/raft_recover.hpp>
+#include <troupe/runtime/ctl/table.hpp>
+#include <troupe/runtime/ctl/utc_text.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
+#include <troupe/runtime/log/damage_note.hpp>
 #include <troupe/runtime/log/directory_lock.hpp>
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
@@ -174,6 +178,8 @@ void verify_partitions(const disk::directory_lock& lock,
                        + number(read.bytes) + " bytes");
   if (auto saved = take(take(disk::partition_state_files::open(lock)).verify()))
     line("saved", "states of " + number(saved) + " partitions");
+  if (auto count = verify_store(*log, lock.directory()))
+    line("entities", "of " + number(count) + " partitions");
 }
 
 void show_log(const disk::opened_store& opened) {
@@ -218,6 +224,8 @@ void inspect(const wishes& what) {
   if (user)
     line("in use",
          "by " + *user + ": concurrent writes may look torn, or be missed");
+  if (auto note = disk::damage_note::load(what.directory))
+    line("last damage", utc_text(note->time_ms) + ": " + printable(note->why));
   auto opened = take(open_log(lock, who));
   show_log(opened);
   auto& state = opened.state;

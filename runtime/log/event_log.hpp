@@ -91,6 +91,12 @@ public:
   /// The `keep::checkpoint_base` of the partition's snapshot.
   result<std::uint64_t> checkpoint_base(partition_key key,
                                         const keep::chain& what) const;
+  /// The partition's snapshot is readable, and refers to the entity store.
+  bool has_checkpoint(partition_key key) const {
+    auto pinned = pin_files();
+    auto base = checkpoint_base(key, chain_of(key));
+    return base && *base > 0;
+  }
   /// No file is deleted while the result exists. It may outlive the log.
   std::shared_ptr<const void> pin_files() const { return pins_; }
   /// While set, `clean` waits for a checkpoint and does not copy the entries.

@@ -63,12 +63,6 @@ void logged_rows::tick_store() {
     clean_soon();
 }
 
-bool logged_rows::has_checkpoint(partition_key key) const {
-  auto files = events_->pin_files();
-  auto base = events_->checkpoint_base(key, events_->chain_of(key));
-  return base && *base > 0;
-}
-
 storage::partition_image logged_rows::image_of(partition_key key) const {
   if (!applier())
     return {*events_, nullptr, key};
@@ -100,7 +94,7 @@ state_on_disk logged_rows::load(partition_key key) const {
 state_on_disk logged_rows::reference(partition_key key) const {
   return read_state(last(key), [&] {
     auto image = image_of(key);
-    return image.is_in_store() || (!applier() && has_checkpoint(key))
+    return image.is_in_store() || (!applier() && events_->has_checkpoint(key))
                ? checkpoint_at(image.names().last())
                : image.state();
   });
@@ -132,7 +126,7 @@ std::vector<keep::lack> logged_rows::unreadable() const {
   auto all = events_ ? events_->unreadable() : std::vector<keep::lack>{};
   if (applier())
     for (auto key : applier()->lost())
-      if (auto names = outline_of(key); has_checkpoint(key))
+      if (auto names = outline_of(key); events_->has_checkpoint(key))
         all.push_back({key, {names.epoch_of(names.kept()), names.kept()}});
   return all;
 }

@@ -63,7 +63,6 @@ protected:
   std::unique_ptr<disk::event_log> events_; // null: there is nothing yet
 
 private:
-  bool has_checkpoint(partition_key key) const;
   bool store_has_lost(partition_key key) const {
     return applier() && applier()->has_lost(key);
   }

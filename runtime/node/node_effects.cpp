@@ -70,8 +70,28 @@ void node::impl::tell_of(const node_core& core, boot_time now) {
   if (now >= heard)
     entry_->seek_members(now);
   health_.check_drain(core, now);
+  follow_store(core, now);
   if (stop_asked_ < 0 && health_.is_ready_for_removal(core))
     request_stop(stop_kind::drain);
+}
+
+void node::impl::follow_store(const node_core& core, boot_time now) {
+  if (!core.joined())
+    return;
+  auto& self = *core.map().node(identity_.node);
+  auto wish = self_drain_.tick(now, store_.is_failing(), self);
+  if (!wish)
+    return;
+  bool drains = wish == intent::drain;
+  proto::CommandRequest request;
+  auto& command = *request.mutable_map()->mutable_set_intent();
+  command.set_node(self.id.value);
+  command.set_incarnation(self.incarnation.value);
+  command.set_intent(drains ? proto::INTENT_DRAIN : proto::INTENT_UNSPECIFIED);
+  command.set_cause(drains ? "its entity store keeps failing"
+                           : "its entity store has recovered");
+  member_->post(
+      [request](coordinator_actor& c) { c.core().ask(c.now(), request); });
 }
 
 void node::impl::log_all(const std::vector<log_line>& lines) const {

@@ -11,6 +11,7 @@
 #include <troupe/actors/member/shutdown_sequence.hpp>
 #include <troupe/actors/scheduling/blocking_pool.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
+#include <troupe/cluster/node/self_drain.hpp>
 #include <troupe/runtime/backup/storage_service.hpp>
 #include <troupe/runtime/file_watch.hpp>
 #include <troupe/runtime/link/asio_transport.hpp>
@@ -207,6 +208,7 @@ private:
   void stop_core();
   void await_actors();
   void tell_of(const node_core& core, boot_time now);
+  void follow_store(const node_core& core, boot_time now);
   void log_all(const std::vector<log_line>& lines) const;
   void warn_if_founder(const shard_map& map);
   void tell_of_keys(const std::optional<link::link_keys::news>& x) const;
@@ -229,6 +231,7 @@ private:
   boot_time refused_since_{0};        // while it starts; transport's thread
   std::optional<job_batch> arrivals_; // of this burst; transport's thread
   boot_time awake_since_{0};          // after a pause; coordinator's thread
+  self_drain self_drain_;             // the same
   bool warned_founder_ = false;       // the same
 };
 

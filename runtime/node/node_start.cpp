@@ -369,7 +369,7 @@ failure node::impl::open_core() {
       log_in_memory{{disk.log.snapshot, disk.snapshot}, disk.log.log});
   if (auto why = store_.start(disk_->logged(), data_, identity_.name))
     return why;
-  health_.damage.start(identity_.name, *disk_, {mirror_, *lock_, who},
+  health_.damage.start(identity_.name, data_, *disk_, {mirror_, *lock_, who},
                        config.settings.files_checked_every);
   link::identity self;
   self.cluster = bytes_as<link::bytes16>(identity_.cluster);

@@ -11,7 +11,15 @@ store_driver::store_driver(const map_mirror& map, metrics::registry& metrics)
     : map_(map),
       disk_bytes_(metrics.level(
           "troupe_entity_store_bytes",
-          "Size of the entity store's files, including replicas.")) {
+          "Size of the entity store's files, including replicas.")),
+      lost_(metrics.level(
+          "troupe_entity_store_lost_partitions",
+          "Partitions that a damaged entity store has not restored yet.")),
+      io_errors_(metrics.count("troupe_entity_store_errors_total",
+                               "I/O errors of the entity store.")),
+      write_stalls_(metrics.count(
+          "troupe_entity_store_stalls_total",
+          "Times that RocksDB slowed or stopped writes to catch up.")) {
 }
 
 failure store_driver::add_region(const std::string& name, opener open) {
@@ -39,7 +47,10 @@ failure store_driver::open_if_ready() try {
   return {};
 } catch (const storage::storage_error& error) {
   return {errc::data_directory, error.what(),
-          "check the disk's free space and the folder's permissions"};
+          "check the disk, its free space and the folder's permissions, and "
+          "use the build that wrote the store; if other nodes have replicas, "
+          "you can instead move "
+              + directory_ + " away"};
 }
 
 void store_driver::stop() {
@@ -62,18 +73,21 @@ std::set<region_id> store_driver::region_ids() const {
   return ids;
 }
 
+void store_driver::measure(const storage::log_applier& applier) {
+  auto now = applier.records().store().statistics();
+  disk_bytes_.set(static_cast<double>(now.disk_bytes));
+  lost_.set(static_cast<double>(applier.lost().size()));
+  io_errors_.inc(now.io_errors - io_errors_.value());
+  write_stalls_.inc(now.write_stalls - write_stalls_.value());
+  is_failing_ = !applier.error().empty();
+}
+
 void store_driver::run(logged_rows& log, const std::future<void>& stopped) {
   constexpr std::chrono::milliseconds period{100};
   for (bool had_problems = false;
        stopped.wait_for(period) == std::future_status::timeout;) {
-    auto replacements = log.applier()->replacements();
     log.tick_store();
-    if (log.applier()->replacements() != replacements)
-      logger().warn("{}: the entity store was damaged or deleted; its readable "
-                    "partitions are in a new one",
-                    node_);
-    disk_bytes_.set(
-        static_cast<double>(log.applier()->records().store().disk_bytes()));
+    measure(*log.applier());
     auto found = problems();
     if (!found.empty() && !had_problems)
       logger().warn("{}: {}; {}", node_, found.front().what,
@@ -96,7 +110,7 @@ std::vector<http::problem> store_driver::problems() const {
          "entities on " + node_ + " refuse changes: "
              + (error.empty() ? "the store cannot keep up" : error),
          "check the disk of " + directory_
-             + "; if the error outlasts its cause, restart the node"});
+             + "; the store recovers by itself once the cause has gone"});
   if (auto count = applier->lost().size(); count > 0)
     found.push_back({true,
                      "the entity store of " + node_

@@ -30,14 +30,21 @@ public:
   void stop();
 
   std::vector<http::problem> problems() const;
+  /// The last work of the applier has failed.
+  bool is_failing() const { return is_failing_; }
 
 private:
   failure open_if_ready();
   std::set<region_id> region_ids() const;
+  void measure(const storage::log_applier& applier);
   void run(logged_rows& log, const std::future<void>& stopped);
 
   const map_mirror& map_;
   metrics::gauge& disk_bytes_;
+  metrics::gauge& lost_;
+  metrics::counter& io_errors_;
+  metrics::counter& write_stalls_;
+  std::atomic<bool> is_failing_{false};
   std::promise<void> stop_;
   mutable std::mutex mutex_; // guards the rest
   std::set<std::string> regions_;

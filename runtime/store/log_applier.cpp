@@ -16,6 +16,7 @@ constexpr std::chrono::seconds round_interval{5};
 constexpr std::uint64_t files_per_round = 2;
 
 constexpr std::chrono::milliseconds repair_interval{250};
+constexpr std::chrono::seconds salvage_interval{2};
 constexpr std::chrono::seconds step_timeout{5};
 constexpr std::uint64_t files_per_checkpoint = 4;
 constexpr std::chrono::minutes retention{1};
@@ -49,9 +50,8 @@ void log_applier::tick(bool is_disk_full) {
 
 void log_applier::work(bool is_disk_full) {
   auto& store = records_->store();
-  if (store.is_damaged())
-    replace_store();
-  store.set_disk_full(is_disk_full);
+  repair();
+  store.maintain(is_disk_full);
   bool is_urgent = is_disk_full || log_.is_damaged() || log_.is_purging();
   auto elapsed = in_.now() - last_round_.time;
   auto backlog = log_.bytes_written() - last_round_.bytes_written;
@@ -66,28 +66,12 @@ void log_applier::work(bool is_disk_full) {
   apply_all();
   // A replica that returns within this tail needs no copy of the whole store.
   auto tail = std::clamp<std::uint64_t>(
-      store.disk_bytes() / 4 / log_.file_bytes(), 2, 16);
+      store.statistics().disk_bytes / 4 / log_.file_bytes(), 2, 16);
   auto newest = log_.newest_file();
   if (is_urgent)
     checkpoint(log_.is_damaged() || newest == 0 ? newest : newest - 1, true);
   else if (newest >= checkpointed_file_ + tail + files_per_checkpoint)
     checkpoint(newest - tail, false);
-}
-
-// One bad block must not cost the other partitions: there may be no replica.
-void log_applier::replace_store() {
-  last_round_.is_complete = false;
-  auto damaged = records_->store().snapshot();
-  auto keys = records_->partitions();
-  records_->reset();
-  for (auto key : keys)
-    try {
-      write(key, stored_snapshot(*damaged, key, true));
-    } catch (const storage_error&) {
-      continue; // the log or another node has to supply it
-    }
-  records_->store().flush();
-  ++replacements_;
 }
 
 void log_applier::begin_step() {
@@ -97,6 +81,66 @@ void log_applier::begin_step() {
 
 void log_applier::write(partition_key key, std::string_view state) {
   write_state(*records_, key, state, [this] { begin_step(); });
+}
+
+void log_applier::erase(partition_key key) {
+  records_->erase(key, [this] { begin_step(); });
+}
+
+// -- repair -------------------------------------------------------------------
+
+void log_applier::repair() {
+  if (auto why = records_->store().damage(); !why.empty()) {
+    found_damage(why);
+    records_->reset();
+    next_salvage_ = {};
+  }
+  if (in_.now() >= next_salvage_)
+    salvage();
+}
+
+// One bad block must not cost the other partitions: there may be no replica.
+// A pass copies whatever is still missing, so it also continues a salvage that
+// a crash or a passing error has interrupted. [INV-STORE-6]
+void log_applier::salvage() {
+  auto began = in_.now();
+  auto sources = records_->store().predecessors();
+  if (sources.empty()) {
+    next_salvage_ = boot_time::max();
+    return;
+  }
+  found_damage("the entity store was damaged before the last restart");
+  last_round_.is_complete = false;
+  for (auto key : log_.partitions())
+    for (auto& from : sources)
+      if (records_->applied(key).number == 0 && log_.has_checkpoint(key))
+        salvage(key, *from);
+  next_salvage_ = in_.now() + salvage_interval + 10 * (in_.now() - began);
+  records_->store().flush();
+}
+
+void log_applier::salvage(partition_key key, const ordered_view& from) try {
+  if (record_store::applied_in(from, key).number == 0)
+    return;
+  auto state = stored_snapshot(from, key, true);
+  erase(key);
+  write(key, state);
+  log_.set_checkpointed(key, true);
+} catch (const storage_error&) {
+  set_lost(key, true); // until another pass or another node supplies it
+}
+
+void log_applier::finish_repair() {
+  records_->store().flush(); // [INV-STORE-6]
+  records_->store().discard_predecessors();
+  std::lock_guard guard{mutex_};
+  damage_.remains = false;
+}
+
+void log_applier::found_damage(const std::string& why) {
+  std::lock_guard guard{mutex_};
+  if (!damage_.remains)
+    damage_ = {damage_.found + 1, why, true};
 }
 
 // -- applying -----------------------------------------------------------------
@@ -114,14 +158,15 @@ void log_applier::apply_all() {
     begin_step();
     apply(key);
   }
-  if (last_round_.is_complete && !regions_.empty())
-    records_->store().discard_damaged();
+  if (last_round_.is_complete && !regions_.empty() && damage().remains)
+    finish_repair();
 }
 
 void log_applier::catch_up(partition_key key) {
   if (!in_.regions().contains(key.region) && records_->applied(key).number == 0)
     return;
   std::lock_guard writing{writing_};
+  repair();
   apply(key);
 }
 
@@ -158,12 +203,14 @@ bool log_applier::align(partition_key key, const keep::chain& chain) {
   auto action = next_store_action(chain.names, records_->applied(key),
                                   keep::checkpoint_base(*state));
   if (action == keep::store_action::repair) {
+    found_damage("the entity store lacks data that it had written: files "
+                 "were deleted, truncated or replaced");
     set_lost(key, true);
     log_.set_checkpointed(key, false);
     return false;
   }
   if (action == keep::store_action::rebuild)
-    records_->erase(key);
+    erase(key);
   if (first > 0)
     write(key, *state);
   return true;
@@ -191,6 +238,7 @@ void log_applier::apply_entries(partition_key key, const keep::chain& chain) {
 
 void log_applier::checkpoint_all() {
   std::lock_guard writing{writing_};
+  repair();
   apply_all();
   checkpoint(log_.newest_file(), true);
 }
@@ -244,6 +292,11 @@ bool log_applier::has_lost(partition_key key) const {
 bool log_applier::has_lost_any() const {
   std::lock_guard guard{mutex_};
   return !lost_.empty();
+}
+
+disk::damage_report log_applier::damage() const {
+  std::lock_guard guard{mutex_};
+  return damage_;
 }
 
 std::string log_applier::error() const {

@@ -13,7 +13,7 @@ namespace troupe::storage {
 /// Copies committed entries of entity partitions from a node's log to its
 /// store, on owners and other replicas alike, and frees the log by checkpoints.
 ///
-/// Invariants: [INV-STORE-1], [INV-STORE-2] in README.md.
+/// Invariants: [INV-STORE-1], [INV-STORE-2], [INV-STORE-6] in README.md.
 /// Threads:    any. Functions that write the store wait for each other.
 class log_applier {
 public:
@@ -44,8 +44,8 @@ public:
   bool has_lost_any() const;
   /// The reason why the last work failed, or empty.
   std::string error() const;
-  /// How often a damaged store was replaced.
-  unsigned replacements() const { return replacements_; }
+  /// `remains` until every partition is restored.
+  disk::damage_report damage() const;
 
 private:
   void work(bool is_disk_full);
@@ -56,13 +56,17 @@ private:
   void checkpoint(std::uint64_t file, bool is_urgent);
   void set_lost(partition_key key, bool is_lost);
   void begin_step();
-  void replace_store();
+  void repair();
+  void salvage();
+  void salvage(partition_key key, const ordered_view& from);
+  void finish_repair();
+  void found_damage(const std::string& why);
+  void erase(partition_key key);
   void write(partition_key key, std::string_view state);
 
   disk::event_log& log_;
   const std::shared_ptr<record_store> records_;
   const surroundings in_;
-  std::atomic<unsigned> replacements_{0};
 
   std::mutex writing_; // guards this group
   std::set<region_id> regions_;
@@ -74,11 +78,13 @@ private:
     bool is_complete = false;
   } last_round_;
   std::uint64_t checkpointed_file_ = 0;
+  boot_time next_salvage_{}; // the maximum: the store has no predecessor
 
   mutable std::mutex mutex_; // guards this group
   std::set<partition_key> lost_;
   std::map<partition_key, boot_time> retained_until_;
   std::string error_;
+  disk::damage_report damage_;
 };
 
 } // namespace troupe::storage

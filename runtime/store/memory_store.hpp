@@ -12,15 +12,13 @@ namespace troupe::storage {
 class memory_store final : public ordered_store {
 public:
   bool get(std::string_view key, std::string& value) const override {
-    return readable()->get(key, value);
+    return current_->get(key, value);
   }
   void scan(std::string_view from, std::string_view until,
             const record_visitor& visit) const override {
-    readable()->scan(from, until, visit);
+    snapshot()->scan(from, until, visit);
   }
   std::shared_ptr<const ordered_view> snapshot() const override {
-    if (is_corrupt)
-      return std::make_shared<memory_store>(*this);
     return current_;
   }
 
@@ -29,31 +27,59 @@ public:
       throw storage_error{"the simulated disk refuses writes"};
     if (current_.use_count() > 1)
       current_ = std::make_shared<version>(*current_);
-    auto& all = current_->records;
     for (auto& one : changes)
       if (one.value)
-        all[one.key] = *one.value;
-      else if (one.until.empty())
-        all.erase(one.key);
+        current_->records[one.key] = *one.value;
       else
-        all.erase(all.lower_bound(one.key), all.lower_bound(one.until));
+        current_->records.erase(one.key);
   }
   void flush() override { flushed_ = current_; }
   void compact() override { flush(); }
-  std::uint64_t disk_bytes() const override { return 0; }
-  void set_disk_full(bool) override {}
-  bool is_damaged() const override { return is_corrupt; }
-  void reset() override { *this = {}; }
-  void discard_damaged() override {}
+
+  std::string damage() override {
+    return current_->bad->is_found ? damage_text : "";
+  }
+  std::uint64_t scrub(std::uint64_t) override {
+    current_->bad->is_found = !current_->bad->last.empty();
+    return 0;
+  }
+  void reset(const std::function<void()>& before_switch) override {
+    before_switch();
+    predecessors_.insert(predecessors_.begin(), flushed_);
+    current_ = flushed_ = std::make_shared<version>();
+  }
+  std::vector<std::shared_ptr<const ordered_view>> predecessors() override {
+    return predecessors_;
+  }
+  void discard_predecessors() override { predecessors_.clear(); }
   /// Loses the writes since the last flush, as a crash may.
   void close() override { current_ = flushed_; }
 
+  // -- faults -----------------------------------------------------------------
+
   bool refuses_writes = false;
-  bool is_corrupt = false;
+  /// Reads of the keys in [first, last] fail from now on.
+  void corrupt(std::string first, std::string last) {
+    *current_->bad = {std::move(first), std::move(last)};
+  }
 
 private:
+  static constexpr auto damage_text = "the simulated store is corrupt";
+
+  struct bad_range {
+    void check(std::string_view key) {
+      if (key < first || key > last)
+        return;
+      is_found = true;
+      throw storage_error{damage_text};
+    }
+    std::string first, last;
+    bool is_found = false;
+  };
+
   struct version final : ordered_view {
     bool get(std::string_view key, std::string& value) const override {
+      bad->check(key);
       auto found = records.find(key);
       if (found != records.end())
         value = found->second;
@@ -61,22 +87,20 @@ private:
     }
     void scan(std::string_view from, std::string_view until,
               const record_visitor& visit) const override {
-      auto next = records.lower_bound(from);
-      while (next != records.end() && next->first < until
-             && visit(next->first, next->second))
-        ++next;
+      for (auto next = records.lower_bound(from);
+           next != records.end() && next->first < until; ++next) {
+        bad->check(next->first);
+        if (!visit(next->first, next->second))
+          break;
+      }
     }
     std::map<std::string, std::string, std::less<>> records;
+    std::shared_ptr<bad_range> bad = std::make_shared<bad_range>();
   };
-
-  std::shared_ptr<const version> readable() const {
-    if (is_corrupt)
-      throw storage_error{"the simulated store is corrupt"};
-    return current_;
-  }
 
   std::shared_ptr<version> current_ = std::make_shared<version>();
   std::shared_ptr<version> flushed_ = current_;
+  std::vector<std::shared_ptr<const ordered_view>> predecessors_;
 };
 
 } // namespace troupe::storage

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <troupe/cluster/entity/record_source.hpp>
 
@@ -20,7 +22,7 @@ class ordered_view {
 public:
   virtual ~ordered_view() = default;
   virtual bool get(std::string_view key, std::string& value) const = 0;
-  /// Visits the keys in [from, until).
+  /// Visits all keys in [from, until), or fails. [INV-STORE-5]
   virtual void scan(std::string_view from, std::string_view until,
                     const record_visitor& visit) const = 0;
 };
@@ -28,7 +30,12 @@ public:
 struct change {
   std::string key;
   record_value value;
-  std::string until{}; // if set, all keys in [key, until) are deleted
+};
+
+struct store_statistics {
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t io_errors = 0; // since the process started, as is the next
+  std::uint64_t write_stalls = 0;
 };
 
 /// A sorted key-value store without a log of its own. A crash loses a suffix
@@ -45,15 +52,29 @@ public:
   virtual void compact() = 0;
   /// For a shutdown: makes `compact` fail soon.
   virtual void cancel_compaction() {}
-  virtual std::uint64_t disk_bytes() const = 0;
-  /// While the disk is full, the store does no optional work that needs space.
-  virtual void set_disk_full(bool is_full) = 0;
+  /// A hint: this many bytes of records in [from, until) were just deleted.
+  virtual void erased(std::string /*from*/, std::string /*until*/,
+                      std::uint64_t /*bytes*/) {}
+  /// Starts background work. Call it regularly. While the disk is full, only
+  /// work that frees space runs.
+  virtual void maintain(bool /*is_disk_full*/) {}
+  virtual store_statistics statistics() const { return {}; }
 
-  /// Files are corrupt or missing.
-  virtual bool is_damaged() const = 0;
-  /// Continues empty. The old files stay until `discard_damaged`.
-  virtual void reset() = 0;
-  virtual void discard_damaged() = 0;
+  // -- damage -----------------------------------------------------------------
+
+  /// Names a file that is corrupt, unreadable or missing; empty: none is known.
+  virtual std::string damage() = 0;
+  /// Checks one file, and returns the argument of the next call. A pass starts
+  /// with `scrub_start` and ends with 0. Any thread.
+  virtual std::uint64_t scrub(std::uint64_t position) = 0;
+  static constexpr std::uint64_t scrub_start = ~std::uint64_t{0};
+  /// Continues empty, and keeps the present content as a predecessor. After a
+  /// failure, nothing has changed and `before_switch` has not run.
+  virtual void reset(const std::function<void()>& before_switch) = 0;
+  /// The newest first. They outlive the process.
+  virtual std::vector<std::shared_ptr<const ordered_view>> predecessors() = 0;
+  virtual void discard_predecessors() = 0;
+
   /// Releases the files. Later reads fail.
   virtual void close() = 0;
 };

@@ -54,7 +54,7 @@ missing_records(const disk::event_log& log, partition_key key,
                 const std::function<partition_image()>& image);
 
 inline constexpr const char* not_in_store_text =
-    "this node's entity store lacks the partition, or the program does not "
-    "host its entities";
+    "this node's entity store lacks the partition: it was damaged or deleted, "
+    "or the program does not host its entities";
 
 } // namespace troupe::storage

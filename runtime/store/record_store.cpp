@@ -54,7 +54,8 @@ private:
   void check(const status& before) const {
     if (before.applied < required_
         || from_.status_of(key_).erasures != before.erasures)
-      throw storage_error{"the entity store no longer has this partition"};
+      throw storage_error{"the entity store was damaged or deleted, and no "
+                          "longer has this partition"};
   }
 
   record_store& from_;
@@ -76,7 +77,7 @@ record_store::record_store(std::shared_ptr<ordered_store> store)
     store_->scan(position_prefix,
                  entities::prefix_end(std::string{position_prefix}), add);
   } catch (const storage_error&) {
-    if (!store_->is_damaged()) // otherwise the applier resets it
+    if (store_->damage().empty()) // otherwise the applier resets it
       throw;
   }
 }
@@ -142,21 +143,38 @@ void record_store::invalidate(partition_key key) {
   ++partitions_[key].erasures;
 }
 
-void record_store::erase(partition_key key) {
+// Position 0 marks the partition as incomplete until its last record is gone.
+void record_store::erase(partition_key key,
+                         const std::function<void()>& before_batch) {
+  constexpr std::size_t batch_records = 4096;
   if (!status_of(key).exists)
     return;
   invalidate(key);
-  store_->write(std::array{
-      change{position_key(key), {}},
-      change{prefix_of(key), {}, entities::prefix_end(prefix_of(key))}});
+  auto from = prefix_of(key), until = entities::prefix_end(from);
+  std::vector<change> batch;
+  std::uint64_t bytes = 0;
+  store_->snapshot()->scan(from, until, [&](auto name, auto value) {
+    batch.push_back({std::string{name}, {}});
+    bytes += name.size() + value.size();
+    if (batch.size() == batch_records) {
+      before_batch();
+      write(key, std::exchange(batch, {}), {});
+    }
+    return true;
+  });
+  batch.push_back({position_key(key), {}});
+  store_->write(batch);
+  if (bytes > 0)
+    store_->erased(from, until, bytes);
   std::lock_guard guard{mutex_};
   partitions_[key].exists = false;
 }
 
 void record_store::reset() {
-  for (auto key : partitions())
-    invalidate(key);
-  store_->reset();
+  store_->reset([this] {
+    for (auto key : partitions())
+      invalidate(key);
+  });
 }
 
 std::unique_ptr<entities::record_source> record_store::open(partition_key key) {

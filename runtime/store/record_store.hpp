@@ -3,6 +3,7 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include <troupe/cluster/map/settings.hpp>
@@ -34,7 +35,7 @@ public:
 
   /// Writes the changes and the position atomically. [INV-STORE-1]
   void write(partition_key key, std::vector<change> changes, row_name position);
-  void erase(partition_key key);
+  void erase(partition_key key, const std::function<void()>& before_batch);
   /// Replaces a damaged store by an empty one.
   void reset();
 

@@ -88,10 +88,19 @@ groups:
         expr: |
           troupe_durable_log_damaged > 0
           or increase(troupe_damaged_files_total[1h]) > 0
+          or troupe_damage_age_seconds >= 0 < 3600
+          or troupe_entity_store_lost_partitions > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found a corrupt file."
           description: "Check the disk. Run `troupectl health` before you restart the node."
+      - alert: TroupeStoreErrors
+        expr: |
+          increase(troupe_entity_store_errors_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The entity store of {{ $labels.instance }} has met I/O errors."
+          description: "Check the disk. Run `troupectl health` for the error."
       - alert: TroupeNetworkCorruption
         expr: |
           increase(troupe_link_damaged_total[1h]) > 0

@@ -33,6 +33,7 @@ CAUSES = {
     "CommitsBlocked": {"troupe_durable_blocked{}": "1+0x20"},
     "StateLost": {'troupe_events_total{event="state_lost"}': "0+1x20"},
     "DiskCorruption": {"troupe_damaged_files_total{}": "0+1x20"},
+    "StoreErrors": {"troupe_entity_store_errors_total{}": "0+1x20"},
     "NetworkCorruption": {"troupe_link_damaged_total{}": "0+1x20"},
     "BackupOld": {"troupe_backup_age_seconds{}": "200000+60x20"},
     "NoBackup": {

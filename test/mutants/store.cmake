@@ -18,3 +18,9 @@ mutant(store_cache_forgets_erasures sim_store cluster/entity/paged_table.cpp
 # INV-STORE-4
 mutant(backup_holds_no_output actor_entity actors/replication/replication_driver.cpp
   "holds_commits_ = true;" "" "*its cut and its release*")
+# INV-STORE-5
+mutant(store_scan_ignores_errors unit_rocks runtime/store/rocks/rocks_database.cpp
+  "check(next->status());" "" "*after any damage*")
+# INV-STORE-6
+mutant(store_salvage_is_not_resumed sim_store runtime/store/log_applier.cpp
+  "if (in_.now() >= next_salvage_)" "if (damage().remains)" "*interrupted salvage*")

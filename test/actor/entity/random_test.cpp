@@ -19,6 +19,20 @@ static void issue_calls(probed_cluster& c, ledger& calls,
   }
 }
 
+/// Makes one record unreadable, or all of them.
+static void damage_store(troupe::storage::memory_store& store,
+                         troupe::raft::random_engine& random) {
+  std::vector<std::string> keys;
+  store.scan("", "\xff", [&](auto key, auto) {
+    keys.emplace_back(key);
+    return true;
+  });
+  if (keys.empty() || random.below(3) == 0)
+    return store.corrupt("", "\xff");
+  auto& key = keys[random.below(keys.size())];
+  store.corrupt(key, key);
+}
+
 TEST_CASE("entities: everything takes effect once in a cluster with faults",
           "[actor][entity]") {
   for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_ENTITY", 150, 50)) {
@@ -77,11 +91,18 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
         c.fill_disk(node, false);
         break;
       case 6:
-        machine_of(c, node).disk.entity_store().is_corrupt = true;
-        issue_calls(c, calls, random);
-        c.run_for(200ms);
+        damage_store(machine_of(c, node).disk.entity_store(), random);
         meanwhile();
-        c.run_until([&] { return !machine_of(c, node).disk.is_damaged(); });
+        machine_of(c, node).disk.entity_store().scrub(0);
+        c.run_for(200ms);
+        if (random.below(3) == 0) { // during the repair
+          c.crash(node);
+          c.start(node);
+        }
+        meanwhile();
+        c.run_until([&disk = machine_of(c, node).disk] {
+          return disk.entity_store().predecessors().empty();
+        });
         break;
       case 7:
         c.add_node();

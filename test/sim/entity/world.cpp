@@ -1,6 +1,7 @@
 #include "world.hpp"
 
 #include <test/entity_store.hpp>
+#include <troupe/cluster/entity/audit.hpp>
 
 namespace probe {
 
@@ -408,6 +409,9 @@ host& world::host_of(const std::string& key) {
 }
 
 Record world::record_of(const std::string& key) {
+  REQUIRE(
+      audit(host_of(key).data().snapshot(), growth().layout.partition_for(key))
+          .empty());
   return call<recorder>(key, Read{}).get().value();
 }
 

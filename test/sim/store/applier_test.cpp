@@ -76,6 +76,7 @@ struct replica {
   }
 
   void check() {
+    now += 2s; // a salvage that has failed waits so long
     applier->catch_up(key);
     REQUIRE(!applier->has_lost(key));
     REQUIRE(applier->records().applied(key).number <= committed);
@@ -114,6 +115,10 @@ TEST_CASE("applier: store and log together always hold the whole history") {
     for (int step = 0; step < 800; ++step) {
       node.random() % 20 == 0 ? node.change_owner() : node.append();
       node.store->refuses_writes = step % 200 > 170;
+      if (node.random() % 40 == 0) { // a block of another partition
+        node.store->corrupt("other", "other");
+        node.store->scrub(0);
+      }
       node.work();
       node.store->refuses_writes = false;
       if (node.random() % 60 == 0)
@@ -144,4 +149,27 @@ TEST_CASE("applier: a store behind its checkpoint counts as damaged") {
   storage::partition_image image{*node.log, node.store.get(), node.key};
   CHECK_THROWS_AS(image.state(), storage::storage_error);
   CHECK_THROWS_AS(image.records(20), storage::storage_error);
+}
+
+TEST_CASE("applier: an interrupted salvage continues [INV-STORE-6]") {
+  replica node{1};
+  for (int i = 0; i < 10; ++i)
+    node.append();
+  node.applier->checkpoint_all();
+  REQUIRE(node.log->clean());
+  node.store->corrupt("other", "other");
+  node.store->scrub(0);
+  node.store->refuses_writes = true;
+  node.work();
+  REQUIRE(node.applier->has_lost(node.key));
+  node.store->refuses_writes = false;
+  if (GENERATE(false, true))
+    node.restart();
+  node.check();
+  node.work();
+  CHECK(node.store->predecessors().empty());
+  CHECK(node.applier->damage().found == 1);
+  CHECK(!node.applier->damage().remains);
+  node.restart();
+  node.check();
 }

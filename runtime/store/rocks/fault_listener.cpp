@@ -1,0 +1,73 @@
+#include <troupe/runtime/store/rocks/fault_listener.hpp>
+
+#include <cstdlib>
+#include <utility>
+
+namespace troupe::storage {
+
+static std::uint64_t number_at(const std::string& text, std::size_t offset) {
+  return offset < text.size() ? std::strtoull(&text[offset], nullptr, 10) : 0;
+}
+
+// RocksDB reports most unknown formats as corruption, so only the text tells
+// them apart. A version of more than two digits comes from a damaged footer.
+bool is_unknown_format(const rocksdb::Status& status) {
+  if (!status.IsCorruption())
+    return status.IsNotSupported();
+  auto text = status.ToString();
+  if (auto at = text.find("unsupported format_version"); at != text.npos) {
+    auto version = number_at(text, text.find_first_of("0123456789", at));
+    return version > 0 && version < 100;
+  }
+  for (auto* part : {"unsupported checksum type", "Unsupported compression",
+                     "unknown tag", "custom field not supported"})
+    if (text.find(part) != text.npos)
+      return true;
+  return false;
+}
+
+bool is_damage(const rocksdb::Status& status) {
+  return (status.IsCorruption() && !is_unknown_format(status))
+         || status.IsPathNotFound() || status.IsNotFound();
+}
+
+void fault_listener::add(const rocksdb::Status& error) {
+  std::lock_guard guard{mutex_};
+  if (is_damage(error)) {
+    if (damage_.ok())
+      damage_ = error;
+  } else if (error.IsIOError()) {
+    ++counts_->io_errors;
+    auto text = error.ToString();
+    if (auto end = text.rfind(".sst"); end != text.npos)
+      suspects_.insert(number_at(text, text.rfind('/', end) + 1));
+  }
+}
+
+rocksdb::Status fault_listener::damage() const {
+  std::lock_guard guard{mutex_};
+  return damage_;
+}
+
+std::set<std::uint64_t> fault_listener::take_suspects() {
+  std::lock_guard guard{mutex_};
+  return std::exchange(suspects_, {});
+}
+
+// RocksDB can resume after a hard error, but rates only a lack of space so.
+// Resuming is equally safe after other I/O errors: there is no write-ahead log,
+// and a failed table or manifest is written again as a new file.
+void fault_listener::OnBackgroundError(rocksdb::BackgroundErrorReason,
+                                       rocksdb::Status* error) {
+  add(*error);
+  if (error->IsIOError() && error->severity() > rocksdb::Status::kHardError)
+    *error = rocksdb::Status{*error, rocksdb::Status::kHardError};
+}
+
+void fault_listener::OnStallConditionsChanged(
+    const rocksdb::WriteStallInfo& info) {
+  if (info.condition.prev == rocksdb::WriteStallCondition::kNormal)
+    ++counts_->write_stalls;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,226 @@
+#include <troupe/runtime/store/rocks/rocks_database.hpp>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <utility>
+
+namespace troupe::storage {
+
+using rocksdb::Status;
+
+rocks_database::rocks_database(std::string path, rocksdb::Options options,
+                               rocks_access mode,
+                               std::shared_ptr<fault_counts> counts)
+    : path_(std::move(path)),
+      faults_(std::make_shared<fault_listener>(std::move(counts))) {
+  options.listeners.push_back(faults_);
+  opened_ = options.create_if_missing ? Status::OK() : check_presence();
+  if (opened_.ok())
+    opened_ = open_files(options, path_, mode, db_);
+  faults_->add(opened_);
+  if (!is_open())
+    return;
+  has_range_deletions_ = finds_range_deletions();
+  if (has_range_deletions_ && mode == rocks_access::write && compact_all().ok())
+    has_range_deletions_ = finds_range_deletions();
+}
+
+rocksdb::DB& rocks_database::db() const {
+  check(opened_);
+  return *db_;
+}
+
+bool rocks_database::finds_range_deletions() const {
+  rocksdb::TablePropertiesCollection tables;
+  return !db_->GetPropertiesOfAllTables(&tables).ok()
+         || std::ranges::any_of(tables, [](auto& one) {
+              return one.second->num_range_deletions > 0;
+            });
+}
+
+// -- reading ------------------------------------------------------------------
+
+rocksdb::ReadOptions
+rocks_database::read_options(const rocksdb::Snapshot* at) const {
+  rocksdb::ReadOptions options;
+  options.snapshot = at;
+  options.fill_cache = at == nullptr; // snapshots serve bulk reads
+  return options;
+}
+
+bool rocks_database::get(const rocksdb::Snapshot* at, std::string_view key,
+                         std::string& value) const {
+  auto status = db().Get(read_options(at), key, &value);
+  if (!status.IsNotFound())
+    check(status);
+  return status.ok();
+}
+
+// An iterator of RocksDB 7.8 that applies range deletions silently skips the
+// rest of a level if it cannot read the first block of a file. Point reads
+// apply them correctly. [INV-STORE-5]
+void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
+                          std::string_view until,
+                          const record_visitor& visit) const {
+  rocksdb::Slice bound{until};
+  auto options = read_options(at);
+  options.iterate_upper_bound = &bound;
+  options.ignore_range_deletions = true;
+  std::unique_ptr<rocksdb::Iterator> next{db().NewIterator(options)};
+  std::string unused;
+  for (next->Seek(from); next->Valid(); next->Next()) {
+    auto key = next->key().ToStringView();
+    bool is_deleted = has_range_deletions_ && !get(at, key, unused);
+    if (!is_deleted && !visit(key, next->value().ToStringView()))
+      break;
+  }
+  check(next->status());
+}
+
+std::uint64_t rocks_database::disk_bytes() const {
+  std::uint64_t bytes = 0;
+  if (is_open())
+    db_->GetIntProperty("rocksdb.live-sst-files-size", &bytes);
+  return bytes;
+}
+
+// -- writing ------------------------------------------------------------------
+
+// After an I/O error, RocksDB refuses all changes until it is resumed.
+void rocks_database::change_with(const std::function<Status()>& attempt) {
+  auto status = attempt();
+  if (status.IsIOError() && !is_damage(status) && db_->Resume().ok())
+    status = attempt();
+  check(status);
+}
+
+void rocks_database::write(std::span<const change> changes) {
+  rocksdb::WriteBatch batch;
+  for (auto& one : changes)
+    check(one.value ? batch.Put(one.key, *one.value) : batch.Delete(one.key));
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  change_with([&] { return db().Write(options, &batch); });
+}
+
+void rocks_database::flush() {
+  rocksdb::FlushOptions options;
+  options.allow_write_stall = true; // otherwise it waits for compactions
+  change_with([&] { return db().Flush(options); });
+}
+
+void rocks_database::touch() {
+  write(std::array{change{}});
+  flush();
+}
+
+// -- compaction ---------------------------------------------------------------
+
+rocksdb::CompactRangeOptions rocks_database::compact_options() {
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true; // automatic compactions may be off
+  options.canceled = &is_cancelled_;
+  return options;
+}
+
+Status rocks_database::compact_all() {
+  auto options = compact_options();
+  options.bottommost_level_compaction =
+      rocksdb::BottommostLevelCompaction::kForceOptimized;
+  return db().CompactRange(options, nullptr, nullptr);
+}
+
+void rocks_database::compact() {
+  change_with([&] { return compact_all(); });
+  touch(); // the manifest lists the key ranges of the old files until then
+}
+
+void rocks_database::erased(std::string from, std::string until,
+                            std::uint64_t bytes) {
+  erased_[std::move(from)] = std::move(until);
+  erased_bytes_ += bytes;
+}
+
+// Waiting for a share of the store bounds the bytes rewritten per byte freed.
+void rocks_database::maintain(bool is_disk_full) {
+  if (std::exchange(is_disk_full_, is_disk_full) != is_disk_full)
+    std::ignore = db().SetOptions(
+        {{"disable_auto_compactions", is_disk_full ? "true" : "false"}});
+  bool is_reclaiming = reclaiming_.valid()
+                       && reclaiming_.wait_for(std::chrono::seconds{0})
+                              != std::future_status::ready;
+  if (erased_.empty() || is_reclaiming
+      || (!is_disk_full && erased_bytes_ < disk_bytes() / 16))
+    return;
+  auto ranges = std::exchange(erased_, {});
+  erased_bytes_ = 0;
+  if (!is_disk_full) // one pass is faster, but needs more space
+    ranges = {{ranges.begin()->first, ranges.rbegin()->second}};
+  reclaiming_ = std::async(std::launch::async, &rocks_database::reclaim, this,
+                           std::move(ranges));
+}
+
+void rocks_database::reclaim(key_ranges ranges) {
+  for (auto& [from, until] : ranges) {
+    rocksdb::Slice begin{from}, end{until};
+    faults_->add(db_->CompactRange(compact_options(), &begin, &end));
+  }
+}
+
+// -- damage -------------------------------------------------------------------
+
+std::string rocks_database::describe(const Status& error) const {
+  auto* verdict = is_unknown_format(error)
+                      ? " has a format that this build of RocksDB cannot read: "
+                  : is_damage(error) ? " is damaged: "
+                                     : " has failed: ";
+  return "the entity store " + path_ + verdict + error.ToString();
+}
+
+void rocks_database::check(const Status& status) const {
+  if (status.ok())
+    return;
+  faults_->add(status);
+  throw storage_error{describe(status)};
+}
+
+// An error other than absence, such as a lack of permission, is no damage.
+Status rocks_database::check_presence() const {
+  std::error_code error;
+  return std::filesystem::exists(path_ + "/CURRENT", error) || error
+             ? Status::OK()
+             : Status::NotFound("the file CURRENT is missing");
+}
+
+// An I/O error may pass, so a table is damaged only while it is unreadable.
+std::string rocks_database::damage() {
+  for (auto& status : {faults_->damage(), check_presence()})
+    if (!status.ok())
+      return describe(status);
+  auto suspects = faults_->take_suspects();
+  if (suspects.empty() || !is_open())
+    return {};
+  for (auto& table : tables_of(*db_))
+    if (suspects.contains(table.file_number))
+      if (auto status = check_table(*db_, table);
+          status.IsIOError() || is_damage(status)) {
+        faults_->add(status);
+        return describe(status);
+      }
+  return {};
+}
+
+// A pass goes from new tables to old ones, so that it ends under any load.
+std::uint64_t rocks_database::scrub(std::uint64_t position) {
+  for (auto& table : tables_of(db()))
+    if (table.file_number < position) {
+      check(check_table(*db_, table));
+      return table.file_number;
+    }
+  check(check_manifest(*db_));
+  return 0;
+}
+
+} // namespace troupe::storage
