@@ -270,11 +270,11 @@ void node::impl::handler_failed(handler_failure what) {
                   what.where, what.why,
                   what.ends ? "; its actor is restarted" : "", more);
   if (!what.ends) // else the map says so
-    happened(to_event(std::move(what), wall_ms()));
+    happened(to_event(std::move(what), cluster_ms(member_->plane())));
 }
 
 void node::impl::lost_message(dead_letter letter) {
-  happened(to_event(std::move(letter), wall_ms()));
+  happened(to_event(std::move(letter), cluster_ms(member_->plane())));
 }
 
 } // namespace troupe

@@ -64,20 +64,17 @@ std::optional<std::int64_t> program::read_integer(std::string_view name,
   return found;
 }
 
-// A starting node replays the events in its log, which are filtered out here.
 void program::on_event(std::function<void(const event&)> f) {
-  node().subscribe(node().system().spawn(
-      [f = std::move(f), since = wall_ms()]() -> caf::behavior {
-        return {[f, since](const event& next) {
-          try {
-            if (next.local() || next.time_ms() >= since)
-              f(next);
-          } catch (...) {
-            logger().error("the on_event callback has failed: {}",
-                           text_of(error_of(std::current_exception())));
-          }
-        }};
-      }));
+  node().subscribe(node().system().spawn([f = std::move(f)]() -> caf::behavior {
+    return {[f](const event& next) {
+      try {
+        f(next);
+      } catch (...) {
+        logger().error("the on_event callback has failed: {}",
+                       text_of(error_of(std::current_exception())));
+      }
+    }};
+  }));
 }
 
 void program::on_start(std::function<void()> f) {

@@ -145,6 +145,7 @@ caf::behavior coordinator_actor::make_behavior() {
 }
 
 void coordinator_actor::perform() {
+  plane_.set_cluster_clock(core_->clock().offset()); // before any lease
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
     for (auto& effect : effects)
       std::visit([this](auto& x) { on(x); }, effect);

@@ -16,8 +16,8 @@ constexpr std::chrono::milliseconds tick_period{10};
 } // namespace
 
 moment now_of(const data_plane& plane) {
-  return {wall_time{std::chrono::milliseconds{plane.cfg().wall_ms()}},
-          plane.now()};
+  auto now = plane.now();
+  return {wall_time{std::chrono::milliseconds{plane.time_ms(now)}}, now};
 }
 
 // A restored data directory repeats an incarnation, but not the seed.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_set>
@@ -21,6 +22,7 @@
 #include <troupe/actors/plane/sender_table.hpp>
 #include <troupe/actors/plane/stopwatch_table.hpp>
 #include <troupe/actors/scheduling/thread_number.hpp>
+#include <troupe/cluster/node/cluster_time.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/proto/message.pb.h>
 
@@ -142,6 +144,19 @@ public:
   // -- the node ---------------------------------------------------------------
 
   boot_time now() const { return config_.now(); }
+  /// The cluster time in milliseconds since 1970. `now` must be current. Until
+  /// the node has had a lease, it may be the node's own time.
+  std::uint64_t time_ms(boot_time now) const {
+    auto own = offset_of(std::chrono::milliseconds(config_.wall_ms()), now);
+    auto cluster = cluster_clock_.load(std::memory_order_relaxed);
+    return time_at(now,
+                   cluster == no_clock ? own : trusted_offset(own, cluster))
+           / 1000;
+  }
+  void set_cluster_clock(std::optional<clock_offset> offset) {
+    if (auto next = offset.value_or(no_clock); cluster_clock_.load() != next)
+      cluster_clock_ = next;
+  }
   /// The second of the last tick, as a cheap clock.
   std::uint32_t second() const {
     return second_.load(std::memory_order_relaxed);
@@ -188,6 +203,8 @@ private:
   std::atomic<link::transport*> links_{nullptr};
   std::atomic<bool> stopped_{false};
   std::atomic<std::int64_t> lease_end_{0};
+  static constexpr auto no_clock = clock_offset::min();
+  std::atomic<clock_offset> cluster_clock_{no_clock};
   std::atomic<std::int64_t> hurries_from_{boot_time::max().count()};
   std::array<caf::strong_actor_ptr, 8> gates_;
   std::shared_ptr<sender_table> senders_ = std::make_shared<sender_table>();

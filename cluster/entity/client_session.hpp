@@ -16,16 +16,17 @@ class client_session {
 public:
   client_session(store& data, const batch_header& header, wall_time now)
       : data_(data), id_(header.client) {
-    next_.used = std::max(now, header.sent);
+    next_.used = std::max({now, header.sent, header.oldest_call});
+    next_.active_at = data.running;
     if (auto* known = data.client(id_)) {
       last_ = known->last;
       replies_ = known->replies;
       next_.used = std::max(next_.used, known->used);
     } else {
-      // The second bound keeps a clock that once ran ahead from blocking all
-      // new clients.
-      expired_ = header.oldest_call <= data.watermark()
-                 && header.oldest_call < now - 3 * timeout_max;
+      // After the time has gone back, new calls are below the watermark too.
+      auto made = header.oldest_call;
+      bool is_new = made >= now - retry_window && made <= now + retry_window;
+      expired_ = made <= data.watermark() && !is_new;
     }
   }
 

@@ -13,6 +13,14 @@ constexpr std::chrono::seconds slowdown_time{1};
 // Without a limit, backpressure would circle forever among partitions.
 constexpr std::uint8_t pressure_hops_max = 8;
 
+// The time went back and has leapt forward again, to where the timer's own due
+// time is at most a period away. Firing now would repeat that period.
+bool was_rewound_in_vain(const named_timer& one, wall_time now) {
+  auto due = one.value.due;
+  return due > now && due - one.value.period <= now
+         && now - one.fires_at > std::chrono::minutes{1};
+}
+
 } // namespace
 
 std::string explain_unaccepted(const entity_type& type,
@@ -200,6 +208,11 @@ bool executor::fire_next_timer() {
     data_.timers().schedule.erase(fires_at, joined_fields(key, name));
     return true;
   }
+  if (was_rewound_in_vain(*next, now)) {
+    data_.timers().put(key, name, stored, stored.due);
+    return true;
+  }
+  stored.due = stored.due > now ? fires_at : stored.due;
   auto measured = measure(key);
   auto fired = stored;
   bool repeats = fired.period.count() > 0;

@@ -21,8 +21,8 @@ constexpr item_result disk_is_full{
 constexpr item_result call_is_too_old{item_result::status::not_run,
                                       {errc::expired,
                                        {},
-                                       "the call is too old to deduplicate: "
-                                       "check the clock of the calling node"}};
+                                       "the call is too old to deduplicate: it "
+                                       "was stalled, or the time has jumped"}};
 
 /// Reads items in groups, and prefetches their states.
 class batch_reader {
@@ -86,6 +86,11 @@ void host::begin_step(moment now) {
   writable_ = environment_.is_writable();
   handled_ = 0;
   executor_.set_time(now);
+  data_.timers().set_time(now.wall);
+  auto since = counted_until_.value_or(now.steady);
+  auto elapsed = std::chrono::floor<std::chrono::seconds>(now.steady - since);
+  data_.running += elapsed;
+  counted_until_ = since + elapsed;
 }
 
 // The clock is read after 1, 4, 16, 32, 48, ... items.
@@ -171,7 +176,7 @@ item_result host::receive_call(const batch_item& item,
 outcome host::run_once(const batch_item& item, const method* to) {
   auto id = reply_table::id_of(item);
   if (auto known = data_.recorded().find(id);
-      known && known->expires > now_.wall) {
+      known && known->is_valid(now_.wall, data_.running)) {
     if (known->fingerprint != item.fingerprint)
       return {errc::conflict,
               {},
@@ -186,12 +191,15 @@ outcome host::run_once(const batch_item& item, const method* to) {
   auto result = run(item, to);
   auto lifetime = is_temporary_key(item.idempotency_key) ? cursor_lifetime
                                                          : idempotency_lifetime;
+  auto held_until = is_procedure_key(item.idempotency_key)
+                        ? data_.running + retry_window
+                        : uptime{}; // [INV-ENTITY-7]
   // After any other error nothing has happened, and a repetition may succeed.
   if (result.code == errc::none || result.code == errc::rejected)
     data_.recorded().put(id,
                          {now_.wall + lifetime, item.fingerprint, result.code,
                           std::string{result.type}, std::string{result.bytes},
-                          std::string{item.key}});
+                          std::string{item.key}, held_until});
   return result;
 }
 
@@ -210,20 +218,35 @@ outcome host::run_single(std::string_view key, std::string_view type,
 
 // -- time ---------------------------------------------------------------------
 
+// Each kind of background work gets at least one page per step.
+template <class F>
+void host::work_in_pages(F page) {
+  while (writable_ && page() && data_.writes().size() < step_bytes_max
+         && !environment_.is_out_of_time())
+    continue;
+}
+
 void host::run_due() {
   bool has_keys = splitter_.modulus() > 0;
   for (bool more = has_keys; more && !should_end_step();) {
     more = executor_.retry_next_parked();
     more = executor_.fire_next_timer() || more;
   }
-  while (writable_ && splitter_.has_work()) {
-    splitter_.work();
-    if (data_.writes().size() >= step_bytes_max
-        || environment_.is_out_of_time())
-      break;
+  if (splitter_.has_work())
+    work_in_pages([this] {
+      splitter_.work();
+      return splitter_.has_work();
+    });
+  if (auto& timers = data_.timers(); has_keys && timers.is_rewinding())
+    work_in_pages([&] {
+      timers.rewind_page(now_.wall, {config_.partition, splitter_.modulus()});
+      return timers.is_rewinding();
+    });
+  if (writable_ && has_keys) {
+    work_in_pages(
+        [this] { return data_.recorded().expire(now_.wall, data_.running); });
+    data_.expire_clients(config_.idle_cursors);
   }
-  if (writable_ && has_keys)
-    data_.expire(now_.wall, page_keys_max);
   executor_.trim();
 }
 
@@ -236,14 +259,16 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
     wake_in(std::clamp(time, now_.wall, now_.wall + wait_max) - now_.wall);
   };
   bool has_keys = splitter_.modulus() > 0;
-  if (splitter_.has_work())
+  if (splitter_.has_work() || (has_keys && data_.timers().is_rewinding()))
     wake_in(0ms);
   else if (splitter_.is_ready())
     wake_in(splitter::report_interval);
   if (auto next = data_.timers().schedule.earliest(); next && has_keys)
     wake_at(*next, 1s);
-  if (auto next = data_.next_expiry(); next && has_keys)
+  if (auto next = data_.recorded().expiries.earliest(); next && has_keys)
     wake_at(*next + 1s, 1min); // late, to expire many records with one write
+  if (auto next = data_.clients_expire(); next < uptime::max() && has_keys)
+    wake_in(std::min<uptime>(next - data_.running, 1min));
   if (auto* next = executor_.retries().next(); next && has_keys)
     wake_in(next->first - now_.steady);
   if (auto next = data_.watches.next_deadline())

@@ -27,6 +27,7 @@ public:
     partition_id partition = 0;
     record_source* records = nullptr; // null unless the region is durable
     splitter::limits split_limits{};
+    std::size_t idle_cursors = idle_cursors_max;
   };
 
   host(const entity_type& type, config where, host_environment& environment);
@@ -79,6 +80,8 @@ private:
   outcome run_once(const batch_item& item, const method* to);
   outcome run(const batch_item& item, const method* to);
   bool is_step_full();
+  template <class F>
+  void work_in_pages(F page);
 
   // host_control.cpp
   static bool is_query(const batch_item& item);
@@ -94,6 +97,8 @@ private:
   executor executor_;
   splitter splitter_;
   sequence released_;
+  /// The monotonic time up to which the uptime has been counted.
+  std::optional<std::chrono::nanoseconds> counted_until_;
   // Of the current step.
   moment now_;
   bool is_backlogged_ = false;

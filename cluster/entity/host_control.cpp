@@ -66,7 +66,7 @@ outcome host::run_control(const batch_item& item) {
   } else if (proto::ScrubReplies scrub; is(scrub_type, scrub)) {
     if (!splitter_.is_settled()) // it may have copies of erased entities
       return is_being_split;
-    data_.scrub_clients(now_.wall - scrub_age);
+    data_.scrub_clients(now_.wall);
     scrub.set_from(data_.recorded().scrub(scrub.from(), data_.states()));
     control_reply_ = scrub.SerializeAsString();
   } else if (item.type == import_type) {
@@ -108,7 +108,7 @@ std::string host::inspect(std::string_view key) {
   for (auto& [name, fires_at] : data_.timers().of(key)) {
     auto one = data_.timers().get(key, name, fires_at);
     if (auto* added = timers.add(name, one)) {
-      added->set_due_ms(one.due.time_since_epoch().count());
+      added->set_due_ms(std::min(one.due, fires_at).time_since_epoch().count());
       added->set_period_ms(one.period.count());
     }
   }

@@ -27,6 +27,11 @@ inline bool is_temporary_key(std::string_view key) {
   return key.starts_with('t');
 }
 
+/// A client repeats a procedure by itself, and relies on these keys.
+inline bool is_procedure_key(std::string_view key) {
+  return key.starts_with('p') || is_temporary_key(key);
+}
+
 /// The part that the caller has chosen.
 inline std::string_view idempotency_text(std::string_view key) {
   if (key.starts_with('u'))

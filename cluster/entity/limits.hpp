@@ -37,7 +37,11 @@ inline constexpr std::uint32_t page_keys_max = 1000;
 
 inline constexpr std::chrono::seconds timeout_default{30};
 inline constexpr std::chrono::minutes timeout_max{10};
+/// No retry of a call arrives later than this, unless a process was stalled.
+inline constexpr auto retry_window = 3 * timeout_max;
 inline constexpr std::chrono::hours cursor_lifetime{1};
+/// Of the cursors that have outlived that, a partition keeps the last ones.
+inline constexpr std::size_t idle_cursors_max = 256;
 inline constexpr std::chrono::hours idempotency_lifetime{24};
 /// A scrub leaves younger replies in place, because their callers may retry.
 inline constexpr std::chrono::seconds scrub_age{3};

@@ -98,7 +98,8 @@ private:
       auto& added =
           *add_record(key, stored.type, stored.payload).mutable_timer();
       added.set_name(name);
-      added.set_due_ms(stored.due.time_since_epoch().count());
+      added.set_due_ms(
+          std::min(stored.due, fires_at).time_since_epoch().count());
       added.set_period_ms(stored.period.count());
     }
   }

@@ -21,6 +21,10 @@ struct moment {
   std::chrono::nanoseconds steady{};
 };
 
+/// How long a partition has run, over all its owners, in whole seconds. It is
+/// measured on monotonic clocks, so no jump of the time advances it.
+using uptime = std::chrono::milliseconds;
+
 struct timer {
   wall_time due{};
   std::chrono::milliseconds period{}; // zero: it fires once
@@ -114,6 +118,7 @@ struct client_cursor {
   std::uint64_t last = 0;
   wall_time used{};      // by the later of the client's and the host's clocks
   std::string replies{}; // unconfirmed: (counter, code, type, bytes) each
+  uptime active_at{};
 };
 
 /// The reply to a call with an idempotency key.
@@ -124,6 +129,12 @@ struct recorded_reply {
   std::string type{};
   std::string bytes{};
   std::string key{}; // of the entity
+  /// It outlasts `expires` until then, because a client may be retrying.
+  uptime held_until{};
+
+  bool is_valid(wall_time now, uptime running) const {
+    return expires > now || held_until > running;
+  }
 };
 
 } // namespace troupe::entities

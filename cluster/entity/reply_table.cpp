@@ -10,6 +10,7 @@ namespace troupe::entities {
 static recorded_reply decode_recorded(std::string_view bytes) {
   recorded_reply x;
   read_fields(bytes, x.expires, x.fingerprint, x.code, x.type, x.bytes, x.key);
+  read_added_fields(bytes, x.held_until);
   return x;
 }
 
@@ -29,18 +30,25 @@ void reply_table::put(std::string_view id, const recorded_reply& reply) {
   if (auto before = find(id))
     expiries.erase(before->expires, id);
   replies.write(id, joined_fields(reply.expires, reply.fingerprint, reply.code,
-                                  reply.type, reply.bytes, reply.key));
+                                  reply.type, reply.bytes, reply.key,
+                                  reply.held_until));
   expiries.add(reply.expires, id, "");
 }
 
-void reply_table::expire(wall_time now, std::size_t count_max) {
-  for (; count_max > 0; --count_max) {
-    auto due = expiries.first_due(now);
-    if (!due)
-      return;
-    replies.write(due->id, std::nullopt);
-    expiries.erase(due->at, due->id);
-  }
+bool reply_table::expire(wall_time now, uptime running) {
+  constexpr std::size_t count_max = 64;
+  auto due = expiries.due(now, count_max);
+  for (auto& [at, id, value] : due)
+    if (auto reply = find(id); reply && reply->held_until > running) {
+      auto left = std::min<uptime>(reply->held_until - running, retry_window);
+      reply->expires = now + left;
+      reply->held_until = running + left;
+      put(id, *reply);
+    } else {
+      replies.write(id, std::nullopt);
+      expiries.replace(time_index::key_of(at, id), value, std::nullopt);
+    }
+  return !due.empty();
 }
 
 std::string reply_table::scrub(std::string_view from, paged_table& states) {
@@ -57,8 +65,8 @@ std::string reply_table::scrub(std::string_view from, paged_table& states) {
       return true;
     if (x.code == errc::none && !x.bytes.empty())
       x.code = errc::outcome_unknown;
-    changed.emplace(id,
-                    recorded_reply{x.expires, x.fingerprint, x.code, x.type});
+    x.bytes = x.key = {};
+    changed.emplace(id, std::move(x));
     return true;
   });
   for (auto& [id, reply] : changed)

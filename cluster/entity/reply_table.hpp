@@ -18,7 +18,8 @@ public:
 
   std::optional<recorded_reply> find(std::string_view id);
   void put(std::string_view id, const recorded_reply& reply);
-  void expire(wall_time now, std::size_t count_max);
+  /// Erases some expired replies. Returns whether more may be due.
+  bool expire(wall_time now, uptime running);
   /// Removes the keys and contents of replies from entities without a state.
   /// Works on one page, and returns the start of the next; empty at the end.
   std::string scrub(std::string_view from, paged_table& states);

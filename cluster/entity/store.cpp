@@ -165,43 +165,47 @@ const client_cursor* store::client(std::string_view id) const {
 
 void store::put_client(std::string_view id, client_cursor cursor) {
   writes().put_client(id, cursor);
-  if (cursor.used < clients_expire_ - cursor_lifetime)
-    clients_expire_ = cursor.used + cursor_lifetime;
+  clients_expire_ = std::min<uptime>(
+      clients_expire_, std::min(cursor.active_at, running) + cursor_lifetime);
   std::swap(find_or_add(clients_, id).second, cursor);
 }
 
-void store::scrub_clients(wall_time used_before) {
+void store::drop_replies(std::string_view id, client_cursor& cursor) {
+  if (!std::exchange(cursor.replies, {}).empty())
+    writes().put_client(id, cursor);
+}
+
+// The time may have gone back, and a move may have lost some of the uptime.
+void store::scrub_clients(wall_time now) {
   for (auto& [id, cursor] : clients_)
-    if (cursor.used < used_before && !cursor.replies.empty()) {
-      cursor.replies.clear();
-      writes().put_client(id, cursor);
-    }
+    if (cursor.used < now - scrub_age || cursor.active_at < running - scrub_age)
+      drop_replies(id, cursor);
 }
 
 // -- expiry -------------------------------------------------------------------
 
-std::optional<wall_time> store::next_expiry() const {
-  auto next =
-      std::min(clients_expire_,
-               recorded_.expiries.earliest().value_or(wall_time::max()));
-  return next == wall_time::max() ? std::nullopt : std::optional{next};
-}
-
-void store::expire(wall_time now, std::size_t count_max) {
-  recorded_.expire(now, count_max);
-  if (now < clients_expire_)
+void store::expire_clients(std::size_t count_max) {
+  if (running < clients_expire_)
     return;
-  clients_expire_ = now + cursor_lifetime;
-  std::erase_if(clients_, [&](auto& one) {
-    auto used = one.second.used;
-    if (used > now - cursor_lifetime)
-      return false;
-    watermark_ = std::max(watermark_, used); // [INV-ENTITY-7]
-    writes().erase(table::clients, one.first);
-    return true;
-  });
-  if (clients_.empty())
-    clients_expire_ = wall_time::max();
+  std::vector<text_map<client_cursor>::iterator> idle;
+  for (auto next = clients_.begin(); next != clients_.end(); ++next) {
+    auto& active_at = next->second.active_at;
+    active_at = std::min(active_at, running); // an earlier release resets that
+    if (active_at <= running - cursor_lifetime)
+      idle.push_back(next);
+  }
+  clients_expire_ =
+      idle.size() < clients_.size() ? running + cursor_lifetime : uptime::max();
+  std::ranges::stable_sort(idle, std::greater{},
+                           [](auto one) { return one->second.active_at; });
+  for (; idle.size() > count_max; idle.pop_back()) {
+    auto& [id, cursor] = *idle.back();
+    watermark_ = std::max(watermark_, cursor.used); // [INV-ENTITY-7]
+    writes().erase(table::clients, id);
+    clients_.erase(idle.back());
+  }
+  for (auto one : idle)
+    drop_replies(one->first, one->second);
 }
 
 } // namespace troupe::entities

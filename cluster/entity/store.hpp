@@ -104,19 +104,26 @@ public:
   /// The latest use of any client cursor that has expired.
   wall_time watermark() const { return watermark_; }
 
-  /// Removes the replies from cursors that were last used before this time.
-  void scrub_clients(wall_time used_before);
+  /// Removes the replies from cursors that are older than `scrub_age`.
+  void scrub_clients(wall_time now);
 
   reply_table& recorded() { return recorded_; }
+  const reply_table& recorded() const { return recorded_; }
 
-  /// When the next client cursor or recorded reply expires.
-  std::optional<wall_time> next_expiry() const;
-  /// Erases the expired cursors, and up to `count_max` expired replies.
-  void expire(wall_time now, std::size_t count_max);
+  // -- expiry -----------------------------------------------------------------
+
+  uptime running{}; // stored in `table::meta`
+
+  /// No cursor becomes idle earlier.
+  uptime clients_expire() const { return clients_expire_; }
+  /// Removes the replies from idle cursors, and erases all but `count_max` of
+  /// these cursors.
+  void expire_clients(std::size_t count_max);
 
 private:
   void put_parked(std::string_view key, std::uint64_t number,
                   parked_message message);
+  void drop_replies(std::string_view id, client_cursor& cursor);
   std::string meta() const;
   void apply_put(table in, std::string_view key, std::string_view value);
   void apply_erase(table in, std::string_view key);
@@ -145,7 +152,7 @@ private:
   std::map<destination, std::size_t> outbox_bytes_;
   text_map<sequence> sources_;
   text_map<client_cursor> clients_;
-  wall_time clients_expire_ = wall_time::max(); // no cursor expires earlier
+  uptime clients_expire_ = uptime::max();
   wall_time watermark_{};
   std::vector<std::string> feed_positions_;
 };

@@ -69,19 +69,21 @@ void write_list::put_source(std::string_view id, sequence last) {
 }
 
 void write_list::put_client(std::string_view id, const client_cursor& x) {
-  put(table::clients, id, x.last, x.used, x.replies);
+  put(table::clients, id, x.last, x.used, x.replies, x.active_at);
 }
 
 std::string store::meta() const {
-  return joined_fields(watermark_, last_parked_, context_.stored_bytes,
-                       timers_.schedule.count, recorded_.expiries.count,
-                       split.modulus, split.child, split.attempt,
-                       split.mark.epoch, split.mark.counter, split.copy.table,
-                       split.copy.key, split.purge.table, split.purge.key);
+  return joined_fields(
+      watermark_, last_parked_, context_.stored_bytes, timers_.schedule.count,
+      recorded_.expiries.count, split.modulus, split.child, split.attempt,
+      split.mark.epoch, split.mark.counter, split.copy.table, split.copy.key,
+      split.purge.table, split.purge.key, running, timers_.latest_time);
 }
 
 void store::copy_cursors(write_list& to) const {
-  to.put_record(table::meta, {}, joined_fields(watermark_, last_parked_));
+  to.put_record(
+      table::meta, {},
+      joined_fields(watermark_, last_parked_, running, timers_.latest_time));
   for (auto& [id, last] : sources_)
     to.put_source(id, last);
   for (auto& [id, cursor] : clients_)
@@ -138,8 +140,10 @@ void store::inherit(std::string_view list) {
     if (std::ranges::count(paged_tables, in) > 0)
       return replace_record(in, key, paged(in).find(key), value);
     auto rest = value.value_or("");
-    if (in == table::meta)
-      return read_fields(rest, watermark_, last_parked_);
+    if (in == table::meta) {
+      read_fields(rest, watermark_, last_parked_);
+      return read_added_fields(rest, running, timers_.latest_time);
+    }
     if (in == table::places)
       writes().put_record(in, key, rest);
     apply_put(in, key, rest);
@@ -171,6 +175,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
   } else if (in == table::clients) {
     client_cursor x;
     read_fields(value, x.last, x.used, x.replies);
+    read_added_fields(value, x.active_at);
     put_client(key, std::move(x));
   } else if (in == table::meta) {
     read_fields(value, watermark_, last_parked_, context_.stored_bytes,
@@ -178,6 +183,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
                 split.child, split.attempt, split.mark.epoch,
                 split.mark.counter, split.copy.table, split.copy.key,
                 split.purge.table, split.purge.key);
+    read_added_fields(value, running, timers_.latest_time);
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
   } else if (in == table::base && context_.source) {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <troupe/cluster/entity/ordered_keys.hpp>
 #include <troupe/cluster/entity/paged_table.hpp>
@@ -56,17 +57,22 @@ public:
     return count == 0 ? std::nullopt : std::optional{time_of(floor_)};
   }
 
-  std::optional<item> first_due(wall_time now) {
-    std::optional<item> first;
+  /// The earliest items that are due, read in one pass.
+  std::vector<item> due(wall_time now, std::size_t count_max) {
+    std::vector<item> found;
     if (count == 0 || time_of(floor_) > now)
-      return first;
-    auto horizon = key_of(now + lookahead_, {});
+      return found;
+    auto horizon = key_of(now + lookahead_, {}), first = horizon;
     records.scan(floor_, horizon, [&](auto key, auto value) {
-      first = item_of(key, value);
-      return false;
+      if (found.empty())
+        first = key;
+      if (time_of(key) > now)
+        return false;
+      found.push_back(item_of(key, value));
+      return found.size() < count_max;
     });
-    floor_ = first ? key_of(first->at, first->id) : horizon;
-    return first && first->at <= now ? first : std::nullopt;
+    floor_ = std::move(first);
+    return found;
   }
 
   paged_table records;

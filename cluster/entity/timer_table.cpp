@@ -63,14 +63,59 @@ void timer_table::write_names(std::string_view key,
   names.write(key, all.empty() ? std::nullopt : record_value{bytes});
 }
 
+static named_timer timer_in(const time_index::item& item) {
+  named_timer found{{}, {}, decode_timer(item.value), item.at};
+  std::string_view id = item.id;
+  read_fields(id, found.key, found.name);
+  return found;
+}
+
 std::optional<named_timer> timer_table::first_due(wall_time now) {
-  auto item = schedule.first_due(now);
-  if (!item)
-    return std::nullopt;
-  named_timer due{{}, {}, decode_timer(item->value), item->at};
-  std::string_view id = item->id;
-  read_fields(id, due.key, due.name);
-  return due;
+  auto items = schedule.due(now, 1);
+  return items.empty() ? std::nullopt : std::optional{timer_in(items[0])};
+}
+
+// -- when the time goes back --------------------------------------------------
+
+// Whole seconds keep the stored value from changing with each step. Steps of
+// under a second, as between two owners, are not worth a pass.
+void timer_table::set_time(wall_time now) {
+  wall_time second = std::chrono::ceil<std::chrono::seconds>(now);
+  auto& seen = rewind_ ? rewind_->latest_time : latest_time;
+  if (second + std::chrono::seconds{1} < seen)
+    rewind_ = {second, time_index::key_of(second, {})};
+  else
+    seen = std::max(seen, second);
+  latest_time = std::max(latest_time, second);
+}
+
+void timer_table::rewind_page(wall_time now, key_range own) {
+  std::vector<named_timer> moved;
+  std::optional<std::string> next;
+  std::size_t bytes = 0;
+  schedule.records.scan(rewind_->next_key, {}, [&](auto key, auto value) {
+    if (bytes >= batch_bytes_max / 8) {
+      next = key;
+      return false;
+    }
+    bytes += value.size() + item_overhead_bytes;
+    auto one = timer_in(time_index::item_of(key, value));
+    auto at = one.value.due;
+    // An imported timer may begin more than a period ahead on purpose.
+    if (auto period = one.value.period;
+        period.count() > 0
+        && std::min(at, one.fires_at) - period <= latest_time)
+      at = std::min(at, now + period);
+    if (at < std::exchange(one.fires_at, at) && own.has(one.key))
+      moved.push_back(std::move(one));
+    return true;
+  });
+  for (auto& one : moved)
+    put(one.key, one.name, one.value, one.fires_at);
+  if (next)
+    rewind_->next_key = std::move(*next);
+  else
+    latest_time = std::exchange(rewind_, std::nullopt)->latest_time;
 }
 
 } // namespace troupe::entities

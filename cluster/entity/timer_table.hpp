@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/entity/key_range.hpp>
 #include <troupe/cluster/entity/records.hpp>
 #include <troupe/cluster/entity/time_index.hpp>
 
@@ -23,19 +24,35 @@ public:
   text_map<wall_time> of(std::string_view key);
   static text_map<wall_time> decode_names(std::string_view rest);
   timer get(std::string_view key, std::string_view name, wall_time fires_at);
-  /// `fires_at` is later than the timer's `due` under backpressure.
+  /// `fires_at` is later than the timer's `due` under backpressure, and
+  /// earlier after the time has gone back.
   void put(std::string_view key, std::string_view name, const timer& value,
            wall_time fires_at);
   void erase(std::string_view key, std::string_view name);
   std::optional<named_timer> first_due(wall_time now);
 
+  /// Notices if the time has gone back. A pass over the schedule then brings
+  /// repeating timers to at most one period ahead. [INV-ENTITY-12]
+  void set_time(wall_time now);
+  bool is_rewinding() const { return rewind_.has_value(); }
+  void rewind_page(wall_time now, key_range own);
+
+  /// No timer was scheduled at a later time. Stored in `table::meta`.
+  wall_time latest_time{};
   paged_table names;
   time_index schedule;
 
 private:
+  struct rewind {
+    wall_time latest_time; // since the pass began
+    std::string next_key;
+  };
+
   bool unschedule(std::string_view key, std::string_view name,
                   text_map<wall_time>& all);
   void write_names(std::string_view key, const text_map<wall_time>& all);
+
+  std::optional<rewind> rewind_;
 };
 
 } // namespace troupe::entities

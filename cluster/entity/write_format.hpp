@@ -61,6 +61,15 @@ void read_fields(std::string_view& in, Ts&... xs) {
     throw malformed_data{};
 }
 
+/// Takes fields that earlier releases did not write. If absent, they are zero.
+template <class... Ts>
+void read_added_fields(std::string_view& in, Ts&... xs) {
+  if (in.empty())
+    ((xs = {}), ...);
+  else
+    read_fields(in, xs...);
+}
+
 /// Takes the optional last field of a message.
 inline trace_context read_trace(std::string_view& in) {
   std::string_view packed;

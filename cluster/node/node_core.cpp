@@ -41,6 +41,7 @@ node_core::node_core(node_config config, node_recovered disk, boot_time now)
       coordinator_(config_.settings, config_.strategies),
       host_(config_.self, config_.started),
       lease_(config_.settings),
+      clock_(config_.self, 2 * config_.settings.lease),
       still_(config_.settings),
       state_sender_(std::min(config_.settings.state_piece_bytes,
                              config_.settings.frame_bytes_max / 2),
@@ -51,14 +52,14 @@ node_core::node_core(node_config config, node_recovered disk, boot_time now)
       next_tick_(now + config_.settings.tick),
       next_command_(config_.boot_id | 1),
       knock_id_(next_command_++) {
-  set_wall(now, config_.time_ms);
+  clock_.set_own(now, config_.time_ms);
   if (disk.snapshot)
     restore(now, disk.log.snapshot, *disk.snapshot);
   pump(now);
 }
 
 void node_core::tick(boot_time now, std::uint64_t time_ms) {
-  set_wall(now, time_ms);
+  clock_.set_own(now, time_ms);
   count_ticks(now);
   counted_ += std::max(boot_time{0}, now - next_tick_);
   notice_pause(now);
@@ -97,6 +98,7 @@ void node_core::tick(boot_time now, std::uint64_t time_ms) {
   }
   bool leads = leadership_.role == raft::role::leader;
   if (leads) {
+    clock_.decide(now, members().voters, map_);
     look_at_logs(now);
     other_keys_ = coordinator_.other_keys(now, map_);
     outages_ = coordinator_.outages();
@@ -173,20 +175,6 @@ bool node_core::is_quiet(boot_time now) const {
          && !(leads && (!missed_.empty() || coordinator_.is_busy()));
 }
 
-// The wall clock is told in milliseconds, now and then; between two times, and
-// for the fractions, the cluster's clock goes on from there.
-void node_core::set_wall(boot_time now, std::uint64_t time_ms) {
-  constexpr std::int64_t step_us = 20'000; // less is no jump of the clock
-  auto exact = static_cast<std::int64_t>(time_ms) * 1000 - now.count() / 1000;
-  if (std::abs(exact - wall_us_) > step_us)
-    wall_us_ = exact;
-}
-
-std::uint64_t node_core::wall_us(boot_time now) const {
-  return static_cast<std::uint64_t>(
-      std::max<std::int64_t>(0, now.count() / 1000 + wall_us_));
-}
-
 // Works off all that has become due, until nothing is. Decisions look at all
 // nodes: most frames of a large cluster give no reason for one, and what became
 // due otherwise waits for the next tick.
@@ -247,7 +235,11 @@ bool node_core::drain_raft(boot_time now) {
       apply(now, out.committed);
     if (out.confirmed_round) {
       for (auto& e : echoes_.confirmed(*out.confirmed_round)) {
+        if (!clock_.offset())
+          break; // no lease without the time [INV-TIME-2]
         proto::Echo reply;
+        reply.set_cluster_time_us(
+            static_cast<std::int64_t>(time_at(now, *clock_.offset())));
         reply.set_sent_ns(e.sent.count());
         reply.set_last_index(e.last_index.value);
         reply.set_incarnation(e.started.value);
@@ -315,6 +307,7 @@ void node_core::lead(boot_time now, const raft::leadership& next) {
     release_commands(now, no_round); // which it refuses
     echoes_.clear();
     snapshot_sender_.clear();
+    clock_.forget_others();
   }
   if (began) {
     echoes_.clear();
@@ -367,7 +360,7 @@ void node_core::propose(boot_time now) {
       || !leadership_.caught_up)
     return;
   notice_pause(now); // a frame may come before a tick
-  auto next = coordinator_.next(now, wall_us(now), map_, members());
+  auto next = coordinator_.next(now, clock_.time_us(now), map_, members());
   if (!next)
     return;
   auto bytes =
@@ -447,7 +440,7 @@ epoch node_core::sought_on_disk(partition_key key) const {
 void node_core::local_event(boot_time now, proto::Event event) {
   event.set_seq(local_seq_++);
   event.set_local(true);
-  event.set_time_ms(wall_us(now) / 1000);
+  event.set_time_ms(clock_.time_us(now) / 1000);
   emit(happened{{std::move(event)}});
 }
 

@@ -18,6 +18,7 @@
 #include <troupe/cluster/handoff/partition_host.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/map/shard_map.hpp>
+#include <troupe/cluster/node/cluster_clock.hpp>
 #include <troupe/cluster/node/effects.hpp>
 #include <troupe/cluster/node/snapshot_transfer.hpp>
 #include <troupe/cluster/node/state_transfer.hpp>
@@ -40,7 +41,7 @@ struct node_config {
   std::string version;
   bool keeps_disk = true;    // its data directory outlives the process
   bool reserved = false;     // for partitions that want a label of it
-  std::uint64_t time_ms = 0; // the wall clock at the start, for people
+  std::uint64_t time_ms = 0; // the wall clock at the start
   cluster_settings settings;
   coordinator::strategies strategies;
 };
@@ -68,8 +69,8 @@ public:
 
   // -- time and the network ---------------------------------------------------
 
-  /// Each `settings.tick`, or as late as `rest` allows. `time_ms` is the wall
-  /// clock, for people.
+  /// Each `settings.tick`, or as late as `rest` allows. `time_ms` is this
+  /// node's wall clock.
   void tick(boot_time now, std::uint64_t time_ms);
   /// How far away the next tick may be, from now on. Asked again after
   /// everything that comes in: there may be something to do sooner.
@@ -237,6 +238,7 @@ public:
   const raft::leadership& leadership() const { return leadership_; }
   const raft::configuration& members() const { return raft_.given().conf; }
   const partition_host& host() const { return host_; }
+  const cluster_clock& clock() const { return clock_; }
   boot_time started_at() const { return started_at_; }
   /// It stood still a moment ago: answers of others may wait to be read.
   bool has_just_woken(boot_time now) const {
@@ -310,8 +312,6 @@ private:
   bool is_snapshot_due() const;
   bool map_predates_start() const;
   void take_snapshot();
-  void set_wall(boot_time now, std::uint64_t time_ms);
-  std::uint64_t wall_us(boot_time now) const;
   void lead(boot_time now, const raft::leadership& next);
   void tell_leader(boot_time now);
   void propose(boot_time now);
@@ -358,6 +358,7 @@ private:
   coordinator coordinator_;
   partition_host host_;
   lease lease_;
+  cluster_clock clock_;
   echo_queue echoes_;
   still_logs still_;
   snapshot_sender snapshot_sender_;
@@ -449,7 +450,6 @@ private:
   std::set<node_id> heard_of_; // until it is up
   node_id knocked_;            // last
   node_id knock_at_;           // somebody named it as the leader
-  std::int64_t wall_us_ = 0;   // wall clock less the cluster's
   std::uint64_t local_seq_ = 1;
   std::uint64_t malformed_ = 0;
   std::vector<node_effect> effects_;

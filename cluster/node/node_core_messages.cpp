@@ -179,6 +179,7 @@ void node_core::heartbeat(boot_time now) {
   beat.set_level(map_level_newest);
   beat.set_incarnation(config_.started.value);
   beat.set_sent_ns(now.count());
+  clock_.write(*beat.mutable_clock());
   // Before that it has not looked for what is on its disk; who begins nothing
   // more does nothing about what it learns.
   if (looked_ && !retired_)
@@ -235,8 +236,13 @@ void node_core::tell_news(boot_time now) {
 }
 
 void node_core::on(boot_time now, node_id from, const proto::Heartbeat& beat) {
-  if (leadership_.role != raft::role::leader || !leadership_.caught_up)
+  if (leadership_.role != raft::role::leader)
     return;
+  clock_.heard(now, from, beat);
+  if (!leadership_.caught_up)
+    return;
+  if (!clock_.offset())
+    clock_.decide(now, members().voters, map_);
   auto* node = map_.node(from);
   auto started = incarnation{beat.incarnation()};
   if (!node || node->incarnation != started)
@@ -285,6 +291,8 @@ void node_core::echo() {
 void node_core::on(boot_time now, const proto::Echo& echo) {
   if (echo.incarnation() != config_.started.value)
     return;
+  if (leadership_.role != raft::role::leader || !clock_.offset())
+    clock_.follow(now, echo);
   if (lease_.echoed(boot_time{echo.sent_ns()}, log_index{echo.last_index()},
                     applied()))
     emit(lease_extended{lease_.end()});

@@ -16,8 +16,7 @@ std::string to_host_batch(const v1::Batch& batch, int count,
   wall_time oldest{std::chrono::milliseconds{batch.oldest_call_ms()}};
   std::string out;
   out.reserve(64 * static_cast<std::size_t>(count + 1));
-  entities::batch_header{batch.modulus(), client,
-                         std::clamp(oldest, wall_time{}, origin.now),
+  entities::batch_header{batch.modulus(), client, std::max(oldest, wall_time{}),
                          origin.now}
       .write(out);
   for (int i = 0; i < count; ++i) {
@@ -63,7 +62,7 @@ failure read_idempotency_key(const v1::Invoke& invoke,
     return {};
   // The records of an earlier attempt may have expired. [INV-ENTITY-7]
   if (wall_time{std::chrono::milliseconds{invoke.made_at_ms()}}
-      < origin.now - 3 * entities::timeout_max)
+      < origin.now - entities::retry_window)
     return {errc::expired, "the call is too old to deduplicate", {}};
   // A derived key continues with the name of a region, which is not empty.
   to = entities::joined_fields('t', 0, origin.caller, origin.client_id,

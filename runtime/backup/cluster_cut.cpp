@@ -81,7 +81,7 @@ proto::StorageReply cut_cluster(const local_node& node,
     if (!is_stable || !owners.empty())
       throw temporary_error{"partitions are moving"};
     cut.set_map_version(version);
-    cut.set_time_ms(wall_ms());
+    cut.set_time_ms(node.actors.plane().time_ms(boot_now()));
     view.map.save(*cut.mutable_map());
     cut.mutable_map()->clear_events();
     return cut;

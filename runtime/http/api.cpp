@@ -48,6 +48,11 @@ api_answer options_answer(const std::string& allowed) {
   return {200, {}, "text/plain", {{"Allow", allowed + ", OPTIONS"}}};
 }
 
+std::chrono::system_clock::time_point cluster_now(api_backend& backend) {
+  return std::chrono::system_clock::time_point{
+      std::chrono::milliseconds(backend.time_ms())};
+}
+
 bool needs_map(const route& x) {
   return (x.method == "POST" && x.pattern != "/v1/nodes/{name}/reload")
          || x.pattern.starts_with("/v1/regions")
@@ -114,8 +119,7 @@ result<caller> api::admit(const route& to, const std::vector<std::string>& args,
     return refuse({}, {api_errc::foreign_name,
                        "a web page asks for '" + from.host.substr(0, 300)
                            + "', which is not a known name of this node"});
-  auto who = http::identify(std::move(list), from.shown,
-                            std::chrono::system_clock::now());
+  auto who = http::identify(std::move(list), from.shown, cluster_now(backend_));
   if (to.needs == role::none)
     return who ? *who : caller{};
   if (!who)
@@ -126,8 +130,7 @@ result<caller> api::admit(const route& to, const std::vector<std::string>& args,
 }
 
 result<caller> api::identify(const credentials& shown) const {
-  return http::identify(guests_->now(), shown,
-                        std::chrono::system_clock::now());
+  return http::identify(guests_->now(), shown, cluster_now(backend_));
 }
 
 std::optional<api_refusal> api::refusal(const api_request& request) const {

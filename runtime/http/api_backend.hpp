@@ -1,6 +1,7 @@
 #pragma once
 
 #include <troupe/proto/health.pb.h>
+#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/access.hpp>
 #include <troupe/runtime/http/api_error.hpp>
 #include <troupe/runtime/http/api_types.hpp>
@@ -48,6 +49,9 @@ public:
   // -- queries ---------------------------------------------------------------
 
   virtual node_status status() = 0;
+
+  /// The cluster time, in milliseconds since 1970.
+  virtual std::uint64_t time_ms() { return wall_ms(); }
 
   /// All nodes that the map knows, by id; also those that left.
   virtual std::vector<node_row> nodes() = 0;

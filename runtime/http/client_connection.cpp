@@ -213,7 +213,8 @@ private:
   void write_frame(client_outbox::taken next) {
     is_heartbeat_due_ = false;
     output_ = std::move(next);
-    head_.set_time_ms(static_cast<std::int64_t>(wall_ms()));
+    head_.set_time_ms(
+        static_cast<std::int64_t>(lent_.core->api().backend().time_ms()));
     head_.set_map_version(lent_.core->api().backend().clients()->map_version());
     std::ignore = std::exchange(head_, {}).AppendToString(&output_.frame);
     begin_write();

@@ -7,7 +7,6 @@
 #include <troupe/cluster/protocol/batch_codec.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/schema.hpp>
 
 namespace troupe::http {
@@ -110,7 +109,8 @@ failure client_requests::check(role needed, const std::string& region) {
 protocol::batch_origin
 client_requests::origin(const std::string& client_id) const {
   return {who_.name(), client_id,
-          wall_time{std::chrono::milliseconds{wall_ms()}}, fingerprint_of};
+          wall_time{std::chrono::milliseconds{backend_.time_ms()}},
+          fingerprint_of};
 }
 
 failure client_requests::describe(const v1::Request& request) {

@@ -68,7 +68,7 @@ milliseconds get_activity(api_call& call, respond done) {
     done(to_answer(scope ? since.error() : scope.error()));
     return {};
   }
-  auto newest = wall_ms() / step;
+  auto newest = call.backend.time_ms() / step;
   proto::ActivityQuery query;
   query.set_region(*scope);
   query.set_steps(static_cast<std::uint32_t>(std::min<std::uint64_t>(

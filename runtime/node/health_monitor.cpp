@@ -63,6 +63,8 @@ std::vector<http::problem> health_monitor::own_problems() {
           {true, "on " + node_.identity.name + ", " + one.detail, one.hint});
   if (auto problem = hot_key_problem())
     out.push_back(std::move(*problem));
+  if (auto problem = clock.problem())
+    out.push_back(std::move(*problem));
   if (auto since = disk_hangs_.load(); since != boot_time{0})
     out.push_back({true,
                    "the disk of " + node_.identity.name

@@ -10,6 +10,7 @@
 
 #include <troupe/actors/member/member.hpp>
 #include <troupe/runtime/link/link_keys.hpp>
+#include <troupe/runtime/node/clock_watch.hpp>
 #include <troupe/runtime/node/damage_watch.hpp>
 #include <troupe/runtime/node/feed_watch.hpp>
 #include <troupe/runtime/node/http_guests.hpp>
@@ -47,6 +48,7 @@ public:
       : feeds(metrics),
         damage(metrics),
         memory(metrics),
+        clock(metrics),
         node_(node),
         metrics_(metrics) {}
   void watch_directory();
@@ -80,6 +82,7 @@ public:
   feed_watch feeds;
   damage_watch damage;
   memory_watch memory;
+  clock_watch clock;
   std::atomic<bool> has_little_room{false};
   // When the links last saw each of these.
   std::atomic<boot_time> foreign_node_seen{};

@@ -369,7 +369,7 @@ http::health http_backend::health() {
   out.little_room = node_.little_room;
   out.is_stopping = node_.is_stopping();
   out.own = node_.problems();
-  if (auto backup = backup_status(now.backup_time_ms,
+  if (auto backup = backup_status(now.backup_time_ms, time_ms(),
                                   node_.options.settings.backup_age_max);
       backup && now.joined)
     out.own.push_back(*backup);

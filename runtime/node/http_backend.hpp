@@ -6,6 +6,7 @@
 #include <troupe/runtime/no_descriptors.hpp>
 #include <troupe/runtime/node/activity_recorder.hpp>
 #include <troupe/runtime/node/caller_log.hpp>
+#include <troupe/runtime/node/clock_watch.hpp>
 #include <troupe/runtime/node/cluster_entry.hpp>
 #include <troupe/runtime/node/event_feed.hpp>
 #include <troupe/runtime/node/inquiries.hpp>
@@ -56,6 +57,7 @@ public:
   std::string url() const;
 
   http::node_status status() override;
+  std::uint64_t time_ms() override { return cluster_ms(node_.actors.plane()); }
   std::vector<http::node_row> nodes() override;
   std::vector<http::region_row> regions() override;
   std::vector<std::string> region_names() override;

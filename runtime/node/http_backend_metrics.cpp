@@ -89,7 +89,8 @@ std::string http_backend::metrics_text() {
            "Age of the cluster's last backup; -1 if there is none.")
       .set(now.backup_time_ms == 0
                ? -1
-               : std::chrono::duration<double>{backup_age(now.backup_time_ms)}
+               : std::chrono::duration<double>{backup_age(now.backup_time_ms,
+                                                          time_ms())}
                      .count());
   to.level("troupe_map_level",
            "Cluster feature version of this node's shard map.")

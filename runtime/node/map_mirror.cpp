@@ -30,7 +30,8 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.other_keys = core.other_keys();
   next.outages = core.outages();
   next.full_nodes = core.full_nodes();
-  next.starts_that_failed = core.starts_that_failed().recent(wall_ms() * 1000);
+  next.starts_that_failed =
+      core.starts_that_failed().recent(core.clock().time_us(now));
   next.unannounced = core.unannounced();
   // Only this thread writes `state_`.
   next.awaited_voters =

@@ -60,6 +60,7 @@ void node::impl::tell_of(const node_core& core, boot_time now) {
                      for_people(core.map().name_of(led.leader))
                          + " leads, term " + std::to_string(led.term.value)});
   log_all(lines);
+  health_.clock.look(core, now);
   health_.check_disk(now, disk_->writes_since());
   if (phase_ != phase::started)
     return;

@@ -143,7 +143,10 @@ public:
   void on_introduction(std::string, std::string, introduction_reply) override {}
 
 private:
-  std::uint64_t wall_ms() const { return time_.wall_ms(); }
+  std::uint64_t wall_ms() const {
+    return time_.wall_ms()
+           + static_cast<std::uint64_t>(time_.clock_errors[index_].count());
+  }
   std::function<void()> later(std::function<void()> f);
 
   const std::size_t index_;

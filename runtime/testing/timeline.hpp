@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <queue>
 #include <utility>
 #include <vector>
@@ -31,6 +32,8 @@ public:
         std::chrono::floor<std::chrono::milliseconds>(now_ - beginning);
     return static_cast<std::uint64_t>((wall_beginning_ + elapsed).count());
   }
+  /// By the index of a node: how far its wall clock is ahead.
+  std::map<std::size_t, std::chrono::milliseconds> clock_errors;
   void shift_wall_clock(std::chrono::milliseconds by) { wall_beginning_ += by; }
   bool empty() const { return events_.empty(); }
   /// When the next event happens; only if there is one.

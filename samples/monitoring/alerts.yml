@@ -36,6 +36,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach the quorum."
           description: "Check its links to the other nodes."
+      - alert: TroupeClockWrong
+        expr: |
+          abs(troupe_clock_skew_seconds) > 2
+          or increase(troupe_clock_faults_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped, or disagrees with the cluster."
+          description: "Check its time synchronization. `troupectl health` shows the difference."
       - alert: TroupeMembersMissing
         expr: |
           max by (job) (

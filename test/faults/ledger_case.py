@@ -12,6 +12,12 @@ from harness import BUILD, ClusterCase
 class LedgerCase(ClusterCase):
     program = [str(BUILD / "test/faults/ledger_node")]
 
+    def send(self, key: str, kind: str, once: str = "",
+             **fields: Any) -> tuple[int, str]:
+        return self.request(f"/v1/regions/account/send?key={key}", {
+            "type": f"ledger.{kind}", "message": fields, "timeout_ms": 30000},
+            once=once)
+
     def start_client(self, partitions: int = 6) -> None:
         (self.folder / "client.toml").write_text(
             f"[app]\nclient = true\npartitions = {partitions}\n")
@@ -41,6 +47,10 @@ class LedgerCase(ClusterCase):
     def stop_load(self) -> Any:
         (self.folder / "stop").touch()
         return self.result()
+
+    def metric(self, name: str, via: int) -> float:
+        text = self.request("/metrics", via=via)[1]
+        return float(text.split(f"\n{name} ")[1].split()[0])
 
     def partitions(self) -> int:
         return len(self.get("/v1/regions/account")["partitions"])

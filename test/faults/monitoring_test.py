@@ -27,6 +27,7 @@ CAUSES = {
         'troupe_nodes{status="down"}': "1+0x20",
     },
     "NodeCutOff": {**LEASE, 'troupe_lease_seconds{instance="b"}': "0+0x20"},
+    "ClockWrong": {"troupe_clock_skew_seconds{}": "-7200+0x20"},
     "MembersMissing": {**LEASE, 'troupe_nodes{status="down"}': "1+0x20"},
     "PartitionsNotRunning": {**LEASE, 'troupe_partitions{stage="starting"}': "1+0x20"},
     "UnderReplicated": {**LEASE, 'troupe_durable_partitions{disks="2"}': "1+0x20"},

@@ -19,6 +19,12 @@ inline auto& machine_of(troupe::testing::cluster& c, std::size_t node) {
   return troupe::field<troupe::test::cluster_parts>(c)->at(node);
 }
 
+inline void set_clock_error(troupe::testing::cluster& c, std::size_t node,
+                            std::chrono::milliseconds ahead) {
+  troupe::field<troupe::test::cluster_parts>(c)->time_.clock_errors[node] =
+      ahead;
+}
+
 /// Entities leave the cache as soon as the store has them.
 inline troupe::testing::cluster_options without_cache(std::uint64_t seed = 1) {
   troupe::testing::cluster_options options{.seed = seed};

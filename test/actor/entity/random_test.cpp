@@ -19,6 +19,13 @@ static void issue_calls(probed_cluster& c, ledger& calls,
   }
 }
 
+static void await_empty_inboxes(probed_cluster& c) {
+  for (unsigned i = 0; i < ledger::keys; ++i)
+    for (int waited = 0; c.inspect<recorder>(ledger::key_of(i)).parked_count();
+         c.run_for(1s))
+      REQUIRE(++waited < 70);
+}
+
 /// Makes one record unreadable, or all of them.
 static void damage_store(troupe::storage::memory_store& store,
                          troupe::raft::random_engine& random) {
@@ -61,7 +68,7 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
           checkpoint_all(c);
         issue_calls(c, calls, random);
       };
-      switch (random.below(durable ? 9 : 3)) {
+      switch (random.below(durable ? 11 : 3)) {
       case 0:
         c.drain(node);
         meanwhile();
@@ -108,17 +115,28 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
         c.add_node();
         meanwhile();
         break;
+      case 8:
+      case 9: { // of one node, a majority or all, while replies are lost
+        await_empty_inboxes(c); // a parked timer would look early
+        auto error = random.below(2) == 0 ? 49h : -49h;
+        for (auto count = 1 + random.below(c.size()); count > 0; --count)
+          set_clock_error(c, (node + count) % c.size(), error);
+        c.isolate(random.below(c.size()));
+        meanwhile();
+        for (std::size_t i = 0; i < c.size(); ++i)
+          set_clock_error(c, i, 0h);
+        c.heal();
+        break;
+      }
       default:
         c.crash_all();
       }
       c.settle();
     }
     c.run_until([&] { return calls.is_answered() && !c.probes.is_growing(); });
+    c.advance_clock(49h); // for timers that were set in the false future
     c.run_for(4s);
-    for (unsigned i = 0; i < ledger::keys; ++i)
-      for (int waited = 0;
-           c.inspect<recorder>(ledger::key_of(i)).parked_count(); c.run_for(1s))
-        REQUIRE(++waited < 70);
+    await_empty_inboxes(c);
     c.run_for(2s);
     std::map<std::string, Record> records;
     for (unsigned i = 0; i < ledger::keys; ++i)

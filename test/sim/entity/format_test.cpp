@@ -1,6 +1,9 @@
+#include <boost/algorithm/string/replace.hpp>
+
 #include "world.hpp"
 
 #include <test/entity_store.hpp>
+#include <troupe/cluster/entity/audit.hpp>
 #include <troupe/cluster/entity/map_changes.hpp>
 
 namespace probe {
@@ -25,6 +28,17 @@ const auto every_table = "TE\1"
                          "O\2\7\1\14\0\1r\3\1k\1N\1p\0\0"
                          "S\3r/0\2\7\4"
                          "C\1c\3\11\6\0"s;
+
+/// The same with the uptimes and the latest time, which came later.
+std::string with_times(std::string list) {
+  using boost::replace_first;
+  replace_first(list, "M\0\17\0\1\131\1\1\4\6\1\7\2\1\1k\2\0"s,
+                "M\0\21\0\1\132\1\1\4\6\1\7\2\1\1k\2\0\12\13"s);
+  replace_first(list, "I\1i\11\10\3\0\1R\1p\1k"s,
+                "I\1i\12\10\3\0\1R\1p\1k\14"s);
+  replace_first(list, "C\1c\3\11\6\0"s, "C\1c\4\11\6\0\7"s);
+  return list;
+}
 
 std::string mutated(std::string bytes, troupe::raft::random_engine& random) {
   for (auto count = 1 + random.below(3); count > 0; --count) {
@@ -56,26 +70,56 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
   data.park("k", {"N", "p", "t"});
   data.put_outgoing({{7, 1}, {target_kind::entity, 3, "r"}, "k", "N", "p"});
   data.put_source("r/0", {7, 4});
-  data.put_client("c", {9, troupe::wall_time{6ms}});
-  data.recorded().put("i", {troupe::wall_time{8ms}, 3, {}, "R", "p", "k"});
-  CHECK(data.snapshot() == every_table);
+  data.put_client("c", {9, troupe::wall_time{6ms}, {}, 7ms});
+  data.recorded().put("i",
+                      {troupe::wall_time{8ms}, 3, {}, "R", "p", "k", 12ms});
+  data.running = 10ms;
+  data.timers().latest_time = troupe::wall_time{11ms};
+  CHECK(data.snapshot() == with_times(every_table));
 
   store replica{empty.source.get()};
   replica.apply(data.take_writes());
-  CHECK(replica.snapshot() == every_table);
+  CHECK(replica.snapshot() == with_times(every_table));
 
   put_entry(std::nullopt);
   data.states().write("k", std::nullopt);
   data.timers().erase("k", "t");
   data.erase_parked("k", 1);
   data.erase_outgoing({7, 1});
-  data.expire(troupe::wall_time{2h}, 10);
+  data.recorded().expire(troupe::wall_time{2h}, data.running = 2h);
+  data.expire_clients(0);
+  data.running = 10ms;
   replica.apply(data.take_writes());
   CHECK(replica.snapshot()
-        == "TE\1M\0\17\6\1\0\0\0\4\6\1\7\2\1\1k\2\0S\3r/0\2\7\4"s);
+        == "TE\1M\0\21\6\1\0\0\0\4\6\1\7\2\1\1k\2\0\12\13S\3r/0\2\7\4"s);
   CHECK(replica.bytes() == 0);
   CHECK_THROWS_WITH(replica.apply("TE\2"),
                     troupe::test::has_text("newer release"));
+}
+
+TEST_CASE("entity format: records without uptimes are read", "[sim][entity]") {
+  store data{nullptr};
+  data.apply(with_times(every_table));
+  data.apply(every_table); // an owner of the last release has taken over
+  CHECK(data.running == 0ms);
+  CHECK(data.split.modulus == 4);
+  CHECK(data.client("c")->last == 9);
+  CHECK(data.client("c")->active_at == 0ms);
+  CHECK(data.recorded().find("i")->key == "k");
+  CHECK(data.recorded().find("i")->held_until == 0ms);
+}
+
+TEST_CASE("entity format: the audit finds missing and stranded records",
+          "[sim][entity]") {
+  store data{nullptr};
+  data.split.modulus = 2;
+  data.states().write("k", "s");
+  auto own = troupe::partition_of("k", 2);
+  CHECK(audit(data.snapshot(), own).empty());
+  CHECK(audit(data.snapshot(), 1 - own)
+        == "has 1 records that a split should have moved");
+  CHECK(audit(boost::replace_first_copy(data.snapshot(), "E\1k\1s", ""), own)
+        == "has 0 bytes of records instead of 6");
 }
 
 TEST_CASE("entity format: corrupt writes are refused or give a valid store",

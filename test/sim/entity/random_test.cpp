@@ -6,6 +6,21 @@ namespace probe {
 
 using namespace std::chrono_literals;
 
+// Either all idle cursors are erased, or the time also goes back.
+static void choose_time_faults(world& w) {
+  if (w.random.below(3) > 0) {
+    w.idle_cursors = 0;
+    w.deploy(troupe::entities::typed_api<recorder>::type());
+  }
+}
+
+static void disturb_time(world& w) {
+  if (w.idle_cursors == 0)
+    w.stall(2h); // cursors expire while calls are stalled
+  else
+    w.shift_wall_clock(w.random.below(2) == 0 ? 49h : -49h);
+}
+
 static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
   auto partition = static_cast<unsigned>(w.random.below(w.partitions()));
   auto choice = w.random.below(40);
@@ -25,10 +40,11 @@ static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
     w.set_writable(partition, choice > 29);
   else if (choice < 38)
     broken.reset();
-  else if (choice < 39)
+  // A timer that was parked before the time went back would look early.
+  else if (choice < 39 && w.idle_cursors == 0)
     broken.emplace();
   else
-    w.shift_wall_clock(2h); // cursors expire while calls are stalled
+    disturb_time(w);
 }
 
 template <class Caller>
@@ -58,6 +74,7 @@ static void step_split(world& w) {
 
 /// Returns the final number of partitions.
 static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
+  choose_time_faults(w);
   ledger calls;
   std::optional<broken_handlers> broken;
   for (int i = 0; i < steps; ++i) {
@@ -83,6 +100,7 @@ static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
   auto reached = w.growth().layout.count;
   broken.reset();
   w.deliver_late();
+  w.shift_wall_clock(20 * 49h); // beyond all timers
   for (unsigned p = 0; p < w.partitions(); ++p)
     w.set_writable(p, true);
   for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
@@ -125,6 +143,7 @@ TEST_CASE("clients: calls take effect once, and watchers see committed states",
   for (auto seed : seeds) {
     INFO("replay with TROUPE_SIM_CLIENT_SEED=" << seed);
     world w{seed};
+    choose_time_faults(w);
     outside_client clients[]{{w, "alice"}, {w, "bob"}};
     watchers watching{w};
     ledger calls;
@@ -159,6 +178,7 @@ TEST_CASE("clients: calls take effect once, and watchers see committed states",
     }
     broken.reset();
     w.deliver_late();
+    w.shift_wall_clock(20 * 49h);
     for (unsigned p = 0; p < w.partitions(); ++p)
       w.set_writable(p, true);
     for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {

@@ -35,10 +35,10 @@ public:
       world_.send_reply(done, errc::outcome_unknown, {});
     if (link_)
       link_->owner = nullptr;
-    owner.emplace(
-        *world_.type_,
-        host::config{number_, stored_.source.get(), world_.split_limits_},
-        static_cast<host_environment&>(*this));
+    owner.emplace(*world_.type_,
+                  host::config{number_, stored_.source.get(),
+                               world_.split_limits_, world_.idle_cursors},
+                  static_cast<host_environment&>(*this));
     for (auto& [epoch, writes] : log_)
       owner->data().apply(writes);
     epoch_ = troupe::epoch{++world_.starts_};
@@ -52,7 +52,7 @@ public:
 
   void step(const std::function<void()>& work) {
     owner->data().begin_entry({epoch_, log_.size() + 1});
-    owner->begin_step(world_.now_);
+    owner->begin_step({world_.now_.wall, world_.now_.steady + world_.stalled_});
     owner->splits().follow(growth());
     const key_range own{number_, owner->data().split.modulus};
     work();
@@ -304,6 +304,11 @@ void world::pass_time(std::chrono::milliseconds span) {
     timeouts_.front().second({errc::outcome_unknown});
   for (auto& one : replicas_)
     one->wake();
+}
+
+void world::stall(std::chrono::milliseconds span) {
+  now_.wall += span;
+  stalled_ += span;
 }
 
 void world::run_for(std::chrono::milliseconds span) {

@@ -30,6 +30,8 @@ public:
 
   troupe::raft::random_engine random;
   unsigned calling_node = 0;
+  /// For owners that start from now on.
+  std::size_t idle_cursors = troupe::entities::idle_cursors_max;
   troupe::entities::call_port& entity_port() { return *this; }
 
   // Single steps.
@@ -72,6 +74,8 @@ public:
   void restart_node(unsigned node);
   void set_writable(unsigned partition, bool writable);
   void shift_wall_clock(std::chrono::milliseconds by) { now_.wall += by; }
+  /// Time passes for the partitions, while callers and the network stand still.
+  void stall(std::chrono::milliseconds span);
   /// Restarts all partitions with another release of the entity.
   void deploy(const troupe::entities::entity_type& type);
 
@@ -106,6 +110,7 @@ private:
 
   const troupe::entities::entity_type* type_;
   troupe::entities::moment now_;
+  std::chrono::nanoseconds stalled_{};
   troupe::entities::splitter::limits split_limits_;
   std::uint64_t starts_ = 0;
   std::vector<troupe::region_growth> map_{
