@@ -109,9 +109,10 @@ private:
   void start(troupe::epoch owner_epoch) {
     if (link_)
       link_->close();
-    link_ =
-        std::make_shared<outbox_link>(type_, number(), host_->source(), ctrl());
+    link_ = std::make_shared<outbox_link>(type_, number(), owner_epoch,
+                                          host_->source(), ctrl());
     link_->stored_bytes_max = host_->data().bytes_max();
+    link_->needs_lease = !partition_runtime::of(*this).region().keep_running;
     runtime_.add_link(link_);
     growth_version_ = region_.growth_version();
     growth_ = region_.growth();

@@ -16,6 +16,8 @@ namespace troupe::entities {
 
 namespace {
 
+constexpr std::chrono::milliseconds postponement{50};
+
 /// Reports a failure if the receiver drops the request without an answer.
 struct awaited_answer {
   ~awaited_answer() {
@@ -89,19 +91,55 @@ void job_runner::start(const std::string& lane) {
   auto* first = stopped_ ? nullptr : queue_.start(lane, plane_.now());
   if (!first)
     return;
-  job next{first->source, first->lock(), first->failures};
+  const effect* declared = nullptr;
+  if (auto entry = first->lock();
+      entry && entry->to.kind == target_kind::effect)
+    declared = first->source->type.find_effect(entry->type);
+  auto task = [this, lane, next = *first] { run(lane, next); };
+  if (declared && use_threads_)
+    return pools_.at(declared->identity).post(std::move(task));
   guard.unlock();
-  if (!next.entry) // it has ended just now
-    return start(lane);
+  if (declared)
+    loop_.after(std::chrono::milliseconds{1}, std::move(task));
+  else
+    task();
+}
+
+// An owner that is moving or has no lease leaves the job to the next owner. A
+// message waits here for its receiver, because in a router's hold it could no
+// longer be skipped. [INV-ENTITY-13]
+bool job_runner::may_start(const outbox_link& source, const outgoing& entry) {
+  auto* own = plane_.find(source.type.name);
+  if ((source.needs_lease && plane_.now() >= plane_.lease_end())
+      || source.partition >= own->partitions
+      || own->running_epoch(source.partition) != source.owner_epoch)
+    return false;
+  if (entry.to.kind == target_kind::effect || has_outlet(entry.to.name))
+    return true;
+  auto* to = plane_.find(entry.to.name);
+  if (!to || to->deleted)
+    return true; // the attempt reports it
+  auto route = to->known_route(to->partition_for(entry.key));
+  return route.open() || route.quarantined;
+}
+
+void job_runner::run(const std::string& lane, const job& next) {
+  if (stopped_)
+    return;
   report done = [this, lane, next](const caf::error& error) {
     if (!stopped_)
       loop_.post([this, lane, next, error] { finished(lane, next, error); });
   };
+  auto entry = next.lock();
+  if (!entry)
+    return done({});
+  if (!may_start(*next.source, *entry))
+    return loop_.after(postponement, [this, lane] { start(lane); });
   try {
-    if (next.entry->to.kind == target_kind::effect)
-      run_effect(next, done);
-    else
-      send_message(next, done);
+    if (entry->to.kind != target_kind::effect)
+      return send_message(next, *entry, done);
+    run_effect(next, *entry);
+    done({});
   } catch (...) {
     done(error_of(std::current_exception()));
   }
@@ -109,20 +147,21 @@ void job_runner::start(const std::string& lane) {
 
 void job_runner::finished(const std::string& lane, const job& done,
                           const caf::error& error) {
-  auto& entry = *done.entry;
-  bool is_effect = entry.to.kind == target_kind::effect;
+  auto needed = done.lock();
+  bool is_effect = needed && needed->to.kind == target_kind::effect;
   std::unique_lock guard{mutex_};
   if (stopped_)
     return;
-  if (!error) {
+  if (!error || !needed) {
     bool has_more = queue_.succeeded(lane);
     guard.unlock();
-    if (!is_effect)
-      done.source->acknowledged(entry.number, 0);
+    if (needed && !is_effect)
+      done.source->acknowledged(needed->number, 0);
     if (has_more)
       start(lane);
     return;
   }
+  auto& entry = *needed;
   auto pause = queue_.failed(lane);
   guard.unlock();
   loop_.after(pause, [this, lane] { start(lane); });
@@ -137,54 +176,47 @@ void job_runner::finished(const std::string& lane, const job& done,
        }) + "; it is retried"});
 }
 
-void job_runner::run_effect(const job& next, report done) {
-  auto* declared = next.source->type.find_effect(next.entry->type);
+void job_runner::run_effect(const job& next, const outgoing& entry) {
+  auto& source = *next.source;
+  auto* declared = source.type.find_effect(entry.type);
   if (!declared)
     throw std::runtime_error{"this program has no function for it"};
   std::unique_lock guard{mutex_};
   if (stopped_)
     return;
-  auto task = [this, next, declared, done = std::move(done),
-               function = functions_.at(declared->identity)] {
-    auto& [source, entry, failures] = next;
-    attempt current{id_of(source->id(), *entry), entry->key, failures + 1,
-                    entry->trace};
-    std::optional<tracing::span> span;
-    if (source->is_open()
-        && tracing::is_recorded(plane_.tracer(), current.trace))
-      span.emplace(*plane_.tracer(), current.trace, tracing::operation::effect,
-                   source->type.name, entry->type);
-    caf::error error;
-    try {
-      user_code running{[&](user_call& call) {
-        call = {.node = &plane_,
-                .region = next.source->type.name,
-                .partition = next.source->partition,
-                .activity = "the effect",
-                .key = next.entry->key,
-                .type = next.entry->type,
-                .is_blockable = true};
-      }};
-      if (plane_.blocklist().blocks_current())
-        throw std::runtime_error{blocked_message_text};
-      if (source->is_open())
-        source->add_result({entry->number, declared->result_type,
-                            (*function)(current, entry->payload)});
-    } catch (...) {
-      error = error_of(std::current_exception());
-    }
-    if (span)
-      span->end(error ? errc::handler_failed : errc::none);
-    done(error);
-  };
-  if (use_threads_)
-    return pools_.at(declared->identity).post(std::move(task));
+  auto function = functions_.at(declared->identity);
   guard.unlock();
-  loop_.after(std::chrono::milliseconds{1}, std::move(task));
+  attempt current{id_of(source.id(), entry), entry.key, next.failures + 1,
+                  entry.trace};
+  std::optional<tracing::span> span;
+  if (tracing::is_recorded(plane_.tracer(), current.trace))
+    span.emplace(*plane_.tracer(), current.trace, tracing::operation::effect,
+                 source.type.name, entry.type);
+  try {
+    user_code running{[&](user_call& call) {
+      call = {.node = &plane_,
+              .region = source.type.name,
+              .partition = source.partition,
+              .activity = "the effect",
+              .key = entry.key,
+              .type = entry.type,
+              .is_blockable = true};
+    }};
+    if (plane_.blocklist().blocks_current())
+      throw std::runtime_error{blocked_message_text};
+    source.add_result({entry.number, declared->result_type,
+                       (*function)(current, entry.payload)});
+  } catch (...) {
+    if (span)
+      span->end(errc::handler_failed);
+    throw;
+  }
+  if (span)
+    span->end(errc::none);
 }
 
-void job_runner::send_message(const job& next, report done) {
-  auto& entry = *next.entry;
+void job_runner::send_message(const job& next, const outgoing& entry,
+                              report done) {
   auto message = parse_message(entry.type, entry.payload);
   std::unique_lock guard{mutex_};
   auto found = outlets_.find(entry.to.name);
@@ -210,7 +242,7 @@ void job_runner::send_message(const job& next, report done) {
       caf::make_message_id(1), entry.key, std::move(message));
   if (named) {
     caf::actor_cast<outlet*>(named)->send_committed(
-        *request, id_of(next.source->id(), entry));
+        *request, id_of(next.source->id(), entry), next.entry);
     return;
   }
   // One stream for each lane, in case the receiving region has been resized.

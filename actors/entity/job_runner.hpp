@@ -42,20 +42,17 @@ public:
   void join();
 
 private:
-  /// One attempt.
-  struct job {
-    outbox_link_ptr source;
-    outgoing_ptr entry;
-    unsigned failures;
-  };
+  using job = job_queue<outbox_link>::job;
   /// Takes the outcome of one attempt, on any thread.
   using report = std::function<void(caf::error)>;
 
   void start(const std::string& lane);
+  bool may_start(const outbox_link& source, const outgoing& entry);
+  void run(const std::string& lane, const job& next);
   void finished(const std::string& lane, const job& done,
                 const caf::error& error);
-  void run_effect(const job& next, report done);
-  void send_message(const job& next, report done);
+  void run_effect(const job& next, const outgoing& entry);
+  void send_message(const job& next, const outgoing& entry, report done);
 
   caf::actor_system& system_;
   data_plane& plane_;

@@ -30,10 +30,11 @@ public:
   };
   using acknowledgements = std::vector<std::pair<sequence, std::uint8_t>>;
 
-  outbox_link(const entity_type& of, partition_id number, std::string id,
-              caf::weak_actor_ptr host)
+  outbox_link(const entity_type& of, partition_id number, epoch at,
+              std::string id, caf::weak_actor_ptr host)
       : type(of),
         partition(number),
+        owner_epoch(at),
         id_(std::move(id)),
         host_(std::move(host)) {}
 
@@ -80,10 +81,12 @@ public:
 
   const entity_type& type;
   const partition_id partition;
+  const epoch owner_epoch;
   // Published by the partition, for `health`.
   std::atomic<std::size_t> parked_entities{0};
   std::atomic<std::size_t> stored_bytes{0};
   std::size_t stored_bytes_max = 0;
+  bool needs_lease = true;
 
 private:
   void wake() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <caf/message.hpp>
@@ -32,6 +33,8 @@ public:
     /// While a crowded outlet keeps this, the sender begins no message of a
     /// stream. Null: it gets none, or has `awaited`. [INV-FEED-11]
     std::shared_ptr<void> brake{};
+    /// If it expires, the sender has withdrawn the message.
+    std::optional<std::weak_ptr<const void>> wanted{};
 
     const std::string& key() const { return what.get_as<std::string>(0); }
   };
@@ -43,9 +46,14 @@ public:
   const char* name() const override { return "troupe.outlet"; }
 
   /// Sends a request whose cause is already committed, with a stable id.
-  void send_committed(caf::mailbox_element& request, std::string id) {
-    leave(
-        {request.move_content_to_message(), std::move(id), {}, asker{request}});
+  void send_committed(caf::mailbox_element& request, std::string id,
+                      decltype(parcel::wanted) wanted = {}) {
+    leave({request.move_content_to_message(),
+           std::move(id),
+           {},
+           asker{request},
+           {},
+           std::move(wanted)});
   }
 
 protected:

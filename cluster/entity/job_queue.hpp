@@ -24,7 +24,9 @@ public:
 
   struct job {
     std::shared_ptr<Source> source;
-    std::weak_ptr<const outgoing> entry; // expires if an operator skips it
+    /// Expires if an operator skips it or a split moves it. Only a running
+    /// attempt may hold it. [INV-ENTITY-13]
+    std::weak_ptr<const outgoing> entry;
     unsigned failures = 0;
     time first_started{};
 
@@ -50,7 +52,7 @@ public:
       lanes_.erase(lane);
       return nullptr;
     }
-    if (jobs.front().failures == 0)
+    if (jobs.front().first_started == time{})
       jobs.front().first_started = now;
     return &jobs.front();
   }

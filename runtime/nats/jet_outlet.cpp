@@ -26,6 +26,7 @@ void jet_outlet::leave(parcel what) {
     one.until = std::chrono::steady_clock::time_point::max();
   one.awaited = std::move(what.awaited);
   one.brake = std::move(what.brake);
+  one.wanted = std::move(what.wanted);
   one.paced = !what.cause.empty();
   one.answer = std::move(what.answer);
   if (!writer_.by().take(one))

@@ -160,7 +160,8 @@ void publisher::look() {
     auto now = steady_clock::now();
     for (auto i = open_.begin(); i != open_.end();) {
       auto& [number, one] = *i++;
-      if (!one.waits || one.what.until > now || is_queued_only(one, now))
+      bool is_late = one.what.until <= now && !is_queued_only(one, now);
+      if (!one.waits || !(is_late || one.what.is_withdrawn()))
         continue;
       again_ = true; // `order_` may list it
       end(number, one.left ? errc::outcome_unknown : errc::expired,
@@ -384,7 +385,7 @@ void publisher::end(std::uint64_t number, errc code, const std::string& why,
   --tally_->waiting;
   if (code == errc::none)
     ++tally_->stored;
-  else
+  else if (!one.what.is_withdrawn())
     lose(one.what.subject, why);
   to.push_back({std::move(one.what.answer), std::move(one.what.awaited),
                 code == errc::none ? caf::error{} : make_error(code, why)});

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -34,6 +35,9 @@ struct letter {
   std::shared_ptr<void> awaited{}; // somebody waits for the end of it
   std::shared_ptr<void> brake{};   // kept while too many are ahead of it
   bool paced = false; // few more follow before one of these two is let go
+  std::optional<std::weak_ptr<const void>> wanted{}; // as in `outlet::parcel`
+
+  bool is_withdrawn() const { return wanted && wanted->expired(); }
 };
 
 /// Has a stream store messages in the order in which they were taken. If one

@@ -97,3 +97,12 @@ mutant(watch_session_reads_nothing_again sim_entity cluster/entity/watch_hub.cpp
 # INV-WATCH-3
 mutant(watcher_takes_an_earlier_answer sim_entity cluster/entity/watch_hub.cpp
   "poll_id <= one.since || " "poll_id == 0 || " "watches: a new watcher*")
+# INV-ENTITY-12
+mutant(entity_timers_are_not_rewound sim_entity cluster/entity/timer_table.cpp
+  "at = std::min(at, now + period);" "(void)now;" "*at most one period*")
+# INV-ENTITY-13
+mutant(entity_job_starts_regardless actor_entity actors/entity/job_runner.cpp
+  "!may_start(*next.source, *entry)" "false" "jobs:*")
+# INV-TIME-1
+mutant(time_follows_one_clock actor_entity cluster/node/cluster_clock.cpp
+  "clocks[majority - 1]" "clocks[clocks.size() - majority]" "*one wrong clock*")

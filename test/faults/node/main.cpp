@@ -86,7 +86,9 @@ caf::behavior count_orders(troupe::stateful_partition<counts>* self,
           }};
 }
 
-Order call_outside(const troupe::attempt&, const Outside& request) {
+Order call_outside(const troupe::attempt& attempt, const Outside& request) {
+  if (request.fault() == "noted")
+    std::ofstream{"effects", std::ios::app} << attempt.key + '\n';
   misbehave(request.fault());
   return {};
 }

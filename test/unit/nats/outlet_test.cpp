@@ -15,10 +15,12 @@
 #include <test/chaos/harness/waiting.hpp>
 #include <test/protos/payload.pb.h>
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/router/outlet.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/nats.hpp>
 #include <troupe/nats/connection.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/outlet_tally.hpp>
 
 #include "post_office.hpp"
 
@@ -105,6 +107,24 @@ TEST_CASE("outlet: what actors send is stored, or it is said why not",
   google::protobuf::UninterpretedOption::NamePart unfinished;
   CHECK(ask(by, self, *out, "bob", unfinished) == "stored");
   CHECK(ask(by, self, *json, "bob", unfinished) == "malformed_message");
+}
+
+TEST_CASE("outlet: a withdrawn message is not sent again", "[actor][nats]") {
+  post_office office;
+  nats::client nats{{.servers = {office.url()}}};
+  node by{node_options{}};
+  auto out = nats.outlet(by, {.subject = "none.{{key}}", .patience = 24h});
+  caf::scoped_actor self{by.system()};
+  auto request =
+      caf::make_mailbox_element(self->ctrl(), caf::make_message_id(), {},
+                                std::string{"k"}, std::string{"x"});
+  auto wanted = std::make_shared<int>();
+  caf::actor_cast<outlet*>(*out)->send_committed(*request, "id", wanted);
+  auto tally = outlet_tally::of(by, "none.{{key}}");
+  REQUIRE(tally->waiting == 1);
+  wanted.reset();
+  CHECK(chaos::eventually(chaos::seconds{30},
+                          [&] { return tally->waiting == 0; }));
 }
 
 TEST_CASE("outlet: who has asked for TLS gets no connection without",

@@ -1,0 +1,42 @@
+"""Effects that wait for a thread while they are skipped, moved or split."""
+
+import unittest
+
+from harness import ClusterCase
+
+THREADS = 16
+
+
+class Effects(ClusterCase):
+    def perform(self, key: str, fault: str) -> None:
+        self.assertEqual(self.order(key, fault, "entity", "Outside")[0], 200)
+
+    def lines(self, name: str) -> str:
+        path = self.folder / name
+        return path.read_text() if path.exists() else ""
+
+    def test_a_waiting_effect_runs_once_or_not_at_all(self) -> None:
+        self.found(1, 'lease = "4s"')
+        for _ in range(THREADS):
+            self.perform("busy", "hang")
+        self.eventually(lambda: len(self.lines("hanging")) == THREADS)
+        keys = [f"k{n}" for n in range(40)]
+        for key in ["skipped", *keys]:
+            self.perform(key, "noted")
+        [effect] = self.get("/v1/regions/entity/entity?key=skipped")["effects"]
+        self.ctl("entity", "entity", "skipped", "--skip", effect["id"])
+
+        count = len(self.get("/v1/regions/entity")["partitions"])
+        self.ctl("region", "entity", "--partitions", 2 * count, "--wait")
+        self.start(2)
+        self.eventually(
+            lambda: any(self.read(key, "entity")["node"] == "n2" for key in keys))
+        self.ctl("rebalance", "--wait")
+
+        self.fix_the_code()
+        self.eventually(lambda: all(self.orders(key, "entity") == 1 for key in keys))
+        self.assertCountEqual(self.lines("effects").split(), keys)
+
+
+if __name__ == "__main__":
+    unittest.main()
