@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include <google/protobuf/type.pb.h>
+#include <google/protobuf/util/type_resolver_util.h>
+
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -92,6 +95,58 @@ private:
   const pb::FieldDescriptor* group_ = nullptr;
 };
 
+#if GOOGLE_PROTOBUF_VERSION < 5026000
+
+/// These versions print an unset proto2 field with its default, unless it is in
+/// a oneof. So each such field gets one, as in proto3.
+class presence_resolver final : public pb::util::TypeResolver {
+public:
+  using status =
+      decltype(std::declval<TypeResolver&>().ResolveEnumType("", nullptr));
+
+  explicit presence_resolver(const pb::DescriptorPool* pool)
+      : pool_(pool),
+        real_(pb::util::NewTypeResolverForDescriptorPool("type.googleapis.com",
+                                                         pool)) {}
+
+  status ResolveMessageType(const std::string& url, pb::Type* type) override {
+    auto result = real_->ResolveMessageType(url, type);
+    auto* described = pool_->FindMessageTypeByName(type->name());
+    if (result.ok() && !described->map_key())
+      for (auto& field : *type->mutable_fields())
+        if (field.oneof_index() == 0
+            && described->FindFieldByNumber(field.number())->has_presence()) {
+          type->add_oneofs(field.name());
+          field.set_oneof_index(type->oneofs_size());
+        }
+    return result;
+  }
+  status ResolveEnumType(const std::string& url, pb::Enum* type) override {
+    return real_->ResolveEnumType(url, type);
+  }
+
+private:
+  const pb::DescriptorPool* pool_;
+  std::unique_ptr<TypeResolver> real_;
+};
+
+auto print_json(const pb::Message& x, const pb::util::JsonPrintOptions& options,
+                std::string& to) {
+  presence_resolver types{x.GetDescriptor()->file()->pool()};
+  return pb::util::BinaryToJsonString(&types,
+                                      "type.googleapis.com/" + type_name_of(x),
+                                      x.SerializeAsString(), &to, options);
+}
+
+#else
+
+auto print_json(const pb::Message& x, const pb::util::JsonPrintOptions& options,
+                std::string& to) {
+  return pb::util::MessageToJsonString(x, &to, options);
+}
+
+#endif
+
 } // namespace
 
 json_form json_form_of(const pb::Message& x,
@@ -111,7 +166,7 @@ json_form json_form_of(const pb::Message& x,
     review.look_at(*copy);
   }
   std::string text;
-  auto status = pb::util::MessageToJsonString(copy ? *copy : x, &text, options);
+  auto status = print_json(copy ? *copy : x, options, text);
   if (!status.ok())
     return {{}, "has no JSON form: " + std::string{status.message()}};
   return {std::move(text), review.remark()};

@@ -173,11 +173,26 @@ item_result host::receive_call(const batch_item& item,
   return {.result = result};
 }
 
+std::optional<recorded_reply> host::find_recorded(batch_item call) {
+  auto find = [&] {
+    auto known = data_.recorded().find(reply_table::id_of(call));
+    if (known && !known->is_valid(now_.wall, data_.running))
+      known.reset();
+    return known;
+  };
+  if (auto known = find())
+    return known;
+  auto other = other_spelling(call.idempotency_key);
+  call.idempotency_key = other;
+  return other.empty() ? std::nullopt : find();
+}
+
 outcome host::run_once(const batch_item& item, const method* to) {
-  auto id = reply_table::id_of(item);
-  if (auto known = data_.recorded().find(id);
-      known && known->is_valid(now_.wall, data_.running)) {
-    if (known->fingerprint != item.fingerprint)
+  if (auto known = find_recorded(item)) {
+    // Earlier releases hashed the content of an Any as it was sent.
+    if (known->fingerprint != item.fingerprint
+        && (is_procedure_key(item.idempotency_key)
+            || known->fingerprint != hash_of(item.payload)))
       return {errc::conflict,
               {},
               "the idempotency key was already used for a different request"};
@@ -196,7 +211,7 @@ outcome host::run_once(const batch_item& item, const method* to) {
                         : uptime{}; // [INV-ENTITY-7]
   // After any other error nothing has happened, and a repetition may succeed.
   if (result.code == errc::none || result.code == errc::rejected)
-    data_.recorded().put(id,
+    data_.recorded().put(reply_table::id_of(item),
                          {now_.wall + lifetime, item.fingerprint, result.code,
                           std::string{result.type}, std::string{result.bytes},
                           std::string{item.key}, held_until});

@@ -77,6 +77,7 @@ private:
   void receive_transfers(std::string_view items, std::string& reply);
   item_result receive_message(const batch_item& item);
   item_result receive_call(const batch_item& item, client_session& session);
+  std::optional<recorded_reply> find_recorded(batch_item call);
   outcome run_once(const batch_item& item, const method* to);
   outcome run(const batch_item& item, const method* to);
   bool is_step_full();

@@ -39,4 +39,9 @@ inline std::string_view idempotency_text(std::string_view key) {
   return key.starts_with('n') ? key.substr(key.find('\0') + 1) : "";
 }
 
+/// HTTP writes a key with or without quotes. Returns the same key in the other
+/// form, also within a derived key; empty: there is none. Records keep the form
+/// that their call had, so that all releases find them.
+std::string other_spelling(std::string_view key);
+
 } // namespace troupe::entities

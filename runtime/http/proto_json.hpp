@@ -20,7 +20,7 @@ std::optional<api_error> check_protobuf(const std::string& type,
                                         std::string_view bytes);
 
 /// The reverse of `proto_from_json`. Fields at their defaults are written too,
-/// and the remark is a sentence.
+/// unless they have presence and are unset. The remark is a sentence.
 json_form proto_to_json(const std::string& type, std::string_view bytes);
 
 } // namespace troupe::http

@@ -7,6 +7,7 @@
 #include <boost/algorithm/hex.hpp>
 #include <nlohmann/json.hpp>
 
+#include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/entity/ordered_keys.hpp>
 #include <troupe/cluster/text.hpp>
@@ -22,6 +23,19 @@ using entities::key_kind;
 constexpr std::array<std::string_view, 3> key_kind_names{"string", "int",
                                                          "uint"};
 
+// JSON cannot express every message: it loses the sign of a zero, for example.
+bool is_exact(const std::string& json, const proto::EntityRecord& record) {
+  // An import limits the size and the depth of a line.
+  if (json.size() > 4 * entities::value_bytes_max
+      || check_json('[' + json + ']'))
+    return false;
+  auto bytes = proto_from_json(record.type(), json);
+  return bytes
+         && (*bytes == record.value()
+             || canonical_bytes(record.type(), *bytes)
+                    == canonical_bytes(record.type(), record.value()));
+}
+
 struct record_writer {
   void add(const std::string& name, const std::string& json_text) {
     line += (line.empty() ? "{\"" : ",\"") + name + "\":" + json_text;
@@ -36,7 +50,7 @@ struct record_writer {
   }
   void add_message(const std::string& name, const proto::EntityRecord& record) {
     auto form = proto_to_json(record.type(), record.value());
-    if (form.text && form.remark.empty())
+    if (form.text && form.remark.empty() && is_exact(*form.text, record))
       add(name, *form.text);
     else
       add_hex(name, record.value());
@@ -100,7 +114,7 @@ public:
     auto bytes = proto_from_json(type, take(name));
     if (!bytes)
       throw std::invalid_argument{bytes.error().detail};
-    return std::move(*bytes);
+    return canonical_bytes(type, *bytes); // without the defaults inside an Any
   }
 
   void read_entry(proto::EntityRecord::Entry& entry) {

@@ -6,9 +6,12 @@ import subprocess
 import time
 import unittest
 
+from google.protobuf import descriptor_pb2, message_factory
+
 from client_case import BUILD, ClientCase, tally
 
 import troupe
+from troupe._dicts import to_dict
 
 
 class Calls(ClientCase):
@@ -27,6 +30,15 @@ class Calls(ClientCase):
         self.assertIn(
             "not a valid address", self.caller("probe", TROUPE_ADDR="a:b").stdout.read()
         )
+
+    def test_unset_proto2_fields_are_none(self):
+        file = descriptor_pb2.FileDescriptorProto(name="old.proto", package="old")
+        file.message_type.add(name="Account").field.add(
+            name="limit", number=1, label=1, type=3, default_value="500"
+        )
+        account = message_factory.GetMessages([file])["old.Account"]
+        self.assertEqual(to_dict(account()), {"limit": None})
+        self.assertEqual(to_dict(account(limit=500)), {"limit": 500})
 
     def test_messages_and_dicts(self):
         self.found(1)

@@ -58,8 +58,7 @@ def to_dict(message: Any) -> Any:
             out[name] = {key: _plain(element, value[key]) for key in sorted(value)}
         elif _is_repeated(field):
             out[name] = [_plain(field, one) for one in value]
-        elif (field.message_type or field.containing_oneof) \
-                and not message.HasField(name):
+        elif field.has_presence and not message.HasField(name):
             out[name] = None
         else:
             out[name] = _plain(field, value)

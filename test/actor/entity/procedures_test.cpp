@@ -120,4 +120,28 @@ TEST_CASE(
   CHECK(c.read("e").steps().empty());
 }
 
+TEST_CASE("entity: an idempotency key is the same with and without quotes",
+          "[actor][entity]") {
+  probed_cluster c;
+  Spread nested;
+  nested.add_keys("b");
+  nested.set_nesting(2);
+  std::array<std::string, 2> spellings{R"(a"b\c)", R"("a\"b\\c")"};
+  if (GENERATE(false, true))
+    std::swap(spellings[0], spellings[1]);
+  for (auto& key : spellings) {
+    CHECK(c.call<recorder>("a", step(1)).idempotency_key(key).get()->steps()
+          == 1);
+    CHECK(c.call<recorder>("p", nested).idempotency_key(key).get()->steps()
+          == 1);
+    CHECK(c.call<recorder>("a", step(2)).idempotency_key(key).get().code()
+          == errc::conflict);
+  }
+  CHECK(c.call<recorder>("a", step(1))
+            .idempotency_key(R"("a\"b\\c)")
+            .get()
+            ->steps()
+        == 2);
+}
+
 } // namespace probe
