@@ -183,6 +183,13 @@ if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES)
   set_tests_properties(upgrade PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 4 SKIP_RETURN_CODE 77)
 endif()
+if(TROUPE_LONG_TESTS AND NOT TROUPE_SANITIZE)
+  add_test(NAME unit_rocks_current
+    COMMAND ${launch} ${CMAKE_CURRENT_SOURCE_DIR}/unit/rocks/with_current
+            ${PROJECT_BINARY_DIR})
+  set_tests_properties(unit_rocks_current PROPERTIES
+    LABELS unit TIMEOUT ${time_limit} SKIP_RETURN_CODE 77)
+endif()
 # Both are skipped without root.
 if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
   add_test(NAME install_packages

@@ -10,7 +10,7 @@ namespace troupe::clients {
 
 client_core::client_core(const config& settings, ports& out)
     : out_(out),
-      links_(settings.client_id, settings.seeds, settings.dials_owners, out),
+      links_(settings.client_id, settings.seeds, settings.may_dial, out),
       regions_(links_, out),
       dispatcher_({}, regions_),
       singles_(links_, regions_, out),

@@ -22,7 +22,7 @@ public:
   struct config {
     std::string client_id;          // random
     std::vector<std::string> seeds; // at least one
-    bool dials_owners = true;
+    dial_filter may_dial = [](const std::string&) { return true; };
   };
 
   client_core(const config& settings, ports& out);

@@ -16,10 +16,10 @@ constexpr time stable_time = 1s;
 } // namespace
 
 link_table::link_table(std::string client_id, std::vector<std::string> seeds,
-                       bool dials_owners, ports& out)
+                       dial_filter may_dial, ports& out)
     : client_id_(std::move(client_id)),
       seeds_(std::move(seeds)),
-      dials_owners_(dials_owners),
+      may_dial_(std::move(may_dial)),
       out_(out) {
 }
 
@@ -62,8 +62,8 @@ link_id link_table::dial(time now, const std::string& address,
 void link_table::dial_host(time now, const region_view& region,
                            std::uint64_t node) {
   auto host = region.hosts.find(node);
-  if (dials_owners_ && host != region.hosts.end() && !by_node_.contains(node)
-      && now >= host_attempts_[node].next_at)
+  if (host != region.hosts.end() && !by_node_.contains(node)
+      && may_dial_(host->second) && now >= host_attempts_[node].next_at)
     by_node_[node] = dial(now, host->second, node);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,6 +33,9 @@ struct lost_request {
 
 using lost_requests = std::vector<lost_request>;
 
+/// Whether the client connects to this advertised address of an owner.
+using dial_filter = std::function<bool(const std::string&)>;
+
 /// A client's connections: one to a seed, which is an address that the user has
 /// given, and one to each owner that is needed and reachable.
 ///
@@ -39,7 +43,7 @@ using lost_requests = std::vector<lost_request>;
 class link_table {
 public:
   link_table(std::string client_id, std::vector<std::string> seeds,
-             bool dials_owners, ports& out);
+             dial_filter may_dial, ports& out);
 
   // -- sending ----------------------------------------------------------------
 
@@ -117,7 +121,7 @@ private:
 
   const std::string client_id_;
   const std::vector<std::string> seeds_;
-  const bool dials_owners_;
+  const dial_filter may_dial_;
   ports& out_;
   google::protobuf::Arena arena_;
   std::map<link_id, link> links_;

@@ -21,6 +21,7 @@ struct client_options {
   /// "host:port", or "https://host:port" for TLS.
   std::string addresses = "127.0.0.1:8101";
   /// Also connects to the owners, at the addresses that the nodes advertise.
+  /// With a token and without TLS, only to those that are in `addresses`.
   bool direct = true;
 
   std::string token{};

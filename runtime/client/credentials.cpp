@@ -59,6 +59,13 @@ credentials::credentials(const client_options& options) : options_(options) {
     read_context();
 }
 
+bool credentials::may_dial(const std::string& address) const {
+  bool has_token = !options_.token.empty() || !options_.token_file.empty();
+  return options_.direct
+         && (uses_tls_ || !has_token
+             || std::ranges::count(seeds_, address) > 0);
+}
+
 std::string credentials::token() const {
   auto text = options_.token;
   if (!options_.token_file.empty()) {

@@ -18,6 +18,8 @@ public:
 
   const std::vector<std::string>& seeds() const { return seeds_; }
   std::string token() const;
+  /// Without TLS, nothing proves that an advertised address leads to a node.
+  bool may_dial(const std::string& address) const;
   /// Null without TLS.
   tls::session_ptr session_for(const std::string& host) const;
 

@@ -51,7 +51,8 @@ call_error exception_of_callback() try {
 engine::engine(client_options options)
     : options_(std::move(options)),
       credentials_(options_),
-      core_({random_client_id(), credentials_.seeds(), options_.direct},
+      core_({random_client_id(), credentials_.seeds(),
+             [this](auto& address) { return credentials_.may_dial(address); }},
             *this) {
 }
 

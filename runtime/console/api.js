@@ -52,7 +52,8 @@ function parseJson(text) {
 /** @param {string} address @param {RequestInit} options */
 export async function open(address, options) {
   const headers = token.get() ? {Authorization: `Bearer ${token.get()}`} : undefined;
-  const response = await fetch(address, {...options, headers, cache: 'no-store'});
+  const response = await fetch(address,
+    {...options, headers, cache: 'no-store', redirect: 'error'});
   if (response.ok) return response;
   const error = await response.json().catch(() => ({}));
   throw new ApiError(error.detail ?? `HTTP status ${response.status}`, response.status, error.hint);

@@ -19,6 +19,14 @@ addEventListener('hashchange', () => {
   scrollTo(0, 0);
   redraw();
 });
+// The first click of a double click may be answered before the second, which must not act again.
+addEventListener('click', event => {
+  const isAction = event.target instanceof Element
+    && event.target.closest(':is(form, dialog) button');
+  if (!isAction || event.detail < 2) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, {capture: true});
 addEventListener('resize', redraw);
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', redraw);
 document.addEventListener('visibilitychange', updateStreams);

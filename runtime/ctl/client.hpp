@@ -64,8 +64,8 @@ public:
   std::string where() const;
 
   /// Also asks the other client's nodes, if its own do not answer.
-  void add_fallbacks(const client& other) {
-    nodes_.insert(nodes_.end(), other.nodes_.begin(), other.nodes_.end());
+  void add_fallbacks(const std::vector<address>& others) {
+    nodes_.insert(nodes_.end(), others.begin(), others.end());
   }
 
   /// Goes on with the next node. False if there is no other.

@@ -252,7 +252,7 @@ void remove_node(session& with, const node_options& options) {
   for (auto& other : rows_of(with.get("/v1/nodes"), "nodes"))
     if (text_of(other, "id") != id && text_of(other, "status") == "up"
         && !text_of(other, "http").empty())
-      with.node().add_fallbacks(with.at(text_of(other, "http")));
+      with.node().add_fallbacks(with.ways_to(text_of(other, "http")));
   auto text = with.post_text("/v1/nodes/" + http::percent_encode(options.node)
                              + "/remove");
   show_and_wait(

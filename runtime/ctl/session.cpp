@@ -33,12 +33,12 @@ client& session::node() {
   return *client_;
 }
 
-client session::at(const std::string& address) const {
-  auto nodes = parse_addresses(address);
+std::vector<address> session::ways_to(const std::string& advertised) const {
+  auto given = parse_addresses(addr);
+  auto direct = parse_address(advertised);
   // The map has addresses alone: all nodes speak as the one that was named.
-  for (auto& x : nodes)
-    x.tls = x.tls || parse_addresses(addr).front().tls;
-  return client{std::move(nodes), own_token()};
+  direct.tls = direct.tls || given.front().tls;
+  return direct.tls || own_token().empty() ? std::vector{direct} : given;
 }
 
 std::string session::get_text(std::string_view target) {

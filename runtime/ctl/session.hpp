@@ -30,8 +30,9 @@ public:
 
   client& node();
 
-  /// One of its HTTP addresses, as the map has it.
-  client at(const std::string& address) const;
+  /// The addresses to try for a node that advertises this one. Without TLS, a
+  /// token goes only to addresses that the user has given.
+  std::vector<address> ways_to(const std::string& advertised) const;
 
   json get(std::string_view target);
 

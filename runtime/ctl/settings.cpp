@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/failure.hpp>
+#include <troupe/runtime/ctl/own_token.hpp>
 #include <troupe/runtime/ctl/table.hpp>
 #include <troupe/runtime/ctl/waiting.hpp>
 #include <troupe/runtime/http/uri.hpp>
@@ -29,15 +30,30 @@ bool is_away(const json& node) {
 }
 
 /// The address in the map may be one of its own machine's loopback interface.
-void check_is(session& with, client& node, const std::string& name,
-              const std::string& where) {
-  auto status = with.parse(node.get("/v1/status", with.request_timeout()));
-  if (auto is = text_of(status.value("node", json::object()), "name");
-      is != name)
-    throw failure{exit_code::unreachable,
-                  "from here " + where + " leads to " + is + ", not to " + name,
-                  "ask on its machine, or give it an http.listen or "
-                  "http.advertise that others reach"};
+std::unique_ptr<client> connect_to(session& with, const std::string& name,
+                                   const std::string& advertised) {
+  failure why{exit_code::unreachable,
+              "without TLS, the token goes only to the addresses in --addr, "
+              "and none of them leads to "
+                  + name,
+              "add its address, " + advertised + ", to --addr"};
+  for (auto& way : with.ways_to(advertised))
+    try {
+      auto node = std::make_unique<client>(std::vector{way}, own_token());
+      auto status = with.parse(node->get("/v1/status", with.request_timeout()));
+      auto is = text_of(status.value("node", json::object()), "name");
+      if (is == name)
+        return node;
+      throw failure{exit_code::unreachable,
+                    "from here " + advertised + " leads to " + is + ", not to "
+                        + name,
+                    "ask on its machine, or give it an http.listen or "
+                    "http.advertise that others reach"};
+    } catch (const failure& error) {
+      if (to_string(way) == to_string(parse_address(advertised)))
+        why = error;
+    }
+  throw why;
 }
 
 /// Only one without a map knows of no node at all.
@@ -66,9 +82,8 @@ std::vector<asked_node> ask_all(session& with,
       continue;
     }
     try {
-      auto itself = with.at(where);
-      check_is(with, itself, name, where);
-      auto text = itself.get("/v1/settings", with.request_timeout());
+      auto text = connect_to(with, name, where)
+                      ->get("/v1/settings", with.request_timeout());
       out.push_back({name, with.parse(text).value("settings", json::array())});
     } catch (const failure& why) {
       silent.push_back(name + ": " + why.what);
@@ -141,9 +156,7 @@ std::string reload(session& with, const std::string& name) {
   if (where.empty())
     throw failure{exit_code::refused, name + " has no HTTP",
                   "send its process SIGHUP"};
-  auto itself = with.at(where);
-  check_is(with, itself, name, where);
-  return ask(itself);
+  return ask(*connect_to(with, name, where));
 }
 
 std::string show_reload(const json& x) {

@@ -101,6 +101,7 @@ struct api_error {
   api_errc code = api_errc::internal;
   std::string detail;
   std::string hint = {};
+  std::string quote = {}; // the part of `detail` that needs the role `data`
 };
 
 inline std::ostream& operator<<(std::ostream& to, const api_error& x) {

@@ -195,6 +195,9 @@ struct problem {
   std::string what;
   std::string step;
   bool remark = false; // all works as it was set up, which may not be meant
+  /// The part of `what` that needs the role `data` for this region.
+  std::string quote = {};
+  std::string quoted_region = {};
 };
 
 /// A partition whose handler does not return.
@@ -389,6 +392,13 @@ struct event_row {
   std::optional<double> move_ms;     // of the whole move that ended
   std::string detail;
   std::vector<std::pair<std::string, std::string>> more; // further fields
+
+  void hide_data() {
+    if (kind == "dead_letter")
+      detail = "(hidden)";
+    else if (kind == "partition_failed" || kind == "quarantined")
+      cause = "see the node's log";
+  }
 };
 
 /// Numbers that are gone, both included.

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/client_requests.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <troupe/actors/protobuf/fingerprint.hpp>
@@ -7,6 +8,7 @@
 #include <troupe/cluster/protocol/batch_codec.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/schema.hpp>
 
 namespace troupe::http {
@@ -29,6 +31,13 @@ private:
   google::protobuf::Arena arena_;
   v1::NodeFrame& frame_ = *v1::NodeFrame::default_instance().New(&arena_);
 };
+
+// An entity's exception can quote its state. A rejection is a reply.
+void hide_exception(v1::Result& result) {
+  if (result.has_error()
+      && protocol::code_of(result.error()) == errc::handler_failed)
+    result.mutable_error()->set_text(hidden_text);
+}
 
 role role_for(const v1::Call& call) {
   return call.type() == protocol::erase_type  ? role::admin
@@ -138,20 +147,30 @@ client_requests::run_batch(const v1::Request& request,
     ++count;
   auto why =
       check(needed == role::admin ? needed : role::send, request.region());
+  if (!why && needed == role::admin && !who_.name().empty())
+    backend_.judged({who_.name(),
+                     address_,
+                     "the erasure of " + std::to_string(count)
+                         + " entities of region "
+                         + for_people(request.region(), 200),
+                     {}});
   if (!why)
     why = node_.run_batch(
         request.region(), batch.partition(),
         protocol::to_host_batch(batch, count, origin(client_id)),
-        [out = out_, id = request.id(), memory](const outcome& reply) {
+        [out = out_, id = request.id(), memory,
+         hides =
+             !who_.may(role::data, request.region())](const outcome& reply) {
           if (reply.code != errc::none)
             return out->add_error(id, reply.code, reply.bytes);
           response_frame response{id};
-          if (protocol::from_host_reply(reply.bytes,
-                                        *response->mutable_results()))
-            out->add(response);
-          else
-            out->add_error(id, errc::outcome_unknown,
-                           "the host's reply is malformed");
+          auto& results = *response->mutable_results();
+          if (!protocol::from_host_reply(reply.bytes, results))
+            return out->add_error(id, errc::outcome_unknown,
+                                  "the host's reply is malformed");
+          if (hides)
+            std::ranges::for_each(*results.mutable_results(), hide_exception);
+          out->add(response);
         });
   if (why.code != errc::forbidden && why.code != errc::unknown_type)
     return why;
@@ -191,9 +210,14 @@ failure client_requests::invoke(const v1::Request& request,
   if (auto why = protocol::read_idempotency_key(
           request.invoke(), origin(client_id), call.idempotency_key))
     return why;
-  call.done = [out = out_, id = request.id(), memory](const outcome& result) {
+  bool hides = !who_.may(role::data, request.region())
+               && !backend_.entity_state_type(request.region()).empty();
+  call.done = [out = out_, id = request.id(), memory,
+               hides](const outcome& result) {
     response_frame response{id};
     protocol::write_result(result, *response->mutable_result());
+    if (hides)
+      hide_exception(*response->mutable_result());
     out->add(response);
   };
   if (is_schema) {

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/event_writer.hpp>
 
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 
 #include <boost/asio/post.hpp>
@@ -26,7 +27,7 @@ event_writer::event_writer(std::shared_ptr<server_core> core,
                            event_stream what, check allowed, on_done done)
     : core_(std::move(core)),
       stream_(std::move(stream)),
-      what_(what),
+      what_(std::move(what)),
       allowed_(std::move(allowed)),
       done_(std::move(done)) {
 }
@@ -109,6 +110,9 @@ void event_writer::pump() {
   }
   if (!allowed_()) // asked last: what came after a change is not told
     return write_end();
+  auto who = core_->api().identify(what_.shown);
+  for (auto& event : page.events)
+    redact(who ? *who : caller{}, event);
   if (page.gap)
     what_.since = page.gap->last;
   if (!page.events.empty())

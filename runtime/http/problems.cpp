@@ -96,7 +96,7 @@ void add_nodes(std::vector<problem>& to, const std::vector<node_row>& nodes) {
                ? "check its disk; other nodes now run these partitions"
                : "if it runs a new version, stop the rollout; other nodes now "
                  "run these partitions",
-           one.others_start});
+           one.others_start, one.failure, one.region});
   }
 }
 
@@ -341,7 +341,8 @@ std::vector<problem> problems_of(const feed_trouble& feed) {
                    : is_batch  ? "fix the failure, or skip all failing messages"
                                : "fix the failure, or skip the message"}
            + ": troupectl feed skip " + arguments + ' ' + number
-           + (is_batch ? '-' + std::to_string(feed.last) : "")});
+           + (is_batch ? '-' + std::to_string(feed.last) : ""),
+       false, for_people(feed.failure), feed.region});
   return out;
 }
 
@@ -396,7 +397,10 @@ problem problem_of(const std::string& region, const partition_row& stuck) {
               + (stuck.state_on.empty()
                      ? ""
                      : "; its state is stored on " + stuck.state_on),
-          step};
+          step,
+          false,
+          stuck.failure,
+          region};
 }
 
 std::vector<problem> problems_of(api_backend& of) {

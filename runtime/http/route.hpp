@@ -29,7 +29,8 @@ struct api_answer {
 struct event_stream {
   event_sequence sequence = event_sequence::cluster;
   std::uint64_t since = 0;
-  bool follow = true; // false: ends after what is there
+  bool follow = true;     // false: ends after what is there
+  credentials shown = {}; // the roles may change while the stream lasts
 };
 
 /// An answer with the states of one entity, as server-sent events.

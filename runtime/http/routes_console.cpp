@@ -5,6 +5,7 @@
 #include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/activity_json.hpp>
 #include <troupe/runtime/http/console_files.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/route.hpp>
 
 namespace troupe::http {
@@ -116,8 +117,10 @@ api_answer get_partition(const api_call& call) {
   auto number = parse_number("partition", call.args[1]);
   if (!number)
     return to_answer(number.error());
-  if (auto row = call.backend.partition(region, *number))
+  if (auto row = call.backend.partition(region, *number)) {
+    redact(call.who, region, row->failure);
     return {200, to_line(to_json(*row))};
+  }
   return to_answer({api_errc::partition_out_of_range,
                     "the region has " + std::to_string(*count)
                         + " partitions, counted from 0"});

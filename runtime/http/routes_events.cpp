@@ -5,7 +5,7 @@ namespace troupe::http {
 namespace {
 
 result<event_stream> parse_stream(const api_call& call) {
-  event_stream out;
+  event_stream out{.shown = call.request.shown};
   for (auto& [name, text] : call.query) {
     if (name == "since") {
       auto since = parse_number(name, text);

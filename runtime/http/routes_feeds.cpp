@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <troupe/cluster/map/types.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <utility>
 
 namespace troupe::http {
@@ -14,7 +15,10 @@ namespace {
 
 using std::chrono::milliseconds;
 
-json to_json(const feed::reader_region& of, const reader_status& x) {
+json to_json(const caller& who, const feed::reader_region& of,
+             reader_status x) {
+  for (auto& one : *x.now.mutable_failing())
+    redact(who, of.region, *one.mutable_why());
   auto failing = json::array();
   for (auto& one : x.now.failing())
     failing.push_back({{"partition", one.partition()},
@@ -50,10 +54,10 @@ json to_json(const feed::reader_region& of, const api_error& why) {
 }
 
 milliseconds get_feeds(api_call& call, respond done) {
-  auto answer = [done](const std::vector<feed_row>& all) {
+  auto answer = [done, who = call.who](const std::vector<feed_row>& all) {
     auto rows = json::array();
     for (auto& one : all)
-      rows.push_back(one.said ? to_json(one.of, *one.said)
+      rows.push_back(one.said ? to_json(who, one.of, *one.said)
                               : to_json(one.of, one.said.error()));
     done(api_answer{200, to_line({{"feeds", std::move(rows)}})});
   };
@@ -102,9 +106,11 @@ result<std::uint64_t> parse_sequence(const api_call& call, const char* name) {
   return parse_number(name, given->second);
 }
 
-callback<reader_status> showing(const feed::reader_region& of, respond done) {
-  return [of, done = std::move(done)](result<reader_status> x) {
-    done(x ? api_answer{200, to_line(to_json(of, *x))} : to_answer(x.error()));
+callback<reader_status> showing(const caller& who,
+                                const feed::reader_region& of, respond done) {
+  return [who, of, done = std::move(done)](result<reader_status> x) {
+    done(x ? api_answer{200, to_line(to_json(who, of, *x))}
+           : to_answer(x.error()));
   };
 }
 
@@ -119,7 +125,7 @@ milliseconds control_feed(api_call& call, respond done,
                "upgrade all nodes, then: troupectl upgrade finish"});
   auto timeout = call.limits.message_timeout;
   ask_reader(call.backend, *of, command, timeout,
-             showing(*of, std::move(done)));
+             showing(call.who, *of, std::move(done)));
   return timeout;
 }
 
@@ -173,7 +179,7 @@ milliseconds post_command(api_call& call, respond done, bool skip) {
     return refuse_command(done, named ? number.error() : named.error());
   auto& of = *named;
   auto timeout = call.limits.message_timeout;
-  auto show = showing(of, done);
+  auto show = showing(call.who, of, done);
   ask_reader(
       call.backend, of, proto::GetFeed{}, timeout,
       [=, &backend = call.backend, number = *number](result<reader_status> x) {

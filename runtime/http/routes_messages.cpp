@@ -2,6 +2,7 @@
 #include <troupe/runtime/http/json_body.hpp>
 #include <troupe/runtime/http/not_json.hpp>
 #include <troupe/runtime/http/proto_json.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/schema.hpp>
 #include <troupe/runtime/http/suggestions.hpp>
@@ -12,6 +13,16 @@ namespace troupe::http {
 namespace {
 
 using std::chrono::milliseconds;
+
+/// Redacts the errors that `done` receives, if the caller needs that.
+template <class T>
+callback<T> redacting(const api_call& call, callback<T> done) {
+  if (call.who.may(role::data, call.args[0]))
+    return done;
+  return [done = std::move(done)](result<T> x) {
+    done(x ? std::move(x) : result<T>{redacted(x.error())});
+  };
+}
 
 milliseconds post_ping(api_call& call, respond done) {
   auto refuse = [&](const api_error& error) {
@@ -29,9 +40,10 @@ milliseconds post_ping(api_call& call, respond done) {
     timeout = *asked;
   }
   call.backend.ping(
-      {call.args[0], std::move(*to), timeout}, [done](result<ping_reply> x) {
+      {call.args[0], std::move(*to), timeout},
+      redacting<ping_reply>(call, [done](result<ping_reply> x) {
         done(x ? api_answer{200, to_line(to_json(*x))} : to_answer(x.error()));
-      });
+      }));
   return timeout;
 }
 
@@ -217,9 +229,15 @@ api_answer bare_answer(const send_reply& reply, bool as_protobuf) {
 std::optional<api_error> check_type(const api_call& call,
                                     const std::string& type) {
   auto* own = is_own_type(type) ? find_descriptor(type) : nullptr;
-  return own && own->file()->name() == "troupe/proto/feed.proto"
-             ? refusal_of(call, role::admin)
-             : std::nullopt;
+  if (!own || own->file()->name() != "troupe/proto/feed.proto")
+    return std::nullopt;
+  auto refusal = refusal_of(call, role::admin);
+  if (!refusal && !call.who.name().empty()) { // it is a command
+    auto entry = judgement_of(call.request, call.who);
+    entry.what += " with " + type;
+    call.backend.judged(entry);
+  }
+  return refusal;
 }
 
 milliseconds send_message(api_call& call, result<send_request> request,
@@ -248,7 +266,7 @@ milliseconds send_message(api_call& call, result<send_request> request,
          : is_bare ? bare_answer(*reply, as_protobuf)
                    : send_answer(*reply, mode));
   };
-  call.backend.send(std::move(*request), std::move(answer));
+  call.backend.send(std::move(*request), redacting(call, std::move(answer)));
   return timeout;
 }
 

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/answering.hpp>
 #include <troupe/runtime/http/json_body.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 
 #include <algorithm>
 #include <initializer_list>
@@ -24,6 +25,9 @@ milliseconds get_regions(api_call& call, respond done) {
 
 milliseconds get_region(api_call& call, respond done) {
   auto view = call.backend.region(call.args[0]);
+  if (view)
+    for (auto& row : view->partitions)
+      redact(call.who, call.args[0], row.failure);
   if (view)
     done(api_answer{200,
                     to_line(with_age(to_json(*view), call.backend.health()))});

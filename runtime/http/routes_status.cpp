@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/feed_readers.hpp>
 #include <troupe/runtime/http/problems.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 
@@ -30,9 +31,12 @@ milliseconds get_nodes(api_call& call, respond done) {
     all = *flag;
   }
   auto list = json::array();
-  for (auto& row : call.backend.nodes())
+  for (auto& row : call.backend.nodes()) {
+    for (auto& one : row.failed_starts)
+      redact(call.who, one.region, one.failure);
     if (all || row.state != node_state::left)
       list.push_back(to_json(row));
+  }
   done(api_answer{200, to_line(with_age({{"nodes", std::move(list)}},
                                         call.backend.health()))});
   return {};
@@ -55,8 +59,11 @@ feed_trouble trouble_of(const feed_row& feed) {
 /// Answers when all have given their share of what is wrong.
 class health_report {
 public:
-  health_report(health now, std::size_t shares, respond done)
-      : now_(std::move(now)), awaited_(shares), done_(std::move(done)) {}
+  health_report(caller who, health now, std::size_t shares, respond done)
+      : who_(std::move(who)),
+        now_(std::move(now)),
+        awaited_(shares),
+        done_(std::move(done)) {}
 
   void add(std::vector<problem> share) {
     std::unique_lock guard{mutex_};
@@ -68,6 +75,7 @@ public:
     auto list = json::array();
     bool healthy = true;
     for (auto& one : all_) {
+      redact(who_, one);
       healthy = healthy && one.remark;
       list.push_back(to_json(one));
     }
@@ -76,6 +84,7 @@ public:
   }
 
 private:
+  caller who_;
   health now_;
   std::mutex mutex_;
   std::size_t awaited_;
@@ -87,7 +96,8 @@ private:
 milliseconds get_health(api_call& call, respond done) {
   constexpr milliseconds moment{700};
   auto now = call.backend.health();
-  auto report = std::make_shared<health_report>(now, 3, std::move(done));
+  auto report =
+      std::make_shared<health_report>(call.who, now, 3, std::move(done));
   report->add(problems_of(call.backend));
   auto with_feeds = [report, self = call.backend.status().name](
                         const std::vector<feed_row>& feeds) {

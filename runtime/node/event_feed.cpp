@@ -32,14 +32,6 @@ void event_feed::hide_data_of(const std::string& region) {
   hidden_.insert(region);
 }
 
-static proto::Event without_data(proto::Event event) {
-  if (event.kind() == proto::EVENT_KIND_DEAD_LETTER)
-    event.set_text("(hidden)");
-  else if (event.kind() == proto::EVENT_KIND_PARTITION_FAILED)
-    event.set_cause("see the node's log");
-  return event;
-}
-
 // The earliest events are created before the core knows the time.
 static auto timed_row(const proto::Event& event) {
   auto row = to_row(event);
@@ -50,9 +42,9 @@ static auto timed_row(const proto::Event& event) {
 
 void event_feed::add(const proto::Event& event) {
   std::lock_guard guard{mutex_};
-  auto row = event.local() && hidden_.contains(event.region())
-                 ? timed_row(without_data(event))
-                 : timed_row(event);
+  auto row = timed_row(event);
+  if (event.local() && hidden_.contains(event.region()))
+    row.hide_data();
   if (begun_) {
     log_.add(event, boot_now());
     if (auto counter = counts_.find(event.kind()); counter != counts_.end())

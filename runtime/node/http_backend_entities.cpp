@@ -15,7 +15,8 @@ static http::api_error entity_error(const entities::outcome& result) {
   case errc::conflict:
     return {to_api(result.code), detail, "nothing has changed"};
   case errc::handler_failed:
-    return {to_api(result.code), detail, "this is a bug in the entity's code"};
+    return {to_api(result.code), detail, "this is a bug in the entity's code",
+            detail};
   case errc::outcome_unknown:
     return {to_api(result.code), detail,
             "repeat the request only with the same Idempotency-Key"};

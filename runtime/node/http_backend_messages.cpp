@@ -44,6 +44,9 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
       return {why.code, why.detail,
               "send it to the process that runs partition "
                   + std::to_string(p)};
+  if (code == errc::handler_failed)
+    if (auto known = map.find(region); known && known->settings.entities)
+      why.quote = why.detail;
   if (code != errc::quarantined)
     return why;
   auto known = map.find(region);
@@ -58,7 +61,7 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
   stuck.failure = a.failure ? *a.failure : "";
   stuck.state_on = map.name_of(a.source);
   auto problem = http::problem_of(region, stuck);
-  return {why.code, problem.what, problem.step};
+  return {why.code, problem.what, problem.step, problem.quote};
 }
 
 // An error of another category is the application's own reply.

@@ -1,8 +1,10 @@
 """Roles, tokens and TLS for clients and watchers."""
 
 import hashlib
+import http.server
 import json
 import os
+import threading
 import unittest
 
 from client_case import ClientCase, tally
@@ -28,11 +30,64 @@ class Access(ClientCase):
         )
         (self.folder / "next.toml").replace(self.folder / "access.toml")
 
-    def found_with_callers(self):
+    def found_with_callers(self, settings=""):
         self.write_callers(CALLERS)
         os.environ["TROUPE_TOKEN"] = "admin"
         self.addCleanup(os.environ.pop, "TROUPE_TOKEN")
-        self.found(1, 'http.access = "access.toml"', partitions=1)
+        self.found(1, f'http.access = "access.toml"\n{settings}', partitions=1)
+
+    def start_stranger(self, port):
+        """A server that redirects to the next port. Returns the tokens it gets."""
+        tokens, location = [], f"ws://{self.host}:{port + 1}/v1/connect"
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def do_GET(self):
+                tokens.append(self.headers["Authorization"])
+                self.send_response_only(302)
+                self.send_header("Location", location)
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+
+        server = self.enterContext(
+            http.server.ThreadingHTTPServer((self.host, port), Handler)
+        )
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        return tokens
+
+    def test_a_token_goes_only_to_given_addresses(self):
+        advertised, behind = self.start_stranger(8105), self.start_stranger(8106)
+        self.found_with_callers(f'http.advertise = "{self.host}:8105"')
+        self.configure('http.access = "access.toml"', partitions=1)
+        self.start(2)
+        self.await_health()
+        self.ctl("drain", "n2", "--wait")
+        seed, stranger = f"{self.host}:8102", f"{self.host}:8105"
+        self.client(seed, token="bob").call("counter", "k", tally.Get())
+        self.assertEqual(self.caller("entity", "k", 1, 1, TROUPE_ADDR=seed).wait(), 0)
+        self.assertIn("--addr", self.try_ctl("settings", "--all", via=[2]).stdout)
+        self.assertIn("--addr", self.try_ctl("reload", "n1", via=[2]).stdout)
+        self.ctl("settings", "--all")
+        self.assertEqual(advertised, [])
+
+        call = self.client(stranger, token="bob").call
+        self.fails("expired", "", call, "counter", "k", tally.Get(), timeout=1)
+        self.eventually(lambda: len(advertised) > 1)
+        self.assertEqual(behind, [])
+
+    def test_exceptions_need_the_role_data_and_erasures_are_logged(self):
+        self.flags = [*self.flags, "--log", "info"]
+        self.found_with_callers()
+        admin, bob = self.client(token="admin"), self.client(token="bob")
+        bob.call("counter", "k", tally.Add(by=2**63 - 1))
+        for message in tally.Add(by=1), tally.AddTwice():
+            self.fails("handler_failed", "it has", admin.call, "counter", "k", message)
+            self.fails("handler_failed", "hidden", bob.call, "counter", "k", message)
+        admin.erase("counter", "k")
+        self.eventually(lambda: "the erasure of 1" in self.log())
+        self.assertRegex(self.log(), "admin at .* erasure .* of region counter")
 
     def test_roles_apply_per_call_and_region(self):
         self.found_with_callers()

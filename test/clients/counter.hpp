@@ -17,6 +17,8 @@ struct counter : troupe::entity<counter, Total> {
   troupe::reply<Total> on(const Add& request) {
     if (request.by() < 0)
       return troupe::reject{"a counter only grows"};
+    if (request.by() > INT64_MAX - state().total())
+      throw std::overflow_error{"it has " + std::to_string(state().total())};
     edit().set_total(state().total() + request.by());
     return state();
   }

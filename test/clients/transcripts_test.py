@@ -40,7 +40,8 @@ class Runner:
     def perform(self, verb, *words):
         match verb, *words:
             case "client", mode, *seeds:
-                self.core = Core(b"0123456789abcdef", seeds, mode == "direct", self)
+                self.core = Core(b"0123456789abcdef", seeds,
+                                 lambda _: mode == "direct", self)
             case "call" | "queue", label, region, key, kind, payload, timeout, *once:
                 self.core.add_call(
                     self.now,

@@ -21,6 +21,19 @@ class Entities(ConsoleCase):
         self.click("Send")
         self.await_gone("[aria-busy=true]")
 
+    def test_a_double_click_sends_once(self) -> None:
+        self.found(1, PATIENT)
+        self.open("entities?region=entity&key=k&type=faults.Order")
+        self.click("Send")
+        self.see('"orders": 1', panel("State"))
+        # The second click arrives after the reply to the first.
+        self.browser.run(
+            """document.querySelector(arguments[0]).dispatchEvent(
+                 new MouseEvent('click', {detail: 2, bubbles: true, cancelable: true}))
+            """, panel("Send a message") + " button.primary")
+        self.send("faults.Get")
+        self.assertEqual(self.orders("k", "entity"), 1)
+
     def test_forms_follow_the_schema(self) -> None:
         self.program = [str(BUILD / "test/clients/client_node")]
         self.found(1, PATIENT)

@@ -14,9 +14,12 @@ function(add_fault_test name script server)
   set_tests_properties(${name} PROPERTIES LABELS chaos TIMEOUT ${time_limit} COST 900)
 endfunction()
 
-foreach(script crashes capacity elastic feeds storage telemetry)
+foreach(script crashes capacity effects elastic feeds privacy storage telemetry)
   add_fault_test(faults_${script} ${script} ${NATS_SERVER})
 endforeach()
+if(NOT TROUPE_SANITIZE) # it preloads a library
+  add_fault_test(faults_clocks clocks ${NATS_SERVER})
+endif()
 if(TROUPE_BUILD_SAMPLES)
   add_fault_test(faults_backup backup ${NATS_SERVER})
 endif()

@@ -24,6 +24,7 @@ resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 class ClusterCase(unittest.TestCase):
     program = [str(BUILD / "test/faults/faults_node")]
     flags = ["--config", "node.toml"]
+    token = ""  # for `request`
 
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -133,12 +134,14 @@ class ClusterCase(unittest.TestCase):
     def request(self, path: str, body: Any = None, via: int = 0,
                 once: str = "") -> tuple[int, str]:
         """POSTs the body, or GETs without one. Status 0: there was no answer."""
+        headers = {"Idempotency-Key": once} if once else {}
+        if self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
         port = 8100 + (via or min(self.nodes))
         connection = http.client.HTTPConnection(self.host, port, timeout=40)
         try:
             connection.request("POST" if body else "GET", path,
-                               json.dumps(body) if body else None,
-                               {"Idempotency-Key": once} if once else {})
+                               json.dumps(body) if body else None, headers)
             response = connection.getresponse()
             return response.status, response.read().decode()
         except (OSError, http.client.HTTPException) as error:

@@ -5,19 +5,12 @@ import json
 import subprocess
 import unittest
 from pathlib import Path
-from typing import Any
 
 from harness import ClusterCase
 from ledger_case import LedgerCase
 
 
 class Storage(LedgerCase):
-    def send(self, key: str, kind: str, once: str = "",
-             **fields: Any) -> tuple[int, str]:
-        return self.request(f"/v1/regions/account/send?key={key}", {
-            "type": f"ledger.{kind}", "message": fields, "timeout_ms": 30000},
-            once=once)
-
     def export(self) -> list[str]:
         return sorted(self.ctl("export", "account").splitlines())
 
@@ -39,11 +32,51 @@ class Storage(LedgerCase):
             else:
                 self.kill(i)
                 (self.delete_store if i == 2 else self.corrupt_store)(i)
+                self.refuses("damaged", "raft", "inspect", f"n{i}", "--verify")
                 self.start(i)
-            self.eventually(lambda: "damaged or deleted" in self.log(f"n{i}")
-                            or (i == 3 and not self.try_ctl("compact")))
+            self.eventually(lambda: "damaged or deleted" in self.log(f"n{i}"))
             self.await_health()
             self.assertEqual(self.export(), expected)
+            self.assertEqual(self.metric("troupe_damaged_files_total", i), 1)
+        self.kill(3)
+        self.assertRegex(self.ctl("raft", "inspect", "n3", "--verify"),
+                         r"(?s)last damage .*n3/entities.*all checksums match")
+        self.start(3)
+        self.eventually(lambda: "n3 has repaired corruption" in self.health())
+        self.eventually(lambda: self.metric("troupe_damage_age_seconds", 3) > 0)
+
+    def test_an_unknown_format_refuses_the_start(self) -> None:
+        self.found(1)
+        expected = self.fill(100)
+        self.kill(1)
+        table = next(self.folder.glob("n1/entities/1/*.sst"))
+        intact = table.read_bytes()
+        table.write_bytes(intact[:-12] + bytes([42]) + intact[-11:])
+        self.start(1)
+        self.assertNotEqual(self.nodes[1].wait(90), 0)
+        self.assertIn("a format that this build of RocksDB cannot read", self.log())
+        table.write_bytes(intact)
+        self.start(1)
+        self.await_health()
+        self.assertEqual(self.export(), expected)
+
+    def test_a_node_is_drained_while_its_store_fails(self) -> None:
+        def accepts_all() -> bool:
+            return all(self.send(str(key), "Write")[0] == 200 for key in range(30))
+        self.found(3)
+        self.eventually(accepts_all)
+        obstacles = [self.folder / f"n2/entities/1/{n:06}.sst" for n in range(2000)]
+        for path in obstacles:
+            path.mkdir()
+        self.eventually(lambda: "Is a directory" in self.try_ctl("compact").stdout)
+        self.eventually(lambda: accepts_all() and "keeps failing" in self.events())
+        self.assertIn("entities on n2 refuse changes", self.health())
+        self.assertGreater(self.metric("troupe_entity_store_errors_total", 2), 0)
+        for path in obstacles:
+            path.rmdir()
+        self.eventually(lambda: "store has recovered" in self.events())
+        self.await_health()
+        self.assertEqual(self.metric("troupe_damaged_files_total", 2), 0)
 
     def test_a_lost_only_store_is_reported_and_not_served_as_empty(self) -> None:
         self.found(1)

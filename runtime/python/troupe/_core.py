@@ -1,6 +1,8 @@
 """All decisions of a client, without I/O. It has the same parts as the C++ client in
 cluster/client, and the same transcripts test both."""
 
+from collections.abc import Callable
+
 from google.protobuf.message import DecodeError
 
 from troupe._channels import Channels
@@ -17,9 +19,9 @@ class Core:
     """Its owner calls `flush` after the other functions, and `tick` every 10 ms while
     calls are open."""
 
-    def __init__(self, client_id: bytes, seeds: list[str], dials_owners: bool,
-                 out: Ports) -> None:
-        self._links = Links(client_id, seeds, dials_owners, out)
+    def __init__(self, client_id: bytes, seeds: list[str],
+                 may_dial: Callable[[str], bool], out: Ports) -> None:
+        self._links = Links(client_id, seeds, may_dial, out)
         self._regions = Regions(self._links, out)
         self._channels = Channels(self._links, self._regions, out)
         self._singles = Singles(self._links, self._regions, out)

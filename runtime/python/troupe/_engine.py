@@ -49,7 +49,7 @@ class Engine:
         self.loop = asyncio.get_running_loop()
         self._calls_max = options.calls_max
         self._own = own
-        self._core = Core(os.urandom(16), own.seeds, options.direct, self)
+        self._core = Core(os.urandom(16), own.seeds, own.may_dial, self)
         self._sockets: dict[int, Socket] = {}
         self._tasks: set[asyncio.Task[None]] = set()
         self._watches: dict[int, LatestState] = {}

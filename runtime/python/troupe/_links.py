@@ -2,6 +2,7 @@
 given, and one to each owner that is needed and reachable."""
 
 from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
@@ -44,8 +45,8 @@ class Attempts:
 
 
 class Links:
-    def __init__(self, client_id: bytes, seeds: list[str], dials_owners: bool,
-                 out: Ports) -> None:
+    def __init__(self, client_id: bytes, seeds: list[str],
+                 may_dial: Callable[[str], bool], out: Ports) -> None:
         self.newest_map_version = 0
         self.clock_offset = 0  # to the clock of the node that was heard last
         self.cluster_changes = 0
@@ -54,7 +55,7 @@ class Links:
         self.last_error = "no node has answered yet"
         self._client_id = client_id
         self._seeds = seeds
-        self._dials_owners = dials_owners
+        self._may_dial = may_dial
         self._out = out
         self._links: dict[int, Link] = {}
         self._by_node: dict[int, int] = {}
@@ -91,7 +92,8 @@ class Links:
         return self._last_link
 
     def _dial_host(self, now: int, region: Region, node: int) -> None:
-        if (self._dials_owners and node in region.hosts and node not in self._by_node
+        if (node in region.hosts and node not in self._by_node
+                and self._may_dial(region.hosts[node])
                 and now >= self._attempts[node].next_at):
             self._by_node[node] = self._dial(now, region.hosts[node], node)
 

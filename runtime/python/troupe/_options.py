@@ -14,7 +14,8 @@ class Options:
     #: HTTP addresses of nodes or of a load balancer, separated by commas:
     #: "host:port", or "https://host:port" for TLS.
     addresses: str = "127.0.0.1:8101"
-    #: Also connects to the owners, at the addresses that the nodes advertise.
+    #: Also connects to the owners, at the addresses that the nodes advertise. With
+    #: a token and without TLS, only to those that are also in `addresses`.
     direct: bool = True
     token: str = field(default="", repr=False)
     token_file: str = ""
@@ -67,6 +68,12 @@ class Credentials:
                              "begin with https://")
         self.headers()
         self.tls()
+
+    def may_dial(self, address: str) -> bool:
+        """Without TLS, nothing proves that an advertised address leads to a node."""
+        has_token = self._options.token or self._options.token_file
+        return self._options.direct and (
+            self._uses_tls or not has_token or address in self.seeds)
 
     def headers(self) -> dict[str, str]:
         token = self._options.token.strip()

@@ -26,6 +26,16 @@ except ImportError:
 _DIRECT = {"proxy": None} if "proxy" in inspect.signature(_connect).parameters else {}
 
 
+class _ConnectOnce(_connect):  # type: ignore[misc,valid-type]
+    """Follows no redirect, which would take the token to another server."""
+
+    def handle_redirect(self, uri: str) -> None:  # of the old implementation
+        raise WebSocketException("it redirects to another address")
+
+    def process_redirect(self, error: Exception) -> Exception:  # of the new one
+        return error
+
+
 def _explain(error: Exception) -> Failure:
     if isinstance(error, ssl.SSLCertVerificationError):
         return Failure("unauthenticated",
@@ -70,7 +80,7 @@ class Socket:
                    closed: Callable[[Failure], None]) -> None:
         try:
             tls = own.tls()
-            connection = await _connect(
+            connection = await _ConnectOnce(
                 f"{'wss' if tls else 'ws'}://{address}{PATH}", ssl=tls,
                 subprotocols=[SUBPROTOCOL], compression=None, ping_interval=None,
                 open_timeout=None, max_size=NODE_FRAME_BYTES_MAX,

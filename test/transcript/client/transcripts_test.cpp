@@ -48,7 +48,11 @@ private:
   void perform(const std::string& verb) {
     if (verb == "client") {
       clients::client_core::config settings{
-          "0123456789abcdef", {}, next<std::string>() == "direct"};
+          "0123456789abcdef",
+          {},
+          [is_direct = next<std::string>() == "direct"](auto&) {
+            return is_direct;
+          }};
       for (std::string seed; words_ >> seed;)
         settings.seeds.push_back(seed);
       core_.emplace(settings, static_cast<ports&>(*this));
