@@ -130,7 +130,10 @@ void damage_watch::look_at_store() {
     return;
   auto known = std::exchange(store_, applier->damage());
   remember(store_.found - known.found, store_.why);
-  bool is_new = store_.found > known.found;
+  if (store_.found == 0 && last_) // a repair continues after a restart
+    store_.why = last_->second;
+  bool is_new =
+      store_.found > known.found || (store_.remains && !known.remains);
   if (is_new)
     logger().error("{}: repairing the entity store, which was damaged or "
                    "deleted: {}",
@@ -182,7 +185,7 @@ std::vector<http::problem> damage_watch::problems() const {
     out.push_back({false,
                    node_ + " is repairing its entity store: " + store_.why,
                    "keep the other nodes running, and check the disk; the "
-                   "repair needs as much free space as the store has"});
+                   "repair needs as much free space as the store occupies"});
   if (out.empty() && last_
       && boot_now() - last_->first < std::chrono::hours{24})
     out.push_back(

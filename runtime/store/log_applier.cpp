@@ -17,6 +17,7 @@ constexpr std::uint64_t files_per_round = 2;
 
 constexpr std::chrono::milliseconds repair_interval{250};
 constexpr std::chrono::seconds salvage_interval{2};
+constexpr std::chrono::seconds reopen_interval{5};
 constexpr std::chrono::seconds step_timeout{5};
 constexpr std::uint64_t files_per_checkpoint = 4;
 constexpr std::chrono::minutes retention{1};
@@ -28,6 +29,8 @@ log_applier::log_applier(disk::event_log& log,
     : log_(log), records_(std::move(records)), in_(std::move(in)) {
   for (auto key : records_->partitions())
     log_.set_checkpointed(key, true);
+  if (!records_->store().predecessors().empty()) // it was counted before
+    damage_ = {0, "the entity store was damaged before the last restart", true};
 }
 
 log_applier::~log_applier() {
@@ -42,6 +45,8 @@ void log_applier::tick(bool is_disk_full) {
   } catch (const storage_error& failed) {
     error = failed.what();
     last_round_.is_complete = false;
+    if (!is_disk_full)
+      reopen();
   }
   records_->stalls_at = error.empty() ? boot_time::max() : boot_time::min();
   std::lock_guard guard{mutex_};
@@ -64,6 +69,8 @@ void log_applier::work(bool is_disk_full) {
   if (!is_due)
     return;
   apply_all();
+  if (!error().empty())
+    store.flush(); // writes to its memory alone prove no recovery
   // A replica that returns within this tail needs no copy of the whole store.
   auto tail = std::clamp<std::uint64_t>(
       store.statistics().disk_bytes / 4 / log_.file_bytes(), 2, 16);
@@ -89,6 +96,16 @@ void log_applier::erase(partition_key key) {
 
 // -- repair -------------------------------------------------------------------
 
+// The next round replays the log, as after a crash.
+void log_applier::reopen() try {
+  if (in_.now() < next_reopen_ || !records_->store().damage().empty())
+    return;
+  next_reopen_ = in_.now() + reopen_interval;
+  records_->reopen();
+} catch (const storage_error&) {
+  return; // the cause persists, and the first error names it
+}
+
 void log_applier::repair() {
   if (auto why = records_->store().damage(); !why.empty()) {
     found_damage(why);
@@ -109,18 +126,18 @@ void log_applier::salvage() {
     next_salvage_ = boot_time::max();
     return;
   }
-  found_damage("the entity store was damaged before the last restart");
   last_round_.is_complete = false;
   for (auto key : log_.partitions())
     for (auto& from : sources)
-      if (records_->applied(key).number == 0 && log_.has_checkpoint(key))
+      if ((records_->applied(key).number == 0 || has_lost(key))
+          && log_.has_checkpoint(key))
         salvage(key, *from);
   next_salvage_ = in_.now() + salvage_interval + 10 * (in_.now() - began);
   records_->store().flush();
 }
 
 void log_applier::salvage(partition_key key, const ordered_view& from) try {
-  if (record_store::applied_in(from, key).number == 0)
+  if (record_store::applied_in(from, key) <= records_->applied(key))
     return;
   auto state = stored_snapshot(from, key, true);
   erase(key);

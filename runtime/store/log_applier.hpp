@@ -56,6 +56,7 @@ private:
   void checkpoint(std::uint64_t file, bool is_urgent);
   void set_lost(partition_key key, bool is_lost);
   void begin_step();
+  void reopen();
   void repair();
   void salvage();
   void salvage(partition_key key, const ordered_view& from);
@@ -78,6 +79,7 @@ private:
     bool is_complete = false;
   } last_round_;
   std::uint64_t checkpointed_file_ = 0;
+  boot_time next_reopen_{};
   boot_time next_salvage_{}; // the maximum: the store has no predecessor
 
   mutable std::mutex mutex_; // guards this group

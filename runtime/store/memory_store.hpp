@@ -23,8 +23,8 @@ public:
   }
 
   void write(std::span<const change> changes) override {
-    if (refuses_writes)
-      throw storage_error{"the simulated disk refuses writes"};
+    if (refuses_writes || has_failed)
+      throw storage_error{refusal_text};
     if (current_.use_count() > 1)
       current_ = std::make_shared<version>(*current_);
     for (auto& one : changes)
@@ -43,27 +43,38 @@ public:
     current_->bad->is_found = !current_->bad->last.empty();
     return 0;
   }
-  void reset(const std::function<void()>& before_switch) override {
-    before_switch();
+  void reset(const switch_hook& before_switch) override {
+    before_switch(version{});
     predecessors_.insert(predecessors_.begin(), flushed_);
     current_ = flushed_ = std::make_shared<version>();
+  }
+  void reopen(const switch_hook& before_switch) override {
+    if (refuses_writes)
+      throw storage_error{refusal_text};
+    before_switch(*flushed_);
+    close();
   }
   std::vector<std::shared_ptr<const ordered_view>> predecessors() override {
     return predecessors_;
   }
   void discard_predecessors() override { predecessors_.clear(); }
   /// Loses the writes since the last flush, as a crash may.
-  void close() override { current_ = flushed_; }
+  void close() override {
+    current_ = flushed_;
+    has_failed = false;
+  }
 
   // -- faults -----------------------------------------------------------------
 
   bool refuses_writes = false;
+  bool has_failed = false; // it refuses writes until it is reopened
   /// Reads of the keys in [first, last] fail from now on.
   void corrupt(std::string first, std::string last) {
     *current_->bad = {std::move(first), std::move(last)};
   }
 
 private:
+  static constexpr auto refusal_text = "the simulated disk refuses writes";
   static constexpr auto damage_text = "the simulated store is corrupt";
 
   struct bad_range {

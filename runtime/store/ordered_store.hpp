@@ -68,9 +68,14 @@ public:
   /// with `scrub_start` and ends with 0. Any thread.
   virtual std::uint64_t scrub(std::uint64_t position) = 0;
   static constexpr std::uint64_t scrub_start = ~std::uint64_t{0};
-  /// Continues empty, and keeps the present content as a predecessor. After a
-  /// failure, nothing has changed and `before_switch` has not run.
-  virtual void reset(const std::function<void()>& before_switch) = 0;
+  /// Sees the new content just before readers do. If it or the function that
+  /// takes it fails, nothing has changed.
+  using switch_hook = std::function<void(const ordered_view&)>;
+  /// Continues empty, and keeps the present content as a predecessor.
+  virtual void reset(const switch_hook& before_switch) = 0;
+  /// Ends the refusal of changes after an I/O error. It loses what a crash
+  /// does.
+  virtual void reopen(const switch_hook& before_switch) = 0;
   /// The newest first. They outlive the process.
   virtual std::vector<std::shared_ptr<const ordered_view>> predecessors() = 0;
   virtual void discard_predecessors() = 0;

@@ -25,6 +25,20 @@ row_name decode_position(std::string_view bytes) {
   return position;
 }
 
+std::map<partition_key, row_name> positions_in(const ordered_view& view) {
+  std::map<partition_key, row_name> all;
+  auto add = [&](std::string_view key, std::string_view value) {
+    auto both = entities::ordered_number<std::uint64_t>(
+        key.substr(position_prefix.size()));
+    all[{region_id{static_cast<std::uint32_t>(both >> 32)},
+         static_cast<partition_id>(both)}] = decode_position(value);
+    return true;
+  };
+  view.scan(position_prefix, entities::prefix_end(std::string{position_prefix}),
+            add);
+  return all;
+}
+
 } // namespace
 
 /// A read fails if the partition was erased before or during it.
@@ -54,7 +68,7 @@ private:
   void check(const status& before) const {
     if (before.applied < required_
         || from_.status_of(key_).erasures != before.erasures)
-      throw storage_error{"the entity store was damaged or deleted, and no "
+      throw storage_error{"the entity store was damaged or has failed, and no "
                           "longer has this partition"};
   }
 
@@ -65,17 +79,8 @@ private:
 
 record_store::record_store(std::shared_ptr<ordered_store> store)
     : store_(std::move(store)) {
-  auto add = [&](std::string_view key, std::string_view value) {
-    auto both = entities::ordered_number<std::uint64_t>(
-        key.substr(position_prefix.size()));
-    partitions_[{region_id{static_cast<std::uint32_t>(both >> 32)},
-                 static_cast<partition_id>(both)}] = {true,
-                                                      decode_position(value)};
-    return true;
-  };
   try {
-    store_->scan(position_prefix,
-                 entities::prefix_end(std::string{position_prefix}), add);
+    set_positions(positions_in(*store_));
   } catch (const storage_error&) {
     if (store_->damage().empty()) // otherwise the applier resets it
       throw;
@@ -170,11 +175,30 @@ void record_store::erase(partition_key key,
   partitions_[key].exists = false;
 }
 
+void record_store::invalidate_all() {
+  for (auto key : partitions())
+    invalidate(key);
+}
+
+void record_store::set_positions(const std::map<partition_key, row_name>& all) {
+  std::lock_guard guard{mutex_};
+  for (auto [key, position] : all) {
+    partitions_[key].exists = true;
+    partitions_[key].applied = position;
+  }
+}
+
 void record_store::reset() {
-  store_->reset([this] {
-    for (auto key : partitions())
-      invalidate(key);
+  store_->reset([this](auto&) { invalidate_all(); });
+}
+
+void record_store::reopen() {
+  std::map<partition_key, row_name> positions;
+  store_->reopen([&](auto& next) {
+    positions = positions_in(next);
+    invalidate_all();
   });
+  set_positions(positions);
 }
 
 std::unique_ptr<entities::record_source> record_store::open(partition_key key) {

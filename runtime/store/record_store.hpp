@@ -38,6 +38,9 @@ public:
   void erase(partition_key key, const std::function<void()>& before_batch);
   /// Replaces a damaged store by an empty one.
   void reset();
+  /// As `ordered_store::reopen`. Positions go back, and reads that need a later
+  /// one fail.
+  void reopen();
 
   std::unique_ptr<entities::record_source> open(partition_key key) override;
   bool is_stalled(boot_time now) const override {
@@ -59,6 +62,8 @@ private:
 
   status status_of(partition_key key) const;
   void invalidate(partition_key key);
+  void invalidate_all();
+  void set_positions(const std::map<partition_key, row_name>& all);
 
   const std::shared_ptr<ordered_store> store_;
   mutable std::mutex mutex_; // guards the rest

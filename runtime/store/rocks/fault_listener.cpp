@@ -10,17 +10,19 @@ static std::uint64_t number_at(const std::string& text, std::size_t offset) {
 }
 
 // RocksDB reports most unknown formats as corruption, so only the text tells
-// them apart. A version of more than two digits comes from a damaged footer.
+// them apart. An implausible number comes from a damaged footer.
 bool is_unknown_format(const rocksdb::Status& status) {
   if (!status.IsCorruption())
     return status.IsNotSupported();
   auto text = status.ToString();
-  if (auto at = text.find("unsupported format_version"); at != text.npos) {
-    auto version = number_at(text, text.find_first_of("0123456789", at));
-    return version > 0 && version < 100;
-  }
-  for (auto* part : {"unsupported checksum type", "Unsupported compression",
-                     "unknown tag", "custom field not supported"})
+  for (auto [part, limit] : {std::pair{"unsupported format_version", 100u},
+                             {"unsupported checksum type", 10u}})
+    if (auto at = text.find(part); at != text.npos) {
+      auto number = number_at(text, text.find_first_of("0123456789", at));
+      return number > 0 && number < limit;
+    }
+  for (auto* part :
+       {"Unsupported compression", "unknown tag", "custom field not supported"})
     if (text.find(part) != text.npos)
       return true;
   return false;
@@ -54,14 +56,18 @@ std::set<std::uint64_t> fault_listener::take_suspects() {
   return std::exchange(suspects_, {});
 }
 
-// RocksDB can resume after a hard error, but rates only a lack of space so.
-// Resuming is equally safe after other I/O errors: there is no write-ahead log,
-// and a failed table or manifest is written again as a new file.
+rocksdb::Status fault_listener::failure() const {
+  std::lock_guard guard{mutex_};
+  return failure_;
+}
+
+// RocksDB recovers by itself from lesser errors, such as a lack of space.
 void fault_listener::OnBackgroundError(rocksdb::BackgroundErrorReason,
                                        rocksdb::Status* error) {
   add(*error);
-  if (error->IsIOError() && error->severity() > rocksdb::Status::kHardError)
-    *error = rocksdb::Status{*error, rocksdb::Status::kHardError};
+  std::lock_guard guard{mutex_};
+  if (error->severity() >= rocksdb::Status::kFatalError)
+    failure_ = *error;
 }
 
 void fault_listener::OnStallConditionsChanged(

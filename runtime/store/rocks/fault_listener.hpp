@@ -30,6 +30,8 @@ public:
   void add(const rocksdb::Status& error);
   /// The first damage; OK if there was none.
   rocksdb::Status damage() const;
+  /// The error that has stopped all changes for good; OK if there was none.
+  rocksdb::Status failure() const;
   /// The numbers of the tables in I/O errors since the last call.
   std::set<std::uint64_t> take_suspects();
 
@@ -41,6 +43,7 @@ private:
   const std::shared_ptr<fault_counts> counts_;
   mutable std::mutex mutex_; // guards the rest
   rocksdb::Status damage_;
+  rocksdb::Status failure_;
   std::set<std::uint64_t> suspects_;
 };
 

@@ -87,27 +87,19 @@ std::uint64_t rocks_database::disk_bytes() const {
 
 // -- writing ------------------------------------------------------------------
 
-// After an I/O error, RocksDB refuses all changes until it is resumed.
-void rocks_database::change_with(const std::function<Status()>& attempt) {
-  auto status = attempt();
-  if (status.IsIOError() && !is_damage(status) && db_->Resume().ok())
-    status = attempt();
-  check(status);
-}
-
 void rocks_database::write(std::span<const change> changes) {
   rocksdb::WriteBatch batch;
   for (auto& one : changes)
     check(one.value ? batch.Put(one.key, *one.value) : batch.Delete(one.key));
   rocksdb::WriteOptions options;
   options.disableWAL = true;
-  change_with([&] { return db().Write(options, &batch); });
+  check(db().Write(options, &batch));
 }
 
 void rocks_database::flush() {
   rocksdb::FlushOptions options;
   options.allow_write_stall = true; // otherwise it waits for compactions
-  change_with([&] { return db().Flush(options); });
+  check(db().Flush(options));
 }
 
 void rocks_database::touch() {
@@ -133,7 +125,7 @@ Status rocks_database::compact_all() {
 }
 
 void rocks_database::compact() {
-  change_with([&] { return compact_all(); });
+  check(compact_all());
   touch(); // the manifest lists the key ranges of the old files until then
 }
 
@@ -145,6 +137,8 @@ void rocks_database::erased(std::string from, std::string until,
 
 // Waiting for a share of the store bounds the bytes rewritten per byte freed.
 void rocks_database::maintain(bool is_disk_full) {
+  if (auto failure = faults_->failure(); !failure.ok())
+    throw storage_error{describe(failure)};
   if (std::exchange(is_disk_full_, is_disk_full) != is_disk_full)
     std::ignore = db().SetOptions(
         {{"disable_auto_compactions", is_disk_full ? "true" : "false"}});

@@ -53,7 +53,6 @@ private:
   void reclaim(key_ranges ranges);
   std::string describe(const rocksdb::Status& error) const;
   void check(const rocksdb::Status& status) const;
-  void change_with(const std::function<rocksdb::Status()>& attempt);
 
   const std::string path_;
   const std::shared_ptr<fault_listener> faults_;

@@ -65,6 +65,8 @@ static Status check_blocks(const std::string& path) {
   auto status = reader.Open(path);
   if (status.ok())
     status = reader.VerifyChecksum();
+  if (status.IsCorruption()) // not an unknown format: the database has read it
+    return Status::Corruption("a block or the footer of " + path + " is bad");
   return status.IsIOError() ? Status::TryAgain(status.ToString()) : status;
 }
 

@@ -15,6 +15,31 @@ namespace {
 
 using database_ptr = std::shared_ptr<rocks_database>;
 
+template <class T>
+T on_disk(disk::result<T> outcome) {
+  if (!outcome)
+    throw storage_error{outcome.error().what};
+  if constexpr (!std::is_void_v<T>)
+    return std::move(*outcome);
+}
+
+// The copy has what a restart would find. Tables never change, so both folders
+// share them.
+void clone_folder(const std::string& from, const std::string& to) try {
+  auto& files = disk::posix_file_system();
+  auto current = on_disk(read_file(files, from + "/CURRENT"));
+  auto manifest = '/' + current.substr(0, current.find('\n'));
+  on_disk(replace_file(files, to + manifest,
+                       on_disk(read_file(files, from + manifest))));
+  for (auto& one : std::filesystem::directory_iterator{from})
+    if (one.is_regular_file() && one.path().extension() == ".sst")
+      create_hard_link(one.path(), to / one.path().filename());
+  on_disk(replace_file(files, to + "/CURRENT", current));
+  on_disk(sync_directory(files, to));
+} catch (const std::filesystem::filesystem_error& error) {
+  throw storage_error{error.what()};
+}
+
 class rocks_snapshot final : public ordered_view {
 public:
   explicit rocks_snapshot(database_ptr of)
@@ -89,20 +114,22 @@ public:
     return current()->scrub(position);
   }
 
-  // While the whole disk fails, a new folder would fail too.
-  void reset(const std::function<void()>& before_switch) override {
-    database_ptr fresh;
-    try {
-      fresh = create(number_ + 1);
-      fresh->touch();
-    } catch (const storage_error&) {
-      fresh = nullptr;
-      remove(number_ + 1);
-      throw;
-    }
-    before_switch();
-    cancel_compaction();
-    predecessors_[number_++] = replace(std::move(fresh));
+  void reset(const switch_hook& before_switch) override {
+    auto damaged = advance([&] { return create(number_ + 1); }, before_switch);
+    predecessors_[number_ - 1] = std::move(damaged);
+  }
+
+  // In another folder, so that reads and snapshots of the failed database work
+  // meanwhile. RocksDB's `Resume` is no alternative: it refuses most I/O
+  // errors, and hangs if a flush was queued at the time of the error.
+  void reopen(const switch_hook& before_switch) override {
+    auto clone = [&] {
+      make_folder(number_ + 1);
+      clone_folder(path_of(number_), path_of(number_ + 1));
+      return open(number_ + 1, options_, rocks_access::write);
+    };
+    advance(clone, before_switch);
+    remove(number_ - 1);
   }
 
   std::vector<std::shared_ptr<const ordered_view>> predecessors() override {
@@ -151,11 +178,28 @@ private:
   }
 
   // RocksDB does not sync the name of its own folder.
-  database_ptr create(std::uint64_t number) const {
+  void make_folder(std::uint64_t number) const {
     for (auto& path : {directory_, path_of(number)})
-      if (auto made = disk::make_directory(disk::posix_file_system(), path);
-          !made)
-        throw storage_error{made.error().what};
+      on_disk(make_directory(disk::posix_file_system(), path));
+  }
+
+  /// Switches to the next folder if that works, and returns the old database.
+  database_ptr advance(const std::function<database_ptr()>& make,
+                       const switch_hook& before_switch) try {
+    remove(number_ + 1); // the remains of an earlier attempt
+    auto next = make();
+    next->touch();
+    before_switch(rocks_snapshot{next});
+    cancel_compaction();
+    ++number_;
+    return replace(std::move(next));
+  } catch (const storage_error&) {
+    remove(number_ + 1);
+    throw;
+  }
+
+  database_ptr create(std::uint64_t number) const {
+    make_folder(number);
     auto options = options_;
     options.create_if_missing = true;
     return open(number, options, rocks_access::write);

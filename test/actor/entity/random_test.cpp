@@ -68,7 +68,7 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
           checkpoint_all(c);
         issue_calls(c, calls, random);
       };
-      switch (random.below(durable ? 11 : 3)) {
+      switch (random.below(durable ? 12 : 3)) {
       case 0:
         c.drain(node);
         meanwhile();
@@ -128,6 +128,10 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
         c.heal();
         break;
       }
+      case 10:
+        machine_of(c, node).disk.entity_store().has_failed = true;
+        meanwhile();
+        break;
       default:
         c.crash_all();
       }

@@ -119,8 +119,9 @@ TEST_CASE("applier: store and log together always hold the whole history") {
         node.store->corrupt("other", "other");
         node.store->scrub(0);
       }
+      node.store->has_failed = node.random() % 20 == 0;
       node.work();
-      node.store->refuses_writes = false;
+      node.store->refuses_writes = node.store->has_failed = false;
       if (node.random() % 60 == 0)
         node.restart();
       if (node.random() % 30 == 0)
@@ -163,12 +164,12 @@ TEST_CASE("applier: an interrupted salvage continues [INV-STORE-6]") {
   node.work();
   REQUIRE(node.applier->has_lost(node.key));
   node.store->refuses_writes = false;
+  CHECK(node.applier->damage().found == 1);
   if (GENERATE(false, true))
     node.restart();
   node.check();
   node.work();
   CHECK(node.store->predecessors().empty());
-  CHECK(node.applier->damage().found == 1);
   CHECK(!node.applier->damage().remains);
   node.restart();
   node.check();

@@ -193,7 +193,7 @@ TEST_CASE("store: a predecessor is readable around a table that cannot open") {
     overwrite(table, fs::file_size(table) - 512, std::string(512, 'x'));
   auto store = files.open();
   CHECK_THAT(store->damage(), has_text("entities/1 is damaged"));
-  store->reset([] {});
+  store->reset([](auto&) {});
   store = nullptr;
   store = files.open();
   CHECK(scan_all(*store).empty());

@@ -3,6 +3,9 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <random>
+
+#include <test/tier.hpp>
 
 #include "small_store.hpp"
 
@@ -82,13 +85,57 @@ TEST_CASE("store: it recovers from a passing write error, and loses nothing") {
     CHECK_THROWS_WITH(store->compact(), has_text("Input/output error"));
     CHECK(scan_all(*store) == expected);
     CHECK(store->damage().empty());
+    CHECK_THROWS_AS(store->maintain(false), storage::storage_error);
+    CHECK_THROWS_AS(store->reopen([](auto&) {}), storage::storage_error);
+    CHECK(scan_all(*store) == expected);
   }
+  store->reopen([](auto&) {});
+  if (call == io_fault::write)
+    put("before"); // it was not flushed, so the log repeats it
   put("after");
   store->compact();
   CHECK(store->statistics().io_errors > 0);
   CHECK(scan_all(*before) == files.records);
   before = store = nullptr;
   CHECK(scan_all(*files.open()) == expected);
+}
+
+TEST_CASE("store: it recovers from errors that meet its background jobs") {
+  small_store files;
+  auto store = files.open();
+  auto expected = files.records;
+  record_map unflushed;
+  std::mt19937 random{1};
+  auto write_some = [&] {
+    for (auto left = random() % 100; left > 0; --left) {
+      auto key = std::to_string(random() % 100);
+      std::string value(200'000, static_cast<char>(random()));
+      store->write(std::array{storage::change{key, value}});
+      expected[key] = unflushed[key] = value;
+      if (random() % 30 == 0) {
+        store->flush();
+        unflushed.clear();
+      }
+    }
+  };
+  int failures = 0;
+  for (int round = 0; round < by_tier(6, 40); ++round) {
+    try {
+      io_fault fault{random() % 2 == 0 ? io_fault::write : io_fault::sync,
+                     std::array{".sst", "MANIFEST", "entities"}[round % 3]};
+      write_some();
+    } catch (const storage::storage_error&) {
+      ++failures;
+    }
+    store->reopen([](auto&) {});
+    for (auto& [key, value] : unflushed)
+      store->write(std::array{storage::change{key, value}});
+    write_some();
+  }
+  CHECK(failures > 0);
+  store->flush();
+  store = nullptr;
+  CHECK((scan_all(*files.open()) == expected));
 }
 
 TEST_CASE("store: a table counts as damaged while it is unreadable") {
@@ -100,7 +147,7 @@ TEST_CASE("store: a table counts as damaged while it is unreadable") {
     CHECK_THROWS_WITH(scan_all(*store), has_text("Input/output error"));
     CHECK_THAT(store->damage(), has_text(".sst"));
     // A new store would be no better on this disk.
-    CHECK_THROWS_AS(store->reset([] { FAIL("it has switched"); }),
+    CHECK_THROWS_AS(store->reset([](auto&) { FAIL("it has switched"); }),
                     storage::storage_error);
     CHECK(!fs::exists(files.directory / "2"));
   }
