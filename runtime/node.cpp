@@ -243,7 +243,7 @@ void node::impl::refuse_region(const std::string& name, const failure& why) {
   event out;
   out.set_kind(proto::EVENT_KIND_REFUSED);
   out.set_local(true);
-  out.set_time_ms(wall_ms());
+  out.set_time_ms(cluster_ms(member_->plane()));
   out.set_region(name);
   out.set_text(why.detail + "; " + why.hint);
   happened(out);

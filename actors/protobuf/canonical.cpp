@@ -16,35 +16,33 @@ namespace {
 
 namespace pb = google::protobuf;
 
-// Each packed level copies its content, so this also bounds time and memory.
-constexpr int canonical_depth_max = 64;
-
-std::string reencode(std::string_view type, std::string_view bytes, int depth);
-
 void repack(pb::Message& message, int depth) {
-  if (depth >= canonical_depth_max)
+  if (depth == 0)
     return;
   auto& type = *message.GetDescriptor();
   auto& fields = *message.GetReflection();
   if (type.well_known_type() == pb::Descriptor::WELLKNOWNTYPE_ANY) {
     auto url = fields.GetString(message, type.field(0));
     fields.SetString(&message, type.field(1),
-                     reencode(url.substr(url.rfind('/') + 1),
-                              fields.GetString(message, type.field(1)),
-                              depth + 1));
+                     canonical_bytes(url.substr(url.rfind('/') + 1),
+                                     fields.GetString(message, type.field(1)),
+                                     depth - 1));
     return;
   }
   std::vector<const pb::FieldDescriptor*> present;
   fields.ListFields(message, &present);
   for (auto* field : present)
     if (field->message_type() && !field->is_repeated())
-      repack(*fields.MutableMessage(&message, field), depth + 1);
+      repack(*fields.MutableMessage(&message, field), depth - 1);
     else if (field->message_type())
       for (int i = 0; i < fields.FieldSize(message, field); ++i)
-        repack(*fields.MutableRepeatedMessage(&message, field, i), depth + 1);
+        repack(*fields.MutableRepeatedMessage(&message, field, i), depth - 1);
 }
 
-std::string reencode(std::string_view type, std::string_view bytes, int depth) {
+} // namespace
+
+std::string canonical_bytes(std::string_view type, std::string_view bytes,
+                            int depth) {
   auto* descriptor =
       pb::DescriptorPool::generated_pool()->FindMessageTypeByName(
           std::string{type});
@@ -55,12 +53,10 @@ std::string reencode(std::string_view type, std::string_view bytes, int depth) {
       pb::MessageFactory::generated_factory()->GetPrototype(descriptor)->New()};
   if (!parse_protobuf(bytes, *message))
     return std::string{bytes};
-  if (bytes.find('/') != bytes.npos) // the URL in an Any has one
+  if (may_have_any(bytes))
     repack(*message, depth);
   return deterministic_bytes(*message);
 }
-
-} // namespace
 
 std::string deterministic_bytes(const pb::Message& message) {
   std::string bytes;
@@ -71,10 +67,6 @@ std::string deterministic_bytes(const pb::Message& message) {
     std::ignore = message.SerializePartialToCodedStream(&out);
   }
   return bytes;
-}
-
-std::string canonical_bytes(std::string_view type, std::string_view bytes) {
-  return reencode(type, bytes, 0);
 }
 
 } // namespace troupe

@@ -53,6 +53,7 @@ bool node_reports::heard(node_id from, log_index applied,
   for (auto& one : facts.remnants())
     last.remnants[{region_id{one.region()}, one.partition()}] = one;
   last.little_room = facts.little_room();
+  last.repairs = facts.repairs();
   last.full = facts.full();
   last.outages = from_proto(facts.outages());
   std::map<node_id, std::uint32_t> lingering;
@@ -158,7 +159,7 @@ node_id node_reports::linked_keeper(const shard_map& map,
   });
   auto best = std::ranges::min_element(all, {}, [&](node_id id) {
     return std::tuple{places.fit_of(id, key.partition), of(id).full,
-                      !holds(id)};
+                      of(id).repairs, !holds(id)};
   });
   return best == all.end() ? node_id{} : *best;
 }

@@ -39,6 +39,7 @@ public:
     outage_set outages;
     bool little_room = false; // for copies that are not needed
     bool full = false;        // durable partitions record nothing there
+    bool repairs = false;     // entity partitions would wait to start there
     memory_use memory;
 
     /// If it keeps the partition, an actor there is ready to go on with it.

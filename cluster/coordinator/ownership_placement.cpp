@@ -290,7 +290,10 @@ std::uint32_t ownership_planner::add_assignments(
       leave();
       continue;
     }
-    auto failed_at = [&](node_id x) { return x == a.target; };
+    auto failed_at = [&](node_id x) {
+      return x == a.target
+             || (region.settings.entities && view_.reports.of(x).repairs);
+    };
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
@@ -418,13 +421,16 @@ ownership_planner::add_moves(entry_builder& b, const region_record& region,
       return false; // not any more
     auto* from = b.map.node(source);
     bool drained = from && from->intent == intent::drain;
+    auto repairs = [&](node_id x) {
+      return region.settings.entities && view_.reports.of(x).repairs;
+    };
     auto to = planned;
     if (drained)
       to = elsewhere(b, region, run, key, to, [&](node_id x) {
         return b.now < view_.under_way.closed_until(source, x)
-               || view_.reports.missing_link(b.map, key, x);
+               || view_.reports.missing_link(b.map, key, x) || repairs(x);
       });
-    if (view_.reports.missing_link(b.map, key, to)
+    if ((repairs(to) && !drained) || view_.reports.missing_link(b.map, key, to)
         || !has_memory_for(b, key, to)) {
       again = std::min<boot_time>(again, b.now + view_.settings.heartbeat);
       return true;

@@ -37,7 +37,7 @@ ownership_planner::stand_in(const entry_builder& b, const region_record& region,
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {
     auto count = given.find(id);
-    return std::tuple{view_.reports.of(id).full,
+    return std::tuple{view_.reports.of(id).full, view_.reports.of(id).repairs,
                       !view_.reports.of(id).has_standby(key),
                       count == given.end() ? 0 : count->second};
   });

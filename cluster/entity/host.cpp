@@ -189,10 +189,7 @@ std::optional<recorded_reply> host::find_recorded(batch_item call) {
 
 outcome host::run_once(const batch_item& item, const method* to) {
   if (auto known = find_recorded(item)) {
-    // Earlier releases hashed the content of an Any as it was sent.
-    if (known->fingerprint != item.fingerprint
-        && (is_procedure_key(item.idempotency_key)
-            || known->fingerprint != hash_of(item.payload)))
+    if (!is_same_request(known->fingerprint, item.fingerprint))
       return {errc::conflict,
               {},
               "the idempotency key was already used for a different request"};

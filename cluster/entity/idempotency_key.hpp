@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -37,6 +38,11 @@ inline std::string_view idempotency_text(std::string_view key) {
   if (key.starts_with('u'))
     return key.substr(1);
   return key.starts_with('n') ? key.substr(key.find('\0') + 1) : "";
+}
+
+/// Each half of a fingerprint hashes the request in its own way.
+inline bool is_same_request(std::uint64_t x, std::uint64_t y) {
+  return (x ^ y) >> 32 == 0 || (x ^ y) << 32 == 0;
 }
 
 /// HTTP writes a key with or without quotes. Returns the same key in the other

@@ -135,12 +135,15 @@ private:
                                 });
     if (calls_ == 0)
       return finish(result);
+    // The caller's right to see an exception is checked for one region only.
+    bool is_hidden =
+        result.code == errc::handler_failed && inner->region != request_.region;
+    std::string cause{is_hidden ? "see the log of its owner" : result.bytes};
     bool is_only_call = calls_ == 1 && inner->type != scan_type;
     finish({is_only_call ? result.code : code_after(result.code),
             {},
             for_people(std::string{inner->type} + " to '"
-                       + std::string{inner->region}
-                       + "' failed: " + std::string{result.bytes})});
+                       + std::string{inner->region} + "' failed: " + cause)});
   }
 
   // Most codes promise that nothing has happened. That is not true for a

@@ -43,6 +43,8 @@ public:
   virtual bool seems_whole(partition_key) const { return false; }
   /// Verifies the partition by reading it, if any file is corrupt.
   virtual bool has_lost(partition_key) const { return false; }
+  /// The entity store is being rebuilt.
+  virtual bool is_repairing() const { return false; }
   virtual bool has_unreadable() const { return false; }
   virtual std::vector<lack> unreadable() const { return {}; }
 };

@@ -1,6 +1,7 @@
 #include <troupe/cluster/node/cluster_clock.hpp>
 
 #include <algorithm>
+#include <functional>
 
 namespace troupe {
 
@@ -10,15 +11,6 @@ namespace {
 clock_offset received_offset(std::int64_t us) {
   constexpr std::int64_t limit = std::int64_t{1} << 60;
   return clock_offset{std::clamp(us, -limit, limit)};
-}
-
-// The cluster was running at that time, give or take a small correction.
-clock_offset last_node_change(const shard_map& map) {
-  std::uint64_t last = 0;
-  for (auto& [id, node] : map.nodes())
-    last = std::max(last, node.since_us);
-  return received_offset(static_cast<std::int64_t>(last))
-         - std::chrono::minutes{1};
 }
 
 } // namespace
@@ -74,10 +66,14 @@ std::vector<node_id> cluster_clock::electors(std::vector<node_id> voters,
        voters.size() < 3 && next != map.nodes().end(); ++next)
     if (map.is_up(next->first) && std::ranges::count(voters, next->first) == 0)
       voters.push_back(next->first);
-  std::erase_if(voters, [&](node_id id) { // those of an earlier release
-    auto found = others_.find(id);
-    return found != others_.end() && !found->second.reading;
-  });
+  // An earlier release sends no readings, and a silent node may run it too.
+  auto has_reading = [&](node_id id) {
+    return id == self_ || (others_.contains(id) && others_.at(id).reading);
+  };
+  if (std::ranges::any_of(voters, [&](node_id id) {
+        return others_.contains(id) && !has_reading(id);
+      }))
+    std::erase_if(voters, std::not_fn(has_reading));
   return voters;
 }
 
@@ -100,10 +96,10 @@ void cluster_clock::decide(boot_time now, const std::vector<node_id>& voters,
   }
   std::ranges::sort(clocks);
   // If a cluster starts with clocks that disagree, it takes the earliest one
-  // that its history allows, because that one expires the least.
+  // that is not before its last run, because that one expires the least.
   if (!cluster_ && clocks.size() > std::min(all.size(), voters.size()) / 2)
     cluster_ = *std::lower_bound(clocks.begin(), clocks.end() - 1,
-                                 offset_of(last_node_change(map), now));
+                                 offset_of(last_time_ - clock_tolerance, now));
   // The time moves only as far as a majority of all electors is on one side of
   // it. With all of an odd number heard, that is their median. [INV-TIME-1]
   if (auto majority = all.size() / 2 + 1; clocks.size() >= majority)

@@ -18,9 +18,12 @@ namespace troupe {
 /// Threads:    none of its own.
 class cluster_clock {
 public:
-  /// A node's reading counts for `lifetime` after its heartbeat.
-  cluster_clock(node_id self, boot_time lifetime)
-      : self_(self), lifetime_(lifetime) {}
+  /// A node's reading counts for `lifetime` after its heartbeat. `last_time_ms`
+  /// is as in `node_config`.
+  cluster_clock(node_id self, boot_time lifetime, std::uint64_t last_time_ms)
+      : self_(self),
+        lifetime_(lifetime),
+        last_time_(std::chrono::milliseconds(last_time_ms)) {}
 
   void set_own(boot_time now, std::uint64_t wall_ms);
   void write(proto::ClockReading& to) const;
@@ -58,6 +61,7 @@ private:
 
   node_id self_;
   boot_time lifetime_;
+  clock_offset last_time_; // since 1970
   clock_offset own_{};
   std::optional<clock_offset> cluster_;
   boot_time last_echoed_{};

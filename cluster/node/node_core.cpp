@@ -41,7 +41,7 @@ node_core::node_core(node_config config, node_recovered disk, boot_time now)
       coordinator_(config_.settings, config_.strategies),
       host_(config_.self, config_.started),
       lease_(config_.settings),
-      clock_(config_.self, 2 * config_.settings.lease),
+      clock_(config_.self, 2 * config_.settings.lease, config_.last_time_ms),
       still_(config_.settings),
       state_sender_(std::min(config_.settings.state_piece_bytes,
                              config_.settings.frame_bytes_max / 2),

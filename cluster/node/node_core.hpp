@@ -44,6 +44,8 @@ struct node_config {
   std::uint64_t time_ms = 0; // the wall clock at the start
   cluster_settings settings;
   coordinator::strategies strategies;
+  /// A cluster time from near the end of its last run; 0: unknown.
+  std::uint64_t last_time_ms = 0;
 };
 
 /// What a node finds when it starts: its log, and the map of its snapshot.
@@ -107,6 +109,8 @@ public:
   const std::vector<partition_key>& loading() const { return loading_; }
   /// Whether it is getting a state that it lacks: moves here wait for that.
   void copies(bool does) { copies_ = does; }
+  /// Whether it is rebuilding its entity store: other nodes are preferred.
+  void repairs(bool does) { repairs_ = does; }
   /// In bytes; a limit of 0 is none. Call it before `actor_started` too.
   void uses_memory(std::uint64_t used, std::uint64_t limit) {
     memory_ = {used, limit, 0};
@@ -399,6 +403,7 @@ private:
   std::set<region_id> standbys_;
   std::vector<partition_key> loading_;
   bool copies_ = false;
+  bool repairs_ = false;
   bool little_room_ = false;
   memory_use memory_;
   boot_time full_until_{0};

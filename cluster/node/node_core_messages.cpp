@@ -201,6 +201,7 @@ void node_core::heartbeat(boot_time now) {
   for (auto key : loading_)
     name(*beat.mutable_facts()->add_loading(), key);
   beat.mutable_facts()->set_copies(copies_);
+  beat.mutable_facts()->set_repairs(repairs_);
   add_memory(*beat.mutable_facts());
   beat.mutable_facts()->set_little_room(little_room_);
   beat.mutable_facts()->set_full(now < full_until_);

@@ -108,6 +108,7 @@ void replica_supervisor::confirm_waiting() {
 
 void replica_supervisor::before_tick(boot_time now) {
   core_.copies(replicator_.is_catching_up());
+  core_.repairs(replicator_.store().is_repairing());
   core_.has_little_room(!replicator_.log().has_room_to_spare());
   if (replicator_.log().is_full())
     core_.finds_no_room(now);

@@ -8,8 +8,8 @@
 namespace troupe {
 
 /// Drains a node whose entity store keeps failing, so that healthy replicas
-/// take its partitions, and undrains it once the store has recovered. It never
-/// ends a drain that an operator began.
+/// take its partitions, and undrains it once the store has recovered. A node
+/// that was already draining stays so.
 ///
 /// Threads: none of its own.
 class self_drain {

@@ -13,7 +13,8 @@ static std::map<partition_key, node_id> owners_in(const node_view& view) {
       auto& row = region.partitions[p];
       if (row.is_set_aside())
         throw std::runtime_error{view.name_of({id, p})
-                                 + " is suspended, quarantined or parked"};
+                                 + " is suspended, quarantined or parked"
+                                 + (row.failure ? ": " + *row.failure : "")};
       if (row.stage != stage::running)
         throw temporary_error{view.name_of({id, p}) + " is "
                               + std::string{to_string(row.stage)}};

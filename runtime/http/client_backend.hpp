@@ -30,8 +30,9 @@ public:
   virtual failure run_batch(const std::string& region, partition_id partition,
                             std::string batch, entities::completion done) = 0;
   /// Runs the call as one of this node. Its `type` need not have static
-  /// storage.
-  virtual void invoke(const std::string& region, entities::call request) = 0;
+  /// storage. `hides_exceptions`: the caller lacks the role `data`.
+  virtual void invoke(const std::string& region, entities::call request,
+                      bool hides_exceptions) = 0;
   virtual std::unique_ptr<entities::key_watch>
   watch(const std::string& region, std::string key,
         entities::watch_callback callback) = 0;

@@ -210,14 +210,9 @@ failure client_requests::invoke(const v1::Request& request,
   if (auto why = protocol::read_idempotency_key(
           request.invoke(), origin(client_id), call.idempotency_key))
     return why;
-  bool hides = !who_.may(role::data, request.region())
-               && !backend_.entity_state_type(request.region()).empty();
-  call.done = [out = out_, id = request.id(), memory,
-               hides](const outcome& result) {
+  call.done = [out = out_, id = request.id(), memory](const outcome& result) {
     response_frame response{id};
     protocol::write_result(result, *response->mutable_result());
-    if (hides)
-      hide_exception(*response->mutable_result());
     out->add(response);
   };
   if (is_schema) {
@@ -238,7 +233,8 @@ failure client_requests::invoke(const v1::Request& request,
   } else if (is_own_type(asked.type())) {
     return {errc::unknown_type, asked.type() + " is internal to troupe", {}};
   }
-  node_.invoke(request.region(), std::move(call));
+  node_.invoke(request.region(), std::move(call),
+               !who_.may(role::data, request.region()));
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/proto_json.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/http/route.hpp>
 #include <troupe/runtime/http/to_json.hpp>
 
@@ -25,10 +26,10 @@ milliseconds ask_host(api_call& call, std::string key,
   call.backend.control_entity(
       {call.args[0], std::move(key), type_name_of(request),
        request.SerializeAsString(), send_mode::ask, timeout},
-      [done, view](result<send_reply> reply) {
+      redacting<send_reply>(call, [done, view](result<send_reply> reply) {
         done(reply ? api_answer{200, to_line(view(reply->payload))}
                    : to_answer(reply.error()));
-      });
+      }));
   return timeout;
 }
 

@@ -14,16 +14,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Redacts the errors that `done` receives, if the caller needs that.
-template <class T>
-callback<T> redacting(const api_call& call, callback<T> done) {
-  if (call.who.may(role::data, call.args[0]))
-    return done;
-  return [done = std::move(done)](result<T> x) {
-    done(x ? std::move(x) : result<T>{redacted(x.error())});
-  };
-}
-
 milliseconds post_ping(api_call& call, respond done) {
   auto refuse = [&](const api_error& error) {
     done(to_answer(error));

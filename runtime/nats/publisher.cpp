@@ -303,7 +303,9 @@ natsMsg* publisher::next_message(std::string& id) {
     return nullptr;
   auto& one = open_.at(*number);
   auto& what = one.what;
-  auto* out = make_message(what.subject, what.content);
+  // `look` ends a letter that is withdrawn, and then sends the others.
+  auto* out =
+      what.is_withdrawn() ? nullptr : make_message(what.subject, what.content);
   if (!out) {
     again_ = true;
     return nullptr;

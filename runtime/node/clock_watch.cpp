@@ -34,6 +34,12 @@ void clock_watch::look(const node_core& core, boot_time now) {
   auto& node = core.config().name;
   auto offset = core.clock().offset();
   auto before = std::exchange(last_offset_, offset);
+  // A later time at the start looks like an outage, but an earlier one does
+  // not.
+  auto last_run =
+      offset_of(std::chrono::milliseconds(core.config().last_time_ms), now);
+  if (!before && offset && *offset < last_run)
+    before = last_run;
   if (before && offset && abs(*offset - *before) > clock_fault_min) {
     faults_.inc();
     reported_skew_ = {};

@@ -141,13 +141,15 @@ private:
   failure schema(const std::string& region, v1::Schema& out) override;
   failure run_batch(const std::string& region, partition_id partition,
                     std::string batch, entities::completion done) override;
-  void invoke(const std::string& region, entities::call request) override;
+  void invoke(const std::string& region, entities::call request,
+              bool hides_exceptions) override;
   std::unique_ptr<entities::key_watch>
   watch(const std::string& region, std::string key,
         entities::watch_callback callback) override;
   /// Why this node cannot serve the region as an entity type.
   failure explain_unserved(const std::string& region);
-  failure ask_actor(const std::string& region, entities::call& request);
+  failure ask_actor(const std::string& region, entities::call& request,
+                    bool hides_exceptions);
 
   // http_backend_entities.cpp
   const entities::entity_type* entity_type_of(const std::string& region);

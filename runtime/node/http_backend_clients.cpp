@@ -9,6 +9,7 @@
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/config/nearest_name.hpp>
+#include <troupe/runtime/http/redaction.hpp>
 #include <troupe/runtime/node/http_errors.hpp>
 
 namespace troupe {
@@ -108,7 +109,14 @@ http_backend::watch(const std::string& region, std::string key,
                                         std::move(callback));
 }
 
-void http_backend::invoke(const std::string& region, entities::call request) {
+void http_backend::invoke(const std::string& region, entities::call request,
+                          bool hides_exceptions) {
+  if (hides_exceptions && entity_type_of(region))
+    request.done = [done = std::move(request.done)](entities::outcome result) {
+      if (result.code == errc::handler_failed)
+        result.bytes = http::hidden_text;
+      done(result);
+    };
   failure why;
   if (auto lost = refuse_if_cut_off(region))
     why = {errc::no_quorum, lost->detail, {}};
@@ -116,7 +124,7 @@ void http_backend::invoke(const std::string& region, entities::call request) {
     return void(
         node_.actors.entities()->start_external(*type, std::move(request)));
   else
-    why = ask_actor(region, request);
+    why = ask_actor(region, request, hides_exceptions);
   if (why)
     request.done({why.code, {}, why.detail});
 }
@@ -130,11 +138,14 @@ static bool would_repeat_a_handler(errc code, const traced_answer& answer) {
 }
 
 static void complete_ask(const traced_answer& answer, caf::actor_system& system,
+                         bool hides_exceptions,
                          const entities::completion& done) {
   auto& content = answer.content;
   if (content.match_elements<caf::error>()) {
     auto& error = content.get_as<caf::error>(0);
     auto code = code_of(error);
+    if (hides_exceptions && code == errc::handler_failed)
+      return done({code, {}, http::hidden_text});
     if (code == errc::moved || is_indeterminate(error)
         || would_repeat_a_handler(code, answer))
       code = errc::outcome_unknown;
@@ -149,7 +160,8 @@ static void complete_ask(const traced_answer& answer, caf::actor_system& system,
 }
 
 failure http_backend::ask_actor(const std::string& region,
-                                entities::call& request) {
+                                entities::call& request,
+                                bool hides_exceptions) {
   auto* plane = node_.actors.plane().find(region);
   if (!partition_count(region) || !plane || plane->layout().base > 0
       || request.kind != entities::item_kind::call)
@@ -170,9 +182,9 @@ failure http_backend::ask_actor(const std::string& region,
     return {errc::malformed_message, "the payload is not a valid " + type, {}};
   ask(region, request.key, std::move(message), request.timeout,
       std::move(request.trace),
-      [this, done = std::move(request.done)](const traced_answer& answer,
-                                             const auto&) {
-        complete_ask(answer, node_.system, done);
+      [this, hides_exceptions, done = std::move(request.done)](
+          const traced_answer& answer, const auto&) {
+        complete_ask(answer, node_.system, hides_exceptions, done);
       });
   return {};
 }

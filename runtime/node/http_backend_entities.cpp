@@ -2,10 +2,31 @@
 #include <troupe/runtime/node/http_backend.hpp>
 
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/node/http_errors.hpp>
 
 namespace troupe {
+
+// A call waits for a quarantined partition until its timeout. A scan may have
+// met any of them.
+static void add_quarantine(http::api_error& error, const map_mirror& map,
+                           const std::string& name,
+                           std::optional<partition_id> only) {
+  auto region = map.find(name);
+  for (auto p = only.value_or(0); region && p < region->partitions.size();
+       ++p) {
+    if (auto& row = region->partitions[p]; row.quarantined && row.failure) {
+      error.quote = *row.failure;
+      error.detail +=
+          "; partition " + std::to_string(p) + " cannot start: " + error.quote;
+      error.hint = "run troupectl health for advice";
+      return;
+    }
+    if (only)
+      return;
+  }
+}
 
 static http::api_error entity_error(const entities::outcome& result) {
   std::string detail{result.bytes};
@@ -91,10 +112,17 @@ void http_backend::call_entity(const entities::entity_type& type,
         http::api_error{to_api(code), "the message is refused: "
                                           + std::string{to_string(code)}});
   }
-  call.done = [this, &region, reply, done = std::move(done)](
+  auto only = request.type == entities::scan_type
+                  ? std::nullopt
+                  : std::optional{reply.partition};
+  call.done = [this, &region, reply, only, done = std::move(done)](
                   const entities::outcome& result) mutable {
-    if (result.code != errc::none)
-      return done(entity_error(result));
+    if (result.code != errc::none) {
+      auto error = entity_error(result);
+      if (result.code == errc::expired || result.code == errc::outcome_unknown)
+        add_quarantine(error, node_.map, region.name, only);
+      return done(std::move(error));
+    }
     auto owner = region.known_route(reply.partition);
     reply.type = result.type;
     reply.payload = result.bytes;

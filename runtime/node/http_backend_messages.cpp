@@ -45,8 +45,7 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
               "send it to the process that runs partition "
                   + std::to_string(p)};
   if (code == errc::handler_failed)
-    if (auto known = map.find(region); known && known->settings.entities)
-      why.quote = why.detail;
+    why.quote = why.detail;
   if (code != errc::quarantined)
     return why;
   auto known = map.find(region);

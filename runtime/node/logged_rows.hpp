@@ -30,6 +30,9 @@ public:
   bool seems_whole(partition_key key) const override;
   bool has_lost(partition_key key) const override;
   bool is_damaged() const override;
+  bool is_repairing() const override {
+    return applier() && applier()->damage().remains;
+  }
   bool has_unreadable() const override;
   std::vector<keep::lack> unreadable() const override;
   std::optional<std::string>

@@ -30,6 +30,7 @@
 #include <troupe/runtime/node/live_options.hpp>
 #include <troupe/runtime/node/store_driver.hpp>
 #include <troupe/runtime/node/systemd_notifier.hpp>
+#include <troupe/runtime/node/time_note.hpp>
 #include <troupe/runtime/trace/span_exporter.hpp>
 
 namespace troupe {
@@ -177,6 +178,7 @@ public:
       {identity_, data_, mirror_, member_, keys_, http_keys_, guests_, store_},
       metrics_};
   std::optional<crash_reporter> crashes_;
+  std::optional<time_note> time_note_;
   std::optional<activity_recorder> activity_;
   std::optional<inquiries> inquiries_;
   storage_service storage_;

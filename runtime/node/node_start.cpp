@@ -318,6 +318,7 @@ failure node::impl::open_core() {
   config.version = version();
   config.keeps_disk = !temporary_;
   config.time_ms = wall_ms();
+  config.last_time_ms = time_note::load(data_);
   config.settings = live_.now().settings; // perhaps read again meanwhile
   config.strategies = strategies_;
 
@@ -381,6 +382,7 @@ failure node::impl::open_core() {
   member_->start({*this, *disk_, *links_, {boot_now, wall_ms}},
                  std::move(config), std::move(disk), self, first);
   open_storage_service();
+  time_note_.emplace(data_, member_->plane());
   member_->post([](auto&) { run_soon(5); });
   if (admitted)
     member_->post([all = admitted->members](coordinator_actor& c) {

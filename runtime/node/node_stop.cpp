@@ -264,6 +264,7 @@ void node::impl::stop(stop_kind how) {
   log_all(events_.take_lines(boot_now(), true)); // such as last dead letters
   if (spans_)
     spans_->stop();
+  time_note_.reset();
   store_.stop();
   if (disk_)
     disk_->stop();

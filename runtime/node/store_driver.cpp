@@ -117,7 +117,9 @@ std::vector<http::problem> store_driver::problems() const {
                          + " was damaged or deleted, and lacks "
                          + std::to_string(count) + " partitions",
                      "keep the other nodes running while it copies their "
-                     "replicas; if none has one, restore a backup"});
+                     "replicas; if none has one, restore a backup, or copy the "
+                     "data directory and give them up: troupectl move REGION N "
+                     "--to NODE --empty"});
   return found;
 }
 

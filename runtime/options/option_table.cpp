@@ -276,9 +276,10 @@ const option_row rows[] = {
     row_of<&c::keeper_replaced_after>(
         "keeper_replaced_after", "ms", 0, 1ull << 40, at_once_everywhere,
         "Time after which an unavailable replica is replaced"),
-    row_of<&c::files_checked_every>(
-        "files_checked_every", "ms", 1000, 1ull << 40, here,
-        "Interval between scans of the log files for corruption"),
+    row_of<&c::files_checked_every>("files_checked_every", "ms", 1000,
+                                    1ull << 40, here,
+                                    "Interval between scans of the logs and "
+                                    "the entity store for corruption"),
     row_of<&c::event_history>(
         "event_history", "events", 1, 1u << 20, here,
         "Number of cluster events retained in the shard map"),

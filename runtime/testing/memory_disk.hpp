@@ -67,6 +67,8 @@ public:
   open_store(std::function<std::set<region_id>()> regions);
   storage::memory_store& entity_store() { return *store_; }
 
+  std::uint64_t last_time_ms = 0; // as in `node_config`
+
   void crash();
   node_recovered recover();
 

@@ -86,6 +86,7 @@ void process::start(const std::map<std::string, hosted_region>& regions,
     first.push_back({id, {}, {}});
   auto config = what_.node;
   config.time_ms = wall_ms();
+  config.last_time_ms = disk_.last_time_ms;
   core_ = &member_->start(
       {*this,
        *this,

@@ -117,7 +117,10 @@ public:
   keep::state_store& store() override { return disk_; }
 
   // -- coordinator_ports ------------------------------------------------------
-  void ticked(const node_core&, boot_time) override {}
+  void ticked(const node_core& core, boot_time) override {
+    if (time_.now() < core.lease_end())
+      disk_.last_time_ms = core.clock().time_us(time_.now()) / 1000;
+  }
   void region_changed(const region_record&) override {}
   void partition_changed(const region_record&, partition_id) override {}
   void nodes_changed(const node_core&) override {}

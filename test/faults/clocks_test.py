@@ -61,6 +61,27 @@ class Clocks(LedgerCase):
         self.await_health()
         self.assertIn("has jumped forward", self.log())
 
+    def test_a_restart_with_two_clocks_trusts_neither_blindly(self) -> None:
+        for i in 1, 2, 3:
+            self.set_clock(i, 0)
+        self.found(3)
+        self.eventually(lambda: len(list(self.folder.glob("n?/last-time"))) == 3)
+        for error, word in (-TWO_DAYS, "behind"), (TWO_DAYS, "ahead"):
+            self.kill(*self.nodes)
+            self.set_clock(2, error)
+            self.start(1)
+            self.start(2)
+            self.eventually(lambda: re.search(f"n2 is [0-9]+ s {word}", self.health()))
+
+    def test_a_start_in_the_past_is_reported(self) -> None:
+        self.set_clock(1, 0)
+        self.found(1)
+        self.eventually((self.folder / "n1/last-time").exists)
+        self.kill(1)
+        self.set_clock(1, -TWO_DAYS)
+        self.start(1)
+        self.eventually(lambda: "has jumped back" in self.health())
+
 
 if __name__ == "__main__":
     unittest.main()

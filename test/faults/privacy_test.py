@@ -47,6 +47,7 @@ class Privacy(ClusterCase):
 
         def errors() -> list[str]:
             return [self.order("k", "throw SECRET", "entity")[1],
+                    self.order(fed, "throw SECRET")[1],
                     self.order(unstartable)[1],
                     self.request("/v1/regions/actor/ping?partition=0", " ")[1],
                     self.request("/v1/feeds/actor/IN/resume", " ")[1]]

@@ -2,6 +2,8 @@
 
 import base64
 import json
+import os
+import signal
 import subprocess
 import unittest
 from pathlib import Path
@@ -65,15 +67,18 @@ class Storage(LedgerCase):
             return all(self.send(str(key), "Write")[0] == 200 for key in range(30))
         self.found(3)
         self.eventually(accepts_all)
-        obstacles = [self.folder / f"n2/entities/1/{n:06}.sst" for n in range(2000)]
-        for path in obstacles:
-            path.mkdir()
-        self.eventually(lambda: "Is a directory" in self.try_ctl("compact").stdout)
+        store, aside = self.folder / "n2/entities", self.folder / "aside"
+        self.nodes[2].send_signal(signal.SIGSTOP)
+        os.waitpid(self.nodes[2].pid, os.WUNTRACED)
+        store.rename(aside)
+        store.symlink_to(store)  # every path into it fails, and nothing is missing
+        self.nodes[2].send_signal(signal.SIGCONT)
+        self.eventually(lambda: "symbolic links" in self.try_ctl("compact").stdout)
         self.eventually(lambda: accepts_all() and "keeps failing" in self.events())
         self.assertIn("entities on n2 refuse changes", self.health())
         self.assertGreater(self.metric("troupe_entity_store_errors_total", 2), 0)
-        for path in obstacles:
-            path.rmdir()
+        (self.folder / "link").symlink_to(aside)
+        (self.folder / "link").replace(store)
         self.eventually(lambda: "store has recovered" in self.events())
         self.await_health()
         self.assertEqual(self.metric("troupe_damaged_files_total", 2), 0)
@@ -87,6 +92,10 @@ class Storage(LedgerCase):
         self.eventually(lambda: "lacks 6 partitions" in self.health()
                         and "failed to start" in self.health())
         self.assertNotEqual(self.request("/v1/regions/account/entity?key=1")[0], 200)
+        self.eventually(lambda: "was damaged or deleted" in self.request(
+            "/v1/regions/account/send?key=1&timeout_ms=200",
+            {"type": "ledger.Get", "message": {}})[1])
+        self.refuses("was damaged or deleted", "backup", "create", "backup")
 
     def test_recovery_reads_the_stores_of_other_disks(self) -> None:
         self.found(3)

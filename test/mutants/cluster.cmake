@@ -899,8 +899,7 @@ mutant(who_is_down_gets_an_echo unit_node cluster/node/node_core_messages.cpp
   "else if (node->liveness == liveness::up) {" "else {"
   "*who is down in the map gets no echo*")
 mutant(echo_before_it_knows_all unit_node cluster/node/node_core_messages.cpp
-  "if (leadership_.role != raft::role::leader || !leadership_.caught_up)"
-  "if (leadership_.role != raft::role::leader)"
+  "if (!leadership_.caught_up)" "if (false)"
   "*no echo before it knows*")
 mutant(own_streams_are_given_up unit_node cluster/node/node_core_map.cpp
   [==[  for (auto id : what.lost)

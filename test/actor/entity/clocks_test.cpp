@@ -33,6 +33,7 @@ TEST_CASE("clocks: one wrong clock changes nothing [INV-TIME-1] [INV-TIME-2]",
     INFO("replay with TROUPE_SIM_CLOCK_SEED=" << seed);
     troupe::raft::random_engine random{seed};
     probed_cluster c{{3}, {.seed = seed}};
+    c.advance_clock(100h); // the cluster is older than any error
     auto request = step(1);
     request.set_timer_ms(3'600'000);
     auto call_all = [&] {

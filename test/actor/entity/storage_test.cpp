@@ -59,6 +59,34 @@ TEST_CASE("storage: checkpoints and replicas repair a damaged log",
   CHECK(c.read("k").steps_size() == 3);
 }
 
+TEST_CASE("storage: no partition moves to a node that repairs its store",
+          "[actor][entity]") {
+  probed_cluster c{{6}};
+  for (int i = 0; i < 30; ++i)
+    REQUIRE(c.ask(std::to_string(i), step(1)));
+  c.drain(0);
+  c.settle();
+  checkpoint_all(c);
+  c.run_for(1s);
+  auto& store = machine_of(c, 0).disk.entity_store();
+  store.corrupt("", "\xff");
+  store.scrub(0);
+  store.refuses_writes = true; // so that the repair lasts
+  c.run_for(1s);
+  auto epochs = [&] {
+    std::vector<troupe::epoch> all;
+    for (troupe::partition_id p = 0; p < 6; ++p)
+      all.push_back(c.probes.epoch(p));
+    return all;
+  };
+  auto before = epochs();
+  c.undrain(0);
+  c.run_for(20s);
+  CHECK(epochs() == before);
+  store.refuses_writes = false;
+  c.run_until([&] { return epochs() != before; });
+}
+
 // Otherwise a later cut could have a message whose sending is not in this cut.
 TEST_CASE("storage: nothing leaves a node between its cut and its release",
           "[actor][entity]") {

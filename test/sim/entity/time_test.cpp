@@ -23,6 +23,12 @@ TEST_CASE("time: a late copy of a call does not run, whatever the time is "
           "[INV-ENTITY-7]",
           "[sim][entity]") {
   world w{1};
+  auto set_back = GENERATE(0h, 3h, 100h);
+  // A copy that looks new again is recognized only by its idle cursor.
+  if (set_back != 3h) {
+    w.idle_cursors = 0;
+    w.restart(0);
+  }
   auto key = key_in(0);
   w.call<recorder>(key, step(1)).then([](auto) {});
   w.send_batches();
@@ -34,7 +40,7 @@ TEST_CASE("time: a late copy of a call does not run, whatever the time is "
   else
     w.shift_wall_clock(3h);
   w.run_for(1s);
-  jump(w, GENERATE(0h, -3h, -100h));
+  jump(w, -set_back);
   w.restart(0);
   w.deliver_late();
   CHECK(w.record_of(key).steps_size() == 1);

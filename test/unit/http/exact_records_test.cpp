@@ -9,6 +9,7 @@
 #include <test/quiet_protobuf.hpp>
 #include <test/tier.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
+#include <troupe/cluster/entity/idempotency_key.hpp>
 #include <troupe/runtime/http/proto_json.hpp>
 #include <troupe/runtime/http/record_lines.hpp>
 
@@ -125,15 +126,19 @@ TEST_CASE("json: an unset field with presence is absent", "[unit][http]") {
 
 TEST_CASE("fingerprints: the encoding inside an Any does not matter",
           "[unit][http]") {
+  using troupe::entities::is_same_request;
   auto fingerprint = [](const std::string& first, const std::string& second) {
     Exact inner, outer;
     inner.mutable_any()->PackFrom(Exact{});
     inner.mutable_any()->set_value(exact_from(first).SerializeAsString()
                                    + exact_from(second).SerializeAsString());
     (*outer.mutable_children())["c"].mutable_any()->PackFrom(inner);
-    return troupe::fingerprint_of(exact_type, outer.SerializeAsString());
+    auto now = troupe::fingerprint_of(exact_type, outer.SerializeAsString());
+    auto released = troupe::hash_of(troupe::deterministic_bytes(outer));
+    CHECK(is_same_request(now, released));
+    return now;
   };
   auto *a = "children {key: 'a'}", *b = "children {key: 'b'}";
-  CHECK(fingerprint(a, b) == fingerprint(b, a));
-  CHECK(fingerprint(a, b) != fingerprint(a, a));
+  CHECK(is_same_request(fingerprint(a, b), fingerprint(b, a)));
+  CHECK(!is_same_request(fingerprint(a, b), fingerprint(a, a)));
 }
