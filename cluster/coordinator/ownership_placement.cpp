@@ -290,13 +290,14 @@ std::uint32_t ownership_planner::add_assignments(
       leave();
       continue;
     }
-    auto failed_at = [&](node_id x) {
-      return x == a.target
-             || (region.settings.entities && view_.reports.of(x).repairs);
-    };
+    auto failed_at = [&](node_id x) { return x == a.target; };
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
+    if (region.settings.entities && view_.reports.of(to).repairs)
+      if (auto other = view_.reports.linked_keeper(b.map, key);
+          other && view_.reports.holder_of(key, a, other) == other)
+        to = other;
     if (auto other = view_.reports.missing_link(b.map, key, to)
                          ? view_.reports.linked_keeper(b.map, key)
                          : node_id{}) {

@@ -97,9 +97,12 @@ void cluster_clock::decide(boot_time now, const std::vector<node_id>& voters,
   std::ranges::sort(clocks);
   // If a cluster starts with clocks that disagree, it takes the earliest one
   // that is not before its last run, because that one expires the least.
-  if (!cluster_ && clocks.size() > std::min(all.size(), voters.size()) / 2)
-    cluster_ = *std::lower_bound(clocks.begin(), clocks.end() - 1,
-                                 offset_of(last_time_ - clock_tolerance, now));
+  if (!cluster_ && clocks.size() > std::min(all.size(), voters.size()) / 2) {
+    auto floor = std::max<clock_offset>(
+        last_time_ - clock_tolerance, std::chrono::milliseconds(year_2025_ms));
+    auto found = std::ranges::lower_bound(clocks, offset_of(floor, now));
+    cluster_ = found != clocks.end() ? *found : clocks.front();
+  }
   // The time moves only as far as a majority of all electors is on one side of
   // it. With all of an odd number heard, that is their median. [INV-TIME-1]
   if (auto majority = all.size() / 2 + 1; clocks.size() >= majority)

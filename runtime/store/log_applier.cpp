@@ -18,6 +18,8 @@ constexpr std::uint64_t files_per_round = 2;
 constexpr std::chrono::milliseconds repair_interval{250};
 constexpr std::chrono::seconds salvage_interval{2};
 constexpr std::chrono::seconds reopen_interval{5};
+// A store that fails again at once stays failed until its node has drained.
+constexpr std::chrono::seconds relapse_interval{20};
 constexpr std::chrono::seconds step_timeout{5};
 constexpr std::uint64_t files_per_checkpoint = 4;
 constexpr std::chrono::minutes retention{1};
@@ -45,7 +47,7 @@ void log_applier::tick(bool is_disk_full) {
   } catch (const storage_error& failed) {
     error = failed.what();
     last_round_.is_complete = false;
-    if (!is_disk_full)
+    if (!is_disk_full || records_->store().statistics().has_stopped)
       reopen();
   }
   records_->stalls_at = error.empty() ? boot_time::max() : boot_time::min();
@@ -102,12 +104,15 @@ void log_applier::reopen() try {
     return;
   next_reopen_ = in_.now() + reopen_interval;
   records_->reopen();
+  next_reopen_ = in_.now() + relapse_interval;
 } catch (const storage_error&) {
   return; // the cause persists, and the first error names it
 }
 
 void log_applier::repair() {
   if (auto why = records_->store().damage(); !why.empty()) {
+    if (std::lock_guard guard{mutex_}; damage_.found == 0)
+      damage_.remains = false; // this is not the damage of an earlier run
     found_damage(why);
     records_->reset();
     next_salvage_ = {};

@@ -36,6 +36,7 @@ struct store_statistics {
   std::uint64_t disk_bytes = 0;
   std::uint64_t io_errors = 0; // since the process started, as is the next
   std::uint64_t write_stalls = 0;
+  bool has_stopped = false; // only `reopen` helps
 };
 
 /// A sorted key-value store without a log of its own. A crash loses a suffix

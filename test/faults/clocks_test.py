@@ -1,7 +1,6 @@
 """Real nodes whose wall clocks are set through libfaketime."""
 
 import glob
-import json
 import re
 import unittest
 from pathlib import Path
@@ -35,8 +34,9 @@ class Clocks(LedgerCase):
                 str(key), "Transfer", "once", to="x", delay_ms=86400_000)[0] == 200)
 
     def changes(self) -> set[str]:
-        return {json.loads(self.send(str(key), "Get")[1])["message"]["changes"]
-                for key in range(30)}
+        read = {"type": "ledger.Get", "message": {}}
+        return {self.get(f"/v1/regions/account/send?key={n}", read)["message"][
+            "changes"] for n in range(30)}
 
     def test_one_clock_is_reported_and_a_majority_is_followed(self) -> None:
         for i in 1, 2, 3:

@@ -21,6 +21,7 @@ public:
   ~rocks_database() { cancel_compaction(); }
 
   bool is_open() const { return db_ != nullptr; }
+  bool has_stopped() const { return !faults_->failure().ok(); }
   /// Throws unless it is open.
   rocksdb::DB& db() const;
 

@@ -25,8 +25,10 @@ T on_disk(disk::result<T> outcome) {
 
 // The copy has what a restart would find. Tables never change, so both folders
 // share them.
-void clone_folder(const std::string& from, const std::string& to) try {
+void clone_folder(const std::string& from, const std::string& name) try {
   auto& files = disk::posix_file_system();
+  auto to = name + ".tmp"; // a start must not find half a copy
+  on_disk(make_directory(files, to));
   auto current = on_disk(read_file(files, from + "/CURRENT"));
   auto manifest = '/' + current.substr(0, current.find('\n'));
   on_disk(replace_file(files, to + manifest,
@@ -36,6 +38,8 @@ void clone_folder(const std::string& from, const std::string& to) try {
       create_hard_link(one.path(), to / one.path().filename());
   on_disk(replace_file(files, to + "/CURRENT", current));
   on_disk(sync_directory(files, to));
+  std::filesystem::rename(to, name);
+  on_disk(sync_directory(files, disk::parent_directory(name)));
 } catch (const std::filesystem::filesystem_error& error) {
   throw storage_error{error.what()};
 }
@@ -79,6 +83,8 @@ public:
     // Only damage is a reason to replace a store.
     if (mode == rocks_access::read || current_->damage().empty())
       std::ignore = current_->db();
+    if (mode == rocks_access::write)
+      remove(number_ + 1); // an interrupted copy would pin old tables
   }
 
   bool get(std::string_view key, std::string& value) const override {
@@ -106,7 +112,8 @@ public:
     current()->maintain(is_disk_full);
   }
   store_statistics statistics() const override {
-    return {current()->disk_bytes(), counts_->io_errors, counts_->write_stalls};
+    return {current()->disk_bytes(), counts_->io_errors, counts_->write_stalls,
+            current()->has_stopped()};
   }
 
   std::string damage() override { return current()->damage(); }
@@ -124,9 +131,13 @@ public:
   // errors, and hangs if a flush was queued at the time of the error.
   void reopen(const switch_hook& before_switch) override {
     auto clone = [&] {
-      make_folder(number_ + 1);
+      scrub(1); // only the manifest: a copy of a bad one would lack tables
       clone_folder(path_of(number_), path_of(number_ + 1));
-      return open(number_ + 1, options_, rocks_access::write);
+      auto next = open(number_ + 1, options_, rocks_access::write);
+      if (!next->damage().empty()) // then the original needs a repair
+        for (auto position = scrub_start; position > 0;)
+          position = scrub(position);
+      return next;
     };
     advance(clone, before_switch);
     remove(number_ - 1);
@@ -177,12 +188,6 @@ private:
                                             counts_);
   }
 
-  // RocksDB does not sync the name of its own folder.
-  void make_folder(std::uint64_t number) const {
-    for (auto& path : {directory_, path_of(number)})
-      on_disk(make_directory(disk::posix_file_system(), path));
-  }
-
   /// Switches to the next folder if that works, and returns the old database.
   database_ptr advance(const std::function<database_ptr()>& make,
                        const switch_hook& before_switch) try {
@@ -198,8 +203,10 @@ private:
     throw;
   }
 
+  // RocksDB does not sync the name of its own folder.
   database_ptr create(std::uint64_t number) const {
-    make_folder(number);
+    for (auto& path : {directory_, path_of(number)})
+      on_disk(make_directory(disk::posix_file_system(), path));
     auto options = options_;
     options.create_if_missing = true;
     return open(number, options, rocks_access::write);
@@ -207,7 +214,8 @@ private:
 
   void remove(std::uint64_t number) const {
     std::error_code ignored; // the next start tries again
-    std::filesystem::remove_all(path_of(number), ignored);
+    for (auto* suffix : {"", ".tmp"})
+      std::filesystem::remove_all(path_of(number) + suffix, ignored);
   }
 
   database_ptr current() const {

@@ -35,8 +35,13 @@ inline troupe::testing::cluster_options without_cache(std::uint64_t seed = 1) {
 /// Afterwards only the stores have the committed entries.
 inline void checkpoint_all(troupe::testing::cluster& c) {
   for (std::size_t node = 0; node < c.size(); ++node)
-    if (c.running(node) && !machine_of(c, node).disk.entity_store().has_failed)
-      machine_of(c, node).disk.applier()->checkpoint_all();
+    try {
+      if (c.running(node))
+        machine_of(c, node).disk.applier()->checkpoint_all();
+    } catch (const troupe::storage::storage_error&) {
+      auto& store = machine_of(c, node).disk.entity_store();
+      REQUIRE((store.has_failed || !store.damage().empty())); // as injected
+    }
 }
 
 /// Three simulated nodes that host the recorder.

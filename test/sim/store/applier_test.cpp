@@ -174,3 +174,14 @@ TEST_CASE("applier: an interrupted salvage continues [INV-STORE-6]") {
   node.restart();
   node.check();
 }
+
+TEST_CASE("applier: a failed store is reopened, and the log is replayed") {
+  replica node{1};
+  for (int i = 0; i < 40; ++i) {
+    node.store->has_failed |= i == 20;
+    node.append();
+    node.work();
+  }
+  CHECK(node.applier->error().empty());
+  node.check();
+}

@@ -174,6 +174,17 @@ TEST_CASE("store: the scrub finds damage that no read has met") {
   CHECK(!store->damage().empty());
 }
 
+TEST_CASE("store: it is not reopened from damaged files") {
+  small_store files;
+  auto store = files.open();
+  store->compact();
+  auto file = files.files(GENERATE(".sst", "MANIFEST")).back();
+  fs::resize_file(file, fs::file_size(file) * 3 / 4);
+  CHECK(!succeeds([&] { store->reopen([](auto&) {}); }));
+  CHECK(!store->damage().empty());
+  CHECK(fs::exists(file));
+}
+
 TEST_CASE("store: an unknown format is refused, and the files stay") {
   small_store files;
   auto table = files.files(".sst").at(0);
