@@ -98,8 +98,9 @@ void cluster_clock::decide(boot_time now, const std::vector<node_id>& voters,
   // If a cluster starts with clocks that disagree, it takes the earliest one
   // that is not before its last run, because that one expires the least.
   if (!cluster_ && clocks.size() > std::min(all.size(), voters.size()) / 2) {
-    auto floor = std::max<clock_offset>(
-        last_time_ - clock_tolerance, std::chrono::milliseconds(year_2025_ms));
+    clock_offset floor = last_time_.count() > 0
+                             ? last_time_ - clock_tolerance
+                             : std::chrono::milliseconds(year_2025_ms);
     auto found = std::ranges::lower_bound(clocks, offset_of(floor, now));
     cluster_ = found != clocks.end() ? *found : clocks.front();
   }
