@@ -8,7 +8,6 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node.hpp>
 #include <troupe/runtime/node/node_impl.hpp>

@@ -57,8 +57,7 @@ std::size_t verify_store(const disk::event_log& log,
     return 0;
   }
   auto store = storage::read_rocks(path);
-  for (auto next = store->scrub_start; next > 0;)
-    next = store->scrub(next);
+  scrub_all(*store);
   storage::record_store records{store};
   check_checkpoints(log, &records, path);
   for (auto key : records.partitions())

@@ -7,7 +7,6 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <troupe/cluster/protocol/frame_reader.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/client_requests.hpp>
 
 namespace troupe::http {

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include <troupe/cluster/load/activity_history.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/activity_json.hpp>
 #include <troupe/runtime/http/console_files.hpp>
 #include <troupe/runtime/http/redaction.hpp>

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/http/api_types.hpp>
 
 namespace troupe {

@@ -6,7 +6,6 @@
 #include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/voter_plan.hpp>
 #include <troupe/cluster/map/keepers_min.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 
 namespace troupe {
 

@@ -85,4 +85,10 @@ public:
   virtual void close() = 0;
 };
 
+/// One whole pass of `ordered_store::scrub`, without pauses.
+inline void scrub_all(ordered_store& store) {
+  for (auto next = ordered_store::scrub_start; next > 0;)
+    next = store.scrub(next);
+}
+
 } // namespace troupe::storage

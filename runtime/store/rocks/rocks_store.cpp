@@ -135,8 +135,7 @@ public:
       clone_folder(path_of(number_), path_of(number_ + 1));
       auto next = open(number_ + 1, options_, rocks_access::write);
       if (!next->damage().empty()) // then the original needs a repair
-        for (auto position = scrub_start; position > 0;)
-          position = scrub(position);
+        scrub_all(*this);
       return next;
     };
     advance(clone, before_switch);

@@ -26,11 +26,6 @@ void overwrite(const fs::path& file, std::size_t offset,
   std::fstream{file}.seekp(static_cast<std::streamoff>(offset)) << with;
 }
 
-void scrub_all(storage::ordered_store& store) {
-  for (auto next = store.scrub_start; next > 0;)
-    next = store.scrub(next);
-}
-
 static std::unique_ptr<rocksdb::DB> create(const fs::path& folder,
                                            small_store::format kind) {
   auto options = storage::rocks_options(0);

@@ -17,7 +17,6 @@ using record_map = std::map<std::string, std::string>;
 record_map scan_all(const storage::ordered_view& view);
 std::string content_of(const fs::path& file);
 void overwrite(const fs::path& file, std::size_t offset, std::string_view with);
-void scrub_all(storage::ordered_store& store);
 
 /// A closed store with several tables on each of three levels. Newer levels
 /// overwrite and delete records of older ones.
