@@ -123,6 +123,13 @@ function(troupe_library name)
   target_link_libraries(${name} PUBLIC troupe_options ${ARGN})
 endfunction()
 
+# Adds the sources in these folders and their subfolders.
+function(troupe_sources target)
+  list(TRANSFORM ARGN APPEND /*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${ARGN})
+  target_sources(${target} PRIVATE ${sources})
+endfunction()
+
 add_subdirectory(proto)
 add_subdirectory(cluster)
 add_subdirectory(actors)

@@ -7,16 +7,15 @@ add_subdirectory(socket)
 add_subdirectory(link)
 add_subdirectory(options)
 add_subdirectory(group)
+add_subdirectory(health)
 add_subdirectory(http)
 add_subdirectory(trace)
 add_subdirectory(ctl)
 add_subdirectory(testing)
 troupe_library(troupe_runtime troupe_actors troupe_node_options troupe_store
                troupe_link troupe_http troupe_metrics troupe_otlp spdlog::spdlog)
-file(GLOB node_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.cpp
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/*.cpp)
-target_sources(troupe_runtime PRIVATE ${node_sources})
-set_source_files_properties(version.cpp PROPERTIES
+troupe_sources(troupe_runtime support backup node)
+set_source_files_properties(support/version.cpp PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}")
 add_subdirectory(nats)
 add_subdirectory(entity)

@@ -26,15 +26,40 @@ if(TROUPE_SANITIZE)
   add_subdirectory(sanitizers)
 endif()
 
-# The quick tier leaves out the cases that are tagged [long]. The long tier sets
-# the variable that tier.hpp reads.
+# The quick tier leaves out the cases that are tagged [long], and of those with real
+# processes all that are not marked as quick. The long tier sets the variable that
+# tier.hpp reads.
 set(tier "~[long]~[.]")
+set(chaos_tier "[quick]")
+set(script_tier --quick)
 if(TROUPE_LONG_TESTS)
   set(tier)
+  set(chaos_tier)
+  set(script_tier)
   set(time_limit 3600)
   list(PREPEND launch env TROUPE_TEST_LONG=1)
   list(PREPEND launch_nodes env TROUPE_TEST_LONG=1 TROUPE_SOAK_SECONDS=60)
 endif()
+
+# test/run ends with this list.
+file(WRITE ${PROJECT_BINARY_DIR}/left_out.txt "")
+function(left_out tests reason)
+  file(APPEND ${PROJECT_BINARY_DIR}/left_out.txt "${tests}: ${reason}\n")
+endfunction()
+
+# ctest lists these tests as disabled in the quick tier.
+function(long_only)
+  if(NOT TROUPE_LONG_TESTS)
+    set_tests_properties(${ARGN} PROPERTIES DISABLED ON)
+  endif()
+endfunction()
+
+# add_cluster_test(name script [launcher...]): a script that uses harness/.
+function(add_cluster_test name script)
+  add_test(NAME ${name} COMMAND ${ARGN} ${PROJECT_SOURCE_DIR}/test/python
+    ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR} ${script_tier} -v)
+  set_tests_properties(${name} PROPERTIES LABELS chaos TIMEOUT ${time_limit} COST 900)
+endfunction()
 
 add_subdirectory(protos)
 add_subdirectory(sim_fs)
@@ -58,12 +83,11 @@ foreach(kind unit transcript actor sim model chaos)
     add_executable(${kind}_${name} ${sources})
     target_link_libraries(${kind}_${name}
       PRIVATE troupe_options test_main ${depends})
-    set(launcher ${launch})
+    set(command ${launch} $<TARGET_FILE:${kind}_${name}> ${tier})
     if(kind STREQUAL chaos)
-      set(launcher ${launch_nodes})
+      set(command ${launch_nodes} $<TARGET_FILE:${kind}_${name}> ${chaos_tier})
     endif()
-    add_test(NAME ${kind}_${name}
-             COMMAND ${launcher} $<TARGET_FILE:${kind}_${name}> ${tier}
+    add_test(NAME ${kind}_${name} COMMAND ${command}
              WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
     set_tests_properties(${kind}_${name} PROPERTIES
       LABELS ${kind} TIMEOUT ${time_limit} SKIP_RETURN_CODE 77)
@@ -73,8 +97,12 @@ foreach(kind unit transcript actor sim model chaos)
   endforeach()
 endforeach()
 set_tests_properties(chaos_busy PROPERTIES RUN_SERIAL ON COST 3000) # it keeps them busy
+long_only(chaos_busy chaos_speed)
+if(NOT TROUPE_LONG_TESTS)
+  set_target_properties(chaos_busy chaos_speed PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
 set_tests_properties(actor_node actor_durable PROPERTIES COST 2000)
-set_tests_properties(actor_group sim_cluster sim_group PROPERTIES COST 600)
+set_tests_properties(actor_group sim_cluster sim_group PROPERTIES COST 950)
 # The tests of links and of HTTP once more, over TLS.
 foreach(name link http)
   add_test(NAME unit_${name}_tls COMMAND ${launch} $<TARGET_FILE:unit_${name}>)
@@ -83,10 +111,11 @@ foreach(name link http)
 endforeach()
 if(TARGET troupe_nats)
   add_subdirectory(unit/nats)
-  if(NATS_SERVER)
-    add_subdirectory(faults)
-  endif()
 endif()
+if(NOT TARGET actor_nats)
+  left_out("tests of troupe::nats" "they need the packages libnats-dev and nats-server")
+endif()
+add_subdirectory(faults)
 add_subdirectory(raft_script)
 add_subdirectory(fuzz)
 add_subdirectory(entity)
@@ -98,9 +127,9 @@ add_subdirectory(mutants)
 set_tests_properties(chaos_network PROPERTIES ENVIRONMENT TROUPE_TEST_TLS=1)
 add_test(NAME cluster_is_pure
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_is_pure)
-add_test(NAME actors_are_layered
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/actors_are_layered)
-set_tests_properties(cluster_is_pure actors_are_layered PROPERTIES LABELS unit)
+add_test(NAME folders_are_layered
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/folders_are_layered)
+set_tests_properties(cluster_is_pure folders_are_layered PROPERTIES LABELS unit)
 
 # Whole programs, as a user runs them. Sanitizers reach no program outside.
 if(NOT TROUPE_SANITIZE)
@@ -110,6 +139,10 @@ if(NOT TROUPE_SANITIZE)
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py ${PROJECT_BINARY_DIR})
   set_tests_properties(install_find_package tutorial PROPERTIES
     LABELS unit TIMEOUT 900)
+  long_only(tutorial)
+else()
+  left_out("tests that install troupe, preload libraries or measure"
+    "they need a build without sanitizers")
 endif()
 if(TROUPE_BUILD_SAMPLES)
   foreach(name counter bank orders)
@@ -147,8 +180,7 @@ if(TROUPE_BUILD_SAMPLES)
             ${PROJECT_BINARY_DIR})
   add_test(NAME bank
     COMMAND ${launch_nodes} ${PROJECT_SOURCE_DIR}/samples/bank/run ${PROJECT_BINARY_DIR} 5)
-  add_test(NAME certificates
-    COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/access/certificates.py ${PROJECT_BINARY_DIR})
+  add_cluster_test(certificates access/certificates.py)
   # Skipped where nats-server or libnats-dev is not installed.
   set(orders_load)
   if(CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT TROUPE_SANITIZE)
@@ -156,42 +188,37 @@ if(TROUPE_BUILD_SAMPLES)
   endif()
   add_test(NAME orders
     COMMAND ${PROJECT_SOURCE_DIR}/samples/orders/run ${PROJECT_BINARY_DIR} ${orders_load})
-  if(TARGET faults_node)
-    set(console console) # skipped where Chromium or Selenium is not installed
-    add_test(NAME console
-      COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run ${PROJECT_BINARY_DIR})
-  endif()
-  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders ${console}
-    certificates
+  # Skipped where Chromium or Selenium is not installed.
+  add_test(NAME console COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run
+    ${PROJECT_BINARY_DIR} ${script_tier})
+  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders console
     PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
-endif()
-if(TROUPE_BUILD_SAMPLES)
-  add_test(NAME manual_is_current
-    COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/reference.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(manual_is_current PROPERTIES LABELS unit TIMEOUT ${time_limit})
-  foreach(name notify help)
-    add_test(NAME install_${name} COMMAND python3 -B
-      ${CMAKE_CURRENT_SOURCE_DIR}/install/${name}_test.py ${PROJECT_BINARY_DIR})
-    set_tests_properties(install_${name} PROPERTIES LABELS unit TIMEOUT ${time_limit})
-  endforeach()
-endif()
-if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES)
-  add_test(NAME upgrade
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/chaos/upgrade/from_last_release
-            ${PROJECT_BINARY_DIR})
-  set_tests_properties(upgrade PROPERTIES
+  long_only(fencing bank orders)
+  add_test(NAME manual_is_current COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python
+    ${CMAKE_CURRENT_SOURCE_DIR}/docs/reference.py ${PROJECT_BINARY_DIR})
+  add_cluster_test(install_notify install/notify_test.py)
+  add_test(NAME install_help COMMAND python3 -B
+    ${CMAKE_CURRENT_SOURCE_DIR}/install/help_test.py ${PROJECT_BINARY_DIR} -v)
+  set_tests_properties(manual_is_current install_help PROPERTIES
+    LABELS unit TIMEOUT ${time_limit})
+  set(upgrade ${CMAKE_CURRENT_SOURCE_DIR}/chaos/upgrade/from_release ${PROJECT_BINARY_DIR})
+  add_test(NAME upgrade COMMAND ${upgrade} 2498a174 quick)
+  add_test(NAME upgrade_older COMMAND ${upgrade} 600f44ab demo)
+  set_tests_properties(upgrade upgrade_older PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 4 SKIP_RETURN_CODE 77)
+  long_only(upgrade upgrade_older)
 endif()
-if(TROUPE_LONG_TESTS AND NOT TROUPE_SANITIZE)
+if(NOT TROUPE_SANITIZE)
   add_test(NAME unit_rocks_current
     COMMAND ${launch} ${CMAKE_CURRENT_SOURCE_DIR}/unit/rocks/with_current
             ${PROJECT_BINARY_DIR})
   set_tests_properties(unit_rocks_current PROPERTIES
     LABELS unit TIMEOUT ${time_limit} SKIP_RETURN_CODE 77)
+  long_only(unit_rocks_current)
 endif()
 # Both are skipped without root.
-if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
+if(TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
   add_test(NAME install_packages
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/packages ${PROJECT_BINARY_DIR})
   add_test(NAME kubernetes
@@ -199,4 +226,5 @@ if(TROUPE_LONG_TESTS AND TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
   set_tests_properties(install_packages kubernetes PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} SKIP_RETURN_CODE 77 COST 1500)
   set_tests_properties(kubernetes PROPERTIES RUN_SERIAL ON)
+  long_only(install_packages kubernetes)
 endif()

@@ -9,7 +9,7 @@ namespace troupe::test {
 struct stored_partition {
   static constexpr partition_key key{region_id{1}, 0};
 
-  void apply(std::string_view list, keep::row_name entry) {
+  void apply(std::string_view list, replication::entry_id entry) {
     std::vector<storage::change> changes;
     entities::each_write(list, [&](auto in, auto name, auto value) {
       changes.push_back({storage::record_store::key_of(key, in, name), value});

@@ -39,7 +39,7 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
              dismiss(who);
            },
            [this](partition_key key) {
-             return disk_.store().bytes(key) >= keep::piece_bytes;
+             return disk_.store().bytes(key) >= replication::chunk_bytes;
            }},
           std::max<std::size_t>(1, system().scheduler().num_workers() / 2)),
       replicas_(*core_, *plane.replication(),
@@ -83,10 +83,10 @@ caf::behavior coordinator_actor::make_behavior() {
         next_tick_ = boot_time::max();
         plane_.tick();
         plane_.set_level(core_->map().level());
-        for (auto id : core_->missed())
+        for (auto id : core_->findings().suspected)
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
-        core_->loads(standbys_.loading());
+        core_->facts().loading = standbys_.loading();
         ports_.measure_memory(*core_);
         report_load();
         replicas_.before_tick(now());
@@ -94,7 +94,7 @@ caf::behavior coordinator_actor::make_behavior() {
         replicas_.after_tick(now());
         look_at_keys();
         drop_deleted_states();
-        if (!core_->memory().is_near_limit())
+        if (!core_->facts().memory.is_near_limit())
           standbys_.make_some(now());
         std::erase_if(dismissed_, [](auto& one) {
           return partition_runtime::of(one).is_gone();
@@ -343,10 +343,10 @@ void coordinator_actor::want_standby(partition_key key, const assignment& now) {
       || !here->second.context->durable || !here->second.context->standby
       || now.owner == core_->config().self)
     return;
-  core_->stands_by(key.region);
+  core_->facts().standbys.insert(key.region);
   if (now.stage != stage::running)
     return;
-  bool keeps = now.keepers && now.keepers->has(core_->config().self);
+  bool keeps = now.replicas && now.replicas->has(core_->config().self);
   standbys_.want(key, keeps);
   if (!keeps && ordered_.contains(key))
     maker_.cancel(key, {});
@@ -488,7 +488,7 @@ void coordinator_actor::on(const drop_from_disk& x) {
 
 // What its last actor here recorded comes first.
 void coordinator_actor::on(const read_from_disk& x) {
-  if (disk_.log().last(x.key).number == 0)
+  if (disk_.log().last(x.key).index == 0)
     return disk_.perform(x, region_name(x.key.region));
   plane_.replication()->after_sync([me = caf::actor{this}, x] {
     caf::anon_send(

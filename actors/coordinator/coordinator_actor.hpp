@@ -17,11 +17,11 @@
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/cluster/keep/standby_scheduler.hpp>
 #include <troupe/cluster/node/departure.hpp>
 #include <troupe/cluster/node/node_core.hpp>
 #include <troupe/cluster/node/peers.hpp>
 #include <troupe/cluster/node/replica_supervisor.hpp>
+#include <troupe/cluster/replication/standby_scheduler.hpp>
 
 namespace troupe {
 
@@ -174,8 +174,8 @@ private:
   actor_maker maker_;
   std::map<partition_key, open_orders> ordered_;
   by_partition<caf::actor> actors_;
-  keep::standby_scheduler<caf::actor> standbys_;
-  keep::replica_supervisor replicas_;
+  replication::standby_scheduler<caf::actor> standbys_;
+  replication::replica_supervisor replicas_;
   std::vector<caf::actor> dismissed_; // of those; they may still read the disk
   std::map<partition_key, caf::actor>
       failed_;                  // durable; the map has not said it

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/keep/entry_log.hpp>
-#include <troupe/cluster/keep/state_store.hpp>
 #include <troupe/cluster/node/effects.hpp>
+#include <troupe/cluster/replication/entry_log.hpp>
+#include <troupe/cluster/replication/state_store.hpp>
 
 namespace troupe {
 
@@ -41,8 +41,8 @@ public:
 
   /// Of durable partitions. What these have counts as a state, for the
   /// functions above too.
-  virtual keep::entry_log& log() = 0;
-  virtual keep::state_store& store() = 0;
+  virtual replication::entry_log& log() = 0;
+  virtual replication::state_store& store() = 0;
 };
 
 } // namespace troupe

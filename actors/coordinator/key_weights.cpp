@@ -19,7 +19,7 @@ void coordinator_actor::look_at_keys() {
       keys[region->id] = fingerprint;
     weigh_keys(*region); // also when there are none any more
   }
-  core_->names_keys(std::move(keys));
+  core_->facts().keys = std::move(keys);
 }
 
 // A partition weighs what its keys do. The first one's owner says so, as all

@@ -13,7 +13,7 @@ void coordinator_actor::report_load() {
     return region && region->settings.durable() ? disk_.store().bytes(key) : 0;
   };
   if (auto load = plane_.meter().report({runs, logged_bytes}))
-    core_->report_load(std::move(*load));
+    core_->facts().load = std::move(*load);
 }
 
 // The last partition is the child of the current or the previous split.

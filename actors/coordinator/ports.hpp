@@ -39,7 +39,7 @@ public:
   virtual void ticked(const node_core& core, boot_time late) = 0;
   /// `ticked` need not be on time.
   virtual bool rests() { return true; }
-  /// Calls `uses_memory`, if the process has a limit.
+  /// Calls `facts().memory`, if the process has a limit.
   virtual void measure_memory(node_core&) {}
   /// For so long, with one tick or frame.
   virtual void was_busy(boot_time) {}

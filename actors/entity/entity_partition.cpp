@@ -104,7 +104,9 @@ public:
   }
 
 private:
-  keep::journal& journal() { return *partition_runtime::of(*this).journal(); }
+  replication::journal& journal() {
+    return *partition_runtime::of(*this).journal();
+  }
 
   void start(troupe::epoch owner_epoch) {
     if (link_)
@@ -147,7 +149,7 @@ private:
     step_began_ = now.steady;
     auto& data = host_.value().data();
     if (records_)
-      data.begin_entry({epoch(), journal().last().number + 1});
+      data.begin_entry({epoch(), journal().last().index + 1});
     host_->begin_step(now);
     follow_map();
     if (!host_->data().outbox().empty())

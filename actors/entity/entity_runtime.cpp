@@ -156,53 +156,27 @@ void entity_runtime::dispatch(const outbox_link_ptr& source,
     client_.send(source, entries);
 }
 
-std::vector<failure> entity_runtime::problems() {
+entity_backlog entity_runtime::backlog() {
   if (!plane_.is_attached())
     return {};
-  struct totals {
-    std::size_t parked = 0;
-    std::size_t largest = 0;
-    std::size_t limit = 0;
-  };
-  text_map<totals> regions;
+  entity_backlog out;
   {
     std::lock_guard guard{mutex_};
     for (auto& [id, weak] : links_)
       if (auto link = weak.lock(); link && link->is_open()) {
-        auto& sum = regions[std::string{link->type.name}];
-        sum.parked += link->parked_entities;
-        sum.largest = std::max<std::size_t>(sum.largest, link->stored_bytes);
-        sum.limit = link->stored_bytes_max;
+        auto& sum = out.regions[std::string{link->type.name}];
+        sum.parked_entities += link->parked_entities;
+        sum.largest_bytes =
+            std::max<std::size_t>(sum.largest_bytes, link->stored_bytes);
+        sum.bytes_max = link->stored_bytes_max;
       }
-  }
-  std::vector<failure> out;
-  for (auto& [name, sum] : regions) {
-    if (sum.parked > 0)
-      out.push_back(
-          {errc::handler_failed,
-           "region " + name + " has parked messages for "
-               + std::to_string(sum.parked) + " of its entities",
-           "list them with: troupectl entities " + name + " --parked"});
-    if (sum.largest > sum.limit / 10 * 9)
-      out.push_back({errc::overloaded,
-                     "a partition of region " + name + " holds "
-                         + std::to_string(sum.largest >> 20) + " of at most "
-                         + std::to_string(sum.limit >> 20) + " MiB",
-                     "split its partitions: troupectl region " + name
-                         + " --partitions N"});
   }
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))
-    out.push_back({errc::expired,
-                   "messages to region " + region
-                       + " have been waiting for over 30 s (" + error + ')',
-                   "check that its partitions run; the messages are retried"});
+    out.messages.emplace(region, error);
   for (auto& to : jobs_.stalled_since(before))
-    out.push_back(
-        {errc::expired,
-         (to.kind == target_kind::effect ? "an effect " : "a message to ")
-             + to.name + " has been unfinished for over 30 s",
-         "the node's log shows its errors; it is retried"});
+    (to.kind == target_kind::effect ? out.effects : out.external_messages)
+        .push_back(to.name);
   return out;
 }
 

@@ -64,7 +64,7 @@ public:
   std::unique_ptr<key_watch> watch(const entity_type& type, std::string key,
                                    watch_callback callback) override;
   std::function<bool()> barrier() override { return client_.barrier(); }
-  std::vector<failure> problems() override;
+  entity_backlog backlog() override;
   void stop() override;
   void join() override { jobs_.join(); }
 

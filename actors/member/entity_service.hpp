@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,20 @@
 #include <troupe/cluster/entity/key_watch.hpp>
 
 namespace troupe::entities {
+
+/// The work that waits on a node, for its health checks. It has no users' data.
+struct entity_backlog {
+  struct totals {
+    std::size_t parked_entities = 0;
+    std::size_t largest_bytes = 0; // of a partition
+    std::size_t bytes_max = 0;
+  };
+  std::map<std::string, totals> regions;
+  // Unfinished for over 30 s: by region with the last error, and by target.
+  std::map<std::string, std::string> messages;
+  std::vector<std::string> effects;
+  std::vector<std::string> external_messages;
+};
 
 /// A node's entities, as the rest of the node sees them. The implementation is
 /// in a library of its own, which programs without entities do not link.
@@ -32,8 +47,7 @@ public:
   watch(const entity_type& type, std::string key, watch_callback callback) = 0;
   /// Returns a test for whether all calls started so far have finished.
   virtual std::function<bool()> barrier() = 0;
-  /// For `health`: each has a description and a remedy, and no users' data.
-  virtual std::vector<failure> problems() = 0;
+  virtual entity_backlog backlog() = 0;
   /// Ends all open calls, and refuses new ones.
   virtual void stop() = 0;
   /// After `stop`: waits for the effect functions that are running.

@@ -12,7 +12,7 @@ member::member(caf::actor_system& sys, plane_listener& listener)
 const node_core& member::start(const surroundings& in, node_config config,
                                node_recovered found, link::identity self,
                                std::vector<link::peer_address> first) {
-  replication_.emplace(keep::replication_driver::surroundings{
+  replication_.emplace(replication::replication_driver::dependencies{
       {config.self, config.started, config.settings.unkept_bytes_max},
       in.disk.log(),
       in.disk.store(),

@@ -117,7 +117,8 @@ public:
 private:
   caf::actor_system& system_;
   std::shared_ptr<data_plane> plane_;
-  std::optional<keep::replication_driver> replication_; // once it is started
+  std::optional<replication::replication_driver>
+      replication_; // once it is started
   std::unique_ptr<entities::entity_service> entity_owner_;
   std::atomic<entities::entity_service*> entities_{nullptr};
   mutable std::mutex mutex_;

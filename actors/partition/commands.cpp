@@ -5,7 +5,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/payload.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 // The lengths keep ("a", "bc") apart from ("ab", "c").
 static std::string name_of(const proto::KeptCommand& what) {
@@ -113,4 +113,4 @@ void commands::save(boot_time now, proto::KeptState& to) {
     *to.add_commands() = *one.what;
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

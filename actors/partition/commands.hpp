@@ -19,7 +19,7 @@
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/proto/keep.pb.h>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Messages of a durable partition that take effect once, and what they were
 /// answered: the newest ones, for some time.
@@ -77,4 +77,4 @@ private:
   std::size_t bytes_ = 0;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

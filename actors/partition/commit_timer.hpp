@@ -6,7 +6,7 @@
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/region_context.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Times sampled log entries of one partition until they are committed, one at
 /// a time. Samples that are due meanwhile add their weight to the running one;
@@ -42,4 +42,4 @@ private:
   std::atomic<std::uint32_t> weight_{0};
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

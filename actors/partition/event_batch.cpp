@@ -9,7 +9,7 @@
 #include <troupe/cluster/map/unknown_field.hpp>
 #include <troupe/cluster/varint.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 namespace {
 
@@ -94,17 +94,17 @@ void event_batch::clear() {
 
 // -- applying -----------------------------------------------------------------
 
-const event_takers::taker*
+const event_handlers::entry*
 event_batch::handler_for(const message& event) const {
   auto* type = event.GetDescriptor();
   auto* handler = handlers_.find(type);
-  if (!handler && !handlers_.comes(type))
+  if (!handler && !handlers_.is_pending(type))
     throw std::logic_error{"no on_event takes "
                            + std::string{type->full_name()}};
   return handler;
 }
 
-void event_batch::run(const event_takers::taker& handler,
+void event_batch::run(const event_handlers::entry& handler,
                       const std::string& key, const message& event) {
   handlers_.run([&] {
     if (!self_.journal())
@@ -115,7 +115,7 @@ void event_batch::run(const event_takers::taker& handler,
   });
 }
 
-void event_batch::apply(const event_takers::taker& handler,
+void event_batch::apply(const event_handlers::entry& handler,
                         const std::string& key, const message& event) {
   auto end = bytes_.size();
   run(handler, key, event);
@@ -185,4 +185,4 @@ void event_batch::check_fields(const message& event) {
               "the field was removed");
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

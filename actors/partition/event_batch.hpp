@@ -3,14 +3,14 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/actors/partition/event_takers.hpp>
+#include <troupe/actors/partition/event_handlers.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe {
 class partition_runtime;
 }
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Applies events through the `on_event` handlers, and encodes the events of
 /// the current message as a `KeptEvents`.
@@ -22,9 +22,9 @@ public:
 
   explicit event_batch(partition_runtime& self) : self_(self) {}
 
-  event_takers& handlers() { return handlers_; }
+  event_handlers& handlers() { return handlers_; }
   /// Throws if the event has no handler. Inside `on_event` it may be null.
-  const event_takers::taker* handler_for(const message& event) const;
+  const event_handlers::entry* handler_for(const message& event) const;
 
   /// An exception leaves the batch unchanged.
   void add(const std::string& key, const message& event);
@@ -35,7 +35,7 @@ public:
   void clear();
 
   /// Also applies the events that the handler adds.
-  void apply(const event_takers::taker& handler, const std::string& key,
+  void apply(const event_handlers::entry& handler, const std::string& key,
              const message& event);
   void apply_from(std::size_t offset);
   void replay(const proto::KeptEvents& entry) { apply_all(entry, true); }
@@ -48,15 +48,15 @@ public:
   bool has_unknown_fields = false;
 
 private:
-  void run(const event_takers::taker& handler, const std::string& key,
+  void run(const event_handlers::entry& handler, const std::string& key,
            const message& event);
   void apply_all(const proto::KeptEvents& entry, bool is_replay);
   void check_fields(const message& event);
 
   bool is_torn_ = false;
   partition_runtime& self_;
-  event_takers handlers_;
+  event_handlers handlers_;
   std::string bytes_;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

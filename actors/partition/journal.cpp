@@ -7,9 +7,9 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
-#include <troupe/cluster/keep/checkpoint.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 journal::journal(partition_runtime& self, replication_driver& replication)
     : output(self),
@@ -43,7 +43,7 @@ bool journal::start(const partition_state& stored) {
   if (stored.present && !is_reference && (!matches_log || is_lost()))
     replication_.add_initial_snapshot(self_.key(), last_, stored.bytes);
   // Events from the constructor or `on_load` follow the epoch's empty entry.
-  auto required = last_.number + (events.empty() ? 1 : 2);
+  auto required = last_.index + (events.empty() ? 1 : 2);
   output.renumber(required);
   begin_epoch();
   mode_ = mode::recording;
@@ -107,7 +107,7 @@ void journal::record(const std::string& key,
         "event may be lost: send the partition a message instead");
   check_space(key, event);
   events.add(key, event);
-  output.require(last_.number + 1);
+  output.require(last_.index + 1);
   if (!is_loading && !is_derived) // otherwise later, in the order of a replay
     events.apply(*handler, key, event);
 }
@@ -173,12 +173,12 @@ bool journal::roll_back(const caf::actor_control_block* caller,
   bool has_sent = std::exchange(delay_, nullptr) != nullptr;
   if (events.empty()) {
     if (has_sent)
-      output.release_entry_after(last_.number);
+      output.release_entry_after(last_.index);
     return false;
   }
   events.clear();
   mode_ = mode::rolled_back;
-  output.discard_after(last_.number, caller, request);
+  output.discard_after(last_.index, caller, request);
   return true;
 }
 
@@ -191,13 +191,13 @@ void journal::buffer(held_output&& value) {
 // -- entries ------------------------------------------------------------------
 
 void journal::write(std::string_view body) {
-  row entry{row::kind::events, self_.key(), self_.epoch(), last_.number + 1,
-            last_.epoch};
-  last_ = {entry.epoch, entry.number};
+  log_record entry{log_record::kind::entry, self_.key(), self_.epoch(),
+                   last_.index + 1, last_.epoch};
+  last_ = {entry.epoch, entry.index};
   count_bytes(body.size());
   if (!body.empty()) // the first entry of an epoch waits for new replicas
-    commit_timer_.written(entry.number, self_.region());
-  output.require(last_.number);
+    commit_timer_.written(entry.index, self_.region());
+  output.require(last_.index);
   if (!delay_ && delayed_count_ == 0) {
     entry.body = body;
     return replication_.append(self_.address(), this, entry);
@@ -223,7 +223,7 @@ std::shared_ptr<void> journal::delay_commit() {
                 if (auto alive = actor.lock())
                   self->write_delayed();
               }};
-  output.require(last_.number + 1);
+  output.require(last_.index + 1);
   return delay_;
 }
 
@@ -249,7 +249,7 @@ void journal::write_delayed() {
 // not count replicas that are down, and one-way messages buffer no output.
 void journal::count_bytes(std::size_t bytes) {
   if (output.released() >= oldest_uncommitted_) {
-    oldest_uncommitted_ = last_.number;
+    oldest_uncommitted_ = last_.index;
     bytes_after_oldest_ = 0;
   } else {
     bytes_after_oldest_ += std::max(bytes, replication_.uncommitted_bytes_max()
@@ -314,7 +314,7 @@ void journal::take_snapshot() {
   try {
     proto::KeptState state;
     state.set_saved(self_.hooks()->run_save());
-    state.set_number(last_.number);
+    state.set_number(last_.index);
     state.set_epoch(last_.epoch.value);
     if (commands_)
       commands_->save(self_.plane().now(), state);
@@ -325,9 +325,9 @@ void journal::take_snapshot() {
       throw std::length_error{
           "the snapshot exceeds 2 GiB, so the event log is not compacted"};
     auto bytes = std::make_shared<const std::string>(state.SerializeAsString());
-    snapshots_ = {.snapshot_bytes = bytes->size(), .last_index = last_.number};
+    snapshots_ = {.snapshot_bytes = bytes->size(), .last_index = last_.index};
     output.add([this, bytes, last = last_] {
-      TROUPE_ASSERT(last.number <= output.released(),
+      TROUPE_ASSERT(last.index <= output.released(),
                     "[INV-KEEP-9] a snapshot has uncommitted entries");
       replication_.add_snapshot(self_.key(), last, bytes);
     });
@@ -356,4 +356,4 @@ void journal::replace_log() {
   commit();
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

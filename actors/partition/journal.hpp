@@ -15,7 +15,7 @@
 #include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/actors/replication/log_client.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 class replication_driver;
 
@@ -37,19 +37,19 @@ public:
   /// own state instead, and returns false if that lacks entries.
   bool start(const partition_state& stored);
   /// Returns true if the start's entries are already committed.
-  bool end_start() { return output.start_ends_at(last_.number); }
+  bool end_start() { return output.start_ends_at(last_.index); }
   void begin_epoch() { write({}); }
   void write_last_entries();
   /// The node's store compacts this partition's log, so it saves only for a
   /// repair.
   void leave_snapshots_to_store() { is_in_store_ = true; }
-  row_name last() const { return last_; }
+  entry_id last() const { return last_; }
   void forget_hooks();
   bool has_loaded_replica() const {
     return recovery_ && recovery_->has_loaded_replica();
   }
-  bool is_settled() { return output.is_settled(last_.number); }
-  bool may_release_more() { return output.may_release_more(last_.number); }
+  bool is_settled() { return output.is_settled(last_.index); }
+  bool may_release_more() { return output.may_release_more(last_.index); }
 
   // -- the current message ----------------------------------------------------
 
@@ -60,7 +60,7 @@ public:
   bool roll_back(const caf::actor_control_block* caller,
                  caf::message_id request);
   bool is_rolled_back() const { return mode_ == mode::rolled_back; }
-  bool has_open_entry() const { return output.required() > last_.number; }
+  bool has_open_entry() const { return output.required() > last_.index; }
   /// So much is uncommitted that no further message may begin.
   bool is_congested() const;
   void buffer(held_output&& value);
@@ -69,7 +69,7 @@ public:
   /// delivery, so that the message is repeated if its output is lost.
   std::shared_ptr<void> delay_commit();
   void send_before_commit(std::function<void()> send) {
-    output.add_early(last_.number, std::move(send));
+    output.add_early(last_.index, std::move(send));
   }
   bool waits_for_outlet() const { return delayed_count_ > 0; }
 
@@ -95,7 +95,7 @@ public:
 private:
   enum class mode : std::uint8_t { loading, recording, saving, rolled_back };
   struct delayed_entry {
-    row head;
+    log_record head;
     std::string body;
     std::weak_ptr<void> delay;
   };
@@ -126,7 +126,7 @@ private:
   std::unique_ptr<recovery> recovery_; // until the start
   std::unique_ptr<commands> commands_;
   std::atomic<std::size_t> backlog_{0};
-  row_name last_;
+  entry_id last_;
   bool is_in_store_ = false;
   snapshot_schedule snapshots_;
   mode mode_ = mode::loading;
@@ -141,4 +141,4 @@ private:
   std::list<delayed_entry> delayed_;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

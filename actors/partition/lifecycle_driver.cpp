@@ -290,7 +290,7 @@ void lifecycle_driver::run_standby_task(const std::function<void()>& task) {
   handling_scope scope{&self_};
   try {
     task();
-  } catch (const keep::entries_missing&) {
+  } catch (const replication::entries_missing&) {
     leave_standby(true, "it lacks entries");
   } catch (...) {
     self_.report_failure("a standby", error_of(std::current_exception()));

@@ -64,19 +64,19 @@ bool needs_voucher(const partition_runtime& self,
          && !x.content().match_elements<caf::open_stream_msg>();
 }
 
-caf::error error_for(places::verdict verdict, const stream_place& place) {
+caf::error error_for(feed_offsets::verdict verdict, const stream_place& place) {
   auto name = "message " + std::to_string(place.number) + " of stream '"
               + place.stream + "'";
   switch (verdict) {
-  case places::verdict::forgot:
+  case feed_offsets::verdict::state_lost:
     return make_error(errc::needs_replay, "the processing progress of stream '"
                                               + place.stream + "' is lost");
-  case places::verdict::open:
+  case feed_offsets::verdict::open:
     return make_error(errc::overloaded, name + " is still being processed");
-  case places::verdict::braked:
+  case feed_offsets::verdict::throttled:
     return make_error(errc::overloaded,
                       "an outlet has too many pending messages");
-  case places::verdict::early:
+  case feed_offsets::verdict::early:
     return make_error(errc::overloaded, name + " arrived out of order");
   default:
     return make_error(errc::conflict, name.append(of_an_old_series));
@@ -364,12 +364,12 @@ TROUPE_IN_PLACE bool message_runner::is_refused(const message_extra& extra) {
 bool message_runner::is_refused_by_position(const stream_place& place) {
   auto& feeds = self_.own_feeds();
   auto verdict = feeds.begin(place, caller_, id_, self_.responses.open);
-  if (verdict == places::verdict::begin) {
+  if (verdict == feed_offsets::verdict::begin) {
     feeds.current = &place;
     feeds.outputs = 0;
     return false;
   }
-  if (verdict == places::verdict::done)
+  if (verdict == feed_offsets::verdict::done)
     respond(caf::message{});
   else
     respond(error_for(verdict, place));

@@ -7,7 +7,7 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 static std::size_t bytes_of(const held_output& output) {
   return std::visit(
@@ -192,4 +192,4 @@ void output_buffer::send(held_output output, bool has_lease,
   }
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

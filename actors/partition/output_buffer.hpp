@@ -7,13 +7,13 @@
 
 #include <troupe/actors/plane/held_output.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
-#include <troupe/cluster/keep/commit_gate.hpp>
+#include <troupe/cluster/replication/commit_gate.hpp>
 
 namespace troupe {
 class partition_runtime;
 }
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Holds a durable partition's output until its `commit_gate` and the lease
 /// allow it to leave, and then sends it in order.
@@ -85,4 +85,4 @@ private:
   output_queue<held_output, 3> queue_;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

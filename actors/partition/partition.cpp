@@ -135,8 +135,9 @@ void partition::on_keys(std::function<void(const key_changes&)> hook) {
   runtime_of(this).own_hooks().set_keys(std::move(hook));
 }
 
-void partition::add_event_handler(const google::protobuf::Message& prototype,
-                                  keep::event_takers::function handler) {
+void partition::add_event_handler(
+    const google::protobuf::Message& prototype,
+    replication::event_handlers::function handler) {
   runtime_of(this).events().handlers().add(prototype, std::move(handler));
 }
 
@@ -149,7 +150,7 @@ void partition::persist(const std::string& key,
 }
 
 void partition::add_command_type(const google::protobuf::Descriptor* type,
-                                 keep::commands::namer id) {
+                                 replication::commands::namer id) {
   if (auto* journal = runtime_of(this).journal())
     journal->own_commands().name(type, std::move(id));
 }

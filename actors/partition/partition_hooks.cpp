@@ -102,9 +102,9 @@ std::string partition_hooks::run_save() {
 void partition_hooks::load_handed_state() {
   if (!state.present)
     return;
-  auto parts = take_places(*state.bytes);
+  auto parts = split_offsets(*state.bytes);
   bool is_lost = !parts.saved || (!load && !parts.saved->empty());
-  for (auto& place : parts.places)
+  for (auto& place : parts.offsets)
     self_.own_feeds().done(place, is_lost);
   if (parts.saved)
     run_load(*parts.saved);
@@ -118,14 +118,14 @@ void partition_hooks::save_handed_state() {
   if (saved && saved->size() > state_receiver::bytes_max)
     self_.report_failure("on_save", "a state of more than 1 GiB cannot move to "
                                     "another node; a restart keeps it");
-  state = {true, std::make_shared<const std::string>(put_places(
+  state = {true, std::make_shared<const std::string>(append_offsets(
                      std::move(saved),
                      feeds ? feeds->all() : std::vector<stream_place>{}))};
 }
 
-keep::event_batch& partition_hooks::volatile_events() {
+replication::event_batch& partition_hooks::volatile_events() {
   if (!events_)
-    events_ = std::make_unique<keep::event_batch>(self_);
+    events_ = std::make_unique<replication::event_batch>(self_);
   return *events_;
 }
 
@@ -197,7 +197,7 @@ void partition_hooks::run_callback(const std::function<void()>& callback) {
   --callbacks_;
   auto running_hook = user_hook("when_kept");
   try {
-    keep::raised running{is_in_callback_};
+    replication::raised running{is_in_callback_};
     callback();
     self_.commit();
   } catch (...) {

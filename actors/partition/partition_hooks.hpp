@@ -40,7 +40,7 @@ public:
   /// In a region that is not durable, `state` includes the feed positions.
   void load_handed_state();
   void save_handed_state();
-  keep::event_batch& volatile_events();
+  replication::event_batch& volatile_events();
 
   void set_keys(std::function<void(const key_changes&)> hook);
   void update_keys();
@@ -63,7 +63,7 @@ private:
   partition_runtime& self_;
   std::function<void(epoch)> start_;
   std::unique_ptr<key_listener> keys_;
-  std::unique_ptr<keep::event_batch> events_;
+  std::unique_ptr<replication::event_batch> events_;
 };
 
 } // namespace troupe

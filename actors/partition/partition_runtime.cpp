@@ -20,7 +20,8 @@ partition_runtime::partition_runtime(partition& actor,
   if (context.state.present)
     own_hooks().state = std::move(context.state);
   if (region().durable)
-    journal_ = std::make_unique<keep::journal>(*this, *plane().replication());
+    journal_ =
+        std::make_unique<replication::journal>(*this, *plane().replication());
 }
 
 partition_runtime::~partition_runtime() {
@@ -39,7 +40,7 @@ feed_progress& partition_runtime::own_feeds() {
   return *feeds();
 }
 
-keep::event_batch& partition_runtime::events() {
+replication::event_batch& partition_runtime::events() {
   return journal_ ? journal_->events : own_hooks().volatile_events();
 }
 

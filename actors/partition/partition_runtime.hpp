@@ -5,11 +5,11 @@
 #include <string>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/partition/feed_offsets.hpp>
 #include <troupe/actors/partition/journal.hpp>
 #include <troupe/actors/partition/lifecycle_driver.hpp>
 #include <troupe/actors/partition/mailbox_adapter.hpp>
 #include <troupe/actors/partition/partition_hooks.hpp>
-#include <troupe/actors/partition/places.hpp>
 #include <troupe/actors/partition/responder.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
@@ -17,7 +17,7 @@
 namespace troupe {
 
 /// The feeds of a partition, and the feed message that it is handling.
-struct feed_progress : places {
+struct feed_progress : feed_offsets {
   const stream_place* current = nullptr;
   std::uint32_t outputs = 0; // of the current message, to outlets
 };
@@ -46,8 +46,8 @@ public:
 
   partition& actor() const { return mailbox.actor(); }
   /// Null unless the region is durable.
-  keep::journal* journal() const { return journal_.get(); }
-  keep::event_batch& events();
+  replication::journal* journal() const { return journal_.get(); }
+  replication::event_batch& events();
   partition_hooks* hooks() const { return hooks_.get(); }
   partition_hooks& own_hooks();
   feed_progress* feeds() const {
@@ -127,7 +127,7 @@ public:
     return responses.open.take_tallies();
   }
   release release_time() const override;
-  void buffer(keep::held_output&& output) override {
+  void buffer(replication::held_output&& output) override {
     journal_->buffer(std::move(output));
   }
   const char* deadlock_of(const caf::mailbox_element& x) const override;
@@ -158,7 +158,7 @@ public:
 private:
   [[noreturn]] void throw_for_quit(const char* hook) const;
 
-  std::unique_ptr<keep::journal> journal_;
+  std::unique_ptr<replication::journal> journal_;
   std::unique_ptr<partition_hooks> hooks_;
   std::atomic<feed_progress*> feeds_{nullptr}; // owned; any thread reads it
 };

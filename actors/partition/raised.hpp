@@ -1,6 +1,6 @@
 #pragma once
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Sets a flag for as long as it lives.
 class raised {
@@ -14,4 +14,4 @@ private:
   bool& flag_;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

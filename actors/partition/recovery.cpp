@@ -5,9 +5,9 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
-#include <troupe/cluster/keep/checkpoint.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 // Commands are remembered even if the program has not called `once`, because it
 // may do so in `on_start` or in its next release.
@@ -40,7 +40,7 @@ void recovery::load(const partition_state& stored) {
     for (auto& entry : *part.mutable_events())
       replay(entry);
     if (part.number() > 0)
-      last_.number = part.number();
+      last_.index = part.number();
     if (part.epoch() > 0)
       last_.epoch = epoch{part.epoch()};
   };
@@ -77,22 +77,23 @@ void recovery::follow(std::string records) {
     return early_records_.push_back(std::move(records));
   proto::KeptEvents entry;
   std::string_view rest{records};
-  while (auto record = take_row(rest)) {
-    bool is_entry = record->what == row::kind::events;
-    if (is_entry && record->number <= last_.number
+  while (auto record = take_record(rest)) {
+    bool is_entry = record->type == log_record::kind::entry;
+    if (is_entry && record->index <= last_.index
         && record->epoch <= last_.epoch)
       continue;
-    if (record->what == row::kind::state) {
+    if (record->type == log_record::kind::snapshot) {
       sizes_ = {.snapshot_bytes = record->total};
       continue;
     }
-    if (!is_entry || row_name{record->before, record->number - 1} != last_
+    if (!is_entry
+        || entry_id{record->previous_epoch, record->index - 1} != last_
         || !parse_protobuf(record->body, entry))
       throw entries_missing{"the owner's entries do not follow this state"};
     replay(entry);
-    last_ = {record->epoch, record->number};
+    last_ = {record->epoch, record->index};
     sizes_.entry_bytes += record->body.size();
   }
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -4,15 +4,15 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/keep/snapshot_schedule.hpp>
-#include <troupe/cluster/keep/state_store.hpp>
+#include <troupe/cluster/replication/snapshot_schedule.hpp>
+#include <troupe/cluster/replication/state_store.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe {
 class partition_runtime;
 }
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// A standby cannot follow, through no fault of the program.
 struct entries_missing : std::runtime_error {
@@ -35,7 +35,7 @@ public:
   void follow(std::string records);
   bool has_loaded_replica() const { return has_loaded_replica_; }
 
-  row_name last() const { return last_; }
+  entry_id last() const { return last_; }
   const snapshot_schedule& sizes() const { return sizes_; }
 
 private:
@@ -43,10 +43,10 @@ private:
   void remember(proto::KeptCommand& command);
 
   partition_runtime& self_;
-  row_name last_;
+  entry_id last_;
   snapshot_schedule sizes_;
   bool has_loaded_replica_ = false;
   std::vector<std::string> early_records_; // received before that
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -50,7 +50,7 @@ void responder::respond(caf::mailbox_element_ptr response, bool has_acted,
   if (is_duplicate || !is_wanted)
     return keep_spare(response->stages);
   if (has_lease && buffers)
-    return self_.buffer(keep::held_answer{std::move(response)});
+    return self_.buffer(replication::held_answer{std::move(response)});
   if (self_.journal()) // the handler may still record events
     self_.journal()->remember_response(*response);
   send(std::move(response), has_lease, context);
@@ -77,14 +77,14 @@ bool responder::try_return(caf::mailbox_element& request,
   };
   bool has_lease = self_.life.may_send();
   if (has_lease && self_.buffers_output()) {
-    scratch_bytes<keep::held_bytes> encoded;
+    scratch_bytes<replication::held_bytes> encoded;
     if (remote && !self_.journal()->has_commands()
         && !encode_payload(self_.actor().home_system(), result, 0,
                            encoded.bytes))
-      self_.buffer(
-          keep::held_bytes{std::move(request.sender), id, encoded.bytes});
+      self_.buffer(replication::held_bytes{std::move(request.sender), id,
+                                           encoded.bytes});
     else
-      self_.buffer(keep::held_answer{make_element()});
+      self_.buffer(replication::held_answer{make_element()});
   } else if (has_lease && remote) {
     self_.plane().counters().answered.add(1);
     remote->answer(id, self_.epoch(), result);
@@ -97,7 +97,7 @@ bool responder::try_return(caf::mailbox_element& request,
   return true;
 }
 
-void responder::send(const keep::held_bytes& response, bool has_lease) {
+void responder::send(const replication::held_bytes& response, bool has_lease) {
   if (!has_lease)
     return send(caf::make_mailbox_element(response.to, response.asked, {},
                                           caf::message{}),
@@ -180,7 +180,7 @@ void responder::fail(const ledger::list<ledger::request>& requests,
 void responder::fail_after_commit(const ledger::request& request,
                                   const caf::error& error) {
   if (request.source && self_.buffers_output() && !self_.is_rolled_back())
-    self_.buffer(keep::held_answer{
+    self_.buffer(replication::held_answer{
         caf::make_mailbox_element(request.source, request.mid, {}, error)});
   else
     fail({request}, error);

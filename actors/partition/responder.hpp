@@ -35,7 +35,7 @@ public:
   /// Without the lease, the caller gets `outcome_unknown` instead.
   void send(caf::mailbox_element_ptr response, bool has_lease,
             caf::execution_unit* context);
-  void send(const keep::held_bytes& response, bool has_lease);
+  void send(const replication::held_bytes& response, bool has_lease);
   /// The nodes that a message has visited, ending with this node.
   node_path path_of(node_id origin, caf::mailbox_element& message) const;
 

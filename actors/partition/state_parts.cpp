@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <optional>
 
-#include <troupe/cluster/keep/wire_fields.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 bool read_in_parts(std::string_view state,
                    const std::function<void(std::string_view)>& saved,
@@ -26,8 +26,8 @@ bool read_in_parts(std::string_view state,
   };
   while (whole < state.size()) {
     auto after = state.substr(whole);
-    keep::wire_field next;
-    if (!keep::take_field(after, next))
+    replication::wire_field next;
+    if (!replication::take_field(after, next))
       return false;
     bool is_saved =
         next.id == proto::KeptState::kSavedFieldNumber && next.bytes.data();
@@ -43,4 +43,4 @@ bool read_in_parts(std::string_view state,
   return hand_over();
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -7,7 +7,7 @@ namespace troupe::proto {
 class KeptState;
 } // namespace troupe::proto
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Reads a KeptState in the order of its bytes: `saved` gets what `on_save`
 /// returned, where it lies, and `rest` all else, a megabyte at a time. So it
@@ -18,4 +18,4 @@ bool read_in_parts(std::string_view state,
                    const std::function<void(std::string_view)>& saved,
                    const std::function<void(proto::KeptState&)>& rest);
 
-} // namespace troupe::keep
+} // namespace troupe::replication

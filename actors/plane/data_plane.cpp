@@ -23,7 +23,7 @@ data_plane::data_plane(caf::actor_system& sys, plane_listener& listener,
 }
 
 void data_plane::attach(config cfg, link::transport& links,
-                        keep::replication_driver* replication) {
+                        replication::replication_driver* replication) {
   replication_ = replication;
   config_ = std::move(cfg);
   flow_.start();

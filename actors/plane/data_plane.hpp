@@ -29,7 +29,7 @@
 namespace troupe {
 
 class actor_timers;
-namespace keep {
+namespace replication {
 class replication_driver;
 }
 namespace tracing {
@@ -68,7 +68,7 @@ public:
 
   /// The node has its id and its links, so messages may leave.
   void attach(config cfg, link::transport& links,
-              keep::replication_driver* replication = nullptr);
+              replication::replication_driver* replication = nullptr);
   bool is_attached() const { return links_.load() != nullptr; }
   /// Refuses new messages, and fails the held ones.
   void stop();
@@ -100,7 +100,7 @@ public:
   plane_listener& listener() { return listener_; }
   caf::actor_system& system() { return sys_; }
   link::transport& links() { return *links_.load(std::memory_order_acquire); }
-  keep::replication_driver* replication() const { return replication_; }
+  replication::replication_driver* replication() const { return replication_; }
   const config& cfg() const { return config_; }
   /// There are several, so that threads do not share a reference count.
   const caf::strong_actor_ptr& gate() const {
@@ -196,7 +196,7 @@ private:
   caf::actor_system& sys_;
   plane_listener& listener_;
   router_factory* make_router_;
-  keep::replication_driver* replication_ = nullptr;
+  replication::replication_driver* replication_ = nullptr;
   std::atomic<bool> durable_{false};
   actor_timers* timers_; // null if the actor system uses another clock
   config config_;

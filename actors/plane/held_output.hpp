@@ -22,7 +22,7 @@ struct region_plane;
 
 /// What a partition says before its events are on disk: it waits in the
 /// journal, in order.
-namespace troupe::keep {
+namespace troupe::replication {
 
 struct held_answer {
   caf::mailbox_element_ptr what;
@@ -75,4 +75,4 @@ struct held_letter { // to an outlet
 using held_output = std::variant<held_answer, held_bytes, held_message,
                                  held_word, held_letter, std::function<void()>>;
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -116,8 +116,8 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
     bool acted = false;
     auto path = voucher::take_over(*what, acted);
     by->plane().counters().put_off.add(1);
-    by->buffer(keep::held_message{&plane_, &to, p, acted, std::move(what),
-                                  std::move(path)});
+    by->buffer(replication::held_message{&plane_, &to, p, acted,
+                                         std::move(what), std::move(path)});
     return errc::none;
   }
   bool plain = what->stages.empty() && expires == boot_time{0}
@@ -127,7 +127,8 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
   return accept_locked(to, p, std::move(what), ctx, expires, keeps);
 }
 
-void message_sender::release(keep::held_message& message, bool has_lease) {
+void message_sender::release(replication::held_message& message,
+                             bool has_lease) {
   if (has_lease)
     accept_locked(*message.to, message.partition, std::move(message.what),
                   nullptr, {}, overload::is_told, &message);
@@ -162,7 +163,8 @@ TROUPE_IN_PLACE bool message_sender::enter(slot& at,
 errc message_sender::accept_locked(region_plane& to, partition_id p,
                                    caf::mailbox_element_ptr&& what,
                                    caf::execution_unit* ctx, boot_time expires,
-                                   overload keeps, keep::held_message* held,
+                                   overload keeps,
+                                   replication::held_message* held,
                                    rare<stream_place> place) {
   if (!plane_.is_attached())
     return plane_.refusals().refuse(*what, to, errc::wrong_state,

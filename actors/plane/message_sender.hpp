@@ -43,7 +43,7 @@ public:
   errc accept_at(region_plane& to, partition_id p, stream_place from,
                  caf::mailbox_element_ptr&& what);
   /// For a message that has waited for its sender's commit.
-  void release(keep::held_message& message, bool has_lease);
+  void release(replication::held_message& message, bool has_lease);
 
   // -- held messages ----------------------------------------------------------
 
@@ -69,7 +69,7 @@ private:
   errc accept_locked(region_plane& to, partition_id p,
                      caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,
                      boot_time expires, overload keeps,
-                     keep::held_message* held = nullptr,
+                     replication::held_message* held = nullptr,
                      rare<stream_place> place = {});
   template <class F>
   void each_active(F f);

@@ -67,7 +67,7 @@ public:
   enum class release : std::uint8_t { now, later, never };
   /// For a message that the actor sends now. `later`: pass it to `buffer`.
   virtual release release_time() const = 0;
-  virtual void buffer(keep::held_output&& output) = 0;
+  virtual void buffer(replication::held_output&& output) = 0;
   /// Explains why this request would wait for its own handler, if it would.
   virtual const char* deadlock_of(const caf::mailbox_element& x) const = 0;
 

@@ -34,7 +34,7 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
                     ? from->release_time()
                     : partition_endpoint::release::now;
   if (leaves == partition_endpoint::release::later)
-    from->buffer(keep::held_word{ctrl(), std::move(what)});
+    from->buffer(replication::held_word{ctrl(), std::move(what)});
   else if (leaves == partition_endpoint::release::never)
     refuse(*what);
   else

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include <troupe/actors/replication/log_client.hpp>
-#include <troupe/cluster/keep/replicator.hpp>
 #include <troupe/cluster/prefetch.hpp>
+#include <troupe/cluster/replication/replicator.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Collects entries while the disk is busy, and joins the entries of an actor's
 /// consecutive messages into one batch. The actor does not hold a batch itself,
@@ -24,7 +24,7 @@ public:
 
   /// Returns false if the buffer is full.
   bool add(caf::actor_control_block* actor, log_client* client,
-           const row& entry) {
+           const log_record& entry) {
     if (bodies_.size() == entries_max
         || bytes_.size() + entry.body.size() > bytes_max)
       return false;
@@ -39,11 +39,13 @@ public:
     } else {
       if (client)
         client->open_batch = {serial_, batches_.size()};
-      batches_.push_back(
-          {{actor, client},
-           {entry.key, entry.epoch, {entry.before, entry.number - 1}, {}},
-           position,
-           position});
+      batches_.push_back({{actor, client},
+                          {entry.key,
+                           entry.epoch,
+                           {entry.previous_epoch, entry.index - 1},
+                           {}},
+                          position,
+                          position});
     }
     return true;
   }
@@ -83,7 +85,7 @@ private:
     std::size_t count = 1;
   };
 
-  batch* find_batch(const log_client* client, const row& entry) {
+  batch* find_batch(const log_client* client, const log_record& entry) {
     if (!client || client->open_batch.first != serial_)
       return nullptr;
     auto& found = batches_[client->open_batch.second];
@@ -98,4 +100,4 @@ private:
   std::vector<std::string_view> views_;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -6,7 +6,7 @@
 
 #include <caf/actor_control_block.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// A partition actor as replication sees it. All functions may run on any
 /// thread.
@@ -41,4 +41,4 @@ struct log_client_ptr {
   log_client* operator->() const { return client; }
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

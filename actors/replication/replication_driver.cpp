@@ -11,31 +11,31 @@
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
-replication_driver::replication_driver(surroundings in)
-    : in_(std::move(in)),
-      repairs_({in_.log, in_.store, in_.now,
+replication_driver::replication_driver(dependencies deps)
+    : deps_(std::move(deps)),
+      repairs_({deps_.log, deps_.store, deps_.now,
                 [this](node_id to, frame_kind kind, std::string_view bytes) {
                   if (!is_stopped_)
                     send(to, kind, bytes);
                 },
                 [this](partition_key key) { request_snapshot(key); },
                 [this](partition_key key, node_id by) {
-                  post([=, this, is_whole = in_.store.seems_whole(key)] {
-                    core_.repair_refused(key, by, is_whole);
+                  post([=, this, is_intact = deps_.store.seems_intact(key)] {
+                    core_.repair_refused(key, by, is_intact);
                   });
                 },
-                [this](partition_key key, row_name last) {
+                [this](partition_key key, entry_id last) {
                   post([=, this] { core_.learn_commit(key, last); });
                 }},
-               in_.config.started.value << 40),
-      core_(in_.config, in_.log,
+               deps_.config.started.value << 40),
+      core_(deps_.config, deps_.log,
             [this](std::string_view records) {
               catches_up_until_ = core_.catches_up_until();
               standbys_.feed(records);
             }),
-      standbys_(in_.store, in_.config.uncommitted_bytes_max) {
+      standbys_(deps_.store, deps_.config.uncommitted_bytes_max) {
 }
 
 void replication_driver::stop() {
@@ -46,7 +46,7 @@ void replication_driver::stop() {
     inbox_.tasks.clear();
     inbox_.entries = {};
   }
-  core_ = replicator{in_.config, in_.log}; // frees the queued records
+  core_ = replicator{deps_.config, deps_.log}; // frees the queued records
   barriers_.clear();
   owners_.clear();
   held_commits_.clear();
@@ -113,14 +113,14 @@ void replication_driver::apply_inbox() {
 // -- input from partitions ----------------------------------------------------
 
 void replication_driver::append(caf::actor_control_block* actor,
-                                log_client* client, const row& entry) {
+                                log_client* client, const log_record& entry) {
   if (std::lock_guard guard{inbox_.mutex};
       is_disk_busy_ && !is_stopped_ && inbox_.entries.add(actor, client, entry))
     return;
   auto guard = acquire();
   apply_batch({actor, client}, {entry.key,
                                 entry.epoch,
-                                {entry.before, entry.number - 1},
+                                {entry.previous_epoch, entry.index - 1},
                                 {&entry.body, 1}});
   perform(std::move(guard));
 }
@@ -151,7 +151,7 @@ void replication_driver::apply_batch(log_client_ptr owner,
                        "state that the partition was to begin with")});
 }
 
-void replication_driver::add_snapshot(partition_key key, row_name last,
+void replication_driver::add_snapshot(partition_key key, entry_id last,
                                       replicator::snapshot_bytes bytes) {
   post([=, this, bytes = std::move(bytes)] {
     core_.add_snapshot(key, last, bytes);
@@ -159,7 +159,7 @@ void replication_driver::add_snapshot(partition_key key, row_name last,
 }
 
 void replication_driver::add_initial_snapshot(
-    partition_key key, row_name last, replicator::snapshot_bytes bytes) {
+    partition_key key, entry_id last, replicator::snapshot_bytes bytes) {
   auto guard = acquire();
   core_.add_initial_snapshot(key, last, std::move(bytes));
   perform(std::move(guard));
@@ -169,22 +169,23 @@ bool replication_driver::has_full_replica(partition_key key) {
   if (!has_full_replicas_.load(std::memory_order_relaxed))
     return false;
   std::lock_guard guard{mutex_};
-  return core_.replicas().cramped().contains(key);
+  return core_.replicas().out_of_space().contains(key);
 }
 
 // -- input from the coordinator -----------------------------------------------
 
-void replication_driver::assign(partition_key key, const assignment& row,
-                                disk_counts disks) {
+void replication_driver::assign(partition_key key, const assignment& assigned,
+                                replica_counts counts) {
   apply_or_post([=, this] {
-    core_.assign(in_.now(), key, row, disks);
-    if (row.stage != stage::unassigned && row.owner != in_.config.self)
+    core_.assign(deps_.now(), key, assigned, counts);
+    if (assigned.stage != stage::unassigned
+        && assigned.owner != deps_.config.self)
       owners_.erase(key);
   });
 }
 
 void replication_driver::open(std::vector<partition_key> spare) {
-  post([this, spare = std::move(spare)] { core_.open(in_.now(), spare); });
+  post([this, spare = std::move(spare)] { core_.open(deps_.now(), spare); });
 }
 
 void replication_driver::drop(std::vector<partition_key> keys) {
@@ -202,30 +203,31 @@ void replication_driver::offer(node_id owner,
 }
 
 std::vector<finding>
-replication_driver::tick(boot_time patience, room_of_nodes room,
+replication_driver::tick(boot_time timeout, node_capacity capacity,
                          const std::function<bool(node_id)>& is_gone) {
-  repairs_.look();
+  repairs_.tick();
   auto guard = try_acquire(0);
   if (!guard && ++skipped_ticks_ < 5)
     return {};
   if (!guard)
     guard = acquire();
   skipped_ticks_ = 0;
-  auto findings = core_.tick(in_.now(), patience, std::move(room), is_gone);
+  auto findings =
+      core_.tick(deps_.now(), timeout, std::move(capacity), is_gone);
   is_congested_ = core_.is_congested();
-  has_full_replicas_ = !core_.replicas().cramped().empty();
+  has_full_replicas_ = !core_.replicas().out_of_space().empty();
   slow_disks_ = core_.replicas().slow_disks();
   bool accepts_deferred = core_.can_accept_deferred();
   perform_on_disk_thread(std::move(guard));
   if (accepts_deferred)
-    post([this] { core_.accept_deferred(in_.now()); });
+    post([this] { core_.accept_deferred(deps_.now()); });
   return findings;
 }
 
 std::set<node_id> replication_driver::damaged_nodes() {
   auto nodes = repairs_.damaged_peers();
-  if (in_.log.is_damaged())
-    nodes.insert(in_.config.self);
+  if (deps_.log.is_damaged())
+    nodes.insert(deps_.config.self);
   return nodes;
 }
 
@@ -254,7 +256,7 @@ void replication_driver::after_sync(std::function<void()> task) {
 bool replication_driver::has_uncommitted() {
   std::lock_guard guard{mutex_};
   return inbox_.has_tasks || is_disk_busy_ || core_.queued_writes() > 0
-         || core_.replicas().unkept_bytes() > 0;
+         || core_.replicas().unacknowledged_bytes() > 0;
 }
 
 // -- backups ------------------------------------------------------------------
@@ -270,7 +272,7 @@ void replication_driver::release_commits() {
   perform(std::move(guard));
 }
 
-void replication_driver::install(partition_key key, row_name last,
+void replication_driver::install(partition_key key, entry_id last,
                                  replicator::snapshot_bytes bytes) {
   post(
       [=, this, bytes = std::move(bytes)] { core_.install(key, last, bytes); });
@@ -292,12 +294,12 @@ void replication_driver::receive(node_id from, frame_kind kind,
 void replication_driver::apply_frame(node_id from, frame_kind kind,
                                      std::string_view bytes) {
   if (kind == frame_kind::rows) {
-    if (auto number = take_shipment_header(bytes))
-      core_.receive(in_.now(), from, *number, bytes);
+    if (auto sequence = take_append_header(bytes))
+      core_.receive(deps_.now(), from, *sequence, bytes);
   } else if (auto report = decode_report(bytes)) {
     if (report->damaged)
-      repairs_.hear_of_damage(from);
-    core_.receive(in_.now(), from, std::move(*report));
+      repairs_.mark_damaged(from);
+    core_.receive(deps_.now(), from, std::move(*report));
   }
 }
 
@@ -308,7 +310,7 @@ void replication_driver::connected(node_id peer) {
 
 void replication_driver::session_ended(node_id peer) {
   repairs_.session_ended(peer);
-  apply_or_post([this, peer] { core_.session_ended(in_.now(), peer); });
+  apply_or_post([this, peer] { core_.session_ended(deps_.now(), peer); });
 }
 
 // -- output -------------------------------------------------------------------
@@ -318,10 +320,10 @@ void replication_driver::perform(lock guard) {
     return;
   bool is_free =
       core_.has_write() ? !is_disk_busy_.exchange(true) : !is_disk_busy_;
-  auto out = core_.take_output(in_.now(), is_free);
-  if (!out.shipments.empty()) {
+  auto out = core_.take_output(deps_.now(), is_free);
+  if (!out.requests.empty()) {
     std::lock_guard outbox_guard{outbox_.mutex};
-    std::ranges::move(out.shipments, std::back_inserter(outbox_.queue));
+    std::ranges::move(out.requests, std::back_inserter(outbox_.queue));
   }
   auto commits = std::exchange(held_commits_, {});
   commits.reserve(out.commits.size());
@@ -341,10 +343,10 @@ void replication_driver::perform(lock guard) {
     commits.swap(held_commits_);
   guard.unlock();
 
-  if (!out.shipments.empty())
-    send_shipments();
+  if (!out.requests.empty())
+    send_requests();
   if (out.write)
-    in_.log.append(std::move(*out.write), [this] { on_disk_free(); });
+    deps_.log.append(std::move(*out.write), [this] { on_disk_free(); });
   for (auto& one : out.reads)
     read(one);
   if (!commits.empty()) {
@@ -366,7 +368,7 @@ void replication_driver::perform_on_disk_thread(lock guard) {
 
 void replication_driver::wake_disk_thread() {
   if (!is_disk_busy_.exchange(true))
-    in_.log.append({}, [this] { on_disk_free(); });
+    deps_.log.append({}, [this] { on_disk_free(); });
 }
 
 void replication_driver::on_disk_free() {
@@ -374,7 +376,7 @@ void replication_driver::on_disk_free() {
   lock guard{mutex_};
   if (is_stopped_)
     return;
-  auto done = core_.is_writing() ? core_.write_done(in_.now()) : log_write{};
+  auto done = core_.is_writing() ? core_.write_done(deps_.now()) : log_write{};
   std::vector<task> due;
   for (; due.size() < done.barriers; barriers_.pop_front())
     due.push_back(std::move(barriers_.front()));
@@ -387,16 +389,16 @@ void replication_driver::on_disk_free() {
   apply_inbox();
   perform(std::move(guard));
   for (auto key : done.abandoned_snapshots)
-    in_.store.discard_partial_snapshot(key);
+    deps_.store.discard_partial_snapshot(key);
   for (auto& next : due)
     next();
   if (gathers)
-    in_.log.gather(expected, [this] { on_disk_free(); });
+    deps_.log.gather(expected, [this] { on_disk_free(); });
 }
 
 // One thread sends at a time, because an acknowledgement also covers all
-// shipments with lower numbers.
-void replication_driver::send_shipments() {
+// requests with lower numbers.
+void replication_driver::send_requests() {
   lock guard{outbox_.mutex};
   if (std::exchange(outbox_.is_sending, true))
     return;
@@ -404,8 +406,9 @@ void replication_driver::send_shipments() {
     auto next = std::move(outbox_.queue.front());
     outbox_.queue.pop_front();
     guard.unlock();
-    auto header = shipment_header(next.number);
-    send(next.to, frame_kind::rows, {header.data(), header.size()}, next.rows);
+    auto header = append_header(next.sequence);
+    send(next.to, frame_kind::rows, {header.data(), header.size()},
+         next.records);
   }
   outbox_.is_sending = false;
 }
@@ -413,17 +416,18 @@ void replication_driver::send_shipments() {
 void replication_driver::send(node_id to, frame_kind kind,
                               std::string_view head, std::string_view rest) {
   std::string_view parts[] = {head, rest};
-  auto sent = in_.links.send(to, {link::frame_class::reserved,
-                                  static_cast<std::uint8_t>(kind),
-                                  order_of(kind), parts});
-  // The acknowledgement of the next shipment would count for this one.
+  auto sent = deps_.links.send(to, {link::frame_class::reserved,
+                                    static_cast<std::uint8_t>(kind),
+                                    order_of(kind), parts});
+  // The acknowledgement of the next request would count for this one.
   TROUPE_ASSERT(sent != link::send_result::too_large,
                 "entries for node {} do not fit into a frame", to.value);
 }
 
 void replication_driver::read(const gap& missing) {
-  in_.log.in_background([this, missing] {
-    auto data = in_.log.read_missing(missing.key, missing.has, missing.upto);
+  deps_.log.in_background([this, missing] {
+    auto data = deps_.log.read_missing(missing.key, missing.epoch_ends,
+                                       missing.last_index);
     if (!data)
       request_snapshot(missing.key);
     auto guard = acquire();
@@ -441,4 +445,4 @@ void replication_driver::request_snapshot(partition_key key) {
     owner->request_snapshot();
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

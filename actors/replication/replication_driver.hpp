@@ -7,12 +7,12 @@
 #include <vector>
 
 #include <troupe/actors/replication/entry_buffer.hpp>
-#include <troupe/actors/replication/mending.hpp>
+#include <troupe/actors/replication/repair_driver.hpp>
 #include <troupe/actors/replication/standby_feeder.hpp>
 #include <troupe/cluster/link/transport.hpp>
 #include <troupe/cluster/node/replica_supervisor.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Runs a node's `replicator` under a lock, and performs its output on the
 /// disk, the links and the partitions.
@@ -22,7 +22,7 @@ namespace troupe::keep {
 ///          lock is taken. The next holder of the lock applies the inbox.
 class replication_driver final : public replicator_port {
 public:
-  struct surroundings {
+  struct dependencies {
     replicator::config config;
     entry_log& log;
     state_store& store;
@@ -30,17 +30,17 @@ public:
     std::function<boot_time()> now;
     bool saves_at_once = false; // as in testing::cluster_options
   };
-  explicit replication_driver(surroundings in);
+  explicit replication_driver(dependencies deps);
   /// The disk is closing. No further output is performed.
   void stop();
 
   // -- for partitions ---------------------------------------------------------
 
   void append(caf::actor_control_block* actor, log_client* client,
-              const row& entry);
-  void add_snapshot(partition_key key, row_name last,
+              const log_record& entry);
+  void add_snapshot(partition_key key, entry_id last,
                     replicator::snapshot_bytes bytes);
-  void add_initial_snapshot(partition_key key, row_name last,
+  void add_initial_snapshot(partition_key key, entry_id last,
                             replicator::snapshot_bytes bytes);
   /// A replica that the partition cannot do without has a full disk.
   bool has_full_replica(partition_key key);
@@ -48,24 +48,24 @@ public:
     return is_congested_.load(std::memory_order_relaxed);
   }
   std::size_t uncommitted_bytes_max() const {
-    return in_.config.uncommitted_bytes_max;
+    return deps_.config.uncommitted_bytes_max;
   }
-  bool saves_at_once() const { return in_.saves_at_once; }
+  bool saves_at_once() const { return deps_.saves_at_once; }
 
   // -- for the coordinator ----------------------------------------------------
 
-  const log_view& log() const override { return in_.log; }
-  const state_store& store() const override { return in_.store; }
-  void assign(partition_key key, const assignment& row,
-              disk_counts disks) override;
+  const log_view& log() const override { return deps_.log; }
+  const state_store& store() const override { return deps_.store; }
+  void assign(partition_key key, const assignment& assigned,
+              replica_counts counts) override;
   void open(std::vector<partition_key> spare) override;
   void drop(std::vector<partition_key> keys) override;
   void offer(node_id owner, std::vector<partition_key> spare) override;
   std::vector<finding>
-  tick(boot_time patience, room_of_nodes room,
+  tick(boot_time timeout, node_capacity capacity,
        const std::function<bool(node_id)>& is_gone) override;
   bool is_catching_up() const override {
-    return in_.now() < catches_up_until_.load();
+    return deps_.now() < catches_up_until_.load();
   }
   std::vector<node_id> slow_disks() const override { return slow_disks_; }
   std::set<node_id> damaged_nodes() override;
@@ -83,7 +83,7 @@ public:
   void hold_commits();
   void release_commits();
   /// As `replicator::install`.
-  void install(partition_key key, row_name last,
+  void install(partition_key key, entry_id last,
                replicator::snapshot_bytes bytes);
   void request_snapshot(partition_key key);
 
@@ -112,13 +112,13 @@ private:
   void perform_on_disk_thread(lock guard);
   void wake_disk_thread();
   void on_disk_free();
-  void send_shipments();
+  void send_requests();
   void send(node_id to, frame_kind kind, std::string_view head,
             std::string_view rest = {});
   void read(const gap& missing);
 
-  surroundings in_;
-  mending repairs_;
+  dependencies deps_;
+  repair_driver repairs_;
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> is_disk_busy_{false}; // until `on_disk_free`
 
@@ -137,7 +137,7 @@ private:
   } inbox_;
   struct {
     std::mutex mutex;
-    std::deque<shipment> queue;
+    std::deque<append_request> queue;
     bool is_sending = false;
   } outbox_;
 
@@ -152,4 +152,4 @@ private:
   std::size_t mean_records_ = 0; // per write
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

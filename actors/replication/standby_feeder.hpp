@@ -6,9 +6,9 @@
 #include <utility>
 
 #include <troupe/actors/replication/log_client.hpp>
-#include <troupe/cluster/keep/state_store.hpp>
+#include <troupe/cluster/replication/state_store.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
 /// Passes the records of other owners to this node's standbys.
 ///
@@ -34,14 +34,14 @@ public:
       if (!run.empty())
         to->second->follow(std::exchange(run, {}));
     };
-    each_row(records, [&](row record, std::string_view encoded) {
+    for_each_record(records, [&](log_record record, std::string_view encoded) {
       if (to == standbys_.end() || to->first != record.key) {
         flush();
         to = standbys_.find(record.key);
       }
-      if (to == standbys_.end() || record.what == row::kind::kept)
+      if (to == standbys_.end() || record.type == log_record::kind::commit)
         return;
-      if (record.what != row::kind::state) {
+      if (record.type != log_record::kind::snapshot) {
         run += encoded;
       } else if (record.offset + record.body.size() == record.total) {
         record.offset = record.total; // the standby needs only the size
@@ -77,4 +77,4 @@ private:
   std::size_t unchecked_bytes_ = 0;
 };
 
-} // namespace troupe::keep
+} // namespace troupe::replication

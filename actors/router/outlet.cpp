@@ -80,7 +80,7 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
     by->send_before_commit([send = std::move(send)] { send(true); });
   else if (auto leaves = by->release_time();
            leaves == partition_endpoint::release::later)
-    by->buffer(keep::held_letter{std::move(send)});
+    by->buffer(replication::held_letter{std::move(send)});
   else
     send(leaves == partition_endpoint::release::now);
 }

@@ -155,7 +155,7 @@ void coordinator::applied(boot_time now, const troupe::applied& what,
   view_.under_way.open_all();
   look_at_nodes(now, map);
   for (auto& event : what.events) {
-    view_.stopped.hear(event, map);
+    view_.stopped.on_event(event, map);
     auto kind = event.kind();
     if (kind == proto::EVENT_KIND_NODE_UP)
       view_.came_up = view_.nodes_changed = now;

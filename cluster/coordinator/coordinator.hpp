@@ -42,8 +42,8 @@ class coordinator {
 public:
   /// Asks for weights on behalf of lists of keys.
   static constexpr std::string_view by_keys = "its keys";
-  /// The same for a move that is only to end a quarantine.
-  static constexpr std::string_view by_keeper = "a keeper that can read it";
+  /// The requester of a move whose only purpose is to end a quarantine.
+  static constexpr std::string_view by_replica = "a keeper that can read it";
 
   using strategies = ownership_planner::strategies;
 
@@ -84,7 +84,7 @@ public:
 
   /// The newest level of the map that the node's release reads.
   void reads(node_id node, std::uint32_t level) {
-    view_.reports.reads(node, level);
+    view_.reports.set_level(node, level);
   }
   /// A heartbeat of this node has come since this one leads.
   bool has_heard(node_id node) const { return view_.detector.has_heard(node); }
@@ -155,7 +155,7 @@ public:
   /// No node has come, and no region changed, for a while.
   bool is_settled(boot_time now) const { return view_.is_settled(now); }
 
-  const long_stops& stopped() const { return view_.stopped; }
+  const stopped_nodes& stopped() const { return view_.stopped; }
 
 private:
   void on_plan(boot_time now, command_origin from, const proto::PlanRequest&,

@@ -70,7 +70,7 @@ bool coordinator::is_early(const entry_builder& b, queued_command& what) {
   what.since = what.since.value_or(b.now);
   return a && a->stage == stage::running && a->epoch.value == row.epoch()
          && b.now - *what.since < patience
-         && replicas_.awaits_copy(b, key_of(row), node_id{row.node()});
+         && replicas_.awaits_replica(b, key_of(row), node_id{row.node()});
 }
 
 // Of two moves of one partition the first holds; a node that is about to leave
@@ -96,7 +96,7 @@ void coordinator::add_requests(entry_builder& b) {
       lost = row.state_lost();
       return known;
     };
-    // A keeper's end brings many wishes, and its partitions need room too.
+    // A lost replica causes many proposals, and its partitions need space too.
     bool is_crowded = one.command.has_keep() && 2 * b.unclaimed >= b.rows_max;
     if (one.bytes == 0)
       one.bytes = one.command.ByteSizeLong();
@@ -154,7 +154,7 @@ void coordinator::refuse_without_state(command_origin from,
   auto& region = map.region(region_id{row.region()})->settings.name;
   auto number = std::to_string(row.partition());
   auto had = map.name_of(map.find(key_of(row))->source);
-  bool older = view_.reports.newest_remnant(key_of(row)).has_value();
+  bool older = view_.reports.best_leftover(key_of(row)).has_value();
   commands_.answer(
       from, errc::conflict,
       "no node that is up has the state of partition " + number + " of '"

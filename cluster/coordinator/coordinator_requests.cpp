@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/disks_untold.hpp>
+#include <troupe/cluster/coordinator/disk_reports_pending.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -126,7 +126,7 @@ void coordinator::request(boot_time now, command_origin from,
     on_plan(now, from, what.plan(), cause, map);
     break;
   case one::kMove:
-    if (what.asked_by() == by_keeper && !is_quarantined(what.move(), map))
+    if (what.asked_by() == by_replica && !is_quarantined(what.move(), map))
       commands_.answer(from, errc::conflict, "it is not quarantined",
                        "nothing to do");
     else
@@ -358,7 +358,7 @@ void coordinator::on_move(boot_time now, command_origin from,
                                 + " now",
                             "wait until it is running, then try again");
   if (a.stage == stage::running
-      && view_.reports.lacks_room(target->id, *region))
+      && view_.reports.lacks_disk_space(target->id, *region))
     return commands_.answer(from, errc::conflict,
                             "'" + what.to()
                                 + "' has too little free disk space",
@@ -393,29 +393,29 @@ void coordinator::on_move(boot_time now, command_origin from,
 bool coordinator::is_kept(partition_key key, const shard_map& map) const {
   auto& a = *map.find(key);
   auto is_up = [&](node_id id) { return map.is_up(id); };
-  return a.keepers && a.source_epoch
-         && std::ranges::any_of(a.keepers->nodes, is_up)
+  return a.replicas && a.source_epoch
+         && std::ranges::any_of(a.replicas->nodes, is_up)
          && view_.reports.source_of(key, a, map, false) != node_id{};
 }
 
-// Unless a keeper is up after all, the row begins with the best that is left.
+// Uses the best leftover replica, unless an in-sync replica is up after all.
 failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
                                  const shard_map& map) const {
   auto key = key_of(row);
   auto source = view_.reports.source_of(key, *map.find(key), map, false);
   if (source && *source)
     return {};
-  if (map.level() < map_level_heirs)
+  if (map.level() < map_level_move_targets)
     return {errc::conflict,
             "the cluster's map is at level " + std::to_string(map.level())
                 + ", which does not support recovery from an older replica",
             "forget the nodes that are gone, then: troupectl upgrade finish"};
-  // A node looks for older copies only after a fifth of that step.
+  // A node searches for leftover replicas only after a fifth of `move_step`.
   bool is_new = now - view_.came_up < view_.settings.move_step / 3;
   if (!source || is_new || !view_.under_way.is_long_stranded(now, key)
       || view_.under_way.many_start(now - view_.settings.move_step))
-    return {errc::conflict, disks_untold, "try again in a few seconds"};
-  auto best = view_.reports.newest_remnant(key);
+    return {errc::conflict, disk_reports_pending, "try again in a few seconds"};
+  auto best = view_.reports.best_leftover(key);
   if (!best && ownerless().size() > view_.settings.heartbeat_facts_max)
     return {errc::conflict,
             "nodes report only the first "

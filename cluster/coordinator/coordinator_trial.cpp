@@ -2,8 +2,8 @@
 // of them.
 #include <troupe/cluster/coordinator/coordinator.hpp>
 
-#include <troupe/cluster/feed/reader_region.hpp>
 #include <troupe/cluster/map/codec.hpp>
+#include <troupe/cluster/map/reader_region.hpp>
 
 namespace troupe {
 

@@ -12,9 +12,9 @@
 
 namespace troupe {
 
-/// Nodes on which partitions have lately failed to start, as with a program
-/// that cannot read what they have stored. Others take these, so nothing else
-/// shows it before all nodes have that program.
+/// Recent start failures by node, for example of a program that cannot read the
+/// stored state. Other nodes take over those partitions, so the problem would
+/// otherwise stay hidden until all nodes run that program.
 ///
 /// In:      each partition that changed; on every node.
 /// Threads: none of its own.
@@ -23,15 +23,15 @@ public:
   struct row {
     node_id node;
     region_id region;
-    std::size_t partitions = 0; // that have not run there since
+    std::size_t partitions = 0; // failed and have not run there since
     std::string failure;        // the last one
-    bool others_start = false;  // one has there, after that
+    bool others_start = false;  // a partition has started there since
   };
 
-  /// By the wall clock: a node that starts applies old entries again.
+  /// Uses the entry's wall-clock time, as a starting node replays old entries.
   void failed(partition_key key, const assignment& a) {
     auto& one = all_[{key.region, a.target}];
-    if (one.is_over(a.stage_time_us))
+    if (one.is_expired(a.stage_time_us))
       one.partitions.clear();
     one.partitions.insert(key.partition);
     one.failure = a.failure ? *a.failure : "";
@@ -44,23 +44,23 @@ public:
       one->second.others_start = true;
     }
   }
-  /// It is gone, or quarantined: no node is to blame.
+  /// The partition is removed or quarantined, so no node is at fault.
   void forget(partition_key key) {
     for (auto i = all_.lower_bound({key.region, {}});
          i != all_.end() && i->first.first == key.region; ++i)
       i->second.partitions.erase(key.partition);
   }
-  /// Its process has ended: the next may be of another program.
+  /// The node's process has ended. The next one may run another program.
   void lost(node_id node) {
     std::erase_if(all_, [&](auto& one) { return one.first.second == node; });
   }
 
-  /// Of the last five minutes. The leader tries a node that lacks its share
-  /// more often.
+  /// The failures of the last five minutes. The leader retries a node that
+  /// lacks its share of partitions more often than that.
   std::vector<row> recent(std::uint64_t time_us) const {
     std::vector<row> out;
     for (const auto& [where, one] : all_)
-      if (!one.partitions.empty() && !one.is_over(time_us))
+      if (!one.partitions.empty() && !one.is_expired(time_us))
         out.push_back({where.second, where.first, one.partitions.size(),
                        one.failure, one.others_start});
     return out;
@@ -73,7 +73,7 @@ private:
     std::uint64_t at_us = 0;
     bool others_start = false;
 
-    bool is_over(std::uint64_t time_us) const {
+    bool is_expired(std::uint64_t time_us) const {
       return time_us > at_us + 300'000'000;
     }
   };

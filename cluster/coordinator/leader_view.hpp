@@ -7,10 +7,10 @@
 
 #include <troupe/cluster/coordinator/failure_detector.hpp>
 #include <troupe/cluster/coordinator/load_table.hpp>
-#include <troupe/cluster/coordinator/long_stops.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
 #include <troupe/cluster/coordinator/node_reports.hpp>
 #include <troupe/cluster/coordinator/partitions_under_way.hpp>
+#include <troupe/cluster/coordinator/stopped_nodes.hpp>
 
 namespace troupe {
 
@@ -76,7 +76,7 @@ struct leader_view {
   node_reports reports;
   load_table load;
   partitions_under_way under_way;
-  long_stops stopped;
+  stopped_nodes stopped;
   absences away;
   troupe::named_keys named_keys;
   std::set<std::pair<partition_key, node_id>> damaged; // unreadable replicas

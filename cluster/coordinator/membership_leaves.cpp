@@ -1,19 +1,18 @@
 // Nodes that have asked to leave.
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/membership_planner.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/coordinator/voter_plan.hpp>
 
 namespace troupe {
 
 namespace {
 
-// How long who leaves waits for other voters.
-constexpr boot_time voters_patience = std::chrono::seconds{5};
+constexpr boot_time voters_timeout = std::chrono::seconds{5};
 
-// But for what waits for its restart. The last partitions go last: those are
-// looked at first.
+// Ignores partitions that wait for the node's restart. Scans backwards, because
+// the last partitions move last.
 bool runs_nothing(const shard_map& map, node_id id) {
   auto& regions = map.regions();
   for (auto i = regions.rbegin(); i != regions.rend(); ++i)
@@ -25,7 +24,7 @@ bool runs_nothing(const shard_map& map, node_id id) {
   return true;
 }
 
-// Whether a node has given all away that others can take.
+// Whether the node has handed over all partitions that others can take.
 bool owns_nothing(const shard_map& map, node_id id) {
   auto takes = [&](auto& kv) {
     return kv.first != id && kv.second.available();
@@ -33,28 +32,29 @@ bool owns_nothing(const shard_map& map, node_id id) {
   return std::ranges::none_of(map.nodes(), takes) || runs_nothing(map, id);
 }
 
-// It has become that since it asked to leave, as a partition failed elsewhere.
-// The next owner has to get its copy first.
-bool is_last_keeper(const shard_map& map, node_id id) {
+// A failure elsewhere can make a node the only replica after it has asked to
+// leave. The next owner must then catch up from it first.
+bool is_only_replica(const shard_map& map, node_id id) {
   for (auto& [number, region] : map.regions())
     for (partition_id p = 0; p < region.partitions.size(); ++p)
       if (auto& a = region.partitions[p];
-          a.keepers && a.keepers->nodes.size() == 1 && a.keepers->has(id)
+          a.replicas && a.replicas->nodes.size() == 1 && a.replicas->has(id)
           && a.owner != id && !a.is_set_aside()
-          && map.has_taker_beside(id, region, p))
+          && map.has_successor(id, region, p))
         return true;
   return false;
 }
 
-// What it was given since it asked goes first, and what it saved for a rest
-// that was called off.
-bool has_given_all(const shard_map& map, const node_record& node, bool rests) {
+// This includes partitions assigned since the node's request, and those saved
+// for a full-cluster shutdown that was cancelled.
+bool is_drained(const shard_map& map, const node_record& node, bool rests) {
   return owns_nothing(map, node.id)
          && (rests || node.intent == intent::restart
-             || !(awaits_return(map, node.id) || is_last_keeper(map, node.id)));
+             || !(awaits_return(map, node.id)
+                  || is_only_replica(map, node.id)));
 }
 
-// So no majority stays: the last three voters remain members.
+// If so, quorum will be lost, because the last three voters remain members.
 template <class Pred>
 bool all_but_one(const shard_map& map, const raft::configuration& members,
                  Pred goes) {
@@ -86,7 +86,7 @@ bool awaits_return(const shard_map& map, node_id id) {
   return false;
 }
 
-bool has_events(const shard_map& map, node_id id) {
+bool is_recovery_source(const shard_map& map, node_id id) {
   for (auto& [number, region] : map.regions())
     if (region.settings.durable())
       for (auto& a : region.partitions)
@@ -95,24 +95,24 @@ bool has_events(const shard_map& map, node_id id) {
   return false;
 }
 
-// When all stop, nobody takes over copies. Without these nodes that ask to
-// leave, a partition could neither answer nor stop.
+// The leaving nodes without which a partition could neither commit nor stop.
+// When all nodes shut down, none takes over their replicas.
 std::set<node_id>
 membership_planner::needed_disks(const entry_builder& b) const {
-  constexpr boot_time patience = std::chrono::seconds{5}; // some may only drain
+  constexpr boot_time timeout = std::chrono::seconds{5}; // some may only drain
   auto drains = [](auto& node) { return node.intent == intent::drain; };
   std::set<node_id> out;
-  if (leaves_.empty() || (!resting_ && b.now - wished_at_ > patience)
+  if (leaves_.empty() || (!resting_ && b.now - leave_requested_at_ > timeout)
       || !all_but_one(b.map, b.members, drains))
     return out;
   auto asks = [&](node_id id) { return leaves_.contains(id); };
   auto stays = [&](node_id id) { return b.map.is_up(id) && !asks(id); };
   for (auto& [number, region] : b.map.regions()) {
-    auto least = static_cast<std::ptrdiff_t>(b.map.keepers_min(region));
+    auto minimum = static_cast<std::ptrdiff_t>(b.map.replicas_min(region));
     for (auto& a : region.partitions)
-      if (a.keepers && a.owner
-          && std::ranges::count_if(a.keepers->nodes, stays) < least)
-        std::ranges::copy_if(a.keepers->nodes, std::inserter(out, out.end()),
+      if (a.replicas && a.owner
+          && std::ranges::count_if(a.replicas->nodes, stays) < minimum)
+        std::ranges::copy_if(a.replicas->nodes, std::inserter(out, out.end()),
                              asks);
   }
   return out;
@@ -122,10 +122,10 @@ membership_planner::needed_disks(const entry_builder& b) const {
 bool membership_planner::stays_voter(const entry_builder& b, node_id id) const {
   return keeps_vote(b.map, b.members, id, leaving_, view_.is_settled(b.now))
          || (is_one_of_three(b.members, id)
-             && b.now - leaves_.at(id).since > voters_patience);
+             && b.now - leaves_.at(id).since > voters_timeout);
 }
 
-// Until it has, nobody can tell whether a majority stays without this one.
+// While another voter is being removed, the remaining quorum is unknown.
 bool membership_planner::other_vote_goes(const entry_builder& b,
                                          node_id than) const {
   return std::ranges::binary_search(b.members.voters, than)
@@ -143,30 +143,29 @@ bool membership_planner::majority_is_in_doubt(const entry_builder& b,
     auto* node = b.map.node(id);
     return id != without && b.map.is_up(id)
            && view_.detector.last_heard(id) >= ready
-           && (node->intent != intent::restart || view_.stopped.stops(*node));
+           && (node->intent != intent::restart
+               || view_.stopped.is_stopping(*node));
   };
   auto& voters = b.members.voters;
   return std::ranges::binary_search(voters, without)
          && 2 * std::ranges::count_if(voters, is_sure) <= std::ssize(voters);
 }
 
-// What one look at all who ask to leave finds.
 struct membership_planner::leave_round {
   bool rests = false;       // partitions are to be saved where they are
   std::set<node_id> needed; // see `needed_disks`
-  node_id last_vote;        // it goes when nobody else is about to
+  node_id last_vote;        // leaves after all other nodes
   bool others_go = false;
   bool awaits_moves = false;
 };
 
-// Who has given everything away is let go: out of the group, or, if nobody can
-// take its vote, as one that is down. If it takes the majority along, whatever
-// still ran would be caught without a lease, and lost with its process: so all
-// partitions are saved where they are first.
+// Releases drained nodes. Each leaves the Raft group, or is marked down if no
+// node can take its vote. If that ends the quorum, all partitions are first
+// saved in place, or they would lose their lease and then their state.
 auto membership_planner::add_leaves(entry_builder& b) -> leave_progress {
   if (b.now < next_leaves_)
     return {};
-  constexpr boot_time pause_max = std::chrono::seconds{1}; // who asks gives up
+  constexpr boot_time pause_max = std::chrono::seconds{1}; // requests expire
   if (!leaves_.empty() || b.map.rests())
     next_leaves_ =
         b.now + std::min(4 * pause_after(b.map.partitions()), pause_max);
@@ -189,7 +188,7 @@ membership_planner::begin_leaves(const entry_builder& b) const {
     return b.map.is_up(id) || starting_nodes_.contains(id);
   });
   leave_round out;
-  // Nothing starts before most of them are back.
+  // No partition starts until a majority of the voters is back.
   out.rests = 2 * serve <= std::ssize(b.members.voters)
               && (b.map.rests() || b.map.level() < 2);
   out.needed = needed_disks(b);
@@ -206,18 +205,18 @@ membership_planner::begin_leaves(const entry_builder& b) const {
 void membership_planner::add_leave(entry_builder& b, node_id id,
                                    leave_round& round) {
   auto* node = b.map.node(id);
-  if (!node || !has_given_all(b.map, *node, round.rests)) {
+  if (!node || !is_drained(b.map, *node, round.rests)) {
     round.awaits_moves = round.others_go = true;
     return;
   }
   bool takes_majority = !majority_without(b.map, b.members, id);
-  if (round.needed.contains(id)) { // the rest may have begun for its vote
+  if (round.needed.contains(id)) { // its vote may have caused the shutdown
     round.rests = round.rests || (resting_ && takes_majority);
     return;
   }
   leaving_.insert(id);
   bool stays_member = stays_voter(b, id) || awaits_return(b.map, id)
-                      || view_.stopped.stops(*node);
+                      || view_.stopped.is_stopping(*node);
   bool group_changes_first =
       stays_member ? other_vote_goes(b, id)
                    : is_member(b.members, id) && b.members.voters.size() > 1;
@@ -231,8 +230,8 @@ void membership_planner::add_leave(entry_builder& b, node_id id,
     add_vote(b, id, round);
 }
 
-// A doubt that lasts is taken for the worst. Who restarts has its time to go:
-// while it is up, a rest would be called off.
+// If the doubt persists, assume that quorum will be lost. A restarting node
+// gets time to exit, as it would cancel a full-cluster shutdown while it is up.
 void membership_planner::add_vote(entry_builder& b, node_id id,
                                   leave_round& round) {
   auto& ready = leaves_.at(id).ready;
@@ -240,14 +239,14 @@ void membership_planner::add_vote(entry_builder& b, node_id id,
   if (!majority_is_in_doubt(b, id))
     return add_stopped(b, id);
   auto lasts = b.now - ready - view_.settings.lease;
-  if (lasts <= voters_patience)
+  if (lasts <= voters_timeout)
     return;
   round.rests = true;
   if (lasts > view_.settings.stop_deadline + view_.settings.move_step)
     add_last_vote(b, id);
 }
 
-// What has come since it asked, and nobody takes, it saves by itself.
+// The node itself saves partitions that arrived late and have no successor.
 void membership_planner::add_left(entry_builder& b, const node_record& node) {
   if (b.members.voters != std::vector{node.id} && !node.lacks_disk()
       && !runs_nothing(b.map, node.id))
@@ -271,10 +270,10 @@ void membership_planner::add_last_vote(entry_builder& b, node_id id) {
   add_stopped(b, id);
 }
 
-// Who drains may be: without a majority nobody could let it go.
+// A draining node may soon ask to leave, which needs a quorum.
 bool membership_planner::any_is_about_to_ask(const entry_builder& b) const {
   constexpr boot_time soon = std::chrono::milliseconds{500};
-  return b.now - wished_at_ < soon
+  return b.now - leave_requested_at_ < soon
          && std::ranges::any_of(b.map.nodes(), [&](auto& kv) {
               return kv.second.liveness == liveness::up
                      && kv.second.intent == intent::drain
@@ -283,7 +282,7 @@ bool membership_planner::any_is_about_to_ask(const entry_builder& b) const {
 }
 
 bool membership_planner::any_disk_is_awaited(const shard_map& map) const {
-  // Not one that waits for people, or for a program that has its region.
+  // Excludes partitions that wait for an operator or for a host of the region.
   auto waits_for_disk = [&](auto& one) {
     auto* a = map.find(one.first);
     return a && !a->is_set_aside()
@@ -293,9 +292,9 @@ bool membership_planner::any_disk_is_awaited(const shard_map& map) const {
          || !view_.away.restarting.empty() || awaits_return(map);
 }
 
-// No partition runs, and what each had is on its owner's disk. The last ones
-// get there last. A durable one that waits for dead keepers never does, and
-// loses nothing by that.
+// All partitions have stopped and are saved on their owners' disks. Scans
+// backwards, because the last ones stop last. A durable partition that waits
+// for dead replicas never stops, but loses no data.
 bool membership_planner::is_at_rest(const entry_builder& b) const {
   auto has_had_time = [&](partition_key key) {
     auto step = view_.under_way.moving().find(key);
@@ -305,12 +304,14 @@ bool membership_planner::is_at_rest(const entry_builder& b) const {
   auto& regions = b.map.regions();
   for (auto i = regions.rbegin(); i != regions.rend(); ++i) {
     auto& [region, record] = *i;
-    keeper_places places{b.map.nodes(), record, {}, b.map.keepers_min(record)};
+    replica_placement placement{
+        b.map.nodes(), record, {}, b.map.replicas_min(record)};
     for (auto p = static_cast<partition_id>(record.partitions.size());
          p-- > 0;) {
       auto& a = record.partitions[p];
       if (!b.map.is_up(a.owner)
-          || (places.is_stuck(a, view_.stopped) && has_had_time({region, p})))
+          || (placement.is_stuck(a, view_.stopped)
+              && has_had_time({region, p})))
         continue;
       if (!a.awaits_restart()
           || view_.reports.holder_of({region, p}, a) != a.owner)

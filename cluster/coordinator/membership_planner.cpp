@@ -5,18 +5,18 @@
 
 namespace troupe {
 
-// The intent is `add_down`'s, of the same entry, not somebody's wish.
+// The intent was not requested: `add_down` set it in the same entry.
 static bool was_thought_to_restart(const node_record& node) {
   return node.liveness == liveness::down && node.intent == intent::restart
          && node.intent_time_us == node.since_us;
 }
 
-// A node that starts anew waits for the end of its old lease; one that is
-// silent for longer than any lease is down. One that only stands still gets
-// more time, unless nothing would be gained by that.
+// A restarted node waits for its old lease to expire. A node that is silent for
+// longer than any lease is down. One that may only be paused gets more time,
+// unless standbys can take over at once.
 void membership_planner::add_nodes(entry_builder& b) {
-  // Of a node that is up. Its restart may have been called off when it had gone
-  // already, and an earlier leader be the only one that it told so.
+  // For a node that is up. Its restart may have been cancelled after it exited,
+  // and it may have reported its exit only to an earlier leader.
   auto gone = [&](const node_record& node, const char* cause) {
     if (node.intent != intent::restart && view_.detector.is_released(node.id)
         && !awaits_return(b.map, node.id))
@@ -24,11 +24,12 @@ void membership_planner::add_nodes(entry_builder& b) {
                  stored_text(cause_kind::stopped));
     add_down(b, node, cause);
   };
-  auto has_stand_ins = [&, looks = b.now >= next_stand_ins_](node_id silent) {
-    if (!looks)
+  auto can_fail_over = [&, is_due =
+                               b.now >= next_failover_check_](node_id silent) {
+    if (!is_due)
       return false;
-    next_stand_ins_ = b.now + pause_after(b.map.partitions());
-    return view_.reports.has_stand_ins(silent, b.map, [&](node_id id) {
+    next_failover_check_ = b.now + pause_after(b.map.partitions());
+    return view_.reports.can_fail_over(silent, b.map, [&](node_id id) {
       return id != silent && !view_.suspected(id, b.now, b.map);
     });
   };
@@ -38,7 +39,7 @@ void membership_planner::add_nodes(entry_builder& b) {
     if (up == starting_nodes_.end()) {
       if (node.liveness == liveness::up
           && view_.detector.expired(id, b.now, lease)
-          && (view_.detector.lost(id, b.now, lease) || has_stand_ins(id)))
+          && (view_.detector.lost(id, b.now, lease) || can_fail_over(id)))
         gone(node,
              stored_text(view_.detector.is_released(id) ? cause_kind::stopped
                                                         : cause_kind::silent));
@@ -72,14 +73,13 @@ void membership_planner::add_nodes(entry_builder& b) {
         node && starting_nodes_.count(id) == 0
         && b.now - since > view_.settings.restart_grace)
       add_down(b, *node, "never came up");
-  // Without a disk it cannot come back after its process has ended, only from
-  // a cut.
+  // A diskless node can return from a network split, but not from a restart.
   constexpr boot_time longest_cut = std::chrono::minutes{10};
   for (auto& [id, since] : view_.away.down)
     if (auto* node = b.map.node(id); node && node->liveness == liveness::down) {
       auto limit = node->lacks_disk() ? longest_cut
                                       : boot_time{view_.settings.forget_after};
-      // Leaders may change more often. Each gives it the time of a cut.
+      // The limit may span several leaders. Each waits at least `longest_cut`.
       auto away = b.now - since;
       auto time_us = b.out.entry.time_us();
       bool is_long =
@@ -90,7 +90,7 @@ void membership_planner::add_nodes(entry_builder& b) {
               && time_us - node->since_us
                      > static_cast<std::uint64_t>(limit.count() / 1000));
       if (limit.count() == 0 || !is_long || awaits_return(b.map, id)
-          || has_events(b.map, id))
+          || is_recovery_source(b.map, id))
         continue;
       auto& cmd = *b.add().mutable_node_left();
       cmd.set_node(id.value);
@@ -106,7 +106,7 @@ void membership_planner::add_intent(entry_builder& b, const node_record& node,
   cmd.set_cause(cause);
 }
 
-// What waits on its disk for its return goes on waiting.
+// Partitions saved on the node's disk continue to wait for its return.
 void membership_planner::add_down(entry_builder& b, const node_record& node,
                                   const char* cause, command_origin asked_by) {
   if (node.liveness == liveness::up && node.intent != intent::restart
@@ -121,7 +121,7 @@ void membership_planner::add_down(entry_builder& b, const node_record& node,
   cmd.set_cause(cause);
 }
 
-// Durable partitions on its disk of which no keeper is up.
+// Counts the node's durable partitions that have no in-sync replica up.
 static std::size_t stranded_at(const node_record& node, const shard_map& map) {
   if (node.lacks_disk())
     return 0;
@@ -129,15 +129,15 @@ static std::size_t stranded_at(const node_record& node, const shard_map& map) {
   std::size_t out = 0;
   for (auto& [id, region] : map.regions())
     for (auto& a : region.partitions)
-      if (a.keepers && a.keepers->has(node.id)
-          && std::ranges::none_of(a.keepers->nodes, is_up))
+      if (a.replicas && a.replicas->has(node.id)
+          && std::ranges::none_of(a.replicas->nodes, is_up))
         ++out;
   return out;
 }
 
-// Who takes the name of a node that does not run ends that one for good, and
-// its copies count no more. An empty directory may be a volume that is not
-// mounted.
+// A new node that takes a stopped node's name replaces it permanently, which
+// discards its replicas. But an empty data directory may only be a volume that
+// is not mounted.
 failure membership_planner::replacement_refusal(const proto::MapCommand& what,
                                                 const shard_map& map) const {
   auto& admit = what.admit_node();
@@ -223,7 +223,7 @@ void membership_planner::request_start(node_id node, queued_command command) {
 
 void membership_planner::request_leave(boot_time now, command_origin from) {
   if (!leaves_.contains(from.node))
-    leaves_[from.node].since = wished_at_ = now;
+    leaves_[from.node].since = leave_requested_at_ = now;
   leaves_[from.node].from = from;
 }
 

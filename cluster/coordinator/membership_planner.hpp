@@ -9,12 +9,12 @@
 
 namespace troupe {
 
-/// Partitions of the node, or of any, have stopped, or are to stop, for its
-/// restart.
+/// Partitions have stopped or are stopping for the restart of this node, or of
+/// any node if `id` is empty.
 bool awaits_return(const shard_map& map, node_id id = {});
 
-/// A durable partition goes on from its disk, or not at all.
-bool has_events(const shard_map& map, node_id id);
+/// An unassigned durable partition can recover only from this node's disk.
+bool is_recovery_source(const shard_map& map, node_id id);
 
 /// Decides when nodes are up, down, released or forgotten.
 ///
@@ -94,12 +94,12 @@ private:
   std::map<node_id, queued_command> starting_nodes_; // an old lease may run
   std::map<node_id, leave_request> leaves_;
   std::set<node_id> leaving_;
-  boot_time wished_at_{0}; // the last request to leave
+  boot_time leave_requested_at_{0}; // the last request to leave
   bool resting_ = false;
   // Disks that an operator has given up. A new leader must be told again.
   std::map<node_id, incarnation> forgotten_;
   boot_time next_leaves_{0};
-  boot_time next_stand_ins_{0};
+  boot_time next_failover_check_{0};
 };
 
 } // namespace troupe

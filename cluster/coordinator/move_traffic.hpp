@@ -37,8 +37,7 @@ public:
     if (to != from)
       grow(nodes_[to]);
   }
-  /// One that lacks keepers until somebody starts a node. It takes room from
-  /// its like alone.
+  /// Moves that lack replicas until a node is started have a separate limit.
   void add_stuck() { ++stuck_; }
   bool has_room_for_stuck() const { return stuck_ < moves_max_; }
   /// More are to go that way.

@@ -3,26 +3,26 @@
 #include <algorithm>
 #include <utility>
 
-#include <troupe/cluster/coordinator/disks_in_reach.hpp>
+#include <troupe/cluster/coordinator/unreachable_replica.hpp>
 #include <troupe/cluster/handoff/fact_number.hpp>
-#include <troupe/cluster/keep/remnant.hpp>
+#include <troupe/cluster/replication/leftover_replica.hpp>
 
 namespace troupe {
 
-// A durable partition has failed there, perhaps for what that disk has, and
-// another keeper is up that has it, or has not said yet that it has not.
-bool node_reports::is_passed_over(partition_key key, const assignment& a,
-                                  node_id node, const shard_map& map) const {
+// Whether a durable partition has failed on the node, perhaps because of its
+// data there, and another replica is up that holds it or has yet to report.
+bool node_reports::prefers_other_replica(partition_key key, const assignment& a,
+                                         node_id node,
+                                         const shard_map& map) const {
   auto may_have = [&](node_id id) {
     return id != node && map.is_up(id)
            && (of(id).told.all() < a.version || holder_of(key, a, id) == id);
   };
   return a.stage == stage::unassigned && a.target == node && !a.quarantined
-         && a.keepers && std::ranges::any_of(a.keepers->nodes, may_have);
+         && a.replicas && std::ranges::any_of(a.replicas->nodes, may_have);
 }
 
-// What is said again takes the place of what was. The rest comes again only
-// when its turn has.
+// A partial report replaces only its range. The other ranges follow in turn.
 static void forget_part(proto::Facts& known, const proto::Facts& part) {
   auto is_in_part = [&](const proto::PartitionRow& row) {
     auto number = fact_number(key_of(row));
@@ -49,10 +49,10 @@ bool node_reports::heard(node_id from, log_index applied,
   last.loading.clear();
   for (auto& row : facts.loading())
     last.loading.insert(key_of(row));
-  last.remnants.clear();
+  last.leftovers.clear();
   for (auto& one : facts.remnants())
-    last.remnants[{region_id{one.region()}, one.partition()}] = one;
-  last.little_room = facts.little_room();
+    last.leftovers[{region_id{one.region()}, one.partition()}] = one;
+  last.low_on_space = facts.little_room();
   last.repairs = facts.repairs();
   last.full = facts.full();
   last.outages = from_proto(facts.outages());
@@ -75,27 +75,27 @@ void node_reports::told(node_id from, const proto::Facts& facts,
   for (auto& row : facts.holding()) {
     auto key = key_of(row);
     auto* a = map.find(key);
-    // It may lack the newest events, unless it was the last to own them.
-    // [INV-KEEP-3]
+    // A node that is not in sync may lack the newest events, unless it was the
+    // last owner. [INV-KEEP-3]
     bool last = a && a->awaits_restart() && a->owner == from;
-    if (a && a->keepers && !a->keepers->has(from) && !last)
+    if (a && a->replicas && !a->replicas->has(from) && !last)
       continue;
-    if (a && is_passed_over(key, *a, from, map))
+    if (a && prefers_other_replica(key, *a, from, map))
       continue;
     auto& all = holders_[key];
     holder next{from, epoch{row.epoch()}, unreadable.count(key) == 0};
     std::erase_if(all, [&](auto& one) {
       return one.node == from || one.epoch != next.epoch;
     });
-    auto behind = all.end();
+    auto position = all.end();
     if (!all.empty()) {
-      // Who gave it last gives it again: somebody may have mended it there.
+      // Prefer the previous source, where the state may have been repaired.
       auto& known = all.front();
-      bool gave = a && a->source && a->source == known.node;
-      if (next.can_read == known.can_read ? !gave : next.can_read)
-        behind = all.begin();
+      bool was_source = a && a->source && a->source == known.node;
+      if (next.can_read == known.can_read ? !was_source : next.can_read)
+        position = all.begin();
     }
-    all.insert(behind, next);
+    all.insert(position, next);
   }
 }
 
@@ -116,8 +116,8 @@ auto node_reports::of(node_id node) const -> const report& {
 outage_set node_reports::outages() const {
   constexpr std::size_t outages_max = 32;
   outage_set out;
-  for (auto& [node, said] : by_node_)
-    for (auto& one : said.outages)
+  for (auto& [node, reported] : by_node_)
+    for (auto& one : reported.outages)
       if (out.size() < outages_max)
         out.insert(one);
   return out;
@@ -125,8 +125,8 @@ outage_set node_reports::outages() const {
 
 std::vector<node_id> node_reports::full_nodes() const {
   std::vector<node_id> out;
-  for (auto& [node, said] : by_node_)
-    if (said.full)
+  for (auto& [node, reported] : by_node_)
+    if (reported.full)
       out.push_back(node);
   return out;
 }
@@ -135,30 +135,30 @@ node_id node_reports::missing_link(const shard_map& map, partition_key key,
                                    node_id to) const {
   auto& region = *map.region(key.region);
   auto& a = region.partitions[key.partition];
-  if (are_apart(a.owner, to) && !(a.keepers && a.keepers->has(to)))
+  if (are_disconnected(a.owner, to) && !(a.replicas && a.replicas->has(to)))
     return a.owner;
   if (!region.settings.durable() || of(to).outages.empty())
     return {};
-  return disk_out_of_reach(map, key,
-                           [&](node_id id) { return are_apart(id, to); });
+  return unreachable_replica(
+      map, key, [&](node_id id) { return are_disconnected(id, to); });
 }
 
-node_id node_reports::linked_keeper(const shard_map& map,
-                                    partition_key key) const {
+node_id node_reports::connected_replica(const shard_map& map,
+                                        partition_key key) const {
   auto& region = *map.region(key.region);
   auto& a = region.partitions[key.partition];
-  if (!a.keepers)
+  if (!a.replicas)
     return {};
-  keeper_places places{map.nodes(), region};
+  replica_placement placement{map.nodes(), region};
   auto holds = [&](node_id id) { return holder_of(key, a, id) == id; };
-  auto all = a.keepers->nodes;
+  auto all = a.replicas->nodes;
   std::erase_if(all, [&](node_id id) {
-    return id == a.target || !places.may_own(id, key.partition)
+    return id == a.target || !placement.may_own(id, key.partition)
            || missing_link(map, key, id)
            || !(holds(id) || of(id).told.all() < a.version);
   });
   auto best = std::ranges::min_element(all, {}, [&](node_id id) {
-    return std::tuple{places.fit_of(id, key.partition), of(id).full,
+    return std::tuple{placement.fit_of(id, key.partition), of(id).full,
                       of(id).repairs, !holds(id)};
   });
   return best == all.end() ? node_id{} : *best;
@@ -170,60 +170,63 @@ std::uint32_t node_reports::level_of(node_id node) const {
 }
 
 node_id node_reports::holder_of(partition_key key, const assignment& a,
-                                node_id wished) const {
+                                node_id preferred) const {
   auto held = holders_.find(key);
   if (held == holders_.end() || held->second.front().epoch != a.epoch)
     return {};
   for (auto& one : held->second)
-    if (one.node == wished && one.can_read)
-      return wished;
+    if (one.node == preferred && one.can_read)
+      return preferred;
   return held->second.front().node;
 }
 
-static keep::remnant remnant_of(const proto::Remnant& said) {
-  auto name = [](auto& row) {
-    return keep::row_name{epoch{row.epoch()}, row.number()};
+static replication::leftover_replica
+leftover_of(const proto::Remnant& reported) {
+  auto id_of = [](auto& row) {
+    return replication::entry_id{epoch{row.epoch()}, row.number()};
   };
-  keep::remnant out{name(said), name(said.kept()), {}};
-  for (auto& end : said.ends())
-    out.ends.push_back(name(end));
+  replication::leftover_replica out{
+      id_of(reported), id_of(reported.kept()), {}};
+  for (auto& end : reported.ends())
+    out.epoch_ends.push_back(id_of(end));
   return out;
 }
 
-auto node_reports::newest_remnant(partition_key key) const
+auto node_reports::best_leftover(partition_key key) const
     -> std::optional<holder> {
   std::optional<holder> out;
-  keep::remnant best;
-  for (auto& [node, said] : by_node_)
-    if (auto has = said.remnants.find(key); has != said.remnants.end())
-      if (auto next = remnant_of(has->second); next.is_better(best)) {
+  replication::leftover_replica best;
+  for (auto& [node, reported] : by_node_)
+    if (auto has = reported.leftovers.find(key);
+        has != reported.leftovers.end())
+      if (auto next = leftover_of(has->second); next.is_better(best)) {
         best = std::move(next);
         out = {node, best.last.epoch, true};
       }
   return out;
 }
 
-bool node_reports::has_stand_ins(
+bool node_reports::can_fail_over(
     node_id node, const shard_map& map,
     const std::function<bool(node_id)>& is_heard) const {
   if (std::ranges::all_of(by_node_,
                           [](auto& kv) { return kv.second.standbys.empty(); }))
-    return false; // without a look at each partition
+    return false; // avoids the scan of all partitions
   bool owns = false;
   for (auto& [id, region] : map.regions()) {
-    auto least = static_cast<std::ptrdiff_t>(map.keepers_min(region));
+    auto minimum = static_cast<std::ptrdiff_t>(map.replicas_min(region));
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
       auto& a = region.partitions[p];
       bool runs = a.stage == stage::running;
       if (a.owner != node && (runs || a.source != node))
         continue;
-      auto is_ready = [&, key = partition_key{id, p}](node_id keeper) {
-        return is_heard(keeper) && map.node(keeper)->available()
-               && of(keeper).has_standby(key);
+      auto is_ready = [&, key = partition_key{id, p}](node_id replica) {
+        return is_heard(replica) && map.node(replica)->available()
+               && of(replica).has_standby(key);
       };
-      if (!runs || !a.keepers
-          || std::ranges::count_if(a.keepers->nodes, is_heard) < least
-          || std::ranges::none_of(a.keepers->nodes, is_ready))
+      if (!runs || !a.replicas
+          || std::ranges::count_if(a.replicas->nodes, is_heard) < minimum
+          || std::ranges::none_of(a.replicas->nodes, is_ready))
         return false;
       owns = true;
     }
@@ -234,20 +237,20 @@ bool node_reports::has_stand_ins(
 std::optional<node_id> node_reports::source_of(partition_key key,
                                                const assignment& a,
                                                const shard_map& map,
-                                               bool long_ago,
-                                               node_id wished) const {
+                                               bool timed_out,
+                                               node_id preferred) const {
   auto sees = [&](node_id id) { return of(id).told.seen() >= a.version; };
-  if (auto holder = holder_of(key, a, wished)) {
-    // After a failed start who gave it gives it again: somebody may mend it.
-    auto* giver = a.failures > 0 ? map.node(a.source) : nullptr;
-    if (giver && giver->id != holder && giver->liveness == liveness::up
-        && !sees(giver->id) && !long_ago)
+  if (auto holder = holder_of(key, a, preferred)) {
+    // After a failed start, wait for the previous source: it may be repaired.
+    auto* previous = a.failures > 0 ? map.node(a.source) : nullptr;
+    if (previous && previous->id != holder && previous->liveness == liveness::up
+        && !sees(previous->id) && !timed_out)
       return std::nullopt;
     return holder;
   }
   for (auto& [id, node] : map.nodes()) {
-    bool said = of(id).told.all() >= a.version;
-    if (node.liveness == liveness::up && !said && (sees(id) || !long_ago))
+    bool reported = of(id).told.all() >= a.version;
+    if (node.liveness == liveness::up && !reported && (sees(id) || !timed_out))
       return std::nullopt;
   }
   return node_id{};

@@ -8,11 +8,11 @@
 
 namespace troupe {
 
-/// A node gets nothing through to another one, though the leader hears both.
+/// One node cannot reach another, although the leader hears from both.
 struct outage {
   node_id from;
   node_id to;
-  region_id region = {}; // whose answers wait for its disk; none: no link
+  region_id region = {}; // its commits wait for `to`'s disk; none: no link
 
   friend auto operator<=>(const outage&, const outage&) = default;
 };

@@ -40,15 +40,15 @@ std::set<node_id> ownership_planner::keyless(const region_record& region,
 // Hosts that lack disk space or memory, if others suit all partitions as well.
 // They keep their partitions, which still answer.
 std::set<node_id>
-ownership_planner::without_room(const region_record& region,
-                                const shard_map& map,
-                                const std::set<node_id>& keyless) const {
+ownership_planner::without_capacity(const region_record& region,
+                                    const shard_map& map,
+                                    const std::set<node_id>& keyless) const {
   std::vector<const node_record*> full;
   std::vector<const node_record*> others;
   for (auto id : region.hosts)
     if (auto* node = map.node(id);
         node && takes_more(region, *node) && !keyless.contains(id))
-      (view_.reports.is_short_of_room(id, region) ? full : others)
+      (view_.reports.lacks_disk_or_memory(id, region) ? full : others)
           .push_back(node);
   std::set<node_id> out;
   for (auto* node : full) {
@@ -72,7 +72,7 @@ ownership_planner::input_for(const region_record& region, const shard_map& map,
   in.region = region.settings.name;
   in.roles = region.settings.roles;
   auto keyless = this->keyless(region, map);
-  auto full = without_room(region, map, keyless);
+  auto full = without_capacity(region, map, keyless);
   auto keeping = full; // what they have
   for (auto& [id, node] : map.nodes()) {
     if (node.intent == intent::restart)
@@ -101,8 +101,8 @@ ownership_planner::input_for(const region_record& region, const shard_map& map,
     row.movable =
         free || (a.stage == stage::running && !keeping.contains(a.owner));
     row.wants = wanted_by(region.settings.wants, p);
-    if (a.keepers)
-      row.keepers = a.keepers->nodes;
+    if (a.replicas)
+      row.keepers = a.replicas->nodes;
     // A planned move loses nothing, so one that runs does not wait.
     auto spill = region.settings.spill;
     row.waits = free ? spill > spill.zero() && !parking_.is_over({region.id, p})

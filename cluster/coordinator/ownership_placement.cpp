@@ -2,8 +2,8 @@
 // that balance.
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/ownership_planner.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/fit.hpp>
 
 namespace troupe {
@@ -27,12 +27,12 @@ fit fit_of(const region_record& region, partition_id p,
 }
 
 bool is_stuck(const shard_map& map, partition_key key,
-              const long_stops& stopped) {
+              const stopped_nodes& stopped) {
   auto& region = *map.region(key.region);
   auto& a = region.partitions[key.partition];
   auto is_up = [&](node_id id) { return map.is_up(id); };
-  return a.keepers && !std::ranges::all_of(a.keepers->nodes, is_up)
-         && keeper_places{map.nodes(), region, {}, map.keepers_min(region)}
+  return a.replicas && !std::ranges::all_of(a.replicas->nodes, is_up)
+         && replica_placement{map.nodes(), region, {}, map.replicas_min(region)}
                 .is_stuck(a, stopped);
 }
 
@@ -81,21 +81,21 @@ void ownership_planner::add_placement(entry_builder& b) {
   }
 }
 
-// Whoever speaks first would get all durable partitions of a lost node: the one
-// that the plan names has a moment to say that its disk has what it needs.
+// The planned owner gets a moment to report its replica. Otherwise the first
+// node to report would get all durable partitions of a lost node.
 bool ownership_planner::is_awaited(const entry_builder& b, partition_key key,
                                    const assignment& a, node_id planned) const {
   constexpr boot_time moment = std::chrono::milliseconds{100};
   auto* node = b.map.node(planned);
   auto since = view_.under_way.stranded_since(key);
-  return since && b.now - *since < moment && a.keepers
-         && a.keepers->has(planned) && a.target != planned && node
+  return since && b.now - *since < moment && a.replicas
+         && a.replicas->has(planned) && a.target != planned && node
          && node->liveness == liveness::up
          && view_.reports.holder_of(key, a, planned) != planned;
 }
 
-// Where the state of a partition without an owner is. False: a node that may
-// hold it has not said yet whether it does.
+// Sets the source of an unassigned partition's state. Returns false if a
+// possible holder has yet to report.
 bool ownership_planner::add_source(entry_builder& b, proto::PartitionRow& row,
                                    partition_key key, const assignment& a) {
   if (!a.source_epoch)
@@ -114,11 +114,10 @@ bool ownership_planner::add_source(entry_builder& b, proto::PartitionRow& row,
   return true;
 }
 
-// Where a partition goes if not to a node where it came to nothing: to who
-// holds its state, for whom no way is needed, else as planned, else to the node
-// with the least of those that are not closed to it. None of them may suit it
-// less than the planned one, or lack its keys or room, unless that is all there
-// is.
+// Chooses an owner that is not `closed`: the holder of the state, which needs
+// no transfer, else the planned node, else the least loaded node. A node with
+// worse affinity than the planned one, without the named keys, or short of disk
+// space or memory is only a last resort.
 node_id ownership_planner::elsewhere(
     const entry_builder& b, const region_record& region,
     const plan_under_way& plan, partition_key key, node_id planned,
@@ -132,7 +131,7 @@ node_id ownership_planner::elsewhere(
                || !view_.named_keys.names(planned, region.id));
   };
   auto is_full = [&](node_id id) {
-    return view_.reports.is_short_of_room(id, region);
+    return view_.reports.lacks_disk_or_memory(id, region);
   };
   node_id worse;
   if (holder && !closed(holder))
@@ -140,7 +139,7 @@ node_id ownership_planner::elsewhere(
         node && node->liveness == liveness::up
         && b.map.can_take(region, key.partition, *node)) {
       if (suits(*node) && (!is_full(holder) || is_full(planned)))
-        return node->id; // though it may be about to leave: it gives it on
+        return node->id; // even if leaving: it will hand the state over
       worse = node->id;
     }
   if (!closed(planned))
@@ -168,10 +167,10 @@ bool ownership_planner::follows(plan_under_way& run, partition_key key,
   if (!a || key.partition >= owners.size())
     return false;
   auto planned = owners[key.partition];
-  // Its start was as planned, or it has other keepers ahead of its move.
+  // It has started as planned, or its replicas have changed before its move.
   if (a->stage == stage::running)
     return bool{planned};
-  // After a crash under load very many give way.
+  // After a crash under load, many starts yield to a longer log.
   if (planned && a->stage == stage::starting
       && a->has_cause(cause_kind::replica_is_ahead)) {
     owners[key.partition] = a->owner;
@@ -217,9 +216,9 @@ auto ownership_planner::current_plan(entry_builder& b,
   run.reasons = std::move(plan.reasons);
   for (auto& move : plan.moves)
     run.moves[{move.from, move.to}].push_back(move.partition);
-  // About those under way it was not asked: their end is news. A plan with work
-  // has that wait for its own end, unless they are to go on at once: with each
-  // new one other nodes would get copies, and others be under way.
+  // The strategy could not place partitions in transit, so their arrival needs
+  // a new plan. A plan with work finishes first, unless they must move again at
+  // once: each new plan would add other replicas and start other moves.
   bool is_idle = run.moves.empty() && plan.assignments.empty();
   for (partition_id p = 0; p < region.partitions.size(); ++p) {
     auto& a = region.partitions[p];
@@ -285,7 +284,7 @@ std::uint32_t ownership_planner::add_assignments(
       leave();
       break;
     }
-    if ((!a.epoch && lingers) || relapses_.waits(b.now, key)
+    if ((!a.epoch && lingers) || crash_backoff_.waits(b.now, key)
         || is_awaited(b, key, a, owners[p])) {
       leave();
       continue;
@@ -295,20 +294,20 @@ std::uint32_t ownership_planner::add_assignments(
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
     if (region.settings.entities && view_.reports.of(to).repairs)
-      if (auto other = view_.reports.linked_keeper(b.map, key);
+      if (auto other = view_.reports.connected_replica(b.map, key);
           other && view_.reports.holder_of(key, a, other) == other)
         to = other;
     if (auto other = view_.reports.missing_link(b.map, key, to)
-                         ? view_.reports.linked_keeper(b.map, key)
+                         ? view_.reports.connected_replica(b.map, key)
                          : node_id{}) {
       if (view_.reports.holder_of(key, a, other)
-          != other) { // it has not said yet
+          != other) { // it has yet to report
         leave();
         continue;
       }
       to = other;
     }
-    // It would hold up the stop that has just given it up.
+    // It would delay the shutdown of the node that has just abandoned it.
     if (auto* node = b.map.node(to); node && node->intent != intent::none
                                      && is_stuck(b.map, key, view_.stopped)) {
       leave();
@@ -316,7 +315,7 @@ std::uint32_t ownership_planner::add_assignments(
     }
     proto::PartitionRow row;
     set_row(row, key, a, to);
-    // What a durable partition has is on a disk, and comes back with it.
+    // A durable partition never starts empty: it waits for a replica to return.
     if (!has_memory_for(b, key, to) || !add_source(b, row, key, a)
         || (row.state_lost() && region.settings.durable()) || !b.claim(key)) {
       leave();
@@ -350,9 +349,9 @@ std::uint32_t ownership_planner::add_assignments(
 bool ownership_planner::has_memory_for(entry_builder& b, partition_key key,
                                        node_id to) const {
   auto& report = view_.reports.of(to);
-  auto& keepers = b.map.find(key)->keepers;
+  auto& replicas = b.map.find(key)->replicas;
   if (report.memory.limit == 0
-      || (keepers && keepers->has(to) && report.has_standby(key)))
+      || (replicas && replicas->has(to) && report.has_standby(key)))
     return true;
   if (!b.arriving) {
     b.arriving.emplace();
@@ -371,8 +370,8 @@ move_traffic ownership_planner::count_traffic(const shard_map& map) const {
       out.add_stuck();
     else if (a)
       out.add(a->owner, final_owner(*a), {.moves = 1});
-  for (auto& [from, said] : view_.reports.by_node())
-    for (auto& [to, partitions] : said.lingering)
+  for (auto& [from, report] : view_.reports.by_node())
+    for (auto& [to, partitions] : report.lingering)
       out.add(from, to, {.lingering = partitions});
   for (auto& [id, work] : work_)
     if (work.plan)
@@ -402,17 +401,18 @@ ownership_planner::add_moves(entry_builder& b, const region_record& region,
     auto* a = b.map.find({id, p});
     return a && a->stage == stage::running && a->owner == node ? a : nullptr;
   };
-  if (region.settings.durable()) { // copies are made ahead of their turn
+  if (region.settings.durable()) { // prepare replicas for upcoming moves
     again = b.now + view_.settings.heartbeat / 2;
-    constexpr std::size_t copies_per_move = 8; // that are made ahead
+    constexpr std::size_t replicas_per_move = 8; // prepared in advance
     for (auto& [way, partitions] : run.moves)
-      for (std::size_t i = 0; i < partitions.size()
-                              && i / copies_per_move < view_.settings.moves_max;
+      for (std::size_t i = 0;
+           i < partitions.size()
+           && i / replicas_per_move < view_.settings.moves_max;
            ++i)
         if (runs_at(way.first, partitions[i])
             && !view_.reports.missing_link(b.map, {id, partitions[i]},
                                            way.second))
-          (void)replicas_.awaits_copy(b, {id, partitions[i]}, way.second);
+          (void)replicas_.awaits_replica(b, {id, partitions[i]}, way.second);
   }
   // Whether the way's next move waits.
   auto waits = [&](node_id source, node_id planned, partition_id p) {
@@ -443,10 +443,10 @@ ownership_planner::add_moves(entry_builder& b, const region_record& region,
     }
     if (!b.moves->has_room_for_stuck() && is_stuck(b.map, key, view_.stopped))
       return true;
-    // No copy is made ahead for a node that lacks a link.
-    bool is_heir =
+    // A planned node that lacks a link gets no replica in advance.
+    bool is_move_target =
         to == planned || view_.reports.missing_link(b.map, key, planned);
-    if ((is_heir && replicas_.awaits_copy(b, key, to))
+    if ((is_move_target && replicas_.awaits_replica(b, key, to))
         || !b.moves->has_room(source, to, drained) || !b.claim(key))
       return true;
     b.moves->add(source, to, {.moves = 1});

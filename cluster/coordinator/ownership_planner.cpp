@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include <troupe/cluster/coordinator/giving_way.hpp>
+#include <troupe/cluster/coordinator/replica_ahead.hpp>
 
 namespace troupe {
 
@@ -69,11 +69,11 @@ void ownership_planner::track_start(partition_key key, const assignment* a) {
   if (was == view_.under_way.moving().end()
       || was->second.stage != stage::starting)
     return;
-  bool gave_way = a->failure && (*a->failure).ends_with(has_events_lacking);
+  bool yielded = a->failure && (*a->failure).ends_with(replica_ahead_suffix);
   if (a->stage == stage::running)
     failed_starts_.started(key, a->owner);
   else if (a->stage == stage::unassigned && a->failures > was->second.failures
-           && !gave_way) // which is no fault of its program
+           && !yielded) // yielding is no fault of the program
     failed_starts_.failed(key, *a);
 }
 
@@ -85,13 +85,13 @@ void ownership_planner::track(boot_time now, partition_key key,
   if (view_.under_way.changed(now, key, a))
     work_[key.region].asked.clear();
   parking_.changed(now, key, a);
-  relapses_.changed(now, key, a);
+  crash_backoff_.changed(now, key, a);
   view_.reports.changed(key, a);
   if (!a || a->stage != stage::running)
     replicas_.partition_stopped(key);
   if (a && a->stage == stage::unassigned && !a->is_set_aside())
     work_[key.region].orphaned = true;
-  // No plan has put it there, and the last one may be over.
+  // The new owner was not planned, and the last plan may have finished.
   if (a && a->has_cause(cause_kind::replica_is_ahead))
     work_[key.region].unbalanced = true;
   auto* owner = a && a->stage == stage::running ? map.node(a->owner) : nullptr;

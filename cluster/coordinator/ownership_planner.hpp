@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include <troupe/cluster/coordinator/crash_backoff.hpp>
 #include <troupe/cluster/coordinator/failed_starts.hpp>
 #include <troupe/cluster/coordinator/load_balancer.hpp>
 #include <troupe/cluster/coordinator/membership_planner.hpp>
 #include <troupe/cluster/coordinator/parking.hpp>
 #include <troupe/cluster/coordinator/plan_retries.hpp>
-#include <troupe/cluster/coordinator/relapses.hpp>
 #include <troupe/cluster/coordinator/replica_planner.hpp>
 #include <troupe/cluster/placement/planner.hpp>
 
@@ -132,13 +132,13 @@ private:
   void add_facts(entry_builder&);
   void add_restarts(entry_builder&);
   void add_overdue(entry_builder&);
-  bool add_keeper_ahead(const entry_builder&, proto::Assign& to,
-                        const proto::PartitionRow& failed) const;
-  node_id stand_in(const entry_builder&, const region_record&, partition_id,
-                   const std::set<node_id>& unfit,
-                   const std::map<node_id, std::size_t>& given) const;
-  bool goes_on_at_keeper(const entry_builder&, partition_key,
-                         const assignment&) const;
+  bool add_replica_ahead(const entry_builder&, proto::Assign& to,
+                         const proto::PartitionRow& failed) const;
+  node_id restart_successor(const entry_builder&, const region_record&,
+                            partition_id, const std::set<node_id>& unfit,
+                            const std::map<node_id, std::size_t>& given) const;
+  bool fails_over_to_replica(const entry_builder&, partition_key,
+                             const assignment&) const;
   way_out way_out_of(const entry_builder&, partition_key, const assignment&,
                      boot_time since) const;
 
@@ -164,8 +164,8 @@ private:
   // ownership_input.cpp
   bool takes_more(const region_record&, const node_record&) const;
   std::set<node_id> keyless(const region_record&, const shard_map&) const;
-  std::set<node_id> without_room(const region_record&, const shard_map&,
-                                 const std::set<node_id>& keyless) const;
+  std::set<node_id> without_capacity(const region_record&, const shard_map&,
+                                     const std::set<node_id>& keyless) const;
   placement_input input_for(const region_record&, const shard_map&,
                             const region_loads::by_node& other) const;
   strategy_result strategy_of(const region_record&) const;
@@ -178,7 +178,7 @@ private:
   region_loads loads_;
   load_balancer balancer_{view_.load};
   parking parking_;
-  relapses relapses_;
+  crash_backoff crash_backoff_;
   failed_starts failed_starts_;
   region_id next_region_; // is examined first
   boot_time next_overdue_{0};

@@ -3,34 +3,34 @@
 #include <functional>
 #include <tuple>
 
-#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/ownership_planner.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 
 namespace troupe {
 
-// The keeper that goes on while the owner restarts: of those that suit the
-// partition as well, one that loads nothing, and was `given` the fewest. None:
-// there is none, or answers would wait for the owner's disk all the same.
-node_id
-ownership_planner::stand_in(const entry_builder& b, const region_record& region,
-                            partition_id p, const std::set<node_id>& unfit,
-                            const std::map<node_id, std::size_t>& given) const {
+// The replica that takes over while the owner restarts. Of those with no worse
+// affinity, prefers one with a standby, then the one `given` the fewest. None
+// if none qualifies, or if commits would still need the owner's disk.
+node_id ownership_planner::restart_successor(
+    const entry_builder& b, const region_record& region, partition_id p,
+    const std::set<node_id>& unfit,
+    const std::map<node_id, std::size_t>& given) const {
   auto& a = region.partitions[p];
-  if (!a.keepers)
+  if (!a.replicas)
     return {};
   auto stays = [&](node_id id) {
     auto* node = b.map.node(id);
     return node && node->available() && !view_.suspected(id, b.now, b.map);
   };
-  auto others = a.keepers->nodes;
+  auto others = a.replicas->nodes;
   std::erase_if(others, std::not_fn(stays));
-  if (others.size() + (stays(a.keepers->learner) ? 1 : 0)
-      < b.map.keepers_min(region))
+  if (others.size() + (stays(a.replicas->learner) ? 1 : 0)
+      < b.map.replicas_min(region))
     return {};
   partition_key key{region.id, p};
-  keeper_places places{b.map.nodes(), region};
+  replica_placement placement{b.map.nodes(), region};
   std::erase_if(others, [&](node_id id) {
-    return unfit.contains(id) || !places.is_as_good(id, a.owner, p)
+    return unfit.contains(id) || !placement.is_as_good(id, a.owner, p)
            || view_.damaged.contains({key, id})
            || view_.reports.missing_link(b.map, key, id)
            || view_.under_way.closed_until(a.owner, id) > b.now;
@@ -44,9 +44,9 @@ ownership_planner::stand_in(const entry_builder& b, const region_record& region,
   return best == others.end() ? node_id{} : *best;
 }
 
-// Partitions of a node that is about to restart move to where they are: they
-// stop, wait on its disk, and start when it is back. Where the majority is
-// about to go, those of all nodes do. Durable ones may go to a keeper instead.
+// The partitions of a restarting node stop, wait on its disk, and start when it
+// returns. If quorum is about to be lost, the partitions of all nodes do so.
+// Durable partitions may move to an in-sync replica instead.
 void ownership_planner::add_restarts(entry_builder& b) {
   if (b.now < next_restarts_)
     return;
@@ -74,7 +74,8 @@ void ownership_planner::add_restarts(entry_builder& b) {
       if (a.stage != stage::running || who.count(a.owner) == 0
           || !b.claim({region, p}))
         continue;
-      auto to = hands_over ? stand_in(b, record, p, unfit, given) : node_id{};
+      auto to = hands_over ? restart_successor(b, record, p, unfit, given)
+                           : node_id{};
       ++given[to];
       set_row(*(to ? go : stay).add_rows(), {region, p}, a, to ? to : a.owner);
     }
@@ -88,23 +89,23 @@ void ownership_planner::add_restarts(entry_builder& b) {
       *b.add().mutable_pause() = std::move(*pause);
 }
 
-// A start has ended since a keeper has more, which is usual after a crash under
-// load. That one starts, or sends what it has if it may not. False: it is gone,
-// and the start counts as failed. [INV-KEEP-13]
-bool ownership_planner::add_keeper_ahead(
+// A start has yielded to a replica with a longer log, as is usual after a crash
+// under load. That replica becomes the owner, or else the source. Returns false
+// if it is gone, so that the start counts as failed. [INV-KEEP-13]
+bool ownership_planner::add_replica_ahead(
     const entry_builder& b, proto::Assign& to,
     const proto::PartitionRow& failed) const {
   auto key = key_of(failed);
   auto& a = *b.map.find(key);
-  node_id keeper{failed.source()};
-  if (a.stage != stage::starting || !a.keepers || !a.keepers->has(keeper)
-      || !b.map.is_up(keeper))
+  node_id replica{failed.source()};
+  if (a.stage != stage::starting || !a.replicas || !a.replicas->has(replica)
+      || !b.map.is_up(replica))
     return false;
   bool takes = shard_map::can_take(*b.map.region(key.region), key.partition,
-                                   *b.map.node(keeper));
+                                   *b.map.node(replica));
   auto& row = *to.add_rows();
-  set_row(row, key, a, takes ? keeper : a.owner);
-  row.set_source(keeper.value);
+  set_row(row, key, a, takes ? replica : a.owner);
+  row.set_source(replica.value);
   row.set_source_epoch(a.source_epoch.value);
   return true;
 }
@@ -113,31 +114,31 @@ bool ownership_planner::add_keeper_ahead(
 void ownership_planner::add_facts(entry_builder& b) {
   auto& facts = view_.reports.facts();
   proto::Failed failed;
-  proto::Failed unreadable; // no other start is of use, and none begins empty
-  proto::Assign given_way;
+  proto::Failed unreadable; // neither retried nor started empty
+  proto::Assign yielded;
   auto add_failed = [&](const auto& rows, bool damaged) {
     for (auto& row : rows) {
       auto* a = b.map.find(key_of(row));
       if (!a || a->epoch.value != row.epoch() || a->stage == stage::unassigned
           || !b.claim(key_of(row)))
         continue;
-      if (add_keeper_ahead(b, given_way, row))
+      if (add_replica_ahead(b, yielded, row))
         continue;
-      // Other disks have a durable one.
-      bool others = a->keepers && a->keepers->nodes.size() > 1;
+      // A durable partition may be readable on another replica.
+      bool others = a->replicas && a->replicas->nodes.size() > 1;
       if (others && damaged)
         view_.damaged.emplace(key_of(row), node_id{row.node()});
       b.bytes += row.text().size();
       *(damaged && !others ? unreadable : failed).add_rows() = row;
     }
   };
-  for (auto& [node, said] : facts)
-    add_failed(said.unreadable(), true);
-  for (auto& [node, said] : facts)
-    add_failed(said.failed(), false);
+  for (auto& [node, report] : facts)
+    add_failed(report.unreadable(), true);
+  for (auto& [node, report] : facts)
+    add_failed(report.failed(), false);
   proto::Started started;
-  for (auto& [node, said] : facts)
-    for (auto& row : said.started())
+  for (auto& [node, report] : facts)
+    for (auto& row : report.started())
       if (auto* a = b.map.find(key_of(row)); a && a->epoch.value == row.epoch()
                                              && a->stage == stage::starting
                                              && b.claim(key_of(row)))
@@ -149,15 +150,16 @@ void ownership_planner::add_facts(entry_builder& b) {
       return;
     auto& row = *confirmed.add_rows();
     set_row(row, key, a, a.target);
-    // A keeper has all that the owner could give. [INV-KEEP-11]
-    bool keeps = a.keepers && a.keepers->has(a.target)
-                 && !view_.damaged.contains({key, a.target})
-                 && view_.reports.level_of(a.target) >= map_level_heirs;
-    row.set_source(keeps ? a.target.value : source.value);
+    // An in-sync replica needs no data from the owner. [INV-KEEP-11]
+    bool is_in_sync =
+        a.replicas && a.replicas->has(a.target)
+        && !view_.damaged.contains({key, a.target})
+        && view_.reports.level_of(a.target) >= map_level_move_targets;
+    row.set_source(is_in_sync ? a.target.value : source.value);
     row.set_source_epoch(a.epoch.value);
   };
-  for (auto& [node, said] : facts)
-    for (auto& row : said.confirmed())
+  for (auto& [node, report] : facts)
+    for (auto& row : report.confirmed())
       if (auto* a = b.map.find(key_of(row)); a && a->epoch.value == row.epoch()
                                              && a->stage == stage::pausing
                                              && a->target != a->owner)
@@ -182,13 +184,13 @@ void ownership_planner::add_facts(entry_builder& b) {
         confirm(key, *a, node->id);
     }
   }
-  if (!b.full()) // else what had no room has it in a later entry
+  if (!b.full()) // else a later entry takes the remaining reports
     view_.reports.forget_facts();
   b.add_failures(std::move(failed), view_.settings.quarantine_after);
   b.add_failures(std::move(unreadable), 1);
-  given_way.set_cause(stored_text(cause_kind::replica_is_ahead));
-  if (!given_way.rows().empty())
-    *b.add().mutable_assign() = std::move(given_way);
+  yielded.set_cause(stored_text(cause_kind::replica_is_ahead));
+  if (!yielded.rows().empty())
+    *b.add().mutable_assign() = std::move(yielded);
   if (!started.rows().empty())
     *b.add().mutable_started() = std::move(started);
   if (!confirmed.rows().empty())
@@ -202,26 +204,26 @@ enum class ownership_planner::way_out {
   back,     // the old owner starts again, from what it saved
   call_off, // the same after a restart that is not wished any more
   suspend,  // its state is saved, and it gets no further owner
-  forward   // without its state, or with that of a durable one's keepers
+  forward   // start empty or, if durable, from an in-sync replica
 };
 
-// Of a durable partition that waits for its owner. A node that was stopped is
-// waited for because of states that no other disk has.
-bool ownership_planner::goes_on_at_keeper(const entry_builder& b,
-                                          partition_key key,
-                                          const assignment& a) const {
+// Whether a durable partition stops waiting for its owner. The map waits for a
+// stopped node only for the sake of states that no other disk has.
+bool ownership_planner::fails_over_to_replica(const entry_builder& b,
+                                              partition_key key,
+                                              const assignment& a) const {
   auto is_up = [&](node_id id) { return b.map.is_up(id); };
   auto away = view_.away.restarting.find(a.owner);
   if (away == view_.away.restarting.end() || membership_.is_resting()
-      || is_up(a.owner) || std::ranges::none_of(a.keepers->nodes, is_up))
+      || is_up(a.owner) || std::ranges::none_of(a.replicas->nodes, is_up))
     return false;
-  if (b.map.rests()) // all were, and are coming back
+  if (b.map.rests()) // all nodes were stopped, and are returning
     return b.now - std::max(away->second, view_.came_up)
            > view_.settings.restart_grace;
   auto* owner = b.map.node(a.owner);
-  return owner && view_.stopped.has(*owner)
-         && b.map.has_taker_beside(a.owner, *b.map.region(key.region),
-                                   key.partition);
+  return owner && view_.stopped.is_stopped(*owner)
+         && b.map.has_successor(a.owner, *b.map.region(key.region),
+                                key.partition);
 }
 
 ownership_planner::way_out
@@ -236,7 +238,7 @@ ownership_planner::way_out_of(const entry_builder& b, partition_key key,
   // handler that never returns. One that waits for its state may yet begin.
   if (a.stage == stage::starting)
     return late && fence && hangs ? way_out::fail : way_out::none;
-  if (a.keepers && a.awaits_restart() && goes_on_at_keeper(b, key, a))
+  if (a.replicas && a.awaits_restart() && fails_over_to_replica(b, key, a))
     return way_out::forward;
   auto* owner = b.map.node(a.owner);
   if (a.stage != stage::pausing || !owner || owner->liveness != liveness::up)
@@ -314,7 +316,7 @@ void ownership_planner::add_overdue(entry_builder& b) {
                  ? "its owner does not give its state"
                  : "its owner is not back since it was stopped",
              true);
-        break; // whoever keeps it goes on
+        break; // an in-sync replica takes over
       }
       auto& row = *forward.add_rows();
       set_row(row, key, *a, a->target);

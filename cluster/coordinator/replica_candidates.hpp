@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
-#include <troupe/cluster/coordinator/keeper_places.hpp>
 #include <troupe/cluster/coordinator/leader_view.hpp>
 #include <troupe/cluster/coordinator/replica_health.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/coordinator/replica_ranking.hpp>
 
 namespace troupe {
@@ -53,24 +53,24 @@ private:
     const node_record* node;
     std::string_view zone;
     replica_health health;
-    bool has_little_room;
+    bool is_low_on_space;
     const std::size_t* count;
   };
   struct partition;
 
   replica_health health_of(node_id id) const;
   eligibility condition_of(const assignment& a, node_id replica) const;
-  bool awaits_restart(const keeper_set& replicas) const;
+  bool awaits_restart(const replica_set& replicas) const;
   bool is_badly_placed(partition_id p) const;
   replica_candidate describe_holder(const partition& of, node_id id);
-  bool may_get_copy(const partition& of, const host& one) const;
+  bool may_get_replica(const partition& of, const host& one) const;
   const std::vector<host>& hosts();
 
   surroundings in_;
   const region_record& region_;
   const std::vector<node_id> full_;
   const std::size_t replicas_min_;
-  const keeper_places places_;
+  const replica_placement placement_;
   const bool has_zones_;
   std::optional<std::vector<host>> hosts_;
 };

@@ -7,8 +7,8 @@
 
 namespace troupe {
 
-static void add_keep_row(proto::Keep& to, partition_key key,
-                         const assignment& a, const keeper_set& next) {
+static void add_replica_row(proto::Keep& to, partition_key key,
+                            const assignment& a, const replica_set& next) {
   auto& row = *to.add_rows();
   row.set_region(key.region.value);
   row.set_partition(key.partition);
@@ -18,8 +18,8 @@ static void add_keep_row(proto::Keep& to, partition_key key,
 
 replica_planner::replica_planner(const leader_view& view)
     : view_(view),
-      heirs_(view.settings.stop_deadline + view.settings.move_step),
-      levelling_(view.settings.stop_deadline + view.settings.move_step) {
+      targets_(view.settings.stop_deadline + view.settings.move_step),
+      replica_balance_(view.settings.stop_deadline + view.settings.move_step) {
 }
 
 // -- input --------------------------------------------------------------------
@@ -27,10 +27,10 @@ replica_planner::replica_planner(const leader_view& view)
 void replica_planner::heard(boot_time now, node_id from,
                             const proto::Facts& facts) {
   if (std::ssize(view_.reports.of(from).loading) > facts.loading_size())
-    heirs_.has_loaded(now, from);
+    targets_.standby_loaded(now, from);
   if (facts.copies()) {
-    heirs_.copies(now, from);
-    levelling_.copies(now, from);
+    targets_.chunk_received(now, from);
+    replica_balance_.chunk_received(now, from);
   }
   for (auto id : facts.slow_disks())
     health_[node_id{id}].reported_slow(now);
@@ -53,13 +53,13 @@ void replica_planner::note_dropped(boot_time now, const proto::Keep& proposed,
           && !view_.reports.of(a->owner).outages.contains({a->owner, id}))
         health_[id].dropped(now);
     };
-    if (auto learner = a->keepers->learner; next.has(learner))
-      heirs_.goes_on(now, learner);
+    if (auto learner = a->replicas->learner; next.has(learner))
+      targets_.learner_promoted(now, learner);
     else if (learner != next.learner
-             && view_.reports.level_of(a->owner) >= map_level_heirs)
+             && view_.reports.level_of(a->owner) >= map_level_move_targets)
       check(learner);
     if (next.nodes.size() < region_settings::copies)
-      std::ranges::for_each(a->keepers->nodes, check);
+      std::ranges::for_each(a->replicas->nodes, check);
   }
 }
 
@@ -71,16 +71,16 @@ void replica_planner::nodes_changed(const shard_map& map) {
   });
 }
 
-bool replica_planner::awaits_copy(const entry_builder& b, partition_key key,
-                                  node_id to) {
+bool replica_planner::awaits_replica(const entry_builder& b, partition_key key,
+                                     node_id to) {
   auto& a = *b.map.find(key);
   auto* node = b.map.node(to);
-  if (!a.keepers || !node || !node->available())
+  if (!a.replicas || !node || !node->available())
     return false;
-  auto& said = view_.reports.of(to);
-  bool loads =
-      said.loading.contains(key) || said.told.seen() < a.keepers->changed_at;
-  return heirs_.waits(b.now, key, to, *a.keepers, loads);
+  auto& report = view_.reports.of(to);
+  bool is_loading = report.loading.contains(key)
+                    || report.told.seen() < a.replicas->changed_at;
+  return targets_.must_wait(b.now, key, to, *a.replicas, is_loading);
 }
 
 // -- one partition ------------------------------------------------------------
@@ -97,11 +97,11 @@ node_id replica_planner::add_step(entry_builder& b,
                                   partition_key key, improvement wanted,
                                   proto::Keep& to) {
   auto& a = *b.map.find(key);
-  if (!a.keepers || (a.stage != stage::running && a.stage != stage::starting))
+  if (!a.replicas || (a.stage != stage::running && a.stage != stage::starting))
     return {};
-  auto& now = *a.keepers;
+  auto& now = *a.replicas;
   scan_->has_learners = scan_->has_learners || now.learner;
-  auto best = candidates.best(key.partition, heirs_.of(key), wanted);
+  auto best = candidates.best(key.partition, targets_.of(key), wanted);
   if (!best)
     return {};
   auto next = step_towards(*best, now, a.owner);
@@ -113,7 +113,7 @@ node_id replica_planner::add_step(entry_builder& b,
   std::erase_if(next.nodes, [&](node_id id) { return !b.map.node(id); });
   if ((next.learner == now.learner && next.nodes == now.nodes) || !b.claim(key))
     return {};
-  add_keep_row(to, key, a, next);
+  add_replica_row(to, key, a, next);
   // A replica that will be replaced no longer counts, so that its node does not
   // give away too many at once.
   auto replaced = std::ranges::find_if(now.nodes, [&](node_id id) {
@@ -130,21 +130,21 @@ node_id replica_planner::add_step(entry_builder& b,
 
 // -- all partitions -----------------------------------------------------------
 
-// The entry may not have room for all, so those on the fewest disks go first.
-void replica_planner::add_piece(entry_builder& b, proto::Keep& to) {
+// The entry may fill up, so partitions with the fewest replicas go first.
+void replica_planner::add_batch(entry_builder& b, proto::Keep& to) {
   constexpr std::size_t most = region_settings::copies;
   auto from = *std::exchange(scan_->next, std::nullopt);
   auto& regions = b.map.regions();
   for (std::size_t disks = 1; disks <= most; ++disks) {
-    auto room = piece_max;
+    auto budget = batch_max;
     for (auto i = regions.lower_bound(from.region); i != regions.end(); ++i) {
       auto& [id, region] = *i;
       partition_id p = id == from.region ? from.partition : 0;
       if (!region.settings.durable())
         continue;
       auto candidates = candidates_for(b, region);
-      for (; p < region.partitions.size() && room > 0; ++p, --room)
-        if (auto& replicas = region.partitions[p].keepers;
+      for (; p < region.partitions.size() && budget > 0; ++p, --budget)
+        if (auto& replicas = region.partitions[p].replicas;
             replicas && !b.full()
             && std::clamp<std::size_t>(replicas->nodes.size(), 1, most)
                    == disks)
@@ -155,13 +155,13 @@ void replica_planner::add_piece(entry_builder& b, proto::Keep& to) {
       }
     }
     if (disks == most)
-      scan_->seen += piece_max - room;
+      scan_->seen += batch_max - budget;
   }
 }
 
 // Moves must not wait until a long scan reaches their partitions.
 void replica_planner::add_move_targets(entry_builder& b, proto::Keep& to) {
-  for (auto key : heirs_.without_copy(b.map))
+  for (auto key : targets_.without_replica(b.map))
     if (!b.touched.contains(key) && !b.full()) {
       auto candidates = candidates_for(b, *b.map.region(key.region));
       add_step(b, candidates, key, improvement::none, to);
@@ -173,7 +173,7 @@ void replica_planner::add_balancing(entry_builder& b, proto::Keep& to) {
   auto left = std::max<std::size_t>(1024, scan_->seen / 64);
   scan_->counts = {};
   auto& regions = b.map.regions();
-  auto& [id, p] = levelling_.next;
+  auto& [id, p] = replica_balance_.next;
   for (auto i = regions.lower_bound(id); i != regions.end(); ++i, p = 0) {
     auto& region = i->second;
     id = region.id;
@@ -186,35 +186,35 @@ void replica_planner::add_balancing(entry_builder& b, proto::Keep& to) {
         return;
       if (auto node =
               add_step(b, candidates, {id, p}, improvement::balance, to))
-        levelling_.begin(b.now, {id, p}, node);
+        replica_balance_.begin(b.now, {id, p}, node);
     }
   }
-  levelling_.next = {};
+  replica_balance_.next = {};
 }
 
 void replica_planner::cancel_stalled_balancing(entry_builder& b,
                                                proto::Keep& to) {
-  for (auto [key, node] : levelling_.overdue(b.now, b.map)) {
+  for (auto [key, node] : replica_balance_.overdue(b.now, b.map)) {
     health_[node].dropped(b.now);
-    if (auto* a = heirs_.of(key) == node ? nullptr : b.claim(key))
-      add_keep_row(to, key, *a,
-                   {a->keepers->nodes, {}, a->keepers->changed_at});
+    if (auto* a = targets_.of(key) == node ? nullptr : b.claim(key))
+      add_replica_row(to, key, *a,
+                      {a->replicas->nodes, {}, a->replicas->changed_at});
   }
 }
 
 void replica_planner::add_changes(entry_builder& b,
                                   const std::function<bool()>& is_idle) {
   using namespace std::chrono_literals;
-  if (b.now < next_piece_ || b.full())
+  if (b.now < next_batch_ || b.full())
     return;
-  next_piece_ = b.now + 100ms;
-  heirs_.forget_old(b.now);
+  next_batch_ = b.now + 100ms;
+  targets_.expire(b.now);
   proto::Keep out;
   cancel_stalled_balancing(b, out);
   if (!scan_) {
     // Without a change of the map, only the passing of time brings new work.
     if (out.rows().empty() && b.map.version() == quiet_version_
-        && heirs_.empty() && b.now < quiet_until_)
+        && targets_.empty() && b.now < quiet_until_)
       return;
     scan_ = scan{b.map.version()};
     if (b.now >= next_improvement_) {
@@ -222,7 +222,7 @@ void replica_planner::add_changes(entry_builder& b,
       next_improvement_ = b.now + 1s;
     }
   }
-  add_piece(b, out);
+  add_batch(b, out);
   if (scan_->next)
     add_move_targets(b, out);
   else if (scan_->wanted == improvement::placement && !scan_->has_learners
@@ -234,7 +234,7 @@ void replica_planner::add_changes(entry_builder& b,
     *b.add().mutable_keep() = std::move(out);
   }
   if (scan_->next) {
-    next_piece_ = b.now + 2 * pause_after(piece_max);
+    next_batch_ = b.now + 2 * pause_after(batch_max);
     return;
   }
   quiet_version_ = scan_->has_changes ? log_index{} : scan_->version;

@@ -5,21 +5,21 @@
 #include <optional>
 
 #include <troupe/cluster/coordinator/entry_builder.hpp>
-#include <troupe/cluster/coordinator/heirs.hpp>
-#include <troupe/cluster/coordinator/levelling.hpp>
+#include <troupe/cluster/coordinator/move_targets.hpp>
+#include <troupe/cluster/coordinator/replica_balance.hpp>
 #include <troupe/cluster/coordinator/replica_candidates.hpp>
 
 namespace troupe {
 
-/// Applies the ranking rule to all durable partitions, a piece at a time. It
+/// Applies the ranking rule to all durable partitions, a batch at a time. It
 /// names learners and removes replicas; only the owner promotes a learner.
 /// [INV-KEEP-7]
 ///
 /// Threads: none of its own.
 class replica_planner {
 public:
-  /// Partitions per piece. Lease renewals wait while one is examined.
-  static constexpr std::size_t piece_max = 8192;
+  /// Partitions per batch. Lease renewals wait while one is examined.
+  static constexpr std::size_t batch_max = 8192;
 
   explicit replica_planner(const leader_view& view);
 
@@ -28,14 +28,14 @@ public:
   /// An owner proposes these replica sets.
   void note_dropped(boot_time now, const proto::Keep& proposed,
                     const shard_map& map);
-  void partition_stopped(partition_key key) { heirs_.forget(key); }
+  void partition_stopped(partition_key key) { targets_.forget(key); }
   void nodes_changed(const shard_map& map);
   void retire() { scan_.reset(); }
 
   /// Whether the running partition's move should wait for a replica on `to`.
   /// The node gets one for as long as this is asked.
-  bool awaits_copy(const entry_builder& b, partition_key key, node_id to);
-  bool prepares_move(region_id region) const { return heirs_.any(region); }
+  bool awaits_replica(const entry_builder& b, partition_key key, node_id to);
+  bool prepares_move(region_id region) const { return targets_.any(region); }
   bool is_scanning() const { return scan_.has_value(); }
 
   /// Disks are balanced only while the leader `is_idle`.
@@ -56,17 +56,17 @@ private:
                                     const region_record& region);
   node_id add_step(entry_builder& b, replica_candidates& candidates,
                    partition_key key, improvement wanted, proto::Keep& to);
-  void add_piece(entry_builder& b, proto::Keep& to);
+  void add_batch(entry_builder& b, proto::Keep& to);
   void add_move_targets(entry_builder& b, proto::Keep& to);
   void add_balancing(entry_builder& b, proto::Keep& to);
   void cancel_stalled_balancing(entry_builder& b, proto::Keep& to);
 
   const leader_view& view_;
-  heirs heirs_;
-  levelling levelling_;
+  move_targets targets_;
+  replica_balance replica_balance_;
   std::map<node_id, replica_health> health_;
   std::optional<scan> scan_;
-  boot_time next_piece_{0};
+  boot_time next_batch_{0};
   boot_time next_improvement_{0};
   log_index quiet_version_; // the map in which a scan has changed nothing
   boot_time quiet_until_{0};

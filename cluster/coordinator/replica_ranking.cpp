@@ -23,8 +23,8 @@ std::vector<node_id> best_replicas(std::vector<replica_candidate> candidates,
   return best;
 }
 
-keeper_set step_towards(const std::vector<node_id>& best, keeper_set replicas,
-                        node_id owner) {
+replica_set step_towards(const std::vector<node_id>& best, replica_set replicas,
+                         node_id owner) {
   auto missing =
       std::ranges::find_if(best, [&](node_id id) { return !replicas.has(id); });
   replicas.learner = missing == best.end() ? node_id{} : *missing;

@@ -14,7 +14,7 @@ namespace troupe {
 /// From the best to the worst.
 enum class eligibility : std::uint8_t {
   owner,   // now, or after the planned move
-  learner, // its copy is under way
+  learner, // is catching up
   eligible,
   full,
   leaving, // drains, has weight 0 or lacks a role
@@ -39,7 +39,7 @@ std::vector<node_id> best_replicas(std::vector<replica_candidate> candidates,
 
 /// Makes the first of the `best` that is no replica the learner. Once all of
 /// them are replicas, removes the others except for the owner.
-keeper_set step_towards(const std::vector<node_id>& best, keeper_set replicas,
-                        node_id owner);
+replica_set step_towards(const std::vector<node_id>& best, replica_set replicas,
+                         node_id owner);
 
 } // namespace troupe

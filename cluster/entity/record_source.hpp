@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/write_format.hpp>
-#include <troupe/cluster/keep/row.hpp>
+#include <troupe/cluster/replication/log_record.hpp>
 
 namespace troupe::entities {
 
@@ -25,9 +25,9 @@ class record_source {
 public:
   virtual ~record_source() = default;
   /// The last log entry whose writes are in the store.
-  virtual keep::row_name applied() const = 0;
+  virtual replication::entry_id applied() const = 0;
   /// From now on reads fail while the store lacks this entry.
-  virtual void require(keep::row_name entry) = 0;
+  virtual void require(replication::entry_id entry) = 0;
   virtual bool get(table in, std::string_view key, std::string& value) = 0;
   /// Visits the keys in [from, until). An empty `until` is the table's end.
   virtual void scan(table in, std::string_view from, std::string_view until,

@@ -38,13 +38,13 @@ std::size_t store::bytes_max() const {
 // -- the cache ----------------------------------------------------------------
 
 // Only an entry of this owner proves that the source has this owner's history.
-void store::begin_entry(keep::row_name next) {
-  context_.next_entry = next.number;
+void store::begin_entry(replication::entry_id next) {
+  context_.next_entry = next.index;
   auto applied = context_.source->applied();
-  if (applied.epoch != next.epoch || applied.number <= context_.applied_entry)
+  if (applied.epoch != next.epoch || applied.index <= context_.applied_entry)
     return;
   context_.source->require(applied);
-  context_.applied_entry = applied.number;
+  context_.applied_entry = applied.index;
   unevictable_bytes_ = 0;
   for (auto* one : paged_)
     one->drop_absent();

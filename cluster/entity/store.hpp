@@ -41,7 +41,7 @@ public:
   // -- the cache --------------------------------------------------------------
 
   /// Names the log entry that will hold the following changes.
-  void begin_entry(keep::row_name next);
+  void begin_entry(replication::entry_id next);
   /// Rethrows the error of any failed read. The store is unusable after one.
   void check_reads() const {
     if (context_.read_error)

@@ -187,8 +187,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
   } else if (in == table::base && context_.source) {
-    keep::row_name base;
-    read_fields(value, base.epoch.value, base.number);
+    replication::entry_id base;
+    read_fields(value, base.epoch.value, base.index);
     context_.source->require(base);
     for (auto* one : paged_)
       one->set_partial();

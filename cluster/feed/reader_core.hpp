@@ -150,7 +150,6 @@ public:
     return queues_up_ || controls_.reprocessed_series == series_;
   }
   std::uint64_t series() const { return series_; }
-  std::uint64_t read_upto() const { return at(lane::main).read; }
   bool reads_queue() const { return queues_up_; }
   /// The main lane has no number yet.
   bool reads_by_time() const {

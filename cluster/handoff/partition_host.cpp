@@ -66,10 +66,10 @@ void partition_host::recovered(partition_key key, epoch at) {
 }
 
 static bool is_in_next_log(const assignment& a) {
-  if (!a.keepers)
+  if (!a.replicas)
     return false;
   return a.stage == stage::pausing
-             ? !a.awaits_restart() && a.keepers->has(a.target)
+             ? !a.awaits_restart() && a.replicas->has(a.target)
              : a.stage == stage::starting && a.source == a.owner;
 }
 
@@ -79,7 +79,7 @@ void partition_host::learn(partition_key key, const assignment& now) {
       bool stuck = now.quarantined && !r.now.quarantined;
       // Behind a start that came to nothing the logs may have more. What has
       // come since it gave way is from such a one.
-      if (now.keepers && !stuck && r.now.stage == stage::starting
+      if (now.replicas && !stuck && r.now.stage == stage::starting
           && (now.epoch != r.now.epoch || now.stage == stage::unassigned)) {
         if (r.saved && !r.saved->problem())
           drop(key, r.saved);
@@ -94,7 +94,7 @@ void partition_host::learn(partition_key key, const assignment& now) {
                now.source_epoch,
                now.stage,
                now.quarantined,
-               now.parked && !now.keepers,
+               now.parked && !now.replicas,
                is_in_next_log(now)};
       auto* kept = state_of(r, now.source_epoch);
       if (kept
@@ -357,7 +357,7 @@ static const char* text_of(partition_host::lack what) {
   switch (what) {
   case partition_host::lack::room:
     return "its node has too little room on its disk";
-  case partition_host::lack::keepers:
+  case partition_host::lack::replicas:
     return "its node stops while too few keepers run";
   case partition_host::lack::rows:
     return "its node cannot read events that a keeper lacks";

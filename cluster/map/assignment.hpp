@@ -23,7 +23,7 @@ enum class stage : std::uint8_t { unassigned = 1, starting, running, pausing };
 std::string_view to_string(stage x);
 
 /// Whose disks have all that a durable partition has acknowledged.
-struct keeper_set {
+struct replica_set {
   std::vector<node_id> nodes;
   node_id learner; // is to become one; none: nobody
   log_index changed_at;
@@ -55,7 +55,7 @@ struct assignment {
   std::uint64_t move_time_us = 0;  // when its pausing began
   rare<std::string> failure;       // text of the last one
   rare<std::string> cause;         // of its move or assignment, until it runs
-  rare<keeper_set> keepers;        // of a durable region, once it had an owner
+  rare<replica_set> replicas;      // of a durable region, once it had an owner
   rare<troupe::containment> containment;
 
   /// It stops, and is quarantined from then on.
@@ -83,8 +83,9 @@ struct assignment {
     return cause && cause_of(*cause) == kind;
   }
   /// Its last start has failed for a disk.
-  bool was_unreadable() const {
-    return failure && failure->starts_with(unreadable_prefix);
+  bool was_unreadable() const { return failure && is_unreadable(*failure); }
+  static bool is_unreadable(std::string_view failure) {
+    return failure.starts_with(unreadable_prefix);
   }
   /// Maps of earlier releases have these words, too.
   static constexpr const char* unreadable_prefix = "its state on ";

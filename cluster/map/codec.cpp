@@ -183,15 +183,15 @@ std::optional<node_record> from_proto(const proto::NodeRecord& from) {
   return to;
 }
 
-void to_proto(const keeper_set& from, proto::Keepers& to) {
+void to_proto(const replica_set& from, proto::Keepers& to) {
   for (auto node : from.nodes)
     to.add_nodes(node.value);
   to.set_learner(from.learner.value);
   to.set_changed_at(from.changed_at.value);
 }
 
-keeper_set from_proto(const proto::Keepers& from) {
-  keeper_set to;
+replica_set from_proto(const proto::Keepers& from) {
+  replica_set to;
   for (auto node : from.nodes())
     to.nodes.push_back(node_id{node});
   to.learner = node_id{from.learner()};
@@ -219,8 +219,8 @@ crash_record from_proto(const proto::Crash& from) {
 void to_proto(const assignment& from, proto::Assignment& to) {
   if (from.containment)
     to_proto(*from.containment, to);
-  if (from.keepers)
-    to_proto(*from.keepers, *to.mutable_keepers());
+  if (from.replicas)
+    to_proto(*from.replicas, *to.mutable_keepers());
   to.set_stage(static_cast<proto::Stage>(static_cast<int>(from.stage)));
   to.set_owner(from.owner.value);
   to.set_owner_incarnation(from.owner_incarnation.value);
@@ -265,7 +265,7 @@ std::optional<assignment> from_proto(const proto::Assignment& from) {
   to.weight = std::max(1u, from.weight());
   to.version = log_index{from.version()};
   if (from.has_keepers())
-    to.keepers = from_proto(from.keepers());
+    to.replicas = from_proto(from.keepers());
   if (!from.suspension().empty())
     to.containment.own().suspension = from.suspension();
   for (auto& crash : from.crashes())

@@ -41,8 +41,8 @@ void to_proto(const region_growth& from, proto::Growth& to);
 /// None: the numbers contradict each other.
 std::optional<region_growth> from_proto(const proto::Growth& from);
 
-void to_proto(const keeper_set& from, proto::Keepers& to);
-keeper_set from_proto(const proto::Keepers& from);
+void to_proto(const replica_set& from, proto::Keepers& to);
+replica_set from_proto(const proto::Keepers& from);
 crash_record from_proto(const proto::Crash& from);
 void to_proto(const assignment& from, proto::Assignment& to);
 std::optional<assignment> from_proto(const proto::Assignment& from);

@@ -5,7 +5,7 @@
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/fit.hpp>
 #include <troupe/cluster/map/apply_context.hpp>
-#include <troupe/cluster/map/keepers_min.hpp>
+#include <troupe/cluster/map/replicas_min.hpp>
 
 namespace troupe {
 
@@ -211,8 +211,8 @@ void shard_map::count_partitions() {
     partitions_ += region.partitions.size();
 }
 
-std::size_t shard_map::keepers_min(const region_record& region) const {
-  return troupe::keepers_min(region, nodes_, level_);
+std::size_t shard_map::replicas_min(const region_record& region) const {
+  return troupe::replicas_min(region, nodes_, level_);
 }
 
 bool shard_map::has_host_beside(node_id node,
@@ -231,8 +231,8 @@ bool shard_map::can_take(const region_record& region, partition_id p,
              || fit_of(node, wanted_by(settings.wants, p)) == fit::good);
 }
 
-bool shard_map::has_taker_beside(node_id node, const region_record& region,
-                                 partition_id p) const {
+bool shard_map::has_successor(node_id node, const region_record& region,
+                              partition_id p) const {
   return std::any_of(nodes_.begin(), nodes_.end(), [&](auto& kv) {
     return kv.first != node && kv.second.available()
            && can_take(region, p, kv.second);

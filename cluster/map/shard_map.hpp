@@ -118,15 +118,15 @@ public:
   static bool can_host(const region_record& region, const node_record& node);
   /// So many keepers of a durable partition stay, whatever happens: of two
   /// hosts one may go on alone.
-  std::size_t keepers_min(const region_record& region) const;
+  std::size_t replicas_min(const region_record& region) const;
   /// Another node than this could be given its partitions of the region.
   bool has_host_beside(node_id node, const region_record& region) const;
   /// The node may be given the partition, if only because no other suits it.
   static bool can_take(const region_record& region, partition_id p,
                        const node_record& node);
-  /// Another node than this, now.
-  bool has_taker_beside(node_id node, const region_record& region,
-                        partition_id p) const;
+  /// Another node is available that can take the partition.
+  bool has_successor(node_id node, const region_record& region,
+                     partition_id p) const;
 
   /// The node's disk has a state that no other running node has.
   bool has_last_copy(node_id node) const;
@@ -175,8 +175,8 @@ private:
                         const std::string& cause);
 
   static void unassign(assignment& a, const region_record& region);
-  void drop_keeper(apply_context& ctx, assignment& a,
-                   const region_record& region, node_id keeper) const;
+  void drop_replica(apply_context& ctx, assignment& a,
+                    const region_record& region, node_id replica) const;
   static std::uint64_t since(const apply_context&, std::uint64_t us);
   static void set_liveness(apply_context&, node_record&, liveness next);
   void retire(apply_context&, node_id id);

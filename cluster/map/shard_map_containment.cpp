@@ -54,7 +54,7 @@ command_result shard_map::resume(apply_context& ctx,
   if (!a.containment)
     return {};
   if (a.is_suspended() && a.quarantined) {
-    auto* holder = a.keepers ? nullptr : node(a.source);
+    auto* holder = a.replicas ? nullptr : node(a.source);
     if (holder && holder->liveness != liveness::up)
       return refuse(
           errc::conflict,

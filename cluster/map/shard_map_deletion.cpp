@@ -1,8 +1,8 @@
 // A region that no program has any more goes, with all that it has stored.
 #include <algorithm>
 
-#include <troupe/cluster/feed/reader_region.hpp>
 #include <troupe/cluster/map/apply_context.hpp>
+#include <troupe/cluster/map/reader_region.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {

@@ -41,8 +41,8 @@ void shard_map::retire(apply_context& ctx, node_id id) {
   ctx.out.nodes = true;
 }
 
-// Keepers of partitions that no member keeps.
-static std::set<node_id> last_keepers(const shard_map& map) {
+// The replicas of partitions that have no replica on any member.
+static std::set<node_id> last_replicas(const shard_map& map) {
   auto is_member = [&](node_id id) {
     auto* node = map.node(id);
     return node && node->is_member();
@@ -50,8 +50,8 @@ static std::set<node_id> last_keepers(const shard_map& map) {
   std::set<node_id> out;
   for (auto& [number, region] : map.regions())
     for (auto& a : region.partitions)
-      if (a.keepers && std::ranges::none_of(a.keepers->nodes, is_member))
-        out.insert(a.keepers->nodes.begin(), a.keepers->nodes.end());
+      if (a.replicas && std::ranges::none_of(a.replicas->nodes, is_member))
+        out.insert(a.replicas->nodes.begin(), a.replicas->nodes.end());
   return out;
 }
 
@@ -60,7 +60,7 @@ void shard_map::forget_left(apply_context& ctx) {
   auto left = [](auto& kv) { return kv.second.liveness == liveness::left; };
   if (std::count_if(nodes_.begin(), nodes_.end(), left) <= left_nodes_max)
     return;
-  auto needed = level_ >= map_level_last_copies ? last_keepers(*this)
+  auto needed = level_ >= map_level_last_copies ? last_replicas(*this)
                                                 : std::set<node_id>{};
   auto oldest = nodes_.end();
   for (auto i = nodes_.begin(); i != nodes_.end(); ++i)
@@ -237,7 +237,7 @@ failure shard_map::stranded_by(const node_record& node) const {
       continue;
     auto& rows = region.partitions;
     for (partition_id p = 0; p < rows.size(); ++p)
-      if (rows[p].owner == node.id && !has_taker_beside(node.id, region, p)) {
+      if (rows[p].owner == node.id && !has_successor(node.id, region, p)) {
         auto wants = wanted_by(region.settings.wants, p);
         return {
             errc::conflict,

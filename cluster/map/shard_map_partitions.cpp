@@ -7,18 +7,19 @@
 
 namespace troupe {
 
-// Unless the others that are up are too few. [INV-KEEP-8]
-void shard_map::drop_keeper(apply_context& ctx, assignment& a,
-                            const region_record& region, node_id keeper) const {
-  if (!a.keepers || !a.keepers->has(keeper))
+// Does nothing if too few other replicas are up. [INV-KEEP-8]
+void shard_map::drop_replica(apply_context& ctx, assignment& a,
+                             const region_record& region,
+                             node_id replica) const {
+  if (!a.replicas || !a.replicas->has(replica))
     return;
-  auto& all = a.keepers->nodes;
+  auto& all = a.replicas->nodes;
   auto others = std::count_if(all.begin(), all.end(), [&](node_id id) {
-    return id != keeper && (level_ < 4 || is_up(id));
+    return id != replica && (level_ < 4 || is_up(id));
   });
-  if (static_cast<std::size_t>(others) >= keepers_min(region)) {
-    std::erase(all, keeper);
-    a.keepers->changed_at = ctx.at;
+  if (static_cast<std::size_t>(others) >= replicas_min(region)) {
+    std::erase(all, replica);
+    a.replicas->changed_at = ctx.at;
   }
 }
 
@@ -43,14 +44,14 @@ void shard_map::forget_copies(apply_context& ctx, node_id gone) {
     return;
   for (auto& [id, region] : regions_)
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
-      auto& now = region.partitions[p].keepers;
+      auto& now = region.partitions[p].replicas;
       if (!now || (!now->has(gone) && now->learner != gone))
         continue;
       auto& a = region.partitions.change(p);
-      std::erase(a.keepers->nodes, gone);
-      if (a.keepers->learner == gone)
-        a.keepers->learner = {};
-      a.keepers->changed_at = a.version = ctx.at;
+      std::erase(a.replicas->nodes, gone);
+      if (a.replicas->learner == gone)
+        a.replicas->learner = {};
+      a.replicas->changed_at = a.version = ctx.at;
       ctx.out.partitions.push_back({id, p});
     }
 }
@@ -66,7 +67,7 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
       auto& a = region.partitions.change(p);
       // The others may be dead too, and it the first to be back.
       if (level_ < map_level_returns)
-        drop_keeper(ctx, a, region, owner);
+        drop_replica(ctx, a, region, owner);
       unassign(a, region);
       a.version = ctx.at;
       a.stage_time_us = ctx.time_us;
@@ -181,18 +182,18 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
       if (level_ >= map_level_containment && a->stage == stage::unassigned
           && !a->source_epoch)
         lost.set_cause("not saved");
-      a->keepers.reset(); // nothing of before is waited for
-      if (node_id has{row.source()}; has && level_ >= map_level_heirs) {
+      a->replicas.reset(); // nothing of before is waited for
+      if (node_id has{row.source()}; has && level_ >= map_level_move_targets) {
         lost.set_text("it goes on from the older copy on " + name_of(has));
-        a->keepers = keeper_set{{has}, {}, ctx.at};
+        a->replicas = replica_set{{has}, {}, ctx.at};
       }
     }
     // The start would wait for those that are away.
-    if (a->keepers && a->stage == stage::unassigned
+    if (a->replicas && a->stage == stage::unassigned
         && level_ >= map_level_returns)
-      for (auto id : std::vector{a->keepers->nodes})
+      for (auto id : std::vector{a->replicas->nodes})
         if (!is_up(id))
-          drop_keeper(ctx, *a, *region(region_id{row.region()}), id);
+          drop_replica(ctx, *a, *region(region_id{row.region()}), id);
     a->stage = stage::starting;
     a->owner = owner->id;
     a->owner_incarnation = owner->incarnation;
@@ -214,8 +215,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Started& cmd) {
     emit(ctx, proto::EVENT_KIND_PARTITION_STARTED, row, *a)
         .set_move_us(since(ctx, a->move_time_us));
     a->stage = stage::running;
-    if (region(region_id{row.region()})->settings.durable() && !a->keepers)
-      a->keepers = keeper_set{{a->owner}, {}, ctx.at};
+    if (region(region_id{row.region()})->settings.durable() && !a->replicas)
+      a->replicas = replica_set{{a->owner}, {}, ctx.at};
     a->source = {};
     a->source_epoch = {};
     a->failures = 0;
@@ -237,7 +238,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
     auto failed_at = a->owner;
     auto& region = *this->region(region_id{row.region()});
     if (!row.unhosted() || level_ < map_level_unhosted)
-      drop_keeper(ctx, *a, region, failed_at); // its copy may be the cause
+      drop_replica(ctx, *a, region, failed_at); // its copy may be the cause
     unassign(*a, region);
     a->target = failed_at;
     a->failure = row.text();
@@ -254,8 +255,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
 
 const assignment* shard_map::subject_of(const proto::KeepRow& row) const {
   auto* a = find({region_id{row.region()}, row.partition()});
-  return a && a->epoch.value == row.epoch() && a->keepers
-                 && a->keepers->changed_at.value == row.keepers().changed_at()
+  return a && a->epoch.value == row.epoch() && a->replicas
+                 && a->replicas->changed_at.value == row.keepers().changed_at()
              ? a
              : nullptr;
 }
@@ -271,12 +272,12 @@ command_result shard_map::on(apply_context& ctx, const proto::Keep& cmd) {
     std::sort(next.nodes.begin(), next.nodes.end());
     next.nodes.erase(std::unique(next.nodes.begin(), next.nodes.end()),
                      next.nodes.end());
-    auto least = std::min(now->keepers->nodes.size(), keepers_min(region));
+    auto least = std::min(now->replicas->nodes.size(), replicas_min(region));
     if (next.nodes.size() < least)
       continue;
     auto& a = region.partitions.change(key.partition);
     next.changed_at = ctx.at;
-    a.keepers = std::move(next);
+    a.replicas = std::move(next);
     a.version = ctx.at;
     ctx.out.partitions.push_back(key);
   }

@@ -7,9 +7,9 @@ namespace troupe {
 bool shard_map::has_last_copy(node_id node) const {
   auto is_other = [&](node_id id) { return id != node && is_up(id); };
   auto is_last = [&](const assignment& a) {
-    if (a.keepers)
-      return a.keepers->has(node)
-             && std::ranges::none_of(a.keepers->nodes, is_other);
+    if (a.replicas)
+      return a.replicas->has(node)
+             && std::ranges::none_of(a.replicas->nodes, is_other);
     return a.owner == node || (a.source == node && a.source_epoch);
   };
   return std::ranges::any_of(regions_, [&](auto& entry) {

@@ -72,7 +72,7 @@ void shard_map::start_restored(apply_context& ctx, const proto::Restore& cmd) {
       auto node = target.nodes(static_cast<int>(row.partition()));
       auto& a = *find_row(row);
       a.containment.reset();
-      a.keepers = keeper_set{{node_id{node}}, {}, ctx.at};
+      a.replicas = replica_set{{node_id{node}}, {}, ctx.at};
       auto& start = *assign.add_rows() = row;
       start.set_node(node);
       start.set_source(node);

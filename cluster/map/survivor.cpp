@@ -8,7 +8,7 @@ namespace troupe {
 
 namespace {
 
-void take_from(proto::Assignment& a, bool may_have_state) {
+void clear_owner(proto::Assignment& a, bool may_have_state) {
   if (may_have_state && a.epoch() != 0)
     a.set_source_epoch(a.epoch());
   a.set_stage(proto::STAGE_UNASSIGNED);
@@ -18,13 +18,14 @@ void take_from(proto::Assignment& a, bool may_have_state) {
   a.set_source(0);
 }
 
-// One of these nodes' disks has all that the durable partition has answered.
-bool is_whole_on(partition_key key, const assignment& a,
-                 const std::set<node_id>& disks, const may_lack& lacks) {
-  // Nothing is answered between one owner that ran and the next.
+// Whether one of these disks has all committed data of the durable partition.
+bool is_complete_on(partition_key key, const assignment& a,
+                    const std::set<node_id>& disks,
+                    const data_loss_check& lacks) {
+  // Nothing commits between one running owner and the next.
   bool runs = a.stage == stage::running || a.stage == stage::pausing;
-  return a.keepers && std::ranges::any_of(disks, [&](node_id id) {
-           return (a.keepers->has(id) || id == (runs ? a.owner : a.source))
+  return a.replicas && std::ranges::any_of(disks, [&](node_id id) {
+           return (a.replicas->has(id) || id == (runs ? a.owner : a.source))
                   && !lacks(id, key);
          });
 }
@@ -33,10 +34,10 @@ bool is_whole_on(partition_key key, const assignment& a,
 
 shard_map survivor_map(const shard_map& last, node_id survivor,
                        std::string cluster_id, log_index at,
-                       std::set<node_id> also,
+                       std::set<node_id> merged,
                        const std::map<partition_key, epoch>& earlier,
-                       const std::set<partition_key>& kept,
-                       const may_lack& lacks) {
+                       const std::set<partition_key>& in_sync,
+                       const data_loss_check& lacks) {
   TROUPE_ASSERT(at > last.version(), "a map at {} after one at {}", at,
                 last.version());
   proto::MapSnapshot all;
@@ -44,7 +45,7 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
   all.set_index(at.value);
   all.set_cluster_id(std::move(cluster_id));
   all.set_rests(false);
-  also.insert(survivor);
+  merged.insert(survivor);
   bool waits = false;
   for (auto& region : *all.mutable_regions()) {
     auto& hosts = *region.mutable_hosts();
@@ -53,7 +54,7 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
     hosts.Clear();
     if (hosted)
       hosts.Add(survivor.value);
-    // What is on this disk is all that is left.
+    // Only the data on the survivor's disk remains.
     bool durable = region.settings().durability() != 0;
     partition_id p = 0;
     for (auto& a : *region.mutable_partitions()) {
@@ -65,17 +66,17 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       if (saved && a.owner() == survivor.value)
         waits = true;
       else if (a.stage() == proto::STAGE_STARTING) // no disk may have its epoch
-        take_from(a, durable && a.source_epoch() == 0);
+        clear_owner(a, durable && a.source_epoch() == 0);
       else if (a.stage() != proto::STAGE_UNASSIGNED)
-        take_from(a, pausing || durable || a.source() != 0);
-      // What a dropped keeper has may be of the last epoch, but not all of it.
+        clear_owner(a, pausing || durable || a.source() != 0);
+      // A dropped replica may have only part of the last epoch's entries.
       if (durable
-          && (was.keepers ? !is_whole_on(key, was, also, lacks)
-                          : a.source_epoch() != 0 && lacks(survivor, key)))
+          && (was.replicas ? !is_complete_on(key, was, merged, lacks)
+                           : a.source_epoch() != 0 && lacks(survivor, key)))
         a.set_source_epoch(at.value);
-      if (auto copy = earlier.find(key); copy != earlier.end())
-        a.set_source_epoch(copy->second.value);
-      if (kept.contains(key) && a.stage() == proto::STAGE_UNASSIGNED) {
+      if (auto older = earlier.find(key); older != earlier.end())
+        a.set_source_epoch(older->second.value);
+      if (in_sync.contains(key) && a.stage() == proto::STAGE_UNASSIGNED) {
         a.mutable_keepers()->add_nodes(survivor.value);
         a.mutable_keepers()->set_changed_at(at.value);
       }

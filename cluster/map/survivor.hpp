@@ -9,24 +9,24 @@
 
 namespace troupe {
 
-/// That node's disk is damaged, and may have had more of the partition.
-using may_lack = std::function<bool(node_id, partition_key)>;
+/// Whether corruption on the node's disk may have lost data of the partition.
+using data_loss_check = std::function<bool(node_id, partition_key)>;
 
-/// The map of a new cluster that begins with one node of an earlier one, whose
-/// majority is lost. The node is down until it says that it is up; regions keep
-/// their settings and weights. What waits on the node's disk waits on; of every
-/// other partition the state is gone, or on disks that belong to no member any
-/// more: the leader says so when it starts them.
+/// The map of a new cluster, bootstrapped from one node of a cluster that has
+/// lost its quorum. The node is down until it reports; regions keep their
+/// settings and weights. Partitions saved on its disk continue to wait for it.
+/// The state of all others is lost or on disks of former members, which the
+/// leader reports when it starts them.
 ///
-/// `at`: greater than every epoch of the earlier cluster. `also`: nodes whose
-/// copies of durable partitions the survivor has got. `earlier`: partitions
-/// that go on from a copy which ends in that epoch, whatever it lacks. `kept`:
-/// durable ones that go on from the survivor's disk; it is their keeper.
+/// `at` exceeds every epoch of the old cluster. `merged`: nodes whose replicas
+/// were copied to the survivor. `earlier`: partitions that recover from a
+/// replica ending in that epoch, even if it is incomplete. `in_sync`: durable
+/// partitions that recover with the survivor as their in-sync replica.
 shard_map survivor_map(
     const shard_map& last, node_id survivor, std::string cluster_id,
-    log_index at, std::set<node_id> also = {},
+    log_index at, std::set<node_id> merged = {},
     const std::map<partition_key, epoch>& earlier = {},
-    const std::set<partition_key>& kept = {},
-    const may_lack& lacks = [](auto, auto) { return false; });
+    const std::set<partition_key>& in_sync = {},
+    const data_loss_check& lacks = [](auto, auto) { return false; });
 
 } // namespace troupe

@@ -7,14 +7,14 @@
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/map/pause_after.hpp>
 #include <troupe/cluster/node/node_core.hpp>
-#include <troupe/cluster/node/standing.hpp>
+#include <troupe/cluster/node/shutdown_checks.hpp>
 
 namespace troupe {
 
 namespace {
 
 using namespace std::chrono_literals;
-using namespace standing;
+using namespace shutdown_checks;
 
 // Of a leader's answer to the wish to go, in all.
 constexpr boot_time patience = 15s;
@@ -129,10 +129,10 @@ departing departure::end(const node_core& core, bool in_order) {
   out.kept = kept_;
   out.any_unsaved = unsaved(core) > 0;
   out.alone =
-      !any_other(core, [](auto& x) { return x.intent == intent::none; });
+      !any_peer_up(core, [](auto& x) { return x.intent == intent::none; });
   // Others may have come since it took itself for the last one.
   if ((goal_ == goal::leave || last_) && !core.map().rests() && !out.alone)
-    out.last_copies = last_copies(core);
+    out.last_copies = last_replica_count(core);
   out.refused = refused_;
   out.only_vote = voters == std::vector{core.config().self};
   out.any_saved = awaits_return(core.map(), core.config().self);
@@ -154,7 +154,7 @@ bool departure::save_as_last(boot_time now, const node_core& core) {
       core.host().alive() > 0
       || (stage_ == stage::staying && refused_at_ && !is_alone(core));
   if ((!core.config().keeps_disk
-       && any_beside(core, std::mem_fn(&node_record::is_member)))
+       && any_peer(core, std::mem_fn(&node_record::is_member)))
       || !has_reason || goal_ == goal::restart
       || (core.states_refused() > 0 && !is_last(core)))
     return false;
@@ -239,7 +239,7 @@ void departure::begin_emptying(boot_time now, const node_core& core) {
   auto& times = core.config().settings;
   begin(stage::emptying, now,
         goal_ == goal::leave ? boot_time{times.drain}
-                             : (any_comes(core) ? 2 : 1)
+                             : (any_incoming(core) ? 2 : 1)
                                    * (times.stop_deadline + times.move_step));
 }
 
@@ -272,7 +272,7 @@ std::optional<departing> departure::save(boot_time now, node_core& core) {
   complete_ = shows_intent(core) && is_saved(core);
   // What is durable loses nothing, and no majority is about to return.
   bool in_vain = last_ && cut_off(now, core) && !has_unsaved_memory(core)
-                 && !any_returns(core);
+                 && !any_restarting(core);
   if ((complete_ && !any_is_handed_over(core)) || in_vain || now >= until_)
     begin(stage::handing_over, now, hand_over_max);
   return std::nullopt;
@@ -285,7 +285,7 @@ std::optional<departing> departure::give_away(boot_time now, node_core& core) {
     say_intent(now, core);
   }
   // Who comes back from a restart needs its vote.
-  bool needed = is_alone(core) && any_returns(core);
+  bool needed = is_alone(core) && any_restarting(core);
   complete_ = shows_intent(core) && !any_movable(core) && !needed;
   if (!complete_ && !cut_off(now, core) && now < until_)
     return std::nullopt;
@@ -303,15 +303,15 @@ std::optional<departing> departure::stay(boot_time now, node_core& core) {
   bool only_votes =
       (core.config().weight == 0 || core.map().rests()) && unsaved(core) == 0;
   bool others_go =
-      any_other(core, [](auto& x) { return x.intent != intent::none; })
-      || (!only_votes && any_returns(core));
+      any_peer_up(core, [](auto& x) { return x.intent != intent::none; })
+      || (!only_votes && any_restarting(core));
   bool seen = core.applied() >= refused_at_;
   bool in_time = !cut_off(now, core) && now < until_;
   if (in_time && seen && refused_at_ && may_leave(core)) {
     begin(stage::saying, now, patience);
     return std::nullopt;
   }
-  if (!seen || !others_are_empty(core))
+  if (!seen || !others_are_drained(core))
     busy_at_ = now;
   if ((!seen || others_go) && in_time && now - busy_at_ < idle_max)
     return std::nullopt;
@@ -399,7 +399,7 @@ std::optional<departing> departure::linger(boot_time now,
   bool is_needed =
       complete_ && votes(core) && now < *until_ + longest
       && now - busy_at_ <= election_span(core)
-      && any_other(core, [](auto& x) { return x.intent == intent::restart; });
+      && any_peer_up(core, [](auto& x) { return x.intent == intent::restart; });
   if (now < until_ || is_needed)
     return std::nullopt;
   return end(core, complete_ && core.host().alive() == 0);

@@ -18,19 +18,19 @@ enum class frame_kind : std::uint8_t {
   findings = 9,       // proto::Findings
 
   // Data lane: once, and in order as `order_of` says.
-  message = 16,         // proto::Message
-  answer = 17,          // proto::Answer
-  give_back = 18,       // proto::GiveBack
-  fence = 19,           // proto::Fences
-  fenced = 20,          // proto::Fences, answered
-  state = 21,           // proto::State
-  state_taken = 22,     // proto::StateTaken
-  processed = 23,       // proto::Processed
-  state_piece = 24,     // proto::State, not all of it
-  rows = 25,            // u64 number of the shipment, then rows (keep::row)
-  kept = 26,            // proto::Kept
-  plea = 27,            // proto::KeptPlea
-  gift = 28,            // proto::KeptGift
+  message = 16,     // proto::Message
+  answer = 17,      // proto::Answer
+  give_back = 18,   // proto::GiveBack
+  fence = 19,       // proto::Fences
+  fenced = 20,      // proto::Fences, answered
+  state = 21,       // proto::State
+  state_taken = 22, // proto::StateTaken
+  processed = 23,   // proto::Processed
+  state_piece = 24, // proto::State, not all of it
+  rows = 25,        // u64 number of the shipment, then rows (replication::row)
+  kept = 26,        // proto::Kept
+  plea = 27,        // proto::KeptPlea
+  gift = 28,        // proto::KeptGift
   storage_request = 29, // proto::StorageRequest
   storage_reply = 30,   // proto::StorageReply
 };

@@ -4,30 +4,31 @@
 #include <chrono>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/coordinator/keeper_places.hpp>
-#include <troupe/cluster/keep/remnant.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/node/node_core.hpp>
+#include <troupe/cluster/replication/leftover_replica.hpp>
 
-namespace troupe::keep {
+namespace troupe::replication {
 
-std::optional<keeper_set> propose_replicas(const shard_map& map,
-                                           const finding& found) {
-  auto& row = *map.find(found.key);
+std::optional<replica_set> propose_replicas(const shard_map& map,
+                                            const finding& found) {
+  auto& assigned = *map.find(found.key);
   auto& region = *map.region(found.key.region);
   // The leader decides whether the last replica outside a zone may leave.
   auto stays = [&](node_id id) {
-    keeper_places places{map.nodes(), region};
-    return places.is_up(id)
-           && (!places.goes(id)
-               || places.is_alone_beyond(id, row.keepers->nodes));
+    replica_placement placement{map.nodes(), region};
+    return placement.is_up(id)
+           && (!placement.is_leaving(id)
+               || placement.is_zone_outlier(id, assigned.replicas->nodes));
   };
-  std::size_t minimum = map.keepers_min(region);
-  auto next = wish(*row.keepers, row.owner, row.stage != stage::starting, found,
-                   minimum, stays);
+  std::size_t minimum = map.replicas_min(region);
+  auto next = next_replica_set(*assigned.replicas, assigned.owner,
+                               assigned.stage != stage::starting, found,
+                               minimum, stays);
   TROUPE_ASSERT(!next
-                    || next->nodes.size()
-                           >= std::min(minimum, row.keepers->nodes.size()),
+                    || next->nodes.size() >= std::min(
+                           minimum, assigned.replicas->nodes.size()),
                 "[INV-KEEP-8] fewer than {} replicas would remain", minimum);
   return next;
 }
@@ -40,12 +41,12 @@ node_id replica_supervisor::self() const {
 
 void replica_supervisor::route_changed(partition_key key) {
   auto& map = core_.map();
-  auto* row = map.find(key);
-  if (!row || !map.region(key.region)->settings.durable())
+  auto* assigned = map.find(key);
+  if (!assigned || !map.region(key.region)->settings.durable())
     return;
-  replicator_.assign(key, *row,
-                     {.least = map.keepers_min(*map.region(key.region))});
-  second_starts_.learn(key, *row, self());
+  replicator_.assign(key, *assigned,
+                     {.minimum = map.replicas_min(*map.region(key.region))});
+  quarantine_retries_.learn(key, *assigned, self());
   confirm_if_replicated(key);
 }
 
@@ -54,7 +55,7 @@ void replica_supervisor::region_changed(region_id id) {
     update_minimum(*region);
     return confirm_waiting();
   }
-  second_starts_.forget(id);
+  quarantine_retries_.forget(id);
   minimums_.erase(id);
   next_cleanup_ = boot_time{0};
 }
@@ -68,17 +69,18 @@ void replica_supervisor::nodes_changed() {
   confirm_waiting();
 }
 
-// `copies_min` and the number of hosts change without a partition's row.
+// `copies_min` and the number of hosts can change without a new assignment.
 void replica_supervisor::update_minimum(const region_record& region) {
   if (!region.settings.durable())
     return;
-  auto least = core_.map().keepers_min(region);
-  if (std::exchange(minimums_[region.id], least) == least)
+  auto minimum = core_.map().replicas_min(region);
+  if (std::exchange(minimums_[region.id], minimum) == minimum)
     return;
   for (partition_id p = 0; p < region.partitions.size(); ++p)
-    if (auto& row = region.partitions[p];
-        row.owner == self() && row.owner_incarnation == core_.config().started)
-      replicator_.assign({region.id, p}, row, {.least = least});
+    if (auto& assigned = region.partitions[p];
+        assigned.owner == self()
+        && assigned.owner_incarnation == core_.config().started)
+      replicator_.assign({region.id, p}, assigned, {.minimum = minimum});
 }
 
 // A partition begins on one disk. Its first output waits for `copies_min`
@@ -86,17 +88,18 @@ void replica_supervisor::update_minimum(const region_record& region) {
 void replica_supervisor::confirm_if_replicated(partition_key key) {
   unconfirmed_.erase(key);
   auto& map = core_.map();
-  auto* row = map.find(key);
-  if (!row || row->owner != self()
-      || (row->stage != stage::running && row->stage != stage::pausing))
+  auto* assigned = map.find(key);
+  if (!assigned || assigned->owner != self()
+      || (assigned->stage != stage::running
+          && assigned->stage != stage::pausing))
     return;
   auto& region = *map.region(key.region);
-  if (row->stage == stage::running && row->keepers
-      && keeper_places{map.nodes(), region}.are_too_few(
-          *row->keepers, map.keepers_min(region)))
+  if (assigned->stage == stage::running && assigned->replicas
+      && replica_placement{map.nodes(), region}.must_grow(
+          *assigned->replicas, map.replicas_min(region)))
     unconfirmed_.insert(key);
   else
-    actors_.confirm_owner(key, row->epoch);
+    actors_.confirm_owner(key, assigned->epoch);
 }
 
 void replica_supervisor::confirm_waiting() {
@@ -107,17 +110,17 @@ void replica_supervisor::confirm_waiting() {
 // -- ticks --------------------------------------------------------------------
 
 void replica_supervisor::before_tick(boot_time now) {
-  core_.copies(replicator_.is_catching_up());
-  core_.repairs(replicator_.store().is_repairing());
-  core_.has_little_room(!replicator_.log().has_room_to_spare());
+  core_.facts().is_copying = replicator_.is_catching_up();
+  core_.facts().is_repairing = replicator_.store().is_repairing();
+  core_.facts().is_disk_tight = !replicator_.log().has_spare_space();
   if (replicator_.log().is_full())
-    core_.finds_no_room(now);
-  core_.finds_slow(replicator_.slow_disks());
+    core_.facts().disk_is_full(now);
+  core_.facts().slow_disks = replicator_.slow_disks();
 }
 
 void replica_supervisor::after_tick(boot_time now) {
   propose_changes(now);
-  report_remnants(now);
+  report_leftovers(now);
   if (!core_.joined())
     return;
   end_quarantines(now);
@@ -125,48 +128,49 @@ void replica_supervisor::after_tick(boot_time now) {
 }
 
 std::vector<finding> replica_supervisor::collect_findings() {
-  room_of_nodes room{core_.full_nodes()};
-  if (!room.full.empty())
+  node_capacity capacity{core_.findings().full_nodes};
+  if (!capacity.full.empty())
     for (auto& [id, node] : core_.map().nodes())
       if (node.available())
-        room.staying.push_back(id);
+        capacity.staying.push_back(id);
   auto is_gone = [&](node_id id) {
     auto* node = core_.map().node(id);
     return !node || node->intent != intent::none
            || node->liveness == liveness::left;
   };
   return replicator_.tick(core_.config().settings.keeper_patience,
-                          std::move(room), is_gone);
+                          std::move(capacity), is_gone);
 }
 
-std::optional<keeper_set> replica_supervisor::decide(boot_time now,
-                                                     finding& found) {
+std::optional<replica_set> replica_supervisor::decide(boot_time now,
+                                                      finding& found) {
   if (core_.has_just_woken(now))
-    found.missed.clear();
-  auto* row = core_.map().find(found.key);
-  if (!row || !row->keepers || row->owner != self())
+    found.lagging.clear();
+  auto* assigned = core_.map().find(found.key);
+  if (!assigned || !assigned->replicas || assigned->owner != self())
     return std::nullopt;
-  if (row->stage == stage::starting) {
-    if (found.of != row->epoch
-        && (found.refuses || row->keepers->learner == self()))
+  if (assigned->stage == stage::starting) {
+    if (found.epoch != assigned->epoch
+        && (found.refused_by || assigned->replicas->learner == self()))
       return std::nullopt; // the finding is about the previous start
     // No replica is dropped for having more entries. [INV-KEEP-6, INV-KEEP-13]
-    if (found.ahead)
-      core_.gives_way(now, found.key, row->epoch, found.refuses);
-    else if (found.refuses)
-      actors_.abort_start(found.key, row->epoch,
-                          core_.map().name_of(found.refuses)
+    if (found.is_ahead)
+      core_.gives_way(now, found.key, assigned->epoch, found.refused_by);
+    else if (found.refused_by)
+      actors_.abort_start(found.key, assigned->epoch,
+                          core_.map().name_of(found.refused_by)
                               + " has kept events that this node's disk lacks: "
                                 "was an earlier copy of it put back?");
-    if (found.refuses)
+    if (found.refused_by)
       return std::nullopt;
   }
   auto next = propose_replicas(core_.map(), found);
-  for (auto id : found.missed)
-    if ((next ? *next : *row->keepers).has(id))
+  for (auto id : found.lagging)
+    if ((next ? *next : *assigned->replicas).has(id))
       core_.waits_for_disk(now, found.key, id);
-  if (!next && !found.heirs.empty() && found.of == row->epoch)
-    core_.cannot_read(now, found.key, found.heirs, replicator_.damaged_nodes());
+  if (!next && !found.successors.empty() && found.epoch == assigned->epoch)
+    core_.cannot_read(now, found.key, found.successors,
+                      replicator_.damaged_nodes());
   return next;
 }
 
@@ -190,50 +194,50 @@ void replica_supervisor::propose_changes(boot_time now) {
 }
 
 // The leader needs these when an operator gives up a partition's replicas.
-void replica_supervisor::report_remnants(boot_time now) {
-  if (now < next_remnant_report_)
+void replica_supervisor::report_leftovers(boot_time now) {
+  if (now < next_leftover_report_)
     return;
   auto interval = core_.config().settings.move_step / 10;
-  next_remnant_report_ = now + interval;
-  if (core_.starts_many(now))
+  next_leftover_report_ = now + interval;
+  if (core_.planner().starts_many(now))
     return;
-  std::vector<proto::Remnant> remnants;
-  auto set = [](auto& to, row_name from) {
+  std::vector<proto::Remnant> leftovers;
+  auto set = [](auto& to, entry_id from) {
     to.set_epoch(from.epoch.value);
-    to.set_number(from.number);
+    to.set_number(from.index);
   };
   for (auto key : core_.stranded(now, interval))
-    if (auto stored = remnant::of(replicator_.log().outline_of(key));
-        stored.last.number > 0) {
-      auto& one = remnants.emplace_back();
+    if (auto stored = leftover_replica::of(replicator_.log().summary_of(key));
+        stored.last.index > 0) {
+      auto& one = leftovers.emplace_back();
       one.set_region(key.region.value);
       one.set_partition(key.partition);
       set(one, stored.last);
-      set(*one.mutable_kept(), stored.kept);
-      for (auto end : stored.ends)
+      set(*one.mutable_kept(), stored.committed);
+      for (auto end : stored.epoch_ends)
         set(*one.add_ends(), end);
     }
-  core_.has_remnants(std::move(remnants));
+  core_.facts().leftovers = std::move(leftovers);
 }
 
 void replica_supervisor::end_quarantines(boot_time now) {
   auto& map = core_.map();
   auto offer = [&](partition_key key) {
-    auto* row = map.find(key);
+    auto* assigned = map.find(key);
     auto* node = map.node(self());
-    if (!row || !node || !replicator_.store().seems_whole(key)
-        || !replicator_.log().reaches(key, row->source_epoch)
+    if (!assigned || !node || !replicator_.store().seems_intact(key)
+        || !replicator_.log().reaches(key, assigned->source_epoch)
         || !shard_map::can_take(*map.region(key.region), key.partition, *node))
       return false;
-    core_.state_found(key, row->source_epoch); // even if a read has failed
+    core_.state_found(key, assigned->source_epoch); // even if a read has failed
     return true;
   };
-  for (auto key : second_starts_.take_due(now, offer)) {
+  for (auto key : quarantine_retries_.take_due(now, offer)) {
     auto* region = map.region(key.region);
     if (!region)
       continue;
     proto::CommandRequest request;
-    request.set_asked_by(std::string{coordinator::by_keeper});
+    request.set_asked_by(std::string{coordinator::by_replica});
     auto& move = *request.mutable_move();
     move.set_region(region->settings.name);
     move.set_partition(key.partition);
@@ -245,8 +249,8 @@ void replica_supervisor::end_quarantines(boot_time now) {
 std::vector<partition_key> replica_supervisor::spare_replicas() const {
   auto keys = replicator_.log().partitions();
   std::erase_if(keys, [&](partition_key key) {
-    auto* row = core_.map().find(key);
-    return !row || !is_spare(*row, self());
+    auto* assigned = core_.map().find(key);
+    return !assigned || !is_spare(*assigned, self());
   });
   return keys;
 }
@@ -274,4 +278,4 @@ void replica_supervisor::clean_up(boot_time now) {
     replicator_.offer(owner, std::move(keys));
 }
 
-} // namespace troupe::keep
+} // namespace troupe::replication

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/keep/copies.hpp>
-#include <troupe/cluster/keep/entry_log.hpp>
-#include <troupe/cluster/keep/second_starts.hpp>
-#include <troupe/cluster/keep/state_store.hpp>
+#include <troupe/cluster/replication/entry_log.hpp>
+#include <troupe/cluster/replication/quarantine_retries.hpp>
+#include <troupe/cluster/replication/replica_tracker.hpp>
+#include <troupe/cluster/replication/state_store.hpp>
 
 namespace troupe {
 
@@ -18,7 +18,7 @@ class node_core;
 class shard_map;
 struct region_record;
 
-namespace keep {
+namespace replication {
 
 /// A node's `replicator`, which may run on other threads.
 class replicator_port {
@@ -27,14 +27,14 @@ public:
 
   virtual const log_view& log() const = 0;
   virtual const state_store& store() const = 0;
-  virtual void assign(partition_key key, const assignment& row,
-                      disk_counts disks) = 0;
+  virtual void assign(partition_key key, const assignment& assigned,
+                      replica_counts counts) = 0;
   virtual void open(std::vector<partition_key> spare) = 0;
   virtual void drop(std::vector<partition_key> keys) = 0;
   /// Asks the owner to order the deletion of these replicas.
   virtual void offer(node_id owner, std::vector<partition_key> spare) = 0;
   virtual std::vector<finding>
-  tick(boot_time patience, room_of_nodes room,
+  tick(boot_time timeout, node_capacity capacity,
        const std::function<bool(node_id)>& is_gone) = 0;
   virtual bool is_catching_up() const = 0;
   virtual std::vector<node_id> slow_disks() const = 0;
@@ -43,8 +43,8 @@ public:
 };
 
 /// The replica set that an owner should propose, if it differs from the map's.
-std::optional<keeper_set> propose_replicas(const shard_map& map,
-                                           const finding& found);
+std::optional<replica_set> propose_replicas(const shard_map& map,
+                                            const finding& found);
 
 /// Connects a node's replication with the shard map: passes assignments to the
 /// replicator, and turns its findings into proposals for the leader.
@@ -79,22 +79,22 @@ private:
   void update_minimum(const region_record& region);
   std::vector<partition_key> spare_replicas() const;
   std::vector<finding> collect_findings();
-  std::optional<keeper_set> decide(boot_time now, finding& found);
+  std::optional<replica_set> decide(boot_time now, finding& found);
   void propose_changes(boot_time now);
-  void report_remnants(boot_time now);
+  void report_leftovers(boot_time now);
   void end_quarantines(boot_time now);
   void clean_up(boot_time now);
 
   node_core& core_;
   replicator_port& replicator_;
   actor_calls actors_;
-  second_starts second_starts_;
+  quarantine_retries quarantine_retries_;
   std::set<partition_key> unconfirmed_; // running here with too few replicas
   std::map<region_id, std::size_t> minimums_; // as the replicator knows them
   bool has_opened_ = false;
-  boot_time next_remnant_report_{0};
+  boot_time next_leftover_report_{0};
   boot_time next_cleanup_{0};
 };
 
-} // namespace keep
+} // namespace replication
 } // namespace troupe

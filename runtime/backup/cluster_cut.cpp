@@ -1,6 +1,6 @@
 #include <troupe/runtime/backup/cluster_cut.hpp>
 
-#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
 

@@ -4,7 +4,7 @@
 
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
-#include <troupe/cluster/keep/wire_fields.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe::backup {
@@ -43,11 +43,11 @@ void scrub_replies(const local_node& node, const entities::entity_type& type,
 // The log's own compaction also writes snapshots, but they keep the events.
 bool has_saved(const local_node& node, partition_key key,
                std::uint64_t number) {
-  if (node.log.outline_of(key).state_number() < number)
+  if (node.log.summary_of(key).snapshot_index() < number)
     return false;
   auto state = node.log.image_of(key).state();
   std::string_view rest = state;
-  keep::wire_field saved, next;
+  replication::wire_field saved, next;
   return take_field(rest, saved) && take_field(rest, next)
          && next.id == proto::KeptState::kNumberFieldNumber
          && next.number >= number;
@@ -59,7 +59,7 @@ void await_replicas(const local_node& node,
   auto view = node.view();
   auto await = [&](partition_key key, auto is_current) {
     if (!node.wait_until(timeout, [&] {
-          return node.log.last(key).number == 0 || is_current();
+          return node.log.last(key).index == 0 || is_current();
         }))
       throw temporary_error{"the replica of " + view.name_of(key)
                             + " is not up to date"};
@@ -67,7 +67,7 @@ void await_replicas(const local_node& node,
   for (auto& mark : request.marks())
     await(partition_in(mark), [&] {
       return mark.has_entities()
-                 ? node.log.outline_of(partition_in(mark)).kept()
+                 ? node.log.summary_of(partition_in(mark)).committed()
                        >= mark.number()
                  : has_saved(node, partition_in(mark), mark.number());
     });
@@ -82,7 +82,7 @@ void remove_unused_store(const disk::event_log& events) {
     return;
   auto files = events.pin_files();
   for (auto key : events.partitions())
-    if (auto base = events.checkpoint_base(key, events.chain_of(key));
+    if (auto base = events.checkpoint_base(key, events.locate(key));
         !base || *base > 0)
       throw std::runtime_error{"the node stores entities that its program does "
                                "not host; delete their region first"};
@@ -107,7 +107,7 @@ proto::StorageReply snapshot_owned(const local_node& node) {
       continue;
     if (type)
       scrub_replies(node, *type, key.partition);
-    auto number = node.log.last(key).number;
+    auto number = node.log.last(key).index;
     if (!type) {
       node.replication().request_snapshot(key);
       auto timeout =
@@ -134,7 +134,7 @@ void purge_files(const local_node& node, const proto::StorageRequest& request) {
     if (!node.wait_until(1h, [&] {
           if (node.log.is_full() || node.log.is_damaged())
             throw std::runtime_error{"the disk is full or damaged"};
-          node.log.clean_soon();
+          node.log.request_compaction();
           return is_done();
         }))
       throw temporary_error{"the log's old files are still in use"};
@@ -144,7 +144,7 @@ void purge_files(const local_node& node, const proto::StorageRequest& request) {
     applier->checkpoint_all();
   else
     remove_unused_store(events);
-  clean_until([&] { return events.mend_bytes() == 0; });
+  clean_until([&] { return events.queued_snapshot_bytes() == 0; });
   events.purge();
   clean_until([&] { return !events.is_purging(); });
   if (applier) // last, because a running backup also pins old records

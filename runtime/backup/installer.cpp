@@ -1,12 +1,12 @@
 #include <troupe/runtime/backup/installer.hpp>
 
-#include <troupe/cluster/keep/wire_fields.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe::backup {
 
 static bool holds_data(std::string_view state) {
-  for (keep::wire_field field; take_field(state, field);)
+  for (replication::wire_field field; take_field(state, field);)
     if (!field.bytes.empty() && field.bytes != entities::list_header)
       return true;
   return false;
@@ -19,7 +19,7 @@ void check_empty(const local_node& node, const proto::StorageRequest& request) {
     auto key = partition_in(mark);
     auto* row = view.map.find(key);
     auto last = node.log.last(key);
-    if (!row || last.number == 0
+    if (!row || last.index == 0
         || (row->awaits_restore() && last.epoch > row->epoch))
       continue; // the latter is from an interrupted restore
     if (holds_data(node.log.image_of(key).state()))
@@ -52,11 +52,11 @@ void installer::add(const local_node& node, const proto::StatePiece& piece) {
     throw std::runtime_error{"the disk is full"};
   // Replicas accept only entries beyond those that they know as committed. The
   // epoch exceeds the numbers of an empty partition and of earlier attempts.
-  keep::row_name last{epoch{piece.epoch()}, piece.epoch()};
-  keep::put_number_field(state, proto::KeptState::kNumberFieldNumber,
-                         last.number);
-  keep::put_number_field(state, proto::KeptState::kEpochFieldNumber,
-                         last.epoch.value);
+  replication::entry_id last{epoch{piece.epoch()}, piece.epoch()};
+  replication::put_number_field(state, proto::KeptState::kNumberFieldNumber,
+                                last.index);
+  replication::put_number_field(state, proto::KeptState::kEpochFieldNumber,
+                                last.epoch.value);
   node.replication().install(
       key, last, std::make_shared<const std::string>(std::move(state)));
   node.sync();

@@ -14,7 +14,7 @@ local_cut::local_cut(const local_node& node, std::chrono::milliseconds hold_max)
                  });
   for (auto [key, at] : view_.owned)
     if (images_.emplace(key, node.log.image_of(key))
-            .first->second.names()
+            .first->second.summary()
             .last()
             .epoch
         != at)

@@ -2,7 +2,7 @@
 
 #include <thread>
 
-#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
 

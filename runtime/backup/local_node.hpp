@@ -5,7 +5,7 @@
 
 #include <troupe/actors/member/member.hpp>
 #include <troupe/proto/backup.pb.h>
-#include <troupe/runtime/node/logged_rows.hpp>
+#include <troupe/runtime/store/replica_storage.hpp>
 
 namespace troupe::backup {
 
@@ -35,12 +35,12 @@ struct node_view {
 /// Threads: any but the coordinator's and the links'.
 struct local_node {
   member& actors;
-  logged_rows& log;
+  replica_storage& log;
   link::transport& links;
   const std::atomic<bool>& is_stopping;
 
   node_id id() const { return actors.plane().cfg().self; }
-  keep::replication_driver& replication() const {
+  replication::replication_driver& replication() const {
     return *actors.plane().replication();
   }
   node_view view() const;

@@ -1,7 +1,7 @@
 #include <troupe/runtime/backup/step_runner.hpp>
 
 #include <troupe/runtime/backup/compaction.hpp>
-#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
 

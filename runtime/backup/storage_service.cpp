@@ -3,7 +3,7 @@
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/runtime/backup/cluster_cut.hpp>
 #include <troupe/runtime/backup/step_runner.hpp>
-#include <troupe/runtime/work_queue.hpp>
+#include <troupe/runtime/support/work_queue.hpp>
 
 namespace troupe {
 

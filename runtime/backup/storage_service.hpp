@@ -6,7 +6,7 @@
 #include <mutex>
 
 #include <troupe/actors/member/member.hpp>
-#include <troupe/runtime/node/logged_rows.hpp>
+#include <troupe/runtime/store/replica_storage.hpp>
 
 namespace troupe {
 
@@ -18,7 +18,7 @@ class storage_service {
 public:
   struct surroundings {
     member& actors;
-    logged_rows& log;
+    replica_storage& log;
     link::transport& links;
   };
 

@@ -9,8 +9,8 @@
 #include <boost/asio/post.hpp>
 
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/boot_clock.hpp>
-#include <troupe/runtime/one_line.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
+#include <troupe/runtime/support/one_line.hpp>
 
 namespace troupe::clients {
 

@@ -9,7 +9,7 @@ foreach(path IN LISTS files)
   string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
   string(APPEND rows "    {\"${name}\", {\"${bytes}\", ${size}}},\n")
 endforeach()
-file(WRITE "${OUTPUT}" "#include <troupe/runtime/http/console_files.hpp>
+file(WRITE "${OUTPUT}" "#include <troupe/runtime/http/api/console_files.hpp>
 
 auto troupe::http::console_files() -> std::span<const console_file> {
   static constexpr console_file files[] = {

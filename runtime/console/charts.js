@@ -6,7 +6,7 @@ import {loaded, muted, panel} from './widgets.js';
 
 /**
  * @typedef {import('./types.js').Activity} Activity
- * @typedef {keyof import('./types.js').Traffic} Measure
+ * @typedef {keyof Omit<import('./types.js').ActivityPoint, 'time_ms'>} Measure
  * @typedef {{name: string, text: (value: ?number|undefined) => string,
  *   series: {measure: Measure, label: string, tone: string}[]}} Chart
  */

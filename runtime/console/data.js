@@ -6,7 +6,7 @@ import {session} from './session.js';
 
 /** @template T @typedef {import('./cache.js').Resource<T>} Resource */
 /** @typedef {import('./types.js').Activity} Activity */
-/** @typedef {import('./types.js').Member} Member */
+/** @typedef {import('./types.js').Node} Member */
 /** @typedef {import('./types.js').Partition} Partition */
 
 const HISTORY_MS = 600000;
@@ -33,10 +33,10 @@ export function nodes() {
 
 /**
  * The largest come first.
- * @returns {Resource<import('./types.js').Region[]>}
+ * @returns {Resource<import('./types.js').RegionSummary[]>}
  */
 export const regions = () => resource(url(['regions']), mapVersion(), async address => {
-  /** @type {import('./types.js').Region[]} */
+  /** @type {import('./types.js').RegionSummary[]} */
   const all = (await get(address)).regions;
   return all.sort((a, b) =>
     b.settings.partitions - a.settings.partitions || compareNames(a.region, b.region));
@@ -84,7 +84,7 @@ export const load = (region, limit, ticks = 1) =>
 /** @returns {Resource<{feeds: import('./types.js').Feed[]}>} */
 export const feeds = () => read(url(['feeds']), session.tick);
 
-/** @param {string} region @returns {Resource<import('./types.js').Schema>} */
+/** @param {string} region @returns {Resource<import('./types.js').RegionSchema>} */
 export const schema = region =>
   read(url(['regions', region, 'schema']), session.status?.node.incarnation ?? 0);
 

@@ -38,7 +38,7 @@ function keyList(region) {
     ]));
 }
 
-/** @param {string} region @param {import('./types.js').Schema} schema */
+/** @param {string} region @param {import('./types.js').RegionSchema} schema */
 function workspace(region, schema) {
   const key = parameter('key');
   const obstacle = schema.kind !== 'entities'

@@ -10,7 +10,7 @@ import {may} from './session.js';
 import {badge, button, facts, failure, loaded, muted, paged, panel, table} from './widgets.js';
 
 /** @typedef {import('./types.js').Entity} Entity */
-/** @typedef {import('./types.js').Message} Message */
+/** @typedef {import('./types.js').EntityItem} Message */
 
 /** @param {Message} value */
 export const messageBlock = ({message, detail}) => h('div', {},
@@ -52,7 +52,7 @@ const parkedPanel = (region, key, entity) => panel('Parked messages',
     ['Number', row => row.number],
     ['Timer', row => row.timer ?? format.NONE, 'text'],
     ['Message', messageLine, 'text long'],
-    ['', row => discard(region, key, row.number, row), 'number'],
+    ['', row => discard(region, key, row.number ?? 0, row), 'number'],
   ], row => ({key: row.number})))));
 
 /** @param {number} time */
@@ -66,7 +66,7 @@ function due(time) {
 const timerPanel = ({timers}) => panel('Timers', null,
   paged('timers', timers, 5, rows => h('div.cards', {}, table(rows, [
     ['Name', timer => timer.name, 'text'],
-    ['Due', timer => due(timer.due_ms)],
+    ['Due', timer => due(timer.due_ms ?? 0)],
     ['Repeats', timer => timer.period_ms ? `every ${format.duration(timer.period_ms)}` : 'no'],
     ['Message', messageLine, 'text long'],
   ]))));
@@ -76,7 +76,7 @@ const effectPanel = (region, key, {effects}) => panel('Unfinished effects', null
   paged('effects', effects, 5, rows => h('div.cards', {}, table(rows, [
     ['ID', effect => effect.id, 'text long'],
     ['Message', messageLine, 'text long'],
-    ['', effect => discard(region, key, effect.id, effect), 'number'],
+    ['', effect => discard(region, key, effect.id ?? '', effect), 'number'],
   ], effect => ({key: effect.id})))));
 
 /** @param {string} region @param {string} key @param {Entity} entity */

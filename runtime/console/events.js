@@ -60,7 +60,7 @@ function groupsOf(events) {
   for (const event of events) {
     if (event.event.startsWith('node_') || event.event === 'gap') latest.clear();
     let group = latest.get(topicOf(event));
-    if (!group || event.time_ms - group[group.length - 1].time_ms > GROUP_GAP_MS) {
+    if (!group || Number(event.time_ms) - Number(group.at(-1)?.time_ms) > GROUP_GAP_MS) {
       group = [];
       groups.push(group);
       latest.set(topicOf(event), group);
@@ -73,7 +73,7 @@ function groupsOf(events) {
 /** @param {ClusterEvent[]} events */
 const eventTable = events => h('div.cards', {}, table(events, [
   ['Number', event => event.seq],
-  ['Time', event => format.exactTime(event.time_ms)],
+  ['Time', event => format.exactTime(event.time_ms ?? 0)],
   ['Kind', event => format.title(event.event)],
   ['Region', event => event.partition === undefined ? event.region : partitionLink(event), 'text'],
   ['Node', event => nodeLink(event.node)],

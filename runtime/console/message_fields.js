@@ -3,7 +3,7 @@ import {ApiError} from './api.js';
 import {h} from './dom.js';
 import {field, muted} from './widgets.js';
 
-/** @typedef {import('./types.js').Schema} Schema */
+/** @typedef {import('./types.js').RegionSchema} Schema */
 /** @typedef {import('./types.js').Field} Field */
 
 const INTEGER = /^([su]?int|s?fixed)(32|64)$/;

@@ -11,7 +11,7 @@ import {empty, failure, form, muted, panel, select} from './widgets.js';
 
 /**
  * @typedef {{formId: string, isRunning: boolean, time: number, error?: ApiError,
- *   reply?: import('./types.js').Message & {node: string}}} Exchange
+ *   reply?: import('./types.js').EntityItem & {node: string}}} Exchange
  */
 
 /** @type {?Exchange} */
@@ -43,7 +43,7 @@ function outcome({error, reply, time}) {
   ];
 }
 
-/** @param {string} region @param {string} key @param {import('./types.js').Schema} schema */
+/** @param {string} region @param {string} key @param {import('./types.js').RegionSchema} schema */
 export function messagePanel(region, key, schema) {
   const {messages} = schema;
   if (!messages.length) return panel('Send a message', null, empty('It has no public messages.'));

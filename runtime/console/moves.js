@@ -55,7 +55,7 @@ function reconstruct(events) {
     unfinished.delete(id);
   };
 
-  for (const {seq, event, time_ms, region = '', partition, cause = '', ...more} of events) {
+  for (const {seq, event, time_ms = 0, region = '', partition, cause = '', ...more} of events) {
     if (event === 'region_configured') changes.set(region, cause);
     if (event === 'gap') unfinished.forEach((move, id) => abandon(move, id, 'events are missing'));
     if (partition === undefined) continue;

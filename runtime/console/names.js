@@ -16,7 +16,7 @@ export const GREY = '#9aa1ad';
  */
 const colours = new Map();
 
-/** @param {import('./types.js').Member} node */
+/** @param {import('./types.js').Node} node */
 export const isRunning = node => ['joining', 'up', 'draining', 'drained'].includes(node.status);
 
 /** @param {string} name */

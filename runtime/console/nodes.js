@@ -11,7 +11,7 @@ import {isLive, session} from './session.js';
 import {badge, empty, facts, heading, input, loaded, meter, muted, paged, panel, table}
   from './widgets.js';
 
-/** @typedef {import('./types.js').Member} Member */
+/** @typedef {import('./types.js').Node} Member */
 /** @typedef {import('./types.js').NodeActivity} NodeActivity */
 
 /** @param {Member} node */

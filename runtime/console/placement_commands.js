@@ -7,7 +7,7 @@ import {nodeLink} from './names.js';
 import {empty, loaded, paged, select, table} from './widgets.js';
 
 /** @typedef {import('./dialog.js').Command} Command */
-/** @typedef {import('./types.js').PlannedMove} PlannedMove */
+/** @typedef {import('./types.js').Move} PlannedMove */
 
 /** @param {PlannedMove[]} moves */
 function effectOnNodes(moves) {
@@ -78,7 +78,7 @@ export const rebalance = (region = '') => ({
  * @param {string} region @param {import('./types.js').Partition} details @returns {Command}
  */
 export function move(region, {partition, owner, quarantined}) {
-  const owned = (/** @type {import('./types.js').Member} */ node) => node.partitions[region] ?? 0;
+  const owned = (/** @type {import('./types.js').Node} */ node) => node.partitions[region] ?? 0;
   const targets = (data.nodes().data ?? [])
     .filter(node => node.status === 'up' && (quarantined || node.name !== owner))
     // Nodes that own some of the region come first, because they are known to host it.

@@ -13,7 +13,7 @@ import {mayIn, session} from './session.js';
 import {badge, disclosure, empty, facts, heading, input, link, loaded, muted, paged, panel, table}
   from './widgets.js';
 
-/** @typedef {import('./types.js').Region} Region */
+/** @typedef {import('./types.js').RegionSummary} Region */
 
 const HOT_ROWS = 8;
 
@@ -83,7 +83,7 @@ function hotSpots(region) {
     panel('Busiest partitions', null, loaded(load, ({partitions}) =>
       !partitions.length ? empty('No partition is busy.') : table(partitions, [
         ...columns,
-        ['Stored', row => format.bytes(row.stored_bytes), 'number'],
+        ['Stored', row => format.bytes(row.stored_bytes ?? 0), 'number'],
       ], row => ({key: `${row.region}/${row.partition}`})))));
 }
 

@@ -1,67 +1,103 @@
-// The parts of the HTTP API's responses that the console reads.
+// Generated from runtime/management by test/docs/reference.py.
 
 /**
- * @typedef {{name: string, roles: string[], send: string[], data: string[]}} Caller
- *
- * @typedef {{cluster_id: string, leader: ?string, term: number, map_version: number,
- *   quorum: boolean, age_ms: number, version: string,
- *   node: {name: string, incarnation: number}}} Status
- *
- * @typedef {{what: string, step: string, urgent: boolean, remark: boolean}} Problem
- *
- * @typedef {{id: number, name: string, status: string, member: ?string, address: string,
- *   http: string, roles: string[], labels: Record<string, string>, weight: number,
- *   version: string, partitions: Record<string, number>}} Member
- *
- * @typedef {{region: string, running: number, settings: {partitions: number, strategy: string,
- *   durability: string, grows_to?: number}}} Region
- *
- * @typedef {{nodes: string[], owners: number[], stages: string}} RegionMap
- *
- * @typedef {{partition: number, owner: ?string, epoch: ?number, stage: string, next?: string,
- *   weight?: number, quarantined?: boolean, parked?: boolean, suspended?: string,
- *   blocked?: string, failure?: string, keepers?: string[], keepers_left?: string[],
- *   learner?: string, wants?: string, unmet?: string}} Partition
- *
- * @typedef {{calls_per_second: number, errors_per_second: number, p50_ms: ?number,
- *   p99_ms: ?number}} Traffic
- * @typedef {Traffic & {time_ms: number}} Point
- * @typedef {Traffic & {region: string, outbox_messages: number, parked_messages: number,
- *   late_timers: number}} RegionActivity
- * @typedef {{node: string, cpu: number, calls_per_second: number, memory_bytes: number,
- *   memory_limit_bytes: number, disk_free_bytes: number, disk_bytes: number}} NodeActivity
- * @typedef {{step_ms: number, points: Point[], regions: RegionActivity[],
- *   nodes: NodeActivity[]}} Activity
- *
- * @typedef {{region: string, partition: number, node: ?string, calls_per_second: number,
- *   busy: number}} LoadRow
- * @typedef {{partitions: (LoadRow & {stored_bytes: number})[],
- *   keys: (LoadRow & {key: string})[]}} Load
- *
- * @typedef {{region: string, partition: number, from: ?string, to: ?string,
- *   reason?: string}} PlannedMove
- * @typedef {{waiting_for: ?string, moves: PlannedMove[]}} Plan
- *
- * @typedef {{seq: number, event: string, time_ms: number, region?: string, partition?: number,
- *   node?: string, to?: string, cause?: string, detail?: string, message_type?: string,
- *   duration_ms?: number, lost?: number}} ClusterEvent
- *
- * @typedef {{partition: number, number: number, tries: number, why: string}} FailingMessage
- * @typedef {{region: string, stream: string, state: string, why: ?string, reader?: ?string,
- *   position?: number, last?: number, lag?: number, oldest_s?: ?number,
- *   failing?: FailingMessage[]}} Feed
- *
- * @typedef {{type: string, message: unknown, detail?: string}} Message
- * @typedef {{stored: boolean, state: Message,
- *   maps: {name: string, type: string, size: number}[],
- *   timers: (Message & {name: string, due_ms: number, period_ms: number})[],
- *   effects: (Message & {id: string})[],
- *   parked: (Message & {number: number|string, timer: ?string})[],
- *   parked_count: number, attempts: number, last_error: ?string}} Entity
- *
- * @typedef {{name: string, type: string, oneof?: string}} Field
- * @typedef {{kind: string, messages: {type: string, read_only: boolean}[],
- *   types: Record<string, {fields?: Field[], values?: string[]}|undefined>}} Schema
+ * @typedef {{step_ms:number, points:ActivityPoint[], regions:RegionActivity[],
+ *   nodes:NodeActivity[]}} Activity
+ * @typedef {{time_ms:number, calls_per_second:number, errors_per_second:number, p50_ms:number|null,
+ *   p99_ms:number|null}} ActivityPoint
+ * @typedef {{name:string, roles:string[], send:string[], data:string[]}} Caller
+ * @typedef {{seq:number, event:string, time_ms?:number, region?:string, partition?:number,
+ *   epoch?:number, node?:string, from?:string, to?:string, cause?:string, duration_ms?:number,
+ *   move_ms?:number, detail?:string, message_type?:string, first?:number, last?:number,
+ *   lost?:number}} ClusterEvent
+ * @typedef {{region:string, level:string, seconds:number}} Degraded
+ * @typedef {{}} Empty
+ * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
+ *   effects:EntityItem[], parked:EntityItem[], parked_count:number, attempts:number,
+ *   last_error:string|null}} Entity
+ * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
+ *   timer?:string|null, type:string, message:unknown, detail?:string}} EntityItem
+ * @typedef {{name:string, type:string, size:number}} EntityMap
+ * @typedef {{keys:string[], next:string|null}} EntityPage
+ * @typedef {{error:string, detail:string, hint:string, retry_after?:number,
+ *   has_map?:boolean}} Error
+ * @typedef {{region:string, partitions:number, failure:string}} FailedStarts
+ * @typedef {{partition:number, number:number, tries:number, why:string}} FailingMessage
+ * @typedef {{region:string, stream:string, state:string, why:string|null, reader?:string|null,
+ *   position?:number, lag?:number, last?:number, oldest_s?:number|null, behind?:number,
+ *   failing?:FailingMessage[]}} Feed
+ * @typedef {{feeds:Feed[]}} FeedList
+ * @typedef {{name:string, json_name:string, number:number, type:string, oneof?:string}} Field
+ * @typedef {{partitions:number, target:number}} Growth
+ * @typedef {{healthy:boolean, problems:Problem[], quorum:boolean, age_ms:number,
+ *   has_map?:boolean}} Health
+ * @typedef {{records:number}} Imported
+ * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[]}} Load
+ * @typedef {{node:string|null, calls_per_second:number, busy:number, region?:string,
+ *   partition?:number, stored_bytes?:number, key?:string}} LoadRow
+ * @typedef {{accepted:number, settled:number, unknown:number, under_way:number, delivered:number,
+ *   processed:number, answered:number, sent:number, returned:number, held:number,
+ *   held_bytes:number, dropped:Record<string,number>}} MessageCounts
+ * @typedef {{type:string, reply:string|null, read_only:boolean, procedure:boolean}} Method
+ * @typedef {{region:string, partition:number, from:string|null, to:string|null, reason?:string,
+ *   epoch?:number|null}} Move
+ * @typedef {{region:string, partition:number, to:string, empty?:boolean,
+ *   accept_loss?:boolean}} MoveRequest
+ * @typedef {{id:number, name:string, incarnation:number, address:string, http:string,
+ *   roles:string[], labels:Record<string,string>, weight:number, status:string, member:string|null,
+ *   partitions:Record<string,number>, version:string, reserved:boolean,
+ *   failed_starts?:FailedStarts[]}} Node
+ * @typedef {{node:string, cpu:number, calls_per_second:number, memory_bytes:number,
+ *   memory_limit_bytes:number, disk_free_bytes:number, disk_bytes:number}} NodeActivity
+ * @typedef {{node:string, status:string, partitions:number, begin_empty?:number,
+ *   last_copies?:number}} NodeCommand
+ * @typedef {{nodes:Node[], quorum:boolean, age_ms:number, has_map?:boolean}} NodeList
+ * @typedef {{id:number, name:string, incarnation:number, address:string, http:string, role:string,
+ *   status:string, roles:string[], labels:Record<string,string>, weight:number,
+ *   uptime_s:number}} OwnNode
+ * @typedef {{partition:number, owner:string|null, epoch:number|null, stage:string, next?:string,
+ *   weight?:number, quarantined?:boolean, suspended?:string, blocked?:string, failure?:string,
+ *   state_on?:string, keepers?:string[], keepers_left?:string[], learner?:string, wants?:string,
+ *   unmet?:string, parked?:boolean}} Partition
+ * @typedef {{partition:number, node:string, epoch:number|null, hops:number, path:string[]}} Ping
+ * @typedef {{map_version:number, waiting_for:string|null, moves:Move[]}} Plan
+ * @typedef {{urgent:boolean, what:string, step:string, remark:boolean, id?:string,
+ *   subject?:string}} Problem
+ * @typedef {{region:string, version:number, settings:RegionSettings, hosts:string[],
+ *   partitions:Partition[], other_keys?:string[], growing?:Growth, quorum:boolean, age_ms:number,
+ *   has_map?:boolean}} Region
+ * @typedef {{region:string, outbox_messages:number, parked_messages:number, late_timers:number,
+ *   calls_per_second:number, errors_per_second:number, p50_ms:number|null,
+ *   p99_ms:number|null}} RegionActivity
+ * @typedef {{partitions?:number, weights?:Record<string,number>, strategy?:string,
+ *   strategy_options?:Record<string,string>, roles?:string[], keep_running?:boolean,
+ *   overrun?:string, wants?:Record<string,string>, spill?:string, copies_min?:number,
+ *   grows_to?:number, if_version?:number, force?:boolean, dry_run?:boolean}} RegionChange
+ * @typedef {{region:string, dry_run?:boolean, change?:string, map_version:number,
+ *   waiting_for?:string|null, moves?:Move[]}} RegionChanged
+ * @typedef {{force?:boolean}} RegionDeletion
+ * @typedef {{regions:RegionSummary[], quorum:boolean, age_ms:number, has_map?:boolean}} RegionList
+ * @typedef {{region:string, nodes:string[], owners:number[], stages:string}} RegionMap
+ * @typedef {{region:string, kind:string, state:string|null, messages:Method[],
+ *   types:Record<string,TypeDefinition>}} RegionSchema
+ * @typedef {{partitions:number, strategy:string, strategy_options:Record<string,string>,
+ *   roles:string[], keep_running:boolean, overrun:string, durability:string,
+ *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings
+ * @typedef {{region:string, settings:RegionSettings, unassigned:number, starting:number,
+ *   running:number, pausing:number, parked:number}} RegionSummary
+ * @typedef {{node:string, taken:string[], waiting:string[]}} Reloaded
+ * @typedef {{type:string|null, message:unknown, node:string|null, partition:number,
+ *   epoch:number|null, path:string[], detail?:string}} SendReply
+ * @typedef {{type:string, message:unknown, timeout_ms?:number, mode?:string}} SendRequest
+ * @typedef {{name:string, value:string, unit:string, default:string, description:string,
+ *   applies:string|null, from:string|null, next:string|null}} Setting
+ * @typedef {{settings:Setting[]}} SettingList
+ * @typedef {{cluster_id:string, leader:string|null, term:number, map_version:number,
+ *   map_level:number, map_level_newest:number, quorum:boolean, voters:string[], learners:string[],
+ *   lease_ms:number, version:string, node:OwnNode, messages:MessageCounts, degraded:Degraded[],
+ *   age_ms:number, has_map?:boolean}} Status
+ * @typedef {{fields?:Field[], values?:string[]}} TypeDefinition
+ * @typedef {{map_version:number}} UpgradeFinished
  */
 
 export {};

@@ -1,7 +1,5 @@
-add_executable(troupectl)
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-# What it checks as a node does.
-target_sources(troupectl PRIVATE ${sources} ../node/open_ports.cpp)
+add_executable(troupectl main.cpp)
+troupe_sources(troupectl client commands credentials data disk output)
 target_compile_options(troupectl PRIVATE ${TROUPE_COLD_CODE})
 target_compile_definitions(troupectl PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(troupectl PRIVATE troupe_options troupe_http

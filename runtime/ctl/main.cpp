@@ -1,10 +1,10 @@
-#include <troupe/runtime/ctl/commands.hpp>
+#include <troupe/runtime/ctl/commands/commands.hpp>
 
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/ctl/certs.hpp>
-#include <troupe/runtime/ctl/failure.hpp>
-#include <troupe/runtime/ctl/raft_inspect.hpp>
-#include <troupe/runtime/ctl/table.hpp>
+#include <troupe/runtime/ctl/credentials/certs.hpp>
+#include <troupe/runtime/ctl/disk/raft_inspect.hpp>
+#include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/output/table.hpp>
 
 #include <algorithm>
 #include <cstdio>

@@ -12,10 +12,10 @@ region node::add_entity(const entities::entity_type& type,
                         entities::presence role) {
   std::string name{type.name};
   auto& runtime = static_cast<entities::entity_runtime&>(entity_port());
-  impl_->events_.hide_data_of(name);
+  impl_->node_.events.hide_data_of(name);
   auto region = entities::region_options_of(options);
   auto make = runtime.add_type(type, region.partitions, options.effect_threads);
-  auto open = [&runtime, half = impl_->options_.settings.entity_memory
+  auto open = [&runtime, half = impl_->node_.options.settings.entity_memory
                                 / 2](auto& directory) {
     auto records = std::make_shared<storage::record_store>(
         storage::open_rocks(directory, half));
@@ -24,7 +24,7 @@ region node::add_entity(const entities::entity_type& type,
   };
   bool hosts = role == entities::presence::host;
   if (hosts && options.durability == durability::replicated)
-    if (auto why = impl_->store_.add_region(name, open)) {
+    if (auto why = impl_->node_.store.add_region(name, open)) {
       impl_->refuse_region(name, why);
       hosts = false;
     }

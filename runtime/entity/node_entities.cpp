@@ -6,7 +6,7 @@
 namespace troupe {
 
 static entities::entity_runtime& runtime_of(node::impl& parts) {
-  return entities::entity_runtime::of(*parts.member_,
+  return entities::entity_runtime::of(*parts.node_.actors,
                                       entities::entity_runtime::threads::real);
 }
 

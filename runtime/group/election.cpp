@@ -5,9 +5,9 @@
 #include <random>
 
 #include <troupe/actors/scheduling/run_soon.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
 #include <troupe/runtime/log/file_system.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::raft {
 

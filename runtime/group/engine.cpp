@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/runtime/boot_clock.hpp>
-#include <troupe/runtime/one_line.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
+#include <troupe/runtime/support/one_line.hpp>
 
 // The group's thread and what feeds it.
 namespace troupe::raft {

@@ -13,13 +13,13 @@
 #include <vector>
 
 #include <troupe/cluster/group/group_core.hpp>
-#include <troupe/runtime/complaints.hpp>
-#include <troupe/runtime/file_watch.hpp>
 #include <troupe/runtime/group/group_options.hpp>
 #include <troupe/runtime/group/group_writer.hpp>
 #include <troupe/runtime/group/machine_port.hpp>
 #include <troupe/runtime/group/member_directory.hpp>
 #include <troupe/runtime/link/link_keys.hpp>
+#include <troupe/runtime/support/complaints.hpp>
+#include <troupe/runtime/support/file_watch.hpp>
 
 namespace troupe::raft {
 

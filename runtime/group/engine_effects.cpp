@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 // What the core wants done.
 namespace troupe::raft {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include <troupe/proto/group.pb.h>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/link/context.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 // What comes from the network.
 namespace troupe::raft {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include <troupe/proto/group.pb.h>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/log/segment.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 // Becoming a member.
 namespace troupe::raft {

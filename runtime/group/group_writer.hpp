@@ -12,7 +12,7 @@
 
 #include <troupe/runtime/group/group_store.hpp>
 #include <troupe/runtime/group/machine_port.hpp>
-#include <troupe/runtime/work_queue.hpp>
+#include <troupe/runtime/support/work_queue.hpp>
 
 namespace troupe::raft {
 

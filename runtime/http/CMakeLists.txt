@@ -1,10 +1,7 @@
-if(NOT TARGET troupe_metrics)
-  add_subdirectory(${CMAKE_CURRENT_SOURCE_DIR}/../metrics
-                   ${PROJECT_BINARY_DIR}/runtime/metrics)
-endif()
-troupe_library(troupe_http troupe_text troupe_config troupe_proto troupe_metrics
+troupe_library(troupe_http troupe_health troupe_config troupe_proto troupe_metrics
                troupe_json troupe_parse troupe_protocol troupe_socket troupe_load
                Boost::headers nlohmann_json::nlohmann_json Threads::Threads)
+troupe_sources(troupe_http access api gateway json server)
 
 file(GLOB console CONFIGURE_DEPENDS ../console/*.html ../console/*.js ../console/*.css
      ../console/*.svg)

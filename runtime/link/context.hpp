@@ -10,10 +10,10 @@
 
 #include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/link/transport.hpp>
-#include <troupe/runtime/complaints.hpp>
 #include <troupe/runtime/link/connection.hpp>
 #include <troupe/runtime/link/event_loop.hpp>
 #include <troupe/runtime/link/network.hpp>
+#include <troupe/runtime/support/complaints.hpp>
 
 namespace troupe::link {
 

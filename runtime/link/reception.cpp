@@ -7,7 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include <troupe/cluster/link/hello_codec.hpp>
-#include <troupe/runtime/own_sockets.hpp>
+#include <troupe/runtime/support/own_sockets.hpp>
 
 namespace troupe::link {
 

@@ -1,1 +1,1 @@
-troupe_library(troupe_log troupe_raft troupe_keep Threads::Threads)
+troupe_library(troupe_log troupe_raft troupe_replication Threads::Threads)

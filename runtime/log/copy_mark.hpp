@@ -5,24 +5,23 @@
 
 #include <troupe/runtime/log/file_system.hpp>
 
-/// A file in a data directory that its cluster has refused as a copy. Each
-/// start counts itself, and the cluster takes the one with the highest number:
-/// without the mark, a copy that a supervisor starts again and again would get
-/// in.
+/// A file that marks a data directory which the cluster has refused as a copy.
+/// Each start increments the incarnation, and the cluster accepts the highest.
+/// Without the mark, a copy that a supervisor keeps restarting would get in.
 namespace troupe::disk {
 
 inline std::string copy_mark_in(const std::string& directory) {
   return directory + "/refused-as-copy";
 }
 
-/// `why`: for whoever reads the file.
+/// The file contains `reason`, for the operator.
 inline result<void> set_copy_mark(file_system& fs, const std::string& directory,
-                                  std::string_view why) {
-  auto written = replace_file(fs, copy_mark_in(directory), why);
+                                  std::string_view reason) {
+  auto written = replace_file(fs, copy_mark_in(directory), reason);
   return written ? sync_directory(fs, directory) : written;
 }
 
-/// `foreign` if there is one.
+/// Fails with `foreign` if the directory is marked.
 inline result<void> check_copy_mark(file_system& fs,
                                     const std::string& directory) {
   auto path = copy_mark_in(directory);

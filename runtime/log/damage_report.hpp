@@ -8,40 +8,40 @@
 
 namespace troupe::disk {
 
-/// What reads have shown of a log's files while its node runs.
+/// The corruption that a running node has found in a log's files.
 struct damage_report {
   std::uint64_t found = 0;      // damaged files, since the start
-  std::string why;              // of the oldest that remains, else of the last
-  bool remains = false;         // the node would not start again
+  std::string why;              // for the oldest remaining file, else the last
+  bool remains = false;         // a restart would fail
   std::size_t partitions = 0;   // that cannot be read
-  std::uint64_t needs_free = 0; // bytes, if the repair waits for room
+  std::uint64_t needs_free = 0; // bytes, if the repair waits for space
 };
 
-/// Files of a log that a start would refuse, by their numbers.
+/// The numbers of the log files that a start would refuse.
 class damaged_files {
 public:
-  void note(std::uint64_t file, const std::string& why) {
-    if (!whys_.emplace(file, why).second)
+  void note(std::uint64_t file, const std::string& reason) {
+    if (!reasons_.emplace(file, reason).second)
       return;
     ++found_;
-    last_ = why;
+    last_ = reason;
   }
-  /// They are deleted.
+  /// Call it after these files were deleted.
   void forget_through(std::uint64_t file) {
-    whys_.erase(whys_.begin(), whys_.upper_bound(file));
+    reasons_.erase(reasons_.begin(), reasons_.upper_bound(file));
   }
 
-  bool any() const { return !whys_.empty(); }
+  bool any() const { return !reasons_.empty(); }
   bool any_before(std::uint64_t file) const {
-    return any() && whys_.begin()->first < file;
+    return any() && reasons_.begin()->first < file;
   }
-  bool has(std::uint64_t file) const { return whys_.contains(file); }
+  bool has(std::uint64_t file) const { return reasons_.contains(file); }
   damage_report report() const {
-    return {found_, any() ? whys_.begin()->second : last_, any()};
+    return {found_, any() ? reasons_.begin()->second : last_, any()};
   }
 
 private:
-  std::map<std::uint64_t, std::string> whys_;
+  std::map<std::uint64_t, std::string> reasons_;
   std::uint64_t found_ = 0;
   std::string last_;
 };

@@ -14,10 +14,10 @@ end_mark::end_mark(file_system& fs, std::string path, const uuid& cluster,
   put(head_, node.value);
 }
 
-std::string end_mark::encode(extent what) const {
+std::string end_mark::encode(extent range) const {
   auto out = head_;
-  put(out, what.oldest);
-  put(out, what.next_batch);
+  put(out, range.oldest);
+  put(out, range.next_batch);
   put(out, crc32c(0, out));
   return out;
 }
@@ -31,14 +31,14 @@ auto end_mark::read() const -> std::optional<extent> {
   return *bytes == encode(out) ? std::optional{out} : std::nullopt;
 }
 
-bool end_mark::write(extent now) {
+bool end_mark::write(extent range) {
   if (!out_)
     out_ = fs_.open(path_, open_mode::create).handle;
-  return out_ && write_fully(*out_, path_, encode(now), 0);
+  return out_ && write_fully(*out_, path_, encode(range), 0);
 }
 
-void end_mark::write_durably(extent now) {
-  if (write(now) && out_->fdatasync() == 0)
+void end_mark::write_durably(extent range) {
+  if (write(range) && out_->fdatasync() == 0)
     return;
   out_.reset();
   fs_.unlink(path_);

@@ -10,16 +10,16 @@
 
 namespace troupe::disk {
 
-/// How far a log has come, in a file beside its directory. A log that has lost
-/// its end, or a whole file at either end, is sound by its own checksums.
+/// Records a log's extent in a file beside its directory. Checksums alone
+/// cannot detect the loss of the log's tail, or of a whole file at either end.
 ///
-/// The mark follows the log and is not synced, so it may be behind, torn or
-/// missing: then it proves less, or nothing. It is never ahead.
+/// The mark is written after the log and is not synced. It may be stale, torn
+/// or missing, and then proves less or nothing, but it is never ahead.
 ///
 /// file: magic "troupeEM" | 16 bytes cluster | u64 node | u64 oldest segment
 ///       | u64 next batch | u32 crc32c of all before
 ///
-/// Errors:  none: what cannot be written is not.
+/// Errors:  none; a failed write is skipped.
 /// Threads: one.
 class end_mark {
 public:
@@ -32,15 +32,15 @@ public:
            node_id node);
 
   const std::string& path() const { return path_; }
-  /// None: there is no mark of this log.
+  /// Returns nothing unless there is a valid mark of this log.
   std::optional<extent> read() const;
-  /// All batches before the next one are durable.
-  bool write(extent now);
-  /// Before a segment is dropped: no earlier mark comes back after a crash.
-  void write_durably(extent now);
+  /// All batches before `next_batch` must be durable.
+  bool write(extent range);
+  /// Call it before dropping a segment, so that a crash restores no older mark.
+  void write_durably(extent range);
 
 private:
-  std::string encode(extent what) const;
+  std::string encode(extent range) const;
 
   file_system& fs_;
   std::string path_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <troupe/cluster/keep/checkpoint.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/cluster/varint.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
 
@@ -11,7 +11,7 @@ namespace troupe::disk {
 
 namespace {
 
-constexpr auto near_bytes = place_reader::near_bytes;
+constexpr auto near_bytes = location_reader::near_bytes;
 
 // Fields of KeptState, as protobuf writes them.
 constexpr char events_tag = 2 << 3 | 2;
@@ -20,14 +20,15 @@ constexpr char epoch_tag = 4 << 3;
 
 } // namespace
 
-// To write it once more: each of its rows is a read of its own.
-std::uint64_t event_log::cost_of(const keep::chain& what) {
-  return what.state.bytes + what.rows_bytes + what.rows.size() * near_bytes;
+// Each entry counts extra, because it needs a separate read.
+std::uint64_t event_log::copy_cost(const partition_log& stored) {
+  return stored.snapshot.bytes + stored.entry_bytes
+         + stored.entries.size() * near_bytes;
 }
 
-static segment_log_settings uses_again(segment_log_settings like) {
-  like.uses_again = true;
-  return like;
+static segment_log_settings with_recycling(segment_log_settings settings) {
+  settings.uses_again = true;
+  return settings;
 }
 
 event_log::event_log(file_system& fs, std::string directory,
@@ -35,7 +36,7 @@ event_log::event_log(file_system& fs, std::string directory,
     : fs_(fs),
       directory_(std::move(directory)),
       file_bytes_(settings.segment_bytes),
-      log_(fs, directory_, uses_again(settings), [](record_buffer&) {}) {
+      log_(fs, directory_, with_recycling(settings), [](record_buffer&) {}) {
 }
 
 result<std::unique_ptr<event_log>>
@@ -44,18 +45,19 @@ event_log::open(file_system& fs, const std::string& directory,
   if (auto made = make_directory(fs, directory); !made)
     return made.error();
   std::unique_ptr<event_log> out{new event_log(fs, directory, settings)};
-  out->book_.begin_recovery();
+  out->index_.begin_recovery();
   auto read = out->log_.recover([&](const record_view& record) -> result<void> {
     if (record.type != record_type::rows)
       return refusal{errc::corrupt, "this is not an event log"};
-    return out->learn(record.payload, {record.segment, record.payload_at});
+    return out->index_records(record.payload,
+                              {record.segment, record.payload_at});
   });
   if (!read)
     return read.error();
   out->batches_ = out->log_.last_index();
-  out->see_to_files();
-  out->news_in_ = out->log_.newest().segment;
-  if (!out->book_.end_recovery())
+  out->track_new_files();
+  out->last_append_file_ = out->log_.newest().segment;
+  if (!out->index_.end_recovery())
     return refusal{errc::corrupt,
                    directory
                        + ": the state of a partition is missing; restore the "
@@ -87,132 +89,135 @@ segment_log_settings event_log::settings_of(const identity& who,
           .marks_end = true};
 }
 
-result<void> event_log::append(std::string_view rows) {
-  auto written = write(rows);
+result<void> event_log::append(std::string_view records) {
+  auto written = write(records);
   if (written) {
-    news_in_ = log_.newest().segment;
-    news_cost_ = learnt_cost_;
+    last_append_file_ = log_.newest().segment;
+    append_cost_ = write_cost_;
   }
   return written;
 }
 
-result<void> event_log::write(std::string_view rows, bool in_new_file) {
-  records_.clear(); // of a try that found no room
-  auto* to = records_.add(record_type::rows, rows.size());
-  std::copy(rows.begin(), rows.end(), to);
-  if (auto written = log_.append(records_, batches_ + 1, in_new_file); !written)
+result<void> event_log::write(std::string_view records, bool in_new_file) {
+  buffer_.clear(); // an attempt may have failed for lack of space
+  auto* to = buffer_.add(record_type::rows, records.size());
+  std::copy(records.begin(), records.end(), to);
+  if (auto written = log_.append(buffer_, batches_ + 1, in_new_file); !written)
     return written;
   ++batches_;
-  written_ += rows.size();
-  auto learnt = learn(rows, log_.newest());
-  see_to_files();
-  return learnt;
+  written_ += records.size();
+  auto indexed = index_records(records, log_.newest());
+  track_new_files();
+  return indexed;
 }
 
-void event_log::see_to_files() {
-  if (used_.size() >= log_.segments())
+void event_log::track_new_files() {
+  if (live_history_.size() >= log_.segments())
     return;
-  used_.resize(log_.segments(), book_.used()); // nobody else writes
-  largest_ = book_.largest();
+  live_history_.resize(log_.segments(), index_.live_bytes()); // sole writer
+  largest_ = index_.largest_partition_bytes();
 }
 
-// What is deleted does not come back as the next states do: nothing waits for
-// the log to have the size that it would have had.
-void event_log::forget_use(std::uint64_t bytes) {
-  for (auto& one : used_)
+// Deleted data does not grow back as replaced data does, so compaction must not
+// wait for the log to reach the size that this data implied.
+void event_log::discount_deleted(std::uint64_t bytes) {
+  for (auto& one : live_history_)
     one -= std::min(one, bytes);
-  look_at_ = 0;
+  next_check_ = 0;
 }
 
-result<void> event_log::learn(std::string_view rows,
-                              const segment_log::location& where) {
+result<void> event_log::index_records(std::string_view records,
+                                      const segment_log::location& where) {
   std::uint64_t deleted = 0;
-  learnt_cost_ = 0;
-  auto add = [&](const keep::row& row, std::string_view) {
-    learnt_cost_ += row.body.size() + near_bytes;
-    auto before = book_.used();
-    auto at = row.body.empty()
-                  ? std::size_t{0}
-                  : static_cast<std::size_t>(row.body.data() - rows.data());
-    book_.add(row, {static_cast<std::uint32_t>(where.segment),
-                    static_cast<std::uint32_t>(where.at + at),
-                    static_cast<std::uint32_t>(row.body.size()),
-                    crc32c(0, row.body)});
-    if (row.what == keep::row::kind::gone)
-      deleted += before - book_.used();
+  write_cost_ = 0;
+  auto add = [&](const log_record& record, std::string_view) {
+    write_cost_ += record.body.size() + near_bytes;
+    auto before = index_.live_bytes();
+    auto at =
+        record.body.empty()
+            ? std::size_t{0}
+            : static_cast<std::size_t>(record.body.data() - records.data());
+    index_.add(record, {static_cast<std::uint32_t>(where.segment),
+                        static_cast<std::uint32_t>(where.at + at),
+                        static_cast<std::uint32_t>(record.body.size()),
+                        crc32c(0, record.body)});
+    if (record.type == log_record::kind::erase)
+      deleted += before - index_.live_bytes();
   };
-  auto warm = [&](partition_key key) { book_.warm(key); };
-  auto warm_end = [&](partition_key key) { book_.warm_end(key); };
-  std::lock_guard guard{mutex_}; // others ask for names meanwhile
-  if (!keep::each_row(rows, add, warm, warm_end))
+  auto warm = [&](partition_key key) { index_.warm(key); };
+  auto warm_end = [&](partition_key key) { index_.warm_end(key); };
+  std::lock_guard guard{mutex_}; // other threads read the index
+  if (!replication::for_each_record(records, add, warm, warm_end))
     return refusal{errc::corrupt, "a partition's log entry is invalid; no "
                                   "version of troupe writes this: report it"};
-  ends_[where.segment] = where.at + rows.size();
+  ends_[where.segment] = where.at + records.size();
   if (deleted > 0)
-    forget_use(deleted);
+    discount_deleted(deleted);
   return {};
 }
 
 std::vector<partition_key> event_log::partitions() const {
   std::lock_guard guard{mutex_};
-  return book_.partitions();
+  return index_.partitions();
 }
 
-keep::row_name event_log::last(partition_key key) const {
+entry_id event_log::last(partition_key key) const {
   std::lock_guard guard{mutex_};
-  return book_.last(key);
+  return index_.last(key);
 }
 
-keep::outline event_log::names(partition_key key) const {
+replication::log_summary event_log::summary_of(partition_key key) const {
   std::lock_guard guard{mutex_};
-  auto* chain = book_.find(key);
-  return chain ? chain->names : keep::outline{};
+  auto* stored = index_.find(key);
+  return stored ? stored->summary : replication::log_summary{};
 }
 
 std::uint64_t event_log::bytes(partition_key key) const {
   std::lock_guard guard{mutex_};
-  auto* chain = book_.find(key);
-  return chain ? chain->state.bytes + chain->rows_bytes : 0;
+  auto* stored = index_.find(key);
+  return stored ? stored->snapshot.bytes + stored->entry_bytes : 0;
 }
 
-// What `read` reads may move to the end of the log meanwhile: then it is there.
+// Retries a failed `read` if compaction has moved the data meanwhile.
 template <class F>
-auto event_log::read_whole(partition_key key, F read) const {
+auto event_log::read_consistent(partition_key key, F read) const {
   for (int tries = 0;; ++tries) {
     std::unique_lock guard{mutex_};
-    auto* found = book_.find(key);
-    auto what = found ? *found : keep::chain{};
+    auto* found = index_.find(key);
+    auto stored = found ? *found : partition_log{};
     guard.unlock();
-    auto out = read(what);
+    auto out = read(stored);
     if (out || tries == 3)
       return out;
     guard.lock();
-    found = book_.find(key);
-    auto first = [](const keep::chain& x) {
-      return x.rows.empty() ? keep::place{} : x.rows.front();
+    found = index_.find(key);
+    auto first = [](const partition_log& x) {
+      return x.entries.empty() ? record_location{} : x.entries.front();
     };
-    if (found && found->state.pieces == what.state.pieces
-        && first(*found) == first(what))
+    if (found && found->snapshot.chunks == stored.snapshot.chunks
+        && first(*found) == first(stored))
       return out;
   }
 }
 
-result<std::optional<std::string>> event_log::state(partition_key key) const {
+result<std::optional<std::string>>
+event_log::read_state(partition_key key) const {
   using found = std::optional<std::string>;
-  return read_whole(key, [&](const keep::chain& what) -> result<found> {
-    if (what.names.last().number == 0)
-      return found{};
-    gathering all{key, what, what.names.last().number};
-    auto budget = ~std::uint64_t{0};
-    auto done = gather(all, budget);
-    return done ? result<found>{found{std::move(all.bytes)}} : done.error();
-  });
+  return read_consistent(
+      key, [&](const partition_log& stored) -> result<found> {
+        if (stored.summary.last().index == 0)
+          return found{};
+        snapshot_builder all{key, stored, stored.summary.last().index};
+        auto budget = ~std::uint64_t{0};
+        auto done = build(all, budget);
+        return done ? result<found>{found{std::move(all.bytes)}} : done.error();
+      });
 }
 
-keep::chain event_log::chain_of(partition_key key) const {
+partition_log event_log::locate(partition_key key) const {
   std::lock_guard guard{mutex_};
-  auto* found = book_.find(key);
-  return found ? *found : keep::chain{};
+  auto* found = index_.find(key);
+  return found ? *found : partition_log{};
 }
 
 std::uint64_t event_log::newest_file() const {
@@ -220,128 +225,137 @@ std::uint64_t event_log::newest_file() const {
   return ends_.empty() ? 0 : ends_.rbegin()->first;
 }
 
-result<std::string> event_log::state_of(partition_key key, keep::chain from,
-                                        std::uint64_t upto) const {
-  from.rows.resize(upto - from.names.state_number());
-  from.rows_bytes = 0;
-  for (auto& one : from.rows)
-    from.rows_bytes += one.bytes;
-  gathering all{key, std::move(from), upto};
+result<std::string> event_log::state_of(partition_key key, partition_log from,
+                                        std::uint64_t last_index) const {
+  from.entries.resize(last_index - from.summary.snapshot_index());
+  from.entry_bytes = 0;
+  for (auto& one : from.entries)
+    from.entry_bytes += one.bytes;
+  snapshot_builder all{key, std::move(from), last_index};
   auto budget = ~std::uint64_t{0};
-  if (auto done = gather(all, budget); !done)
+  if (auto done = build(all, budget); !done)
     return done.error();
   return std::move(all.bytes);
 }
 
 result<std::uint64_t>
-event_log::checkpoint_base(partition_key key, const keep::chain& what) const {
-  if (what.state.pieces.empty())
+event_log::checkpoint_base(partition_key key,
+                           const partition_log& stored) const {
+  if (stored.snapshot.chunks.empty())
     return std::uint64_t{0};
-  place_reader in{fs_, directory_};
-  auto first = read(in, key, what.state.pieces.front());
+  location_reader in{fs_, directory_};
+  auto first = read(in, key, stored.snapshot.chunks.front());
   if (!first)
     return first.error();
-  return keep::checkpoint_base(*first);
+  return replication::checkpoint_base(*first);
 }
 
-std::optional<std::string> event_log::state_for(const keep::lack& what) const {
+std::optional<std::string>
+event_log::export_snapshot(const replication::repair_need& need) const {
   using found = std::optional<std::string>;
-  return read_whole(what.key, [&](const keep::chain& has) -> found {
-    auto [by, number] = what.upto;
-    if (!by || has.names.epoch_of(number) != by)
+  return read_consistent(need.key, [&](const partition_log& stored) -> found {
+    auto [last_epoch, index] = need.last;
+    if (!last_epoch || stored.summary.epoch_of(index) != last_epoch)
       return std::nullopt;
-    gathering all{what.key, has, number, true};
+    snapshot_builder all{need.key, stored, index, true};
     auto budget = ~std::uint64_t{0};
-    return gather(all, budget) ? found{std::move(all.bytes)} : std::nullopt;
+    return build(all, budget) ? found{std::move(all.bytes)} : std::nullopt;
   });
 }
 
-// Goes on as far as the budget allows. True: it is whole.
-result<bool> event_log::gather(gathering& state, std::uint64_t& budget) const {
-  auto& what = state.of;
-  auto& out = state.bytes;
-  if (state.next == 0)
-    out.reserve(what.state.bytes + what.rows_bytes + 8 * what.rows.size() + 32);
-  place_reader in{fs_, directory_};
-  auto pieces = what.state.pieces.size();
-  auto end = pieces + state.upto - what.names.state_number();
-  for (auto& i = state.next; i < end; ++i) {
+// Reads as much as the budget allows. Returns true when the state is complete.
+result<bool> event_log::build(snapshot_builder& builder,
+                              std::uint64_t& budget) const {
+  auto& stored = builder.source;
+  auto& out = builder.bytes;
+  if (builder.next == 0)
+    out.reserve(stored.snapshot.bytes + stored.entry_bytes
+                + 8 * stored.entries.size() + 32);
+  location_reader in{fs_, directory_};
+  auto chunks = stored.snapshot.chunks.size();
+  auto end = chunks + builder.last_index - stored.summary.snapshot_index();
+  for (auto& i = builder.next; i < end; ++i) {
     if (budget == 0)
       return false;
-    auto& place = i < pieces ? what.state.pieces[i] : what.rows[i - pieces];
-    if (i >= pieces && place.bytes == 0)
+    auto& location =
+        i < chunks ? stored.snapshot.chunks[i] : stored.entries[i - chunks];
+    if (i >= chunks && location.bytes == 0)
       continue;
-    budget -= std::min<std::uint64_t>(budget, place.bytes + near_bytes);
-    auto bytes = read(in, state.key, place);
+    budget -= std::min<std::uint64_t>(budget, location.bytes + near_bytes);
+    auto bytes = read(in, builder.key, location);
     if (!bytes)
       return bytes.error();
-    if (i >= pieces) {
+    if (i >= chunks) {
       out.push_back(events_tag);
       put_varint(bytes->size(), out);
     }
     out += *bytes;
   }
-  if (state.is_copy && end == pieces)
-    return true; // it has both, and would grow with each turn of the log
+  if (builder.is_copy && end == chunks)
+    return true; // it has both fields, and would grow with each compaction
   out.push_back(number_tag);
-  put_varint(state.upto, out);
+  put_varint(builder.last_index, out);
   out.push_back(epoch_tag);
-  put_varint(what.names.epoch_of(state.upto).value, out);
+  put_varint(stored.summary.epoch_of(builder.last_index).value, out);
   return true;
 }
 
 result<std::vector<std::string>>
-event_log::rows_behind(partition_key key,
-                       const std::vector<keep::row_name>& has,
-                       std::uint64_t upto) const {
-  return read_whole(key, [&](const keep::chain& what) {
-    return read_behind(key, what, has, upto);
+event_log::missing_records(partition_key key, const std::vector<entry_id>& ends,
+                           std::uint64_t last_index) const {
+  return read_consistent(key, [&](const partition_log& stored) {
+    return read_missing(key, stored, ends, last_index);
   });
 }
 
 result<std::vector<std::string>>
-event_log::read_behind(partition_key key, const keep::chain& what,
-                       const std::vector<keep::row_name>& has,
-                       std::uint64_t upto) const {
-  using keep::row;
+event_log::read_missing(partition_key key, const partition_log& stored,
+                        const std::vector<entry_id>& ends,
+                        std::uint64_t last_index) const {
   std::vector<std::string> out(1);
-  place_reader in{fs_, directory_};
-  auto put = [&](row one, const keep::place& where) -> result<void> {
+  location_reader in{fs_, directory_};
+  auto put = [&](log_record one, const record_location& where) -> result<void> {
     auto bytes = read(in, key, where);
     if (!bytes)
       return bytes.error();
     one.body = *bytes;
-    if (out.back().size() >= keep::piece_bytes)
+    if (out.back().size() >= replication::chunk_bytes)
       out.emplace_back();
-    keep::write(one, out.back());
+    replication::write(one, out.back());
     return {};
   };
-  auto& names = what.names;
-  auto begin = names.state_number();
-  auto common = names.common(has);
+  auto& summary = stored.summary;
+  auto begin = summary.snapshot_index();
+  auto common = summary.common_index(ends);
   if (common == 0 && begin > 0) {
-    row piece{row::kind::anew, key, names.epoch_of(begin), begin};
-    piece.total = what.state.bytes;
-    for (auto& one : what.state.pieces) {
-      if (auto done = put(piece, one); !done)
+    log_record chunk{log_record::kind::reset, key, summary.epoch_of(begin),
+                     begin};
+    chunk.total = stored.snapshot.bytes;
+    for (auto& one : stored.snapshot.chunks) {
+      if (auto done = put(chunk, one); !done)
         return done.error();
-      piece.offset += one.bytes;
+      chunk.offset += one.bytes;
     }
     common = begin;
-  } else if (!has.empty() && has.back().number > common) {
-    keep::write({row::kind::cut, key, names.last().epoch, common + 1},
-                out.back());
+  } else if (!ends.empty() && ends.back().index > common) {
+    replication::write(
+        {log_record::kind::truncate, key, summary.last().epoch, common + 1},
+        out.back());
   }
-  upto = std::min(upto, names.last().number);
-  for (auto number = common + 1; number <= upto; ++number) {
-    row one{row::kind::events, key, names.epoch_of(number), number};
-    one.before = names.epoch_of(number - 1);
-    one.kept = std::min(names.kept(), number - 1);
-    if (auto done = put(one, what.rows[number - begin - 1]); !done)
+  last_index = std::min(last_index, summary.last().index);
+  for (auto index = common + 1; index <= last_index; ++index) {
+    log_record one{log_record::kind::entry, key, summary.epoch_of(index),
+                   index};
+    one.previous_epoch = summary.epoch_of(index - 1);
+    one.committed = std::min(summary.committed(), index - 1);
+    if (auto done = put(one, stored.entries[index - begin - 1]); !done)
       return done.error();
   }
-  if (common < upto && upto <= names.kept()) // no later row may ever say so
-    keep::write({row::kind::kept, key, names.epoch_of(upto), upto}, out.back());
+  // There may never be a later entry that carries this commit.
+  if (common < last_index && last_index <= summary.committed())
+    replication::write({log_record::kind::commit, key,
+                        summary.epoch_of(last_index), last_index},
+                       out.back());
   return out;
 }
 

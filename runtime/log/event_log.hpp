@@ -12,98 +12,100 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/cluster/keep/book.hpp>
+#include <troupe/cluster/replication/record_index.hpp>
 #include <troupe/runtime/log/damage_report.hpp>
 #include <troupe/runtime/log/file_system.hpp>
-#include <troupe/runtime/log/place_reader.hpp>
+#include <troupe/runtime/log/location_reader.hpp>
 #include <troupe/runtime/log/result.hpp>
 #include <troupe/runtime/log/segment_log.hpp>
 
 namespace troupe::disk {
 
-/// The events and states of a node's durable partitions: one log for all of
-/// them, so that one sync serves all that wait.
+using replication::chunked_snapshot;
+using replication::entry_id;
+using replication::log_record;
+using replication::partition_log;
+using replication::record_location;
+
+/// The entries and snapshots of a node's durable partitions. They share one
+/// log, so that one sync serves all of them.
 ///
-/// Out:     what `append` was given is on the disk when it returns. After a
-///          crash all of it is there, or none.
-/// Errors:  `open` refuses damage that no crash can have caused, naming the
-///          file; `state` refuses bytes that changed since. `clean` gets rid of
-///          a file that has any, once they are of no use or mended. After an
-///          error of `append` or `clean` the object must not be used any more,
-///          unless it `found_no_room`: then nothing was written.
-/// Threads: one writes; `state` and `last` may be called by others.
+/// Out:     `append` is atomic across crashes, and durable when it returns.
+/// Errors:  `open` refuses corruption that no crash can explain, naming the
+///          file; reads refuse bytes that changed since. `compact` removes a
+///          damaged file once its bad records are obsolete or repaired.
+///          After an error of `append` or `compact` the object is unusable,
+///          unless it `is_out_of_space`: then nothing was written.
+/// Threads: one writes; others may call `read_state` and `last`.
 class event_log {
 public:
-  /// `settings.segment_bytes` is the size of a file. Once there are several and
-  /// two thirds of their bytes are of no use, `clean` makes them fewer. Most
-  /// partitions write a new state before long: so it waits for a while if much
-  /// of the oldest file would have to be written once more.
+  /// `settings.segment_bytes` is the size of a file. Compaction starts when
+  /// there are several files and two thirds of their bytes are garbage. It
+  /// waits for a while if much of the oldest file is live, because most
+  /// partitions soon write a new snapshot.
   static result<std::unique_ptr<event_log>>
   open(file_system& fs, const std::string& directory,
        const segment_log_settings& settings);
-  /// That of a node, in its data directory. `background`: files are made ahead
-  /// by a thread.
+  /// Opens the log in a node's data directory. With `background`, a thread
+  /// preallocates files.
   static result<std::unique_ptr<event_log>>
   open(const directory_lock& lock, const identity& who, bool background);
   static segment_log_settings settings_of(const identity& who, bool background);
 
-  /// Rows in the form of keep::write, one behind the other.
-  result<void> append(std::string_view rows);
+  /// Takes concatenated records, encoded by `replication::write`.
+  result<void> append(std::string_view records);
 
-  /// Writes some of what is of use in the oldest file once more, or deletes
-  /// that file. False: there is nothing to do now. If it `needs_room`, or the
-  /// disk has fewer bytes `free` than are of use, it waits for nobody, and a
-  /// fifth that is of no use is enough. It begins no copy that would not fit.
-  /// A step is short, unless the cleaning is behind: then it outweighs the last
-  /// `append`.
-  result<bool> clean(bool needs_room = false,
-                     std::uint64_t free = ~std::uint64_t{0});
+  /// One step: rewrites some live data of the oldest file, or deletes that
+  /// file. Returns false if there is nothing to do. If it `needs_space`, or
+  /// fewer bytes are `free` than are live, it does not wait for snapshots and
+  /// starts at one fifth garbage. It begins no copy that would not fit. A step
+  /// is short unless compaction lags; then it outweighs the last `append`.
+  result<bool> compact(bool needs_space = false,
+                       std::uint64_t free = ~std::uint64_t{0});
 
-  /// As in keep::book; for the thread that writes.
-  void give_up_state(partition_key key);
+  /// Only for the writing thread.
+  void discard_partial_snapshot(partition_key key);
 
-  /// All that the partition is made from, a KeptState; none: there is nothing.
-  result<std::optional<std::string>> state(partition_key key) const;
-  /// What another node lacks that has rows with these ends (outline::ends), up
-  /// to this number: rows in the form of keep::write, in parts of some 256 KiB.
+  /// The snapshot and all entries as one KeptState, if the partition is here.
+  result<std::optional<std::string>> read_state(partition_key key) const;
+  /// The encoded records up to `last_index` that a replica with these
+  /// `log_summary::epoch_ends` is missing, in parts of about 256 KiB.
   result<std::vector<std::string>>
-  rows_behind(partition_key key, const std::vector<keep::row_name>& has,
-              std::uint64_t upto) const;
+  missing_records(partition_key key, const std::vector<entry_id>& ends,
+                  std::uint64_t last_index) const;
 
-  /// Those of which there is something.
   std::vector<partition_key> partitions() const;
-  /// The names of the partition's rows.
-  keep::outline names(partition_key key) const;
-  /// Of its state and the rows behind it.
+  replication::log_summary summary_of(partition_key key) const;
+  /// The size of the partition's snapshot and the entries after it.
   std::uint64_t bytes(partition_key key) const;
-  /// The newest one.
-  keep::row_name last(partition_key key) const;
+  entry_id last(partition_key key) const;
 
   // -- for the entity store and for backups; any thread -----------------------
 
-  keep::chain chain_of(partition_key key) const;
-  /// As `state` and `rows_behind`. They fail if the chain's files are gone.
-  result<std::string> state_of(partition_key key, keep::chain from,
-                               std::uint64_t upto) const;
+  partition_log locate(partition_key key) const;
+  /// As `read_state` and `missing_records`. They fail if the files are gone.
+  result<std::string> state_of(partition_key key, partition_log from,
+                               std::uint64_t last_index) const;
   result<std::vector<std::string>>
-  read_behind(partition_key key, const keep::chain& what,
-              const std::vector<keep::row_name>& has, std::uint64_t upto) const;
-  /// The `keep::checkpoint_base` of the partition's snapshot.
+  read_missing(partition_key key, const partition_log& stored,
+               const std::vector<entry_id>& ends,
+               std::uint64_t last_index) const;
+  /// The `replication::checkpoint_base` of the partition's snapshot.
   result<std::uint64_t> checkpoint_base(partition_key key,
-                                        const keep::chain& what) const;
+                                        const partition_log& stored) const;
   /// The partition's snapshot is readable, and refers to the entity store.
   bool has_checkpoint(partition_key key) const {
     auto pinned = pin_files();
-    auto base = checkpoint_base(key, chain_of(key));
+    auto base = checkpoint_base(key, locate(key));
     return base && *base > 0;
   }
   /// No file is deleted while the result exists. It may outlive the log.
   std::shared_ptr<const void> pin_files() const { return pins_; }
-  /// While set, `clean` waits for a checkpoint and does not copy the entries.
+  /// While set, `compact` waits for a checkpoint and does not copy the entries.
   void set_checkpointed(partition_key key, bool is_checkpointed);
-  /// As `mend`, even if the partition is readable.
-  void replace(keep::state_in_pieces with);
-  /// Makes `clean` delete all current files, without recycling them.
+  /// As `repair`, even if the partition is readable.
+  void replace(chunked_snapshot snapshot);
+  /// Makes `compact` delete all current files, without recycling them.
   void purge();
   bool is_purging() const { return purge_through_ > 0; }
   std::uint64_t newest_file() const;
@@ -113,124 +115,125 @@ public:
 
   // -- damage; any thread -----------------------------------------------------
 
-  /// Reads the first file from this number on. Returns the next number; 0:
-  /// there was no such file.
+  /// Verifies the first file whose number is at least `from`. Returns the next
+  /// number, or 0 if there was no such file.
   std::uint64_t check(std::uint64_t from) const;
-  /// Now and then: finds files that were deleted, and reads again what
-  /// could not be read. True: there is damage, and `clean` is to look at it.
-  bool look_at_files();
+  /// Call it regularly. Detects deleted files and retries failed reads. Returns
+  /// true if `compact` should run because of damage.
+  bool check_files();
   damage_report damage() const;
-  /// There is something of it, and no damage to that is known.
-  bool seems_whole(partition_key key) const;
+  /// The partition is stored here, without known corruption.
+  bool seems_intact(partition_key key) const;
   bool is_damaged() const { return is_damaged_; }
   bool has_unreadable() const { return has_unreadable_; }
-  /// Partitions of which something cannot be read.
-  std::vector<keep::lack> unreadable() const;
-  /// A KeptState of all rows up to this one, for a node that lacks it.
-  std::optional<std::string> state_for(const keep::lack& what) const;
-  /// That of another node. `clean` puts it in the place of those rows.
-  void mend(keep::state_in_pieces with);
-  /// Of those that wait for that.
-  std::size_t mend_bytes() const;
+  std::vector<replication::repair_need> unreadable() const;
+  /// A KeptState of the entries up to `need.last`, for another node's repair.
+  std::optional<std::string>
+  export_snapshot(const replication::repair_need& need) const;
+  /// Queues another node's snapshot. `compact` writes it over unreadable data.
+  void repair(chunked_snapshot snapshot);
+  /// The bytes that `repair` and `replace` have queued.
+  std::size_t queued_snapshot_bytes() const;
 
   const recovery_report& report() const { return log_.report(); }
-  bool found_no_room() const { return log_.found_no_room(); }
-  /// There was no room for the next file, perhaps for a quota.
+  bool is_out_of_space() const { return log_.found_no_room(); }
+  /// There was no space for the next file, possibly because of a quota.
   bool starved() const { return log_.starved(); }
-  void ask_for_next_file() { log_.ask_for_next(); }
+  void request_next_file() { log_.ask_for_next(); }
   const std::string& directory() const { return directory_; }
   std::size_t files() const { return log_.segments(); }
 
 private:
-  friend class event_remains;
+  friend class salvaged_log;
 
-  /// A KeptState of all rows up to one, while its parts are read.
-  struct gathering {
+  /// A KeptState of the entries up to `last_index`, read incrementally.
+  struct snapshot_builder {
     partition_key key;
-    keep::chain of;
-    std::uint64_t upto = 0;
-    bool is_copy = false; // for the log itself
-    std::size_t next = 0; // of its pieces, and then rows
+    partition_log source;
+    std::uint64_t last_index = 0;
+    bool is_copy = false; // it will be written to a log
+    std::size_t next = 0; // counts the chunks, then the entries
     std::string bytes{};
   };
 
   event_log(file_system& fs, std::string directory,
             const segment_log_settings& settings);
 
-  static std::uint64_t cost_of(const keep::chain& what);
-  result<void> write(std::string_view rows, bool in_new_file = false);
-  void see_to_files();
-  void forget_use(std::uint64_t bytes);
-  result<void> learn(std::string_view rows, const segment_log::location& where);
+  static std::uint64_t copy_cost(const partition_log& stored);
+  result<void> write(std::string_view records, bool in_new_file = false);
+  void track_new_files();
+  void discount_deleted(std::uint64_t bytes);
+  result<void> index_records(std::string_view records,
+                             const segment_log::location& where);
   template <class F>
-  auto read_whole(partition_key key, F read) const;
-  result<bool> gather(gathering& state, std::uint64_t& budget) const;
+  auto read_consistent(partition_key key, F read) const;
+  result<bool> build(snapshot_builder& builder, std::uint64_t& budget) const;
 
   // event_log_damage.cpp
-  result<std::string_view> read(place_reader& in, partition_key key,
-                                const keep::place& what) const;
-  void note_damage(std::uint64_t file, const refusal& why) const;
+  result<std::string_view> read(location_reader& in, partition_key key,
+                                const record_location& location) const;
+  void note_damage(std::uint64_t file, const refusal& reason) const;
   bool is_unreadable(partition_key key) const;
-  void forget_unread_of_no_use() const;
-  void begin_to_mend(std::uint64_t free);
+  void prune_unreadable() const;
+  void begin_replacement(std::uint64_t free);
 
-  // event_log_cleaning.cpp
-  result<bool> choose_next(bool needs_room, bool urgent, std::uint64_t free);
+  // event_log_compaction.cpp
+  result<bool> plan_compaction(bool needs_space, bool urgent,
+                               std::uint64_t free);
   result<bool> drop_oldest();
-  bool is_crowded(std::uint64_t by) const;
-  bool has_room_to_win() const;
-  std::uint64_t room_for(const std::vector<partition_key>& keys) const;
-  bool is_worth_it(const std::vector<partition_key>& keys) const;
+  bool is_mostly_garbage(std::uint64_t live_bytes) const;
+  bool can_reclaim_space() const;
+  std::uint64_t space_to_copy(const std::vector<partition_key>& keys) const;
+  bool is_worth_copying(const std::vector<partition_key>& keys) const;
   bool can_copy(partition_key key) const;
-  bool has_old_kept(const keep::chain& what) const;
-  result<void> copy_open_rows(partition_key key, const keep::chain& what,
-                              std::string& to) const;
-  bool may_replace(partition_key key, keep::row_name upto) const;
-  bool still_holds(const gathering& what) const;
-  std::uint64_t step_cost(bool urgent);
+  bool has_committed_to_copy(const partition_log& stored) const;
+  result<void> copy_uncommitted(partition_key key, const partition_log& stored,
+                                std::string& to) const;
+  bool may_replace(partition_key key, entry_id last) const;
+  bool is_current(const snapshot_builder& builder) const;
+  std::uint64_t step_budget(bool urgent);
   result<void> copy_some(std::string& to, std::uint64_t budget,
                          std::uint64_t free);
   result<void> begin_next(std::string& to, std::uint64_t& budget);
-  result<void> gather_on(std::uint64_t& budget);
+  result<void> continue_build(std::uint64_t& budget);
   std::vector<partition_key> in_oldest_file() const;
 
   file_system& fs_;
   std::string directory_;
   std::uint64_t file_bytes_;
   segment_log log_;
-  record_buffer records_;
+  record_buffer buffer_;
   std::uint64_t batches_ = 0;
-  std::deque<partition_key> to_copy_;           // out of the oldest file
-  std::optional<gathering> gathered_;           // the next of them
-  std::optional<keep::state_in_pieces> copied_; // to the end of the log
-  std::deque<std::uint64_t> used_; // bytes of use when each file began
-  std::uint64_t largest_ = 0;      // of a partition, when the newest began
-  std::uint64_t news_in_ = 0;      // the last file that has more than copies
+  std::deque<partition_key> to_copy_;        // out of the oldest file
+  std::optional<snapshot_builder> building_; // the copy being read
+  std::optional<chunked_snapshot> writing_;  // being written
+  std::deque<std::uint64_t> live_history_;   // live bytes at each file's start
+  std::uint64_t largest_ = 0; // partition size at the last file's start
+  std::uint64_t last_append_file_ = 0; // later files have only copies
   std::atomic<std::uint64_t> written_{0};
   static constexpr auto purge_requested = ~std::uint64_t{0};
   std::atomic<std::uint64_t> purge_through_{0}; // a file; 0: no purge
   const std::shared_ptr<const void> pins_ = std::make_shared<char>();
-  std::uint64_t learnt_cost_ = 0; // of the last write, as in `cost_of`
-  std::uint64_t news_cost_ = 0;   // of the last append, until a step follows
-  std::uint64_t look_at_ = 0;     // once so much is written
-  std::atomic<std::uint64_t> needs_free_{
-      0}; // bytes that the cleaning waits for
+  std::uint64_t write_cost_ = 0;  // of the last write, as in `copy_cost`
+  std::uint64_t append_cost_ = 0; // of the last append, until the next step
+  std::uint64_t next_check_ = 0;  // a value of `written_`
+  std::atomic<std::uint64_t> needs_free_{0}; // bytes that compaction awaits
   mutable std::atomic<bool> is_damaged_{false};
   mutable std::atomic<bool> has_unreadable_{false};
-  mutable std::mutex mutex_; // guards what follows
-  keep::book book_;
-  std::map<std::uint64_t, std::uint64_t> ends_; // of the rows in each file
+  mutable std::mutex mutex_; // guards the rest
+  replication::record_index index_;
+  std::map<std::uint64_t, std::uint64_t> ends_; // each file's end offset
   mutable damaged_files damaged_;
-  mutable std::map<partition_key, keep::place>
-      unread_; // of use, or not any more
+  mutable std::map<partition_key, record_location>
+      unreadable_; // may be obsolete
   struct replacement {
-    keep::state_in_pieces state;
+    chunked_snapshot snapshot;
     bool only_if_unreadable;
   };
-  std::deque<replacement> mended_;
+  std::deque<replacement> replacements_;
   std::set<partition_key> checkpointed_;
-  std::size_t mended_bytes_ = 0;
-  bool looks_again_ = false; // whatever `look_at_` says
+  std::size_t replacement_bytes_ = 0;
+  bool must_recheck_ = false; // overrides `next_check_`
 };
 
 } // namespace troupe::disk

@@ -6,8 +6,8 @@
 
 namespace troupe::disk {
 
-/// Begins an empty store with a snapshot, as if it had arrived from a leader:
-/// the log begins above it.
+/// Initialises an empty store with a snapshot, as if a leader had sent it. The
+/// log starts after the snapshot's index.
 result<void> install_first_snapshot(raft_store& store,
                                     const raft::snapshot_meta& meta,
                                     const std::string& bytes);

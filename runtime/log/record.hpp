@@ -15,7 +15,7 @@ enum class record_type : std::uint8_t {
   truncate_from = 3, // u64 index: entries from it on are gone
   snapshot = 4,      // see log_replay; flag 1: it replaces the log
   batch_end = 5,     // u64 records before it in the batch | u64 last index
-  rows = 6,          // of partitions, see cluster/keep/row.hpp; in event_log
+  rows = 6,          // of partitions, see replication::log_record; in event_log
 };
 
 constexpr std::size_t record_header_bytes = 24;

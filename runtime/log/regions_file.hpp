@@ -15,7 +15,7 @@ namespace troupe::disk {
 result<void> store_regions(const directory_lock& lock, const identity& who,
                            const proto::MapSnapshot& list);
 
-/// None: it is missing, damaged, or of another cluster.
+/// Returns nothing if the file is missing, damaged or from another cluster.
 std::optional<proto::MapSnapshot> load_regions(const directory_lock& lock,
                                                const identity& who);
 

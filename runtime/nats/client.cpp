@@ -7,7 +7,7 @@
 #include <troupe/actors/feed/feed_reader.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/cluster/feed/reader_region.hpp>
+#include <troupe/cluster/map/reader_region.hpp>
 #include <troupe/nats/connection.hpp>
 #include <troupe/nats/jet_outlet.hpp>
 #include <troupe/nats/jet_source.hpp>

@@ -9,7 +9,7 @@
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/nats/connection.hpp>
 #include <troupe/nats/worker.hpp>
-#include <troupe/runtime/complaints.hpp>
+#include <troupe/runtime/support/complaints.hpp>
 
 namespace troupe::nats {
 

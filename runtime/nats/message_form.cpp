@@ -13,8 +13,8 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/writer.hpp>
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/complaints.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/support/complaints.hpp>
 
 namespace troupe::nats {
 

@@ -6,8 +6,8 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/boot_clock.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::nats {
 

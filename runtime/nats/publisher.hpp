@@ -20,7 +20,7 @@
 #include <troupe/nats/key_order.hpp>
 #include <troupe/nats/message_form.hpp>
 #include <troupe/nats/worker.hpp>
-#include <troupe/runtime/node/outlet_tally.hpp>
+#include <troupe/runtime/node/checks/outlet_tally.hpp>
 
 namespace troupe::nats {
 

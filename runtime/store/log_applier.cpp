@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <troupe/cluster/keep/checkpoint.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
 #include <troupe/runtime/store/state_writer.hpp>
 
@@ -27,8 +27,9 @@ constexpr std::chrono::minutes retention{1};
 } // namespace
 
 log_applier::log_applier(disk::event_log& log,
-                         std::shared_ptr<record_store> records, surroundings in)
-    : log_(log), records_(std::move(records)), in_(std::move(in)) {
+                         std::shared_ptr<record_store> records,
+                         dependencies deps)
+    : log_(log), records_(std::move(records)), deps_(std::move(deps)) {
   for (auto key : records_->partitions())
     log_.set_checkpointed(key, true);
   if (!records_->store().predecessors().empty()) // it was counted before
@@ -60,10 +61,10 @@ void log_applier::work(bool is_disk_full) {
   repair();
   store.maintain(is_disk_full);
   bool is_urgent = is_disk_full || log_.is_damaged() || log_.is_purging();
-  auto elapsed = in_.now() - last_round_.time;
+  auto elapsed = deps_.now() - last_round_.time;
   auto backlog = log_.bytes_written() - last_round_.bytes_written;
   bool is_due =
-      !error().empty() || in_.regions() != regions_
+      !error().empty() || deps_.regions() != regions_
       || ((is_urgent || !last_round_.is_complete) && elapsed >= repair_interval)
       || backlog >= files_per_round * log_.file_bytes()
       || (backlog > 0
@@ -85,7 +86,7 @@ void log_applier::work(bool is_disk_full) {
 
 void log_applier::begin_step() {
   records_->stalls_at =
-      error().empty() ? in_.now() + step_timeout : boot_time::min();
+      error().empty() ? deps_.now() + step_timeout : boot_time::min();
 }
 
 void log_applier::write(partition_key key, std::string_view state) {
@@ -100,24 +101,24 @@ void log_applier::erase(partition_key key) {
 
 // The next round replays the log, as after a crash.
 void log_applier::reopen() try {
-  if (in_.now() < next_reopen_ || !records_->store().damage().empty())
+  if (deps_.now() < next_reopen_ || !records_->store().damage().empty())
     return;
-  next_reopen_ = in_.now() + reopen_interval;
+  next_reopen_ = deps_.now() + reopen_interval;
   records_->reopen();
-  next_reopen_ = in_.now() + relapse_interval;
+  next_reopen_ = deps_.now() + relapse_interval;
 } catch (const storage_error&) {
   return; // the cause persists, and the first error names it
 }
 
 void log_applier::repair() {
-  if (auto why = records_->store().damage(); !why.empty()) {
+  if (auto reason = records_->store().damage(); !reason.empty()) {
     if (std::lock_guard guard{mutex_}; damage_.found == 0)
       damage_.remains = false; // this is not the damage of an earlier run
-    found_damage(why);
+    found_damage(reason);
     records_->reset();
     next_salvage_ = {};
   }
-  if (in_.now() >= next_salvage_)
+  if (deps_.now() >= next_salvage_)
     salvage();
 }
 
@@ -125,7 +126,7 @@ void log_applier::repair() {
 // A pass copies whatever is still missing, so it also continues a salvage that
 // a crash or a passing error has interrupted. [INV-STORE-6]
 void log_applier::salvage() {
-  auto began = in_.now();
+  auto began = deps_.now();
   auto sources = records_->store().predecessors();
   if (sources.empty()) {
     next_salvage_ = boot_time::max();
@@ -134,10 +135,10 @@ void log_applier::salvage() {
   last_round_.is_complete = false;
   for (auto key : log_.partitions())
     for (auto& from : sources)
-      if ((records_->applied(key).number == 0 || has_lost(key))
+      if ((records_->applied(key).index == 0 || has_lost(key))
           && log_.has_checkpoint(key))
         salvage(key, *from);
-  next_salvage_ = in_.now() + salvage_interval + 10 * (in_.now() - began);
+  next_salvage_ = deps_.now() + salvage_interval + 10 * (deps_.now() - began);
   records_->store().flush();
 }
 
@@ -159,18 +160,18 @@ void log_applier::finish_repair() {
   damage_.remains = false;
 }
 
-void log_applier::found_damage(const std::string& why) {
+void log_applier::found_damage(const std::string& reason) {
   std::lock_guard guard{mutex_};
   if (!damage_.remains)
-    damage_ = {damage_.found + 1, why, true};
+    damage_ = {damage_.found + 1, reason, true};
 }
 
 // -- applying -----------------------------------------------------------------
 
 void log_applier::apply_all() {
-  regions_ = in_.regions();
+  regions_ = deps_.regions();
   records_->apply_requested = false;
-  last_round_ = {in_.now(), log_.bytes_written(), true};
+  last_round_ = {deps_.now(), log_.bytes_written(), true};
   auto keys = lost();
   std::ranges::copy(records_->partitions(), std::inserter(keys, keys.end()));
   for (auto key : log_.partitions())
@@ -185,7 +186,8 @@ void log_applier::apply_all() {
 }
 
 void log_applier::catch_up(partition_key key) {
-  if (!in_.regions().contains(key.region) && records_->applied(key).number == 0)
+  if (!deps_.regions().contains(key.region)
+      && records_->applied(key).index == 0)
     return;
   std::lock_guard writing{writing_};
   repair();
@@ -193,61 +195,64 @@ void log_applier::catch_up(partition_key key) {
 }
 
 void log_applier::apply(partition_key key) {
-  auto names = log_.names(key);
+  auto summary = log_.summary_of(key);
   auto applied = records_->applied(key);
-  if (continues(names, applied) && applied.number >= last_to_apply(names))
+  if (continues(summary, applied) && applied.index >= last_to_apply(summary))
     return set_lost(key, false);
   if (auto known = foreign_.find(key);
-      known != foreign_.end() && known->second == names.last())
+      known != foreign_.end() && known->second == summary.last())
     return;
   auto files = log_.pin_files();
-  auto chain = log_.chain_of(key);
+  auto stored = log_.locate(key);
   try {
-    if (continues(chain.names, applied) || align(key, chain)) {
+    if (continues(stored.summary, applied) || align(key, stored)) {
       set_lost(key, false);
-      log_.set_checkpointed(key, chain.names.last().number > 0);
-      apply_entries(key, chain);
+      log_.set_checkpointed(key, stored.summary.last().index > 0);
+      apply_entries(key, stored);
     } else {
       last_round_.is_complete = false;
     }
   } catch (const entities::malformed_data&) {
-    foreign_[key] = names.last(); // the partition's start reports the cause
+    foreign_[key] = summary.last(); // the partition's start reports the cause
     log_.set_checkpointed(key, false);
   }
 }
 
-// Brings the store to the start of the chain's entries, if possible.
-bool log_applier::align(partition_key key, const keep::chain& chain) {
-  auto first = chain.names.state_number();
-  auto state = log_.state_of(key, chain, first);
+// Brings the store to the start of the log's entries, if possible.
+bool log_applier::align(partition_key key,
+                        const replication::partition_log& stored) {
+  auto first = stored.summary.snapshot_index();
+  auto state = log_.state_of(key, stored, first);
   if (!state)
     return false; // the log repairs itself
-  auto action = next_store_action(chain.names, records_->applied(key),
-                                  keep::checkpoint_base(*state));
-  if (action == keep::store_action::repair) {
+  auto action = next_store_action(stored.summary, records_->applied(key),
+                                  replication::checkpoint_base(*state));
+  if (action == replication::store_action::repair) {
     found_damage("the entity store lacks data that it had written: files "
                  "were deleted, truncated or replaced");
     set_lost(key, true);
     log_.set_checkpointed(key, false);
     return false;
   }
-  if (action == keep::store_action::rebuild)
+  if (action == replication::store_action::rebuild)
     erase(key);
   if (first > 0)
     write(key, *state);
   return true;
 }
 
-void log_applier::apply_entries(partition_key key, const keep::chain& chain) {
+void log_applier::apply_entries(partition_key key,
+                                const replication::partition_log& stored) {
   constexpr std::uint64_t batch_bytes = 16u << 20;
-  auto last = last_to_apply(chain.names);
-  for (auto from = records_->applied(key); from.number < last;
+  auto last = last_to_apply(stored.summary);
+  for (auto from = records_->applied(key); from.index < last;
        from = records_->applied(key)) {
-    auto tail = tail_of(chain, from);
-    auto upto = from.number;
-    for (std::uint64_t bytes = 0; upto < last && bytes < batch_bytes; ++upto)
-      bytes += tail.rows[upto - from.number].bytes;
-    auto entries = log_.state_of(key, std::move(tail), upto);
+    auto tail = tail_of(stored, from);
+    auto last_index = from.index;
+    for (std::uint64_t bytes = 0; last_index < last && bytes < batch_bytes;
+         ++last_index)
+      bytes += tail.entries[last_index - from.index].bytes;
+    auto entries = log_.state_of(key, std::move(tail), last_index);
     if (!entries) {
       last_round_.is_complete = false;
       return;
@@ -267,15 +272,16 @@ void log_applier::checkpoint_all() {
 
 void log_applier::checkpoint(std::uint64_t file, bool is_urgent) {
   std::unique_lock guard{mutex_};
-  std::erase_if(retained_until_,
-                [&](auto& one) { return is_urgent || one.second < in_.now(); });
+  std::erase_if(retained_until_, [&](auto& one) {
+    return is_urgent || one.second < deps_.now();
+  });
   auto retained = retained_until_;
   guard.unlock();
-  std::map<partition_key, row_name> due;
+  std::map<partition_key, entry_id> due;
   for (auto key : records_->partitions())
     if (!retained.contains(key))
       if (auto next =
-              next_checkpoint(log_.chain_of(key), records_->applied(key), file))
+              next_checkpoint(log_.locate(key), records_->applied(key), file))
         due[key] = *next;
   begin_step();
   if (!due.empty())
@@ -288,7 +294,7 @@ void log_applier::checkpoint(std::uint64_t file, bool is_urgent) {
 
 void log_applier::retain(partition_key key) {
   std::lock_guard guard{mutex_};
-  retained_until_[key] = in_.now() + retention;
+  retained_until_[key] = deps_.now() + retention;
 }
 
 // -- status -------------------------------------------------------------------

@@ -17,14 +17,14 @@ namespace troupe::storage {
 /// Threads:    any. Functions that write the store wait for each other.
 class log_applier {
 public:
-  struct surroundings {
+  struct dependencies {
     std::function<boot_time()> now;
     /// The durable entity regions that the program hosts.
     std::function<std::set<region_id>()> regions;
   };
 
   log_applier(disk::event_log& log, std::shared_ptr<record_store> records,
-              surroundings in);
+              dependencies deps);
   ~log_applier();
 
   record_store& records() const { return *records_; }
@@ -51,8 +51,9 @@ private:
   void work(bool is_disk_full);
   void apply_all();
   void apply(partition_key key);
-  bool align(partition_key key, const keep::chain& chain);
-  void apply_entries(partition_key key, const keep::chain& chain);
+  bool align(partition_key key, const replication::partition_log& stored);
+  void apply_entries(partition_key key,
+                     const replication::partition_log& stored);
   void checkpoint(std::uint64_t file, bool is_urgent);
   void set_lost(partition_key key, bool is_lost);
   void begin_step();
@@ -61,18 +62,18 @@ private:
   void salvage();
   void salvage(partition_key key, const ordered_view& from);
   void finish_repair();
-  void found_damage(const std::string& why);
+  void found_damage(const std::string& reason);
   void erase(partition_key key);
   void write(partition_key key, std::string_view state);
 
   disk::event_log& log_;
   const std::shared_ptr<record_store> records_;
-  const surroundings in_;
+  const dependencies deps_;
 
   std::mutex writing_; // guards this group
   std::set<region_id> regions_;
   /// Snapshots that no entities wrote, such as those of a partition actor.
-  std::map<partition_key, row_name> foreign_;
+  std::map<partition_key, entry_id> foreign_;
   struct {
     boot_time time{};
     std::uint64_t bytes_written = 0;

@@ -1,7 +1,7 @@
 #include <troupe/runtime/store/partition_image.hpp>
 
-#include <troupe/cluster/keep/checkpoint.hpp>
-#include <troupe/cluster/keep/wire_fields.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe::storage {
@@ -17,13 +17,13 @@ partition_image::partition_image(const disk::event_log& log,
                                  const ordered_store* store, partition_key key)
     : log_(log), key_(key), files_(log.pin_files()) {
   // A checkpoint may overtake the snapshot, but the position has changed then.
-  for (row_name before;;) {
+  for (entry_id before;;) {
     auto view = store ? store->snapshot() : nullptr;
-    auto applied = view ? record_store::applied_in(*view, key) : row_name{};
-    chain_ = log.chain_of(key);
-    if (continues(names(), applied)) {
+    auto applied = view ? record_store::applied_in(*view, key) : entry_id{};
+    stored_ = log.locate(key);
+    if (continues(summary(), applied)) {
       view_ = std::move(view);
-      chain_ = tail_of(chain_, applied);
+      stored_ = tail_of(stored_, applied);
       return;
     }
     if (std::exchange(before, applied) == applied)
@@ -31,11 +31,12 @@ partition_image::partition_image(const disk::event_log& log,
   }
 }
 
-std::string partition_image::read(std::uint64_t upto, bool with_paged) const {
-  auto from_log = value_or_throw(log_.state_of(key_, chain_, upto));
+std::string partition_image::read(std::uint64_t last_index,
+                                  bool with_paged) const {
+  auto from_log = value_or_throw(log_.state_of(key_, stored_, last_index));
   if (is_in_store())
     return stored_snapshot(*view_, key_, with_paged) + from_log;
-  if (keep::checkpoint_base(from_log) > 0)
+  if (replication::checkpoint_base(from_log) > 0)
     throw storage_error{not_in_store_text};
   return from_log;
 }
@@ -57,39 +58,40 @@ std::string stored_snapshot(const ordered_view& view, partition_key partition,
   else
     entities::put_fields(
         state, table::base, std::string_view{},
-        entities::joined_fields(applied.epoch.value, applied.number));
+        entities::joined_fields(applied.epoch.value, applied.index));
   std::string header;
-  keep::begin_bytes_field(header, proto::KeptState::kSavedFieldNumber,
-                          state.size());
+  replication::begin_bytes_field(header, proto::KeptState::kSavedFieldNumber,
+                                 state.size());
   state.insert(0, header);
   record_store::scan(
-      view, partition, table::places, {}, {}, [&](auto, auto place) {
-        keep::begin_bytes_field(state, proto::KeptState::kPlacesFieldNumber,
-                                place.size());
-        state += place;
+      view, partition, table::places, {}, {}, [&](auto, auto offset) {
+        replication::begin_bytes_field(
+            state, proto::KeptState::kPlacesFieldNumber, offset.size());
+        state += offset;
         return true;
       });
-  keep::put_number_field(state, proto::KeptState::kNumberFieldNumber,
-                         applied.number);
-  keep::put_number_field(state, proto::KeptState::kEpochFieldNumber,
-                         applied.epoch.value);
+  replication::put_number_field(state, proto::KeptState::kNumberFieldNumber,
+                                applied.index);
+  replication::put_number_field(state, proto::KeptState::kEpochFieldNumber,
+                                applied.epoch.value);
   return state;
 }
 
-std::vector<std::string> partition_image::records(std::uint64_t upto) const {
+std::vector<std::string>
+partition_image::records(std::uint64_t last_index) const {
   if (!is_in_store()) {
-    if (value_or_throw(log_.checkpoint_base(key_, chain_)) > 0)
+    if (value_or_throw(log_.checkpoint_base(key_, stored_)) > 0)
       throw storage_error{not_in_store_text};
-    return value_or_throw(log_.read_behind(key_, chain_, {}, upto));
+    return value_or_throw(log_.read_missing(key_, stored_, {}, last_index));
   }
   std::vector<std::string> parts;
-  keep::state_in_pieces pieces{
-      key_, first(), std::make_shared<const std::string>(state(first().number)),
+  replication::chunked_snapshot chunks{
+      key_, first(), std::make_shared<const std::string>(state(first().index)),
       true};
-  while (!pieces.done())
-    keep::write(pieces.take(), parts.emplace_back());
+  while (!chunks.done())
+    replication::write(chunks.take(), parts.emplace_back());
   for (auto& part :
-       value_or_throw(log_.read_behind(key_, chain_, {first()}, upto)))
+       value_or_throw(log_.read_missing(key_, stored_, {first()}, last_index)))
     if (!part.empty())
       parts.push_back(std::move(part));
   return parts;
@@ -97,13 +99,14 @@ std::vector<std::string> partition_image::records(std::uint64_t upto) const {
 
 std::vector<std::string>
 missing_records(const disk::event_log& log, partition_key key,
-                const std::vector<row_name>& ends, std::uint64_t upto,
+                const std::vector<entry_id>& ends, std::uint64_t last_index,
                 const std::function<partition_image()>& image) {
   auto files = log.pin_files();
-  auto chain = log.chain_of(key);
-  if (chain.names.state_number() > 0 && chain.names.common(ends) == 0)
-    return image().records(upto);
-  return value_or_throw(log.read_behind(key, chain, ends, upto));
+  auto stored = log.locate(key);
+  if (stored.summary.snapshot_index() > 0
+      && stored.summary.common_index(ends) == 0)
+    return image().records(last_index);
+  return value_or_throw(log.read_missing(key, stored, ends, last_index));
 }
 
 } // namespace troupe::storage

@@ -19,14 +19,14 @@ std::string position_key(partition_key key) {
   return std::string{position_prefix} + prefix_of(key);
 }
 
-row_name decode_position(std::string_view bytes) {
-  row_name position;
-  entities::read_fields(bytes, position.epoch.value, position.number);
+entry_id decode_position(std::string_view bytes) {
+  entry_id position;
+  entities::read_fields(bytes, position.epoch.value, position.index);
   return position;
 }
 
-std::map<partition_key, row_name> positions_in(const ordered_view& view) {
-  std::map<partition_key, row_name> all;
+std::map<partition_key, entry_id> positions_in(const ordered_view& view) {
+  std::map<partition_key, entry_id> all;
   auto add = [&](std::string_view key, std::string_view value) {
     auto both = entities::ordered_number<std::uint64_t>(
         key.substr(position_prefix.size()));
@@ -46,8 +46,8 @@ class record_store::reader final : public entities::record_source {
 public:
   reader(record_store& from, partition_key key) : from_(from), key_(key) {}
 
-  row_name applied() const override { return from_.applied(key_); }
-  void require(row_name entry) override { required_ = entry; }
+  entry_id applied() const override { return from_.applied(key_); }
+  void require(entry_id entry) override { required_ = entry; }
 
   bool get(entities::table in, std::string_view key,
            std::string& value) override {
@@ -74,7 +74,7 @@ private:
 
   record_store& from_;
   partition_key key_;
-  row_name required_;
+  entry_id required_;
 };
 
 record_store::record_store(std::shared_ptr<ordered_store> store)
@@ -107,10 +107,10 @@ void record_store::scan(const ordered_view& view, partition_key partition,
             });
 }
 
-row_name record_store::applied_in(const ordered_view& view, partition_key key) {
+entry_id record_store::applied_in(const ordered_view& view, partition_key key) {
   std::string bytes;
   return view.get(position_key(key), bytes) ? decode_position(bytes)
-                                            : row_name{};
+                                            : entry_id{};
 }
 
 std::vector<partition_key> record_store::partitions() const {
@@ -128,13 +128,13 @@ auto record_store::status_of(partition_key key) const -> status {
   return found == partitions_.end() ? status{} : found->second;
 }
 
-row_name record_store::applied(partition_key key) const {
+entry_id record_store::applied(partition_key key) const {
   return status_of(key).applied;
 }
 
 void record_store::write(partition_key key, std::vector<change> changes,
-                         row_name position) {
-  auto bytes = entities::joined_fields(position.epoch.value, position.number);
+                         entry_id position) {
+  auto bytes = entities::joined_fields(position.epoch.value, position.index);
   changes.push_back({position_key(key), bytes});
   store_->write(changes);
   std::lock_guard guard{mutex_};
@@ -180,7 +180,7 @@ void record_store::invalidate_all() {
     invalidate(key);
 }
 
-void record_store::set_positions(const std::map<partition_key, row_name>& all) {
+void record_store::set_positions(const std::map<partition_key, entry_id>& all) {
   std::lock_guard guard{mutex_};
   for (auto [key, position] : all) {
     partitions_[key].exists = true;
@@ -193,7 +193,7 @@ void record_store::reset() {
 }
 
 void record_store::reopen() {
-  std::map<partition_key, row_name> positions;
+  std::map<partition_key, entry_id> positions;
   store_->reopen([&](auto& next) {
     positions = positions_in(next);
     invalidate_all();

@@ -11,7 +11,7 @@
 
 namespace troupe::storage {
 
-using keep::row_name;
+using replication::entry_id;
 
 /// The entity partitions of a node in one `ordered_store`. Each has its records
 /// and a position: the last log entry that they include.
@@ -26,15 +26,15 @@ public:
   static void scan(const ordered_view& view, partition_key partition,
                    entities::table in, std::string_view from,
                    std::string_view until, const record_visitor& visit);
-  static row_name applied_in(const ordered_view& view, partition_key key);
+  static entry_id applied_in(const ordered_view& view, partition_key key);
 
   ordered_store& store() const { return *store_; }
   std::vector<partition_key> partitions() const;
-  /// Number 0: the partition is absent or incomplete.
-  row_name applied(partition_key key) const;
+  /// Index 0: the partition is absent or incomplete.
+  entry_id applied(partition_key key) const;
 
   /// Writes the changes and the position atomically. [INV-STORE-1]
-  void write(partition_key key, std::vector<change> changes, row_name position);
+  void write(partition_key key, std::vector<change> changes, entry_id position);
   void erase(partition_key key, const std::function<void()>& before_batch);
   /// Replaces a damaged store by an empty one.
   void reset();
@@ -56,14 +56,14 @@ private:
   class reader;
   struct status {
     bool exists = false;
-    row_name applied{};
+    entry_id applied{};
     std::uint64_t erasures = 0;
   };
 
   status status_of(partition_key key) const;
   void invalidate(partition_key key);
   void invalidate_all();
-  void set_positions(const std::map<partition_key, row_name>& all);
+  void set_positions(const std::map<partition_key, entry_id>& all);
 
   const std::shared_ptr<ordered_store> store_;
   mutable std::mutex mutex_; // guards the rest

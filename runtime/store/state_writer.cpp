@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include <troupe/cluster/keep/checkpoint.hpp>
-#include <troupe/cluster/keep/wire_fields.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
 
@@ -14,7 +14,7 @@ namespace {
 
 template <class F>
 void each_field(std::string_view message, std::uint64_t id, F use) {
-  for (keep::wire_field field; take_field(message, field);)
+  for (replication::wire_field field; take_field(message, field);)
     if (field.id == id)
       use(field.bytes);
   if (!message.empty())
@@ -30,9 +30,9 @@ std::string_view field_of(std::string_view message, std::uint64_t id) {
 /// The last write to each record.
 class coalesced_writes {
 public:
-  void add_place(std::string_view place) {
+  void add_offset(std::string_view offset) {
     add(entities::table::places,
-        field_of(place, proto::StreamPlace::kStreamFieldNumber), place);
+        field_of(offset, proto::StreamPlace::kStreamFieldNumber), offset);
   }
 
   void add_entry(std::string_view entry) {
@@ -46,7 +46,7 @@ public:
           [&](auto... write) { add(write...); });
     });
     each_field(entry, proto::KeptEvents::kPlaceFieldNumber,
-               [&](auto place) { add_place(place); });
+               [&](auto offset) { add_offset(offset); });
   }
 
   /// Sorted, which the store inserts fastest.
@@ -97,16 +97,16 @@ void write_snapshot(record_store& to, partition_key key, std::string_view list,
 
 void write_state(record_store& to, partition_key key, std::string_view state,
                  const std::function<void()>& before_batch) {
-  using kept = proto::KeptState;
+  using fields = proto::KeptState;
   coalesced_writes writes;
-  each_field(state, kept::kSavedFieldNumber,
+  each_field(state, fields::kSavedFieldNumber,
              [&](auto list) { write_snapshot(to, key, list, before_batch); });
-  each_field(state, kept::kPlacesFieldNumber,
-             [&](auto place) { writes.add_place(place); });
-  each_field(state, kept::kEventsFieldNumber,
+  each_field(state, fields::kPlacesFieldNumber,
+             [&](auto offset) { writes.add_offset(offset); });
+  each_field(state, fields::kEventsFieldNumber,
              [&](auto entry) { writes.add_entry(entry); });
   before_batch();
-  to.write(key, writes.changes(key), keep::last_entry_of(state));
+  to.write(key, writes.changes(key), replication::last_entry_of(state));
 }
 
 } // namespace troupe::storage

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include <troupe/runtime/region_settings.hpp>
+#include <troupe/runtime/node/region_settings.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
 
 namespace troupe::testing {

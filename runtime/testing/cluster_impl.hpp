@@ -113,7 +113,6 @@ public:
 
 private:
   void go_on_stopping();
-  void leave_for_good(std::size_t node, process& who);
   std::string unrest_of(process& who, process& lead);
   std::string unrest_of_regions(process& lead);
   std::string picture_of(const machine& m) const;

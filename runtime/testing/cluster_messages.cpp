@@ -112,8 +112,8 @@ std::optional<std::size_t> region::owner(partition_id p) const {
 
 std::vector<std::size_t> region::keepers(partition_id p) const {
   std::vector<std::size_t> out;
-  if (auto* a = all_->find(name_, p); a && a->keepers)
-    for (auto id : a->keepers->nodes)
+  if (auto* a = all_->find(name_, p); a && a->replicas)
+    for (auto id : a->replicas->nodes)
       out.push_back(all_->index_of(id));
   return out;
 }
@@ -123,7 +123,7 @@ std::vector<std::size_t> region::disks(partition_id p) const {
   auto* map = all_->newest_map();
   auto* known = map ? map->region(name_) : nullptr;
   for (std::size_t i = 0; known && i < all_->machines_.size(); ++i)
-    if (all_->at(i).disk.last({known->id, p}).number > 0)
+    if (all_->at(i).disk.last({known->id, p}).index > 0)
       out.push_back(i);
   return out;
 }

@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/cluster/coordinator/disks_untold.hpp>
+#include <troupe/cluster/coordinator/disk_reports_pending.hpp>
 #include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
@@ -241,7 +241,7 @@ proto::CommandReply cluster::impl::command(proto::CommandRequest what,
       return reply;
     bool again = code == errc::not_leader || code == errc::no_quorum
                  || code == errc::outcome_unknown
-                 || reply.detail() == disks_untold;
+                 || reply.detail() == disk_reports_pending;
     if (!again || time_.now() >= until)
       throw refused{code, text + ": " + reply.detail() + "; " + reply.hint()};
     run_for(std::chrono::milliseconds{10});

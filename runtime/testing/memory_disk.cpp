@@ -136,11 +136,11 @@ void memory_disk::append(std::vector<std::string> parts, done then) {
 void memory_disk::clean() {
   disk::result<bool> cleaned{true};
   while (cleaned && *cleaned)
-    cleaned = events_->clean();
+    cleaned = events_->compact();
   TROUPE_ASSERT(cleaned, "events in memory: {}", cleaned.error().what);
 }
 
-void memory_disk::clean_soon() {
+void memory_disk::request_compaction() {
   if (!pending_.empty() && pending_.front().number <= cleaning_)
     return; // a slow disk would never get through them
   cleaning_ = next_;
@@ -170,7 +170,7 @@ void memory_disk::lose_files() {
 }
 
 void memory_disk::look_at_damage() {
-  look_at_files();
+  check_files();
   if (damage().remains)
     time_.after(std::chrono::milliseconds{100},
                 process_([this] { look_at_damage(); }));

@@ -12,8 +12,8 @@
 
 #include <troupe/cluster/node/node_core.hpp>
 #include <troupe/runtime/log/overlay_file_system.hpp>
-#include <troupe/runtime/node/logged_rows.hpp>
 #include <troupe/runtime/store/memory_store.hpp>
+#include <troupe/runtime/store/replica_storage.hpp>
 #include <troupe/runtime/testing/timeline.hpp>
 
 namespace troupe::testing {
@@ -23,14 +23,14 @@ namespace troupe::testing {
 /// order, each a little later; a crash loses those under way.
 ///
 /// Threads: one at a time.
-class memory_disk final : public logged_rows {
+class memory_disk final : public replica_storage {
 public:
   using done = std::function<void()>;
   /// What a process makes of the end of a write: later, or nothing.
   using listener = std::function<done(done)>;
 
   memory_disk(timeline& time, boot_time delay_max)
-      : logged_rows(nullptr), time_(time), delay_max_(delay_max) {}
+      : replica_storage(nullptr), time_(time), delay_max_(delay_max) {}
 
   /// A founder's first content: the map that all founders know.
   void found(raft::snapshot_meta meta, std::string map);
@@ -102,7 +102,7 @@ private:
   void apply(const raft::persist_batch& batch);
   void open_rows();
   void clean();
-  void clean_soon() override;
+  void request_compaction() override;
   void look_at_damage();
   void run_store();
   std::vector<std::string> files_in(const std::string& directory) const;

@@ -86,8 +86,8 @@ std::string cluster::impl::picture() const {
                  + std::to_string(a.epoch.value);
         if (a.stage == stage::pausing)
           out += " -> " + map->name_of(a.target);
-        if (a.keepers)
-          for (auto* word = ", kept by "; auto id : a.keepers->nodes)
+        if (a.replicas)
+          for (auto* word = ", kept by "; auto id : a.replicas->nodes)
             out += std::exchange(word, " ") + map->name_of(id);
         if (a.quarantined)
           out += ", quarantined";

@@ -7,7 +7,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/runtime/node/handler_failures.hpp>
+#include <troupe/runtime/node/telemetry/handler_failures.hpp>
 
 namespace troupe::testing {
 

@@ -16,7 +16,7 @@
 
 #include <troupe/actors/member/member.hpp>
 #include <troupe/actors/member/shutdown_sequence.hpp>
-#include <troupe/cluster/node/standing.hpp>
+#include <troupe/cluster/node/shutdown_checks.hpp>
 #include <troupe/runtime/testing/memory_disk.hpp>
 #include <troupe/runtime/testing/memory_network.hpp>
 #include <troupe/runtime/testing/virtual_scheduler.hpp>
@@ -113,8 +113,8 @@ public:
   void perform(const read_from_disk& what, const std::string& region) override;
   bool has_state(partition_key key, const std::string& region,
                  epoch at) const override;
-  keep::entry_log& log() override { return disk_; }
-  keep::state_store& store() override { return disk_; }
+  replication::entry_log& log() override { return disk_; }
+  replication::state_store& store() override { return disk_; }
 
   // -- coordinator_ports ------------------------------------------------------
   void ticked(const node_core& core, boot_time) override {
@@ -131,7 +131,7 @@ public:
   void goes_on_leaving(const departing& what) override;
 
   // -- shutdown_sequence::ports -----------------------------------------------
-  bool is_alone() override { return standing::is_alone(*core_); }
+  bool is_alone() override { return shutdown_checks::is_alone(*core_); }
 
   // -- transport_handler ------------------------------------------------------
   void on_frame(node_id peer, link::lane way, std::uint8_t kind,

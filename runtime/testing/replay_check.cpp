@@ -38,7 +38,7 @@ snapshots_of(cluster::impl& all, process& owner, partition_key key, epoch at) {
   auto& standby = partition_runtime::of(copy);
   auto replay =
       std::make_shared<std::packaged_task<std::string()>>([&standby, stored] {
-        keep::recovery{standby}.load(stored);
+        replication::recovery{standby}.load(stored);
         return snapshot_of(standby);
       });
   standby.mailbox.post(

@@ -8,7 +8,7 @@
 #include <troupe/actors/feed/feed_reader.hpp>
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/cluster/feed/reader_region.hpp>
+#include <troupe/cluster/map/reader_region.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
 

@@ -1,6 +1,30 @@
 # Each scrape job is one cluster. Rules about the whole cluster ignore nodes
 # without a lease, because the shard map of such a node may be outdated.
 groups:
+  # The conditions that `troupectl health` reports on nodes with a lease.
+  - name: troupe-health
+    rules:
+      - alert: TroupeUrgentCondition
+        expr: |
+          max by (job, condition, subject) (
+            troupe_condition{severity="urgent", condition!="messages_parked"}
+            and on (job, instance) troupe_lease_seconds > 0)
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.condition }} {{ $labels.subject }}"
+          description: "Run `troupectl health` for the cause and the remedy."
+      - alert: TroupeWarningCondition
+        expr: |
+          max by (job, condition, subject) (
+            troupe_condition{severity="warning"}
+            and on (job, instance) troupe_lease_seconds > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.condition }} {{ $labels.subject }}"
+          description: "Run `troupectl health` for the cause and the remedy."
+
   - name: troupe-availability
     rules:
       - alert: TroupeClusterUnreachable

@@ -16,8 +16,8 @@ inline void wait_for_copies(const std::string& http_address,
                             std::size_t copies) {
   chaos::http_client asked{http_address};
   auto copied = [&](const chaos::json& row) {
-    auto keepers = row.find("keepers");
-    return keepers != row.end() && keepers->size() == copies;
+    auto replicas = row.find("keepers");
+    return replicas != row.end() && replicas->size() == copies;
   };
   for (int i = 0; i < 600; ++i) {
     auto region = asked.get("/v1/regions/bench").body();

@@ -8,6 +8,7 @@ import threading
 import unittest
 
 from client_case import ClientCase, tally
+from harness import quick
 
 CALLERS = {
     "admin": (["admin"], []),
@@ -89,6 +90,7 @@ class Access(ClientCase):
         self.eventually(lambda: "the erasure of 1" in self.log())
         self.assertRegex(self.log(), "admin at .* erasure .* of region counter")
 
+    @quick
     def test_roles_apply_per_call_and_region(self):
         self.found_with_callers()
         admin, alice, _, eve, rita = (self.client(token=name) for name in CALLERS)

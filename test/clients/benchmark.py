@@ -1,6 +1,6 @@
 """Calls from outside the cluster, on three nodes with durable entities.
 
-    test/clients/python test/clients/benchmark.py BUILD_DIR [Benchmark.test_NAME]
+    test/python test/clients/benchmark.py BUILD_DIR [Benchmark.test_NAME]
 
 OLD_COUNTER names the program samples/counter of an earlier release, for comparison.
 The HTTP load needs wrk. Each ratio comes from interleaved rounds.

@@ -9,12 +9,14 @@ import unittest
 from google.protobuf import descriptor_pb2, message_factory
 
 from client_case import BUILD, ClientCase, tally
+from harness import quick
 
 import troupe
 from troupe._dicts import to_dict
 
 
 class Calls(ClientCase):
+    @quick
     def test_cpp(self):
         self.found(1)
         checks = self.caller("checks")
@@ -40,6 +42,7 @@ class Calls(ClientCase):
         self.assertEqual(to_dict(account()), {"limit": None})
         self.assertEqual(to_dict(account(limit=500)), {"limit": 500})
 
+    @quick
     def test_messages_and_dicts(self):
         self.found(1)
         call = self.client().call
@@ -207,6 +210,7 @@ class Calls(ClientCase):
 
         asyncio.run(run())
 
+    @quick
     def test_scans_and_watches(self):
         self.found(1)
         client = self.client()

@@ -177,7 +177,3 @@ class ClientCase(ClusterCase):
     def resident_kib(self, i=1):
         status = Path(f"/proc/{self.nodes[i].pid}/status").read_text()
         return int(status.split("VmRSS:")[1].split()[0])
-
-    def metric(self, name):
-        lines = self.request("/metrics")[1].splitlines()
-        return sum(float(x.split()[-1]) for x in lines if x.startswith(name))

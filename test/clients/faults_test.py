@@ -8,6 +8,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from client_case import ClientCase, tally
+from harness import quick
 
 import troupe
 
@@ -136,6 +137,7 @@ class Faults(ClientCase):
         self.eventually(lambda: self.totals[-1] == last)
         self.assertEqual(self.totals, sorted(set(self.totals)))
 
+    @quick
     def test_a_rolling_restart_fails_no_call(self):
         self.found(3)
         self.start_loads()

@@ -4,6 +4,7 @@ import json
 import unittest
 
 from client_case import ClientCase, tally
+from harness import quick
 
 try:
     import jsonschema
@@ -91,6 +92,7 @@ class Http(ClientCase):
         ]:
             self.refuses(hint, "send", region, "--key", "a", kind, body)
 
+    @quick
     def test_server_sent_events_skip_to_the_latest_state(self):
         self.found(1)
         events = self.events_of(self.http("/v1/regions/counter/watch?key=a%2Fb"))
@@ -115,6 +117,7 @@ class Http(ClientCase):
         self.assertEqual(self.nodes[1].wait(), 0)
 
     @unittest.skipUnless(jsonschema, "python3-jsonschema is not installed")
+    @quick
     def test_responses_match_the_openapi_document(self):
         self.found(2)
         document = as_json_schema(self.get("/v1/openapi.json"))

@@ -5,10 +5,12 @@ import subprocess
 import unittest
 
 from client_case import ROOT, ClientCase, tally, wire
+from harness import quick
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
 
 
 class Protocol(ClientCase):
+    @quick
     def test_the_generated_module_is_current(self):
         path = self.folder / "set"
         subprocess.run(
@@ -32,6 +34,7 @@ class Protocol(ClientCase):
             "run runtime/python/generate",
         )
 
+    @quick
     def test_a_bad_frame_ends_the_connection_with_its_reason(self):
         self.found(1, partitions=1)
         add = dict(key=b"k", type="tally.Add", payload=b"\x08\x01")
@@ -114,9 +117,8 @@ class Protocol(ClientCase):
         self.assertGreater(sum("reads too slowly" in text for text in errors), 300)
         if "ASAN_OPTIONS" not in os.environ:  # which keeps freed memory
             self.assertLess(self.resident_kib() - before, 200_000)
-        self.eventually(
-            lambda: self.metric('troupe_http_closed_total{reason="slow_reader"}') == 1
-        )
+        closed = 'troupe_http_closed_total{reason="slow_reader"}'
+        self.eventually(lambda: self.series(closed) == {closed: 1})
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ import unittest
 from unittest import mock
 
 from client_case import ClientCase, tally
+from harness import quick
 from collector import Collector
 
 import troupe
@@ -90,6 +91,7 @@ class Propagation(TracingCase):
         super().setUp()
         self.collector.listen()
 
+    @quick
     def test_each_caller_gets_the_same_trees(self):
         self.found_with_tracing(2)
         client = self.client()
@@ -239,12 +241,12 @@ class Propagation(TracingCase):
         for name in "troupe_calls_total", "troupe_request_seconds_count":
             self.assertEqual(self.metric(name + '{region="vault"'), 50)
         errors = 'troupe_errors_total{region="vault"'
-        self.assertEqual(self.metric(errors), 0)
+        self.assertEqual(sum(self.series(errors).values()), 0)
         self.ctl("suspend", "vault", 0)
         self.eventually(lambda: self.get("/v1/regions/vault/map")["stages"] == "x")
         trace = new_trace()
         client.submit("vault", "k", tally.Get(), trace=trace)
-        self.eventually(lambda: self.metric(errors))
+        self.eventually(lambda: sum(self.series(errors).values()))
         self.ctl("resume", "vault", 0)
         spans = self.eventually(lambda: self.collector.spans(id_of(trace)))
         self.assertEqual(spans[0]["troupe.result"], "quarantined")

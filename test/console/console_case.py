@@ -10,10 +10,9 @@ from selenium.common import exceptions
 from selenium.webdriver.common.keys import Keys
 
 from browser import shared_browser
-from harness import BUILD, ClusterCase
+from harness import ClusterCase
 
 MARKUP = "<i>x</i>&amp;"
-COUNTER = [str(BUILD / "samples/counter"), "node"]
 # A busy machine must not cause failovers.
 PATIENT = 'lease = "4s"\n'
 

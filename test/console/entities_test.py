@@ -6,7 +6,7 @@ import re
 from selenium.webdriver.common.keys import Keys
 
 from console_case import MARKUP, PATIENT, ConsoleCase, panel
-from harness import BUILD
+from harness import BUILD, quick
 from jetstream import Server
 
 KEY = MARKUP + ' "é/?#%+'
@@ -34,6 +34,7 @@ class Entities(ConsoleCase):
         self.send("faults.Get")
         self.assertEqual(self.orders("k", "entity"), 1)
 
+    @quick
     def test_forms_follow_the_schema(self) -> None:
         self.program = [str(BUILD / "test/clients/client_node")]
         self.found(1, PATIENT)

@@ -3,7 +3,8 @@
 import json
 import signal
 
-from console_case import COUNTER, MARKUP, PATIENT, ConsoleCase, panel
+from console_case import MARKUP, PATIENT, ConsoleCase, panel
+from harness import COUNTER
 
 NODES = panel("Nodes")
 

@@ -6,7 +6,8 @@ from typing import Any
 
 from selenium.webdriver.common.keys import Keys
 
-from console_case import COUNTER, PATIENT, ConsoleCase, panel
+from console_case import PATIENT, ConsoleCase, panel
+from harness import COUNTER
 
 LEGEND = ".map .legend"
 STEPS = r"[\d:.]+ \+[\d.]+ m?s \+[\d.]+ m?s"

@@ -90,7 +90,7 @@ def table(node: Node) -> Table:
         for metric in registered_in(path):
             if known.setdefault(metric.name, metric) != metric:
                 raise GeneratorError(f"{metric.name} is registered in two ways")
-    check_against(node.get("/metrics"), known)
+    check_against(node.request("/metrics")[1], known)
     rows = [
         [code(name), metric.type, code(*metric.labels), sentence(metric.help)]
         for name, metric in sorted(known.items())

@@ -1,6 +1,5 @@
 """The table of HTTP routes, from a node's OpenAPI document."""
 
-import json
 from typing import Any
 
 from pages import Table, code
@@ -15,7 +14,7 @@ def row(method: str, path: str, operation: Any) -> list[str]:
 
 
 def table(node: Node) -> Table:
-    paths = json.loads(node.get("/v1/openapi.json"))["paths"]
+    paths = node.get("/v1/openapi.json")["paths"]
     return Table(["Route", "Query parameters", "Role", "Description"], [
         row(method, path, operation)
         for path, methods in paths.items() for method, operation in methods.items()])

@@ -1,10 +1,9 @@
 """The tables of settings and presets, as the built sample reports them."""
 
-import json
 import re
 
 from pages import GeneratorError, Table, code, sentence
-from sample import Node, Sample
+from sample import Node, running, usage_error
 
 UNITS = {
     "ms": {"d": 86_400_000, "h": 3_600_000, "min": 60_000, "s": 1000},
@@ -26,14 +25,14 @@ def quantity(value: str, unit: str) -> str:
 
 
 def reported(node: Node) -> dict[str, dict[str, str]]:
-    rows = json.loads(node.get("/v1/settings"))["settings"]
+    rows = node.get("/v1/settings")["settings"]
     return {row["name"]: row for row in rows}
 
 
-def rejection(sample: Sample, name: str) -> str:
+def rejection(name: str) -> str:
     """Returns the error for an invalid value, or "" if any text is accepted."""
     # Only the first error is reported. The second keeps the node from starting.
-    error = sample.usage_error("--set", f"{name}=?", "--set", "no_such_setting=1")
+    error = usage_error("--set", f"{name}=?", "--set", "no_such_setting=1")
     if not error:
         raise GeneratorError(f"the sample reported no error for {name}=?")
     return "" if "no_such_setting" in error else error
@@ -44,9 +43,9 @@ def choices(error: str) -> list[str]:
     return listed[1].split(", ") if listed else []
 
 
-def allowed(sample: Sample, name: str, unit: str) -> str:
+def allowed(name: str, unit: str) -> str:
     """GET /v1/settings has no ranges, but the error for an invalid value does."""
-    error = rejection(sample, name)
+    error = rejection(name)
     if bounds := re.search(r"from (\d+) to (\d+)", error):
         return f"{quantity(bounds[1], unit)} to {quantity(bounds[2], unit)}"
     if names := choices(error):
@@ -56,12 +55,12 @@ def allowed(sample: Sample, name: str, unit: str) -> str:
     return unit or "text"
 
 
-def table(sample: Sample, node: Node) -> Table:
+def table(node: Node) -> Table:
     rows = [
         [
             code(name),
             quantity(row["default"], row["unit"]),
-            allowed(sample, name, row["unit"]),
+            allowed(name, row["unit"]),
             row["applies"],
             sentence(row["description"]),
         ]
@@ -70,11 +69,11 @@ def table(sample: Sample, node: Node) -> Table:
     return Table(["Setting", "Default", "Values", "Applies", "Description"], rows)
 
 
-def presets(sample: Sample) -> Table:
-    names = choices(rejection(sample, "preset"))
+def presets() -> Table:
+    names = choices(rejection("preset"))
     values: dict[str, list[str]] = {}
     for preset in names:
-        with sample.running("--preset", preset) as node:
+        with running("--preset", preset) as node:
             for name, row in reported(node).items():
                 if row["value"].isdigit():
                     value = quantity(row["value"], row["unit"])

@@ -3,10 +3,7 @@ add_executable(entity_node main.cpp)
 target_include_directories(entity_node PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(entity_node PRIVATE troupe_entities troupe_test_protos)
 add_dependencies(entity_node troupectl)
-add_test(NAME entity_process
-  COMMAND ${launch} python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/process_test.py
-          ${PROJECT_BINARY_DIR})
-set_tests_properties(entity_process PROPERTIES LABELS chaos TIMEOUT ${time_limit})
+add_cluster_test(entity_process process_test.py ${launch})
 
 add_test(NAME entity_compile_errors
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.py ${CMAKE_CXX_COMPILER}
@@ -18,8 +15,8 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME tickets_simulated COMMAND ${launch} $<TARGET_FILE:tickets_test>)
   set_tests_properties(tickets_simulated PROPERTIES LABELS actor TIMEOUT ${time_limit})
   add_test(NAME tickets
-    COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/tickets/run ${PROJECT_BINARY_DIR}
-            $<IF:$<BOOL:${TROUPE_LONG_TESTS}>,60,0>)
+    COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/tickets/run ${PROJECT_BINARY_DIR} 60)
   set_tests_properties(tickets PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 COST 500)
+  long_only(tickets)
 endif()

@@ -9,7 +9,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from harness import BUILD, ClusterCase
+from harness import BUILD, ClusterCase, quick
 from jetstream import Server
 
 ACCOUNTS = [f"a{n}" for n in range(48)]
@@ -82,6 +82,7 @@ class Totals(ClusterCase):
             self.eventually(lambda: sum(self.balances()) == 480_000)
         self.assertGreater(len(set(self.balances())), 1)
 
+    @quick
     def test_wallet(self) -> None:
         self.check_totals("wallet")
 

@@ -1,17 +1,12 @@
 """Slow partitions, memory limits, scaling down, and the reports about them."""
 
-import re
 import shutil
 import unittest
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 
 
 class Capacity(ClusterCase):
-    def metric(self, series: str, via: int = 0) -> float:
-        text = self.request("/metrics", via=via)[1]
-        return float(re.findall(rf"^{re.escape(series)} (.*)$", text, re.M)[0])
-
     def test_more_long_loads_than_workers_delay_only_themselves(self) -> None:
         self.found(1)
         keys = self.key_per_partition()
@@ -28,6 +23,7 @@ class Capacity(ClusterCase):
         self.nodes[1].terminate()
         self.assertEqual(self.nodes[1].wait(60), 0)
 
+    @quick
     def test_nodes_near_their_memory_limit_take_no_partitions(self) -> None:
         self.found(3)
         keys = self.key_per_partition()
@@ -63,6 +59,7 @@ class Capacity(ClusterCase):
         self.start(owner)
         self.assertEqual(self.orders("k", "memory"), 1)
 
+    @quick
     def test_three_nodes_shrink_to_one_and_grow_again(self) -> None:
         self.found(3)
         keys = self.key_per_partition()

@@ -5,6 +5,7 @@ import re
 import unittest
 from pathlib import Path
 
+from harness import quick
 from ledger_case import LedgerCase
 
 LIBRARIES = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
@@ -17,13 +18,13 @@ class Clocks(LedgerCase):
         (self.folder / "next").write_text(f"{ahead_s:+}")
         (self.folder / "next").replace(self.folder / f"clock{i}")
 
-    def start(self, i: int) -> None:
+    def start(self, i: int, *flags: str) -> None:
         self.program = [
             "env", f"LD_PRELOAD={LIBRARIES[0]}", "FAKETIME_CACHE_DURATION=1",
             f"FAKETIME_TIMESTAMP_FILE={self.folder}/clock{i}",
             "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0",
             *LedgerCase.program]
-        super().start(i)
+        super().start(i, *flags)
         for name in "faketime_shm", "sem.faketime_sem":  # a kill leaves these
             self.addCleanup(Path(f"/dev/shm/{name}_{self.nodes[i].pid}").unlink, True)
 
@@ -38,6 +39,7 @@ class Clocks(LedgerCase):
         return {self.get(f"/v1/regions/account/send?key={n}", read)["message"][
             "changes"] for n in range(30)}
 
+    @quick
     def test_one_clock_is_reported_and_a_majority_is_followed(self) -> None:
         for i in 1, 2, 3:
             self.set_clock(i, 0)

@@ -3,7 +3,7 @@
 import signal
 import unittest
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 from jetstream import Server
 
 
@@ -48,6 +48,7 @@ class Crashes(ClusterCase):
         self.assertEqual(self.orders(bad), 1)
         self.assertEqual([node.poll() for node in self.nodes.values()], [None] * 2)
 
+    @quick
     def test_the_third_crash_suspends_the_partition(self) -> None:
         self.found(1, partitions=1)
         self.order("kept")

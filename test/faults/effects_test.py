@@ -2,7 +2,7 @@
 
 import unittest
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 
 THREADS = 16
 
@@ -15,6 +15,7 @@ class Effects(ClusterCase):
         path = self.folder / name
         return path.read_text() if path.exists() else ""
 
+    @quick
     def test_a_waiting_effect_runs_once_or_not_at_all(self) -> None:
         self.found(1, 'lease = "4s"')
         for _ in range(THREADS):

@@ -5,6 +5,7 @@ import random
 import time
 import unittest
 
+from harness import quick
 from ledger_case import LedgerCase
 
 
@@ -16,6 +17,7 @@ class Elastic(LedgerCase):
             return bool(found["cents"] == 0 and found["changes"] >= least)
         self.eventually(is_settled)
 
+    @quick
     def test_splits_survive_kills_and_backups(self) -> None:
         self.found(3, partitions=2)
         self.start_client(2)

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 from typing import Any
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 from jetstream import Server
 
 
@@ -59,6 +59,7 @@ class Feeds(ClusterCase):
         nats.request("in.k1", b"{no}")
         self.eventually(lambda: re.search(r"skip actor IN 1001\n", self.health()))
 
+    @quick
     def test_pause_and_seek(self) -> None:
         nats = self.serve()
         self.refuses("pause it first", "feed", "seek", "actor", "IN", 1)

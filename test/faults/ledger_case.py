@@ -48,10 +48,6 @@ class LedgerCase(ClusterCase):
         (self.folder / "stop").touch()
         return self.result()
 
-    def metric(self, name: str, via: int) -> float:
-        text = self.request("/metrics", via=via)[1]
-        return float(text.split(f"\n{name} ")[1].split()[0])
-
     def partitions(self) -> int:
         return len(self.get("/v1/regions/account")["partitions"])
 

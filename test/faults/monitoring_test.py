@@ -10,7 +10,7 @@ import urllib.parse
 from pathlib import Path
 from typing import Any
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 from jetstream import Server
 
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/monitoring"
@@ -20,6 +20,8 @@ RULES = (SAMPLE / "alerts.yml").read_text()
 # minute. Each series belongs to the instance "a", unless it names another.
 LEASE = {"troupe_lease_seconds{}": "1+0x20"}
 CAUSES = {
+    "UrgentCondition": {**LEASE, 'troupe_condition{severity="urgent"}': "1+0x20"},
+    "WarningCondition": {**LEASE, 'troupe_condition{severity="warning"}': "1+0x20"},
     "ClusterUnreachable": {"up{}": "0+0x20"},
     "NodeUnreachable": {"up{}": "0+0x20", 'up{instance="b"}': "1+0x20"},
     "NoQuorum": {
@@ -136,6 +138,7 @@ class Monitoring(ClusterCase):
             series["metric"]["alertname"].removeprefix("Troupe")
             for series in self.query(firing)})
 
+    @quick
     def test_each_rule_fires_for_its_cause(self) -> None:
         self.assertCountEqual(re.findall(r"alert: Troupe(\w+)", RULES), CAUSES)
         (self.folder / "test.json").write_text(json.dumps({
@@ -148,6 +151,8 @@ class Monitoring(ClusterCase):
         nats = Server(self).add_stream("IN")
         self.start_prometheus()
         self.found(3, nats=nats.url)
+        self.ctl("suspend", "memory", 0)  # an urgent condition, and a warning
+        self.ctl("region", "memory", "--roles", "absent")
         for panel in json.loads((SAMPLE / "dashboard.json").read_text())["panels"]:
             for target in panel.get("targets", []):
                 self.await_numbers(target["expr"].replace("$job", "troupe")
@@ -162,7 +167,8 @@ class Monitoring(ClusterCase):
         self.eventually(lambda: len(self.query("troupe_lease_seconds > 0")) == 3)
         self.await_alerts()
         self.kill(3)
-        self.await_alerts("NodeUnreachable", "MembersMissing", "UnderReplicated")
+        self.await_alerts("NodeUnreachable", "MembersMissing", "UnderReplicated",
+                          "WarningCondition")
         self.kill(2)
         self.await_alerts("NodeUnreachable", "NoQuorum")
         self.kill(1)

@@ -1,21 +1,13 @@
 """Keys and the errors of handlers reach no role without `data`."""
 
-import hashlib
-import json
-import os
 import re
 import unittest
-from unittest import mock
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 from jetstream import Server
-
-CALLERS = {"admin": ["admin"], "others": ["operate", "send"]}
 
 
 class Privacy(ClusterCase):
-    token = "admin"
-
     def routes_with_secret(self) -> set[str]:
         """Reads every route that the node describes."""
         paths = {"/v1/events?follow=0&local=1", "/v1/events?follow=0"}
@@ -25,24 +17,34 @@ class Privacy(ClusterCase):
                           for region in ("actor", "entity")}
         return {path for path in paths if "SECRET" in self.request(path)[1]}
 
+    @quick
     def test_no_route_quotes_data(self) -> None:
-        (self.folder / "access.toml").write_text("".join(
-            f'[[caller]]\nname = "{name}"\nroles = {json.dumps(roles)}\n'
-            f'token_sha256 = "{hashlib.sha256(name.encode()).hexdigest()}"\n'
-            for name, roles in CALLERS.items()))
-        self.enterContext(mock.patch.dict(os.environ, TROUPE_TOKEN="admin"))
-        nats = Server(self).add_stream("IN")
-        self.found(1, 'http.access = "access.toml"', nats=nats.url)
+        self.check_routes(None)
+
+    @quick
+    def test_no_route_quotes_a_feed(self) -> None:
+        self.check_routes(Server(self).add_stream("IN"))
+
+    def check_routes(self, nats: Server | None) -> None:
+        self.allow(admin='roles = ["admin"]', others='roles = ["operate", "send"]')
+        self.found(1, 'http.access = "access.toml"', nats=nats.url if nats else "")
         unstartable, fed, *_ = self.key_per_partition()
         self.order(unstartable, "replay throw SECRET")
         self.kill(1)
         self.start(1)
-        nats.order(fed, "throw SECRET")
-        self.eventually(lambda: "failed to start too often" in self.health()
-                        and "is blocked in" in self.health())
-        self.request("/v1/regions/actor/send?key=" + fed, {
-            "type": "faults.Order", "message": {"fault": "throw SECRET"},
-            "mode": "tell"})
+        if nats:
+            nats.order(fed, "throw SECRET")
+            self.eventually(lambda: "is blocked in" in self.health()
+                            and "/v1/feeds" in self.routes_with_secret())
+        self.eventually(lambda: "failed to start too often" in self.health())
+
+        def is_in_local_events() -> bool:
+            """The failed starts have used up the region's reports for a moment."""
+            self.request("/v1/regions/actor/send?key=" + fed, {
+                "type": "faults.Order", "message": {"fault": "throw SECRET"},
+                "mode": "tell"})
+            return "SECRET" in self.request("/v1/events?follow=0&local=1")[1]
+        self.eventually(is_in_local_events)
         self.order("SECRET", "throw SECRET", "entity", "Later")
 
         def errors() -> list[str]:
@@ -50,9 +52,10 @@ class Privacy(ClusterCase):
                     self.order(fed, "throw SECRET")[1],
                     self.order(unstartable)[1],
                     self.request("/v1/regions/actor/ping?partition=0", " ")[1],
-                    self.request("/v1/feeds/actor/IN/resume", " ")[1]]
+                    *(self.request("/v1/feeds/actor/IN/resume", "")[1:]
+                      if nats else ())]
         self.eventually(lambda: self.routes_with_secret().issuperset(
-            {"/v1/health", "/v1/feeds", "/v1/regions/actor", "/v1/events?follow=0",
+            {"/v1/health", "/v1/regions/actor", "/v1/events?follow=0",
              "/v1/regions/actor/partitions/0", "/v1/events?follow=0&local=1"}))
         for text in errors():
             self.assertIn("SECRET", text)

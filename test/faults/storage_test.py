@@ -8,7 +8,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 from ledger_case import LedgerCase
 
 
@@ -24,6 +24,7 @@ class Storage(LedgerCase):
         self.eventually(lambda: self.try_ctl("compact").returncode == 0)
         return self.export()
 
+    @quick
     def test_deleted_and_corrupt_stores_are_refilled(self) -> None:
         self.found(3)
         expected = self.fill()
@@ -155,6 +156,7 @@ class Storage(LedgerCase):
         self.eventually(lambda: self.try_ctl("compact").returncode == 0)
         self.assertEqual(self.files_with("stays"), [])
 
+    @quick
     def test_an_export_survives_editors_and_a_second_import(self) -> None:
         self.found(1)
         self.send("%FF%0A", "Transfer", to='"é"', cents=2**62)

@@ -8,29 +8,28 @@ import urllib.parse
 from datetime import datetime
 from typing import Any
 
-from harness import ClusterCase
+from harness import ClusterCase, quick
 
 SLOW_SECONDS = 0.02  # of the fault "slow"
 
 
 class TelemetryCase(ClusterCase):
-    def metric(self, name: str, region: str = "entity", via: int = 0,
-               **labels: str) -> float:
+    def total(self, name: str, region: str = "entity", via: int = 0,
+              **labels: str) -> float:
         """The sum of the matching series, on one node or on all."""
         wanted = [f'{k}="{v}"' for k, v in {"region": region, **labels}.items()]
         values = [
-            float(line.split()[-1])
-            for i in ([via] if via else self.nodes)
-            for line in self.request("/metrics", via=i)[1].splitlines()
-            if line.startswith(f"troupe_{name}{{") and all(x in line for x in wanted)]
+            value for i in ([via] if via else self.nodes)
+            for series, value in self.series(f"troupe_{name}", i).items()
+            if all(x in series for x in wanted)]
         self.assertTrue(values, f"{name} has no series with {wanted}")
         return sum(values)
 
     def await_metric(self, value: float, *series: Any, **labels: Any) -> None:
         try:
-            self.eventually(lambda: self.metric(*series, **labels) == value)
+            self.eventually(lambda: self.total(*series, **labels) == value)
         except AssertionError:
-            self.assertEqual(self.metric(*series, **labels), value, (series, labels))
+            self.assertEqual(self.total(*series, **labels), value, (series, labels))
 
     def tell(self, key: str, fault: str = "") -> None:
         self.assertEqual(self.request(f"/v1/regions/memory/send?key={key}", {
@@ -55,6 +54,7 @@ class TelemetryCase(ClusterCase):
 
 
 class Metrics(TelemetryCase):
+    @quick
     def test_calls_latencies_and_errors(self) -> None:
         self.found(2)
         for region in "entity", "actor", "memory":
@@ -65,23 +65,23 @@ class Metrics(TelemetryCase):
             self.await_metric(10, "calls_total", region)
             self.await_metric(10, "handler_seconds_count", region)
             # Rarely, two samples share a stopwatch, and one takes both weights.
-            requests = self.metric("request_seconds_count", region)
+            requests = self.total("request_seconds_count", region)
             self.assertAlmostEqual(requests, 10, delta=2)
             self.await_metric(20 - requests, "queue_seconds_count", region)
             for name in "request_seconds", "handler_seconds":
-                self.assertEqual(self.metric(f"{name}_bucket", region, le="0.01"), 0)
-                self.assertGreater(self.metric(f"{name}_sum", region), 8 * SLOW_SECONDS)
+                self.assertEqual(self.total(f"{name}_bucket", region, le="0.01"), 0)
+                self.assertGreater(self.total(f"{name}_sum", region), 8 * SLOW_SECONDS)
             if region != "memory":
                 self.await_metric(10, "commit_seconds_count", region)
-                self.assertGreater(self.metric("commit_seconds_sum", region), 0)
-            self.assertEqual(self.metric("request_seconds_count", region, via=2), 0)
-            self.assertEqual(self.metric("errors_total", region), 0)
+                self.assertGreater(self.total("commit_seconds_sum", region), 0)
+            self.assertEqual(self.total("request_seconds_count", region, via=2), 0)
+            self.assertEqual(self.total("errors_total", region), 0)
 
             for key in "abc":
                 self.assertEqual(self.order(key, "throw", region)[0], 409)
             self.await_metric(3, "errors_total", region, reason="handler_failed")
             self.await_metric(13, "calls_total", region)
-            self.assertEqual(self.metric("errors_total", region), 3)
+            self.assertEqual(self.total("errors_total", region), 3)
         self.assertEqual(self.order(2000 * "k", region="entity")[0], 413)
         self.await_metric(1, "errors_total", reason="key_too_long")
 
@@ -93,7 +93,7 @@ class Metrics(TelemetryCase):
         for region in "entity", "actor":
             self.read("k", region)
             self.await_metric(1, "errors_total", region)
-        self.assertGreater(self.metric("request_seconds_sum"), 0.4)
+        self.assertGreater(self.total("request_seconds_sum"), 0.4)
 
     def test_waiting_messages_are_counted_until_they_run(self) -> None:
         self.found(2, 'held_message = "5m"')
@@ -124,7 +124,7 @@ class Metrics(TelemetryCase):
             self.await_metric(count, "region_mailbox_messages", "memory")
         self.fix_the_code()
         self.await_metric(5, "calls_total", "memory")
-        self.assertGreater(self.metric("queue_seconds_sum", "memory"), SLOW_SECONDS)
+        self.assertGreater(self.total("queue_seconds_sum", "memory"), SLOW_SECONDS)
 
     def test_outbox_and_parked_messages_follow_their_partition(self) -> None:
         self.found(2)
@@ -150,7 +150,7 @@ class Metrics(TelemetryCase):
         began = time.time()
         self.order("k", region="entity", kind="Later")
         self.await_metric(1, "entity_timers_total")
-        late = self.metric("entity_late_timers_total")
+        late = self.total("entity_late_timers_total")
         self.assertLessEqual(late, time.time() - began > 1.5)  # on a busy machine
         (self.folder / "in").write_text(json.dumps({
             "key": "k", "timer": "overdue", "due_ms": int(began - 2) * 1000,
@@ -231,6 +231,7 @@ class Views(TelemetryCase):
 
 
 class JsonLog(ClusterCase):
+    @quick
     def test_every_line_is_json(self) -> None:
         key = urllib.parse.quote(b'odd"\\\n\x1b\xc3\xa9\xff')
         self.found(1, 'log_format = "json"\nlog = "debug"')

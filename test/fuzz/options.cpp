@@ -1,6 +1,6 @@
 #include "fuzz.hpp"
 
-#include <troupe/runtime/http/access_file.hpp>
+#include <troupe/runtime/http/access/access_file.hpp>
 #include <troupe/runtime/options/sources.hpp>
 
 namespace troupe::fuzz {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include <troupe/runtime/http/host.hpp>
-#include <troupe/runtime/http/json_body.hpp>
+#include <troupe/runtime/http/json/json_body.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
 namespace troupe::fuzz {

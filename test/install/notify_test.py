@@ -1,15 +1,11 @@
-#!/usr/bin/env -S python3 -B
 """What a troupe::run program sends to systemd's notification socket."""
 
 import contextlib
 import os
 import socket
-import sys
 import unittest
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "faults"))
-from harness import BUILD, ClusterCase  # noqa: E402
+from harness import BUILD, ClusterCase, quick
 
 WATCHDOG = "WATCHDOG_USEC=300000"
 EXTEND = "EXTEND_TIMEOUT_USEC="
@@ -19,7 +15,6 @@ class NotifyTest(ClusterCase):
     def setUp(self) -> None:
         super().setUp()
         self.configure()
-        self.founders = 1
         self.lines: list[str] = []
         self.socket = self.enterContext(
             socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK))
@@ -50,6 +45,7 @@ class NotifyTest(ClusterCase):
         self.eventually(lambda: self.received() and self.nodes[1].poll() is not None)
         self.assertEqual(self.nodes[1].returncode, 0, self.log())
 
+    @quick
     def test_is_ready_only_as_a_member(self) -> None:
         self.founders = 3
         self.start_with(1, self.listen())

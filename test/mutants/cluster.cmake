@@ -16,14 +16,14 @@ mutant(margin_is_zero sim_cluster cluster/coordinator/failure_detector.hpp
   cluster/coordinator/*.cpp ${slow_clock})
 mutant(echo_index_ignored sim_cluster cluster/coordinator/lease.hpp
   "index > applied" "false"
-  cluster/node/node_core*.cpp ${crossing_echo})
+  cluster/node/*.cpp ${crossing_echo})
 mutant(lease_from_the_arrival_of_the_echo sim_cluster
-  cluster/node/node_core_messages.cpp
-  "lease_.echoed(boot_time{echo.sent_ns()}" "lease_.echoed(now"
+  cluster/node/status_reporter.cpp
+  "node_.lease.echoed(boot_time{echo.sent_ns()}" "node_.lease.echoed(now"
   ${late_echo})
 mutant(news_waits_for_a_tick sim_cluster cluster/coordinator/lease.hpp
   "hurries_ = hurries_ || answered_ < told_" "hurries_ = true"
-  cluster/node/node_core*.cpp "*waits for no tick*")
+  cluster/node/*.cpp "*waits for no tick*")
 mutant(news_waits_for_a_tick_after_an_echo unit_coordinator
   cluster/coordinator/lease.hpp "!hurries_ || answered_ < told_" "true"
   test/unit/coordinator/echoes_test.cpp "*much of it together*")
@@ -31,8 +31,8 @@ mutant(echo_joins_a_round_under_way unit_coordinator
   cluster/coordinator/lease.hpp
   "waiting_.push_back(e)" "(round_ ? covered_ : waiting_).push_back(e)"
   test/unit/coordinator/echoes_test.cpp "*one round at a time*")
-mutant(echo_needs_no_round sim_cluster cluster/node/node_core_messages.cpp
-  [==[  if (auto round = raft_.start_round())
+mutant(echo_needs_no_round sim_cluster cluster/node/leader_role.cpp
+  [==[  if (auto round = node_.raft.start_round())
     echoes_.round_started(*round);]==]
   [==[  echoes_.round_started(1);
   for (auto& e : echoes_.confirmed(1)) {
@@ -40,10 +40,10 @@ mutant(echo_needs_no_round sim_cluster cluster/node/node_core_messages.cpp
     reply.set_sent_ns(e.sent.count());
     reply.set_last_index(e.last_index.value);
     reply.set_incarnation(e.started.value);
-    if (e.to == config_.self)
+    if (e.to == node_.self())
       on(boot_time{0}, reply);
     else
-      send(e.to, frame_kind::echo, reply);
+      node_.send(e.to, frame_kind::echo, reply);
   }]==]
   ${networks})
 mutant(new_leader_waits_for_no_old_lease sim_cluster
@@ -52,7 +52,7 @@ mutant(new_leader_waits_for_no_old_lease sim_cluster
   cluster/coordinator/*.cpp ${faulty})
 mutant(lease_runs_twice_as_long sim_cluster cluster/coordinator/lease.hpp
   "end_ = sent + length_" "end_ = sent + 2 * length_"
-  cluster/node/node_core*.cpp ${faulty})
+  cluster/node/*.cpp ${faulty})
 mutant(silence_counts_from_suspicion sim_cluster
   cluster/coordinator/failure_detector.hpp
   "> std::max(lease_, its_lease) + crash_grace_" "> suspicion_"
@@ -62,7 +62,7 @@ mutant(only_the_leaders_lease_counts sim_cluster
   "> std::max(lease_, its_lease) + crash_grace_" "> lease_ + crash_grace_"
   cluster/coordinator/*.cpp "*a longer lease than the leader's*")
 mutant(a_voters_ticks_are_the_leaders sim_cluster
-  cluster/node/node_core_messages.cpp
+  cluster/node/node_core_inputs.cpp
   "m.vote_reply().leader_ack_age_us() > 0" "false"
   "*a longer tick than its voters*")
 
@@ -268,88 +268,90 @@ mutant(earlier_start_may_come_up unit_map cluster/map/shard_map_nodes.cpp
       ||]==]
   "false ||")
 
-# Durable partitions. `model_keep` tries every order of steps.
-mutant(answer_waits_for_no_keeper model_keep cluster/keep/copies.cpp
-  "    if (copy.counts)
+# Durable partitions. `model_replication` tries every order of steps.
+mutant(answer_waits_for_no_keeper model_replication cluster/replication/replica_tracker.cpp
+  "    if (replica.is_required)
 " "    if (false)
 ")
-mutant(answer_waits_for_no_own_disk model_keep cluster/keep/copies.cpp
-  "auto kept = of.on_disk;" "auto kept = of.last.number;")
-mutant(next_owner_of_events_has_the_same_epoch model_keep
+mutant(answer_waits_for_no_own_disk model_replication cluster/replication/replica_tracker.cpp
+  "auto committed = part.synced;" "auto committed = part.last.index;")
+mutant(next_owner_of_events_has_the_same_epoch model_replication
   cluster/map/shard_map_partitions.cpp
   "    a->epoch = epoch{ctx.at.value};"
   [==[    if (!a->source_epoch)
       a->epoch = epoch{ctx.at.value};]==])
-mutant(replaced_owner_is_listened_to model_keep cluster/keep/taker.cpp
-  "if (part.owner != from)" "if (false)")
-mutant(rows_are_taken_before_the_map actor_durable cluster/keep/replicator.cpp
+mutant(replaced_owner_is_listened_to model_replication cluster/replication/follower.cpp
+  "if (replica.owner != from)" "if (false)")
+mutant(rows_are_taken_before_the_map actor_durable cluster/replication/replicator.cpp
   "is_open_ && deferred_.empty()" "deferred_.empty()"
   "*before the map shows the node up*")
-mutant(hung_owner_misses_keepers unit_keep cluster/keep/copies_watch.cpp
-  "one.kept >= of.on_disk" "one.kept >= of.last.number" "*INV-KEEP-17*")
+mutant(hung_owner_misses_keepers unit_replication cluster/replication/replica_tracker_checks.cpp
+  "one.matched >= part.synced" "one.matched >= part.last.index" "*INV-KEEP-17*")
 mutant(spare_copies_stay actor_durable cluster/node/replica_supervisor.cpp
   "replicator_.offer(owner, std::move(keys));" ";"
   "*deletes the copies that others have*")
-mutant(needed_copy_is_deleted unit_keep cluster/keep/copies.cpp
-  "if (find(of, node))" "if (false)" "copies:*")
+mutant(needed_copy_is_deleted unit_replication cluster/replication/replica_tracker.cpp
+  "if (find(part, node))" "if (false)" "copies:*")
 mutant(durable_region_is_resized unit_map cluster/map/shard_map_regions.cpp
   "partitions && next.durable()" "partitions && false" "*also by force*")
 mutant(level_rises_over_an_earlier_release unit_coordinator
   cluster/coordinator/coordinator_requests.cpp "level < wanted" "false"
   "*keeps the level from rising*")
-mutant(replaced_owner_writes_on unit_keep cluster/keep/taker.cpp
-  "part.at > what.epoch && part.owner != self" "false")
-mutant(own_events_on_their_way_are_forgotten model_keep cluster/keep/taker.cpp
-  "    part.has.add(what, count);
+mutant(replaced_owner_writes_on unit_replication cluster/replication/follower.cpp
+  "replica.owner_epoch > record.epoch && replica.owner != self" "false")
+mutant(own_events_on_their_way_are_forgotten model_replication cluster/replication/follower.cpp
+  "    replica.log.add(record, count);
   return true;"
-  "    part.has.add(what, count);
-  part.known = false;
+  "    replica.log.add(record, count);
+  replica.is_loaded = false;
   return true;")
-mutant(event_fits_behind_any_other model_keep cluster/keep/outline.cpp
-  "epoch_of(what.number - 1) != what.before" "false")
-mutant(learner_has_what_it_had_before model_keep cluster/keep/copies.cpp
-  "one.since = begin_shipment(to);" "(void)begin_shipment(to);")
-mutant(learner_gets_what_it_lacked_before model_keep
-  cluster/keep/copies_gaps.cpp "copy->since != what.shipment" "false")
-mutant(gap_is_read_too_early unit_keep cluster/keep/copies_gaps.cpp
-  "part.on_disk < next->upto" "false" "*on the own disk*")
-mutant(replaced_actor_writes_its_state actor_durable cluster/keep/replicator.cpp
+mutant(event_fits_behind_any_other model_replication cluster/replication/log_summary.cpp
+  "epoch_of(entry.index - 1) != entry.previous_epoch" "false")
+mutant(learner_has_what_it_had_before model_replication cluster/replication/replica_tracker.cpp
+  "one.first_sequence = begin_request(to);" "(void)begin_request(to);")
+mutant(learner_gets_what_it_lacked_before model_replication
+  cluster/replication/replica_tracker_catch_up.cpp "replica->first_sequence != missing.sequence" "false")
+mutant(gap_is_read_too_early unit_replication cluster/replication/replica_tracker_catch_up.cpp
+  "part.synced < next->last_index" "false" "*on the own disk*")
+mutant(replaced_actor_writes_its_state actor_durable cluster/replication/replicator.cpp
   "log_tail_.owner(key) && !owns(key)" "false" "*replaced while it loaded*")
-mutant(state_waits_for_all_rows actor_durable cluster/keep/replicator.cpp
+mutant(state_waits_for_all_rows actor_durable cluster/replication/replicator.cpp
   "  snapshots_.take_chunks(" "  if (queued_.empty()) snapshots_.take_chunks("
   "*rows never end*")
-mutant(new_state_is_given_up actor_durable cluster/keep/replicator.cpp
+mutant(new_state_is_given_up actor_durable cluster/replication/replicator.cpp
   "queued_.emplace_back(); //" "//" "*half a state*")
-mutant(learner_that_has_all_is_not_waited_for model_keep
-  cluster/keep/copies.cpp
-  "copy->counts = copy->counts || (upto > 0 && !paces_.is_slow(by));" ";")
-mutant(slow_disk_is_waited_for unit_keep cluster/keep/copies.cpp
-  "(upto > 0 && !paces_.is_slow(by))" "upto > 0" "*much slower*")
-mutant(learner_has_all_at_once model_keep cluster/keep/copies_watch.cpp
-  "level && copy.counts && copy.kept >= part.kept" "level")
-mutant(keepers_change_that_nobody_saw model_keep
+mutant(learner_that_has_all_is_not_waited_for model_replication
+  cluster/replication/replica_tracker.cpp
+  "replica->is_required =
+          replica->is_required || (last_index > 0 && !disks_.is_slow(by));" ";")
+mutant(slow_disk_is_waited_for unit_replication cluster/replication/replica_tracker.cpp
+  "(last_index > 0 && !disks_.is_slow(by))" "last_index > 0" "*much slower*")
+mutant(learner_has_all_at_once model_replication cluster/replication/replica_tracker_checks.cpp
+  "is_replicating && replica.is_required
+                                  && replica.matched >= part.committed" "is_replicating")
+mutant(keepers_change_that_nobody_saw model_replication
   cluster/map/shard_map_partitions.cpp
-  "a->keepers->changed_at.value == row.keepers().changed_at()" "true")
-mutant(replaced_owner_chooses_keepers model_keep
+  "a->replicas->changed_at.value == row.keepers().changed_at()" "true")
+mutant(replaced_owner_chooses_keepers model_replication
   cluster/map/shard_map_partitions.cpp
-  "a->epoch.value == row.epoch() && a->keepers" "a->keepers")
-mutant(event_counts_as_kept_at_once model_keep cluster/keep/outline.cpp
-  "keep(what.kept);" "keep(what.number);")
-mutant(keeper_says_so_before_its_sync actor_durable cluster/keep/replicator.cpp
+  "a->epoch.value == row.epoch() && a->replicas" "a->replicas")
+mutant(event_counts_as_kept_at_once model_replication cluster/replication/log_summary.cpp
+  "commit(entry.committed);" "commit(entry.index);")
+mutant(keeper_says_so_before_its_sync actor_durable cluster/replication/replicator.cpp
   "queued_.back().acknowledgements.push_back(" "synced_.push_back("
   "*the others' disks*")
 mutant(next_owner_has_kept_nothing unit_coordinator
   cluster/coordinator/node_reports.cpp
-  "!a->keepers->has(from) && !last" "false")
+  "!a->replicas->has(from) && !last" "false")
 mutant(last_keepers_leave unit_map cluster/map/shard_map_partitions.cpp
   "next.nodes.size() < least" "false")
 mutant(lost_owner_leaves_too_few unit_map cluster/map/shard_map_partitions.cpp
-  "static_cast<std::size_t>(others) >= keepers_min(region)" "true")
+  "static_cast<std::size_t>(others) >= replicas_min(region)" "true")
 mutant(lost_owner_leaves_at_once unit_map cluster/map/shard_map_partitions.cpp
   "level_ < map_level_returns" "true")
-mutant(waiting_start_drops_a_witness unit_keep cluster/keep/wish.hpp
-  "runs || nodes.size() - away >= least" "runs || away < 99"
-  test/unit/keep/copies_test.cpp)
+mutant(waiting_start_drops_a_witness unit_replication cluster/replication/replica_proposal.hpp
+  "is_running || nodes.size() - away >= minimum" "is_running || away < 99"
+  test/unit/replication/replica_tracker_test.cpp)
 mutant(state_has_what_may_be_undone actor_durable actors/partition/journal.cpp
   "output.add([this, bytes," "std::invoke([this, bytes,"
   "*saves nothing that others lack*")
@@ -359,10 +361,10 @@ mutant(new_standby_begins_empty actor_durable actors/partition/lifecycle_driver.
   "self_.journal()->has_loaded_replica()" "true" "*does not begin empty*")
 mutant(moves_wait_for_no_copy actor_durable
   cluster/coordinator/ownership_placement.cpp
-  "is_heir && replicas_.awaits_copy(b, key, to)" "false" "*copy first*")
+  "is_move_target && replicas_.awaits_replica(b, key, to)" "false" "*copy first*")
 mutant(moves_wait_for_no_standby actor_durable
-  cluster/coordinator/replica_planner.cpp "*a.keepers, loads)"
-  "*a.keepers, false)" "*no state travels*")
+  cluster/coordinator/replica_planner.cpp "*a.replicas, is_loading)"
+  "*a.replicas, false)" "*no state travels*")
 mutant(owner_stops_before_all_is_kept actor_durable
   actors/partition/lifecycle_driver.cpp "if (!self_.is_committed())" "if (false)"
   "*before_stop*")
@@ -371,37 +373,37 @@ mutant(places_end_with_their_owner actor_durable actors/partition/journal.cpp
 mutant(oldest_remnant_is_taken actor_durable
   cluster/coordinator/node_reports.cpp
   "next.is_better(best)" "!out" "*accepts the loss*")
-mutant(silent_learner_stays actor_durable cluster/keep/copies_watch.cpp
-  "now - 10 * (now - before)" "boot_time{-1}" "*makes room*")
+mutant(silent_learner_stays actor_durable cluster/replication/replica_tracker_checks.cpp
+  "now - 10 * (now - cutoff)" "boot_time{-1}" "*makes room*")
 mutant(first_answer_has_one_copy actor_durable cluster/node/replica_supervisor.cpp
-  "map.keepers_min(region))" "0)" "*very first answer*")
-mutant(start_cuts_off_unasked model_keep cluster/keep/taker.cpp
-  "part.has.epoch_of(what.number) <= what.before" "false" "*put back*")
-mutant(no_keeper_is_ahead actor_durable cluster/keep/taker.cpp
-  "now.failures < 2" "false" "*earlier copies*")
-mutant(broken_keeper_stays_ahead actor_durable cluster/keep/taker.cpp
+  "map.replicas_min(region))" "0)" "*very first answer*")
+mutant(start_cuts_off_unasked model_replication cluster/replication/follower.cpp
+  "replica.log.epoch_of(record.index) <= record.previous_epoch" "false" "*put back*")
+mutant(no_keeper_is_ahead actor_durable cluster/replication/follower.cpp
+  "assigned.failures < 2" "false" "*earlier copies*")
+mutant(broken_keeper_stays_ahead actor_durable cluster/replication/follower.cpp
   "one->second.failed_at != node" "node" "*cannot start holds up*")
 mutant(giving_way_is_a_failure actor_durable
   cluster/coordinator/ownership_stages.cpp
-  "add_keeper_ahead(b, given_way, row)" "false" "*no start fails*")
+  "add_replica_ahead(b, yielded, row)" "false" "*no start fails*")
 mutant(failed_node_waits_for_empty_keepers actor_durable
   cluster/coordinator/node_reports.cpp "(of(id).told.all() < a.version ||" "(true ||"
   "*if no other keeper can*")
-mutant(own_failed_start_is_in_the_way actor_durable cluster/keep/taker.cpp
-  "return part.owner == self" "return part.owner != self" "*sends its state*")
-mutant(owner_learns_for_ever unit_keep cluster/keep/copies.cpp
-  "keepers.learner == self;" "false;" "*its own learner*")
-mutant(start_is_kept_for_good unit_keep cluster/keep/copies.cpp
+mutant(own_failed_start_is_in_the_way actor_durable cluster/replication/follower.cpp
+  "return replica.owner == self" "return replica.owner != self" "*sends its state*")
+mutant(owner_learns_for_ever unit_replication cluster/replication/replica_tracker.cpp
+  "replicas.learner == self;" "false;" "*its own learner*")
+mutant(start_is_kept_for_good unit_replication cluster/replication/replica_tracker.cpp
   "found && found->has_run" "found" "*rows of a start*")
 
 # Messages of streams.
 mutant(message_of_a_stream_runs_twice actor_partition
-  actors/partition/places.cpp
-  "has(at.done, what.number, what.stored)" "false")
+  actors/partition/feed_offsets.cpp
+  "covers(at.done, what.number, what.stored)" "false")
 mutant(message_of_a_stream_overtakes actor_partition
-  actors/partition/places.cpp
-  "!has(at.done, what.after, what.after_stored)" "false")
-mutant(number_that_came_back_is_done actor_durable actors/partition/places.cpp
+  actors/partition/feed_offsets.cpp
+  "!covers(at.done, what.after, what.after_stored)" "false")
+mutant(number_that_came_back_is_done actor_durable actors/partition/feed_offsets.cpp
   "stored <= done.stored" "(stored || true)" "*put back*")
 mutant(message_does_not_name_the_one_before unit_feed
   cluster/feed/reader_core.cpp
@@ -411,8 +413,8 @@ mutant(lost_state_is_not_replayed unit_feed cluster/feed/reader_core.cpp
 
 # The coordinator.
 mutant(node_without_a_log_counts_as_heard sim_cluster
-  cluster/node/node_core_messages.cpp
-  "still_.has(from, now) && !beat.last()" "false" "*whose disk hangs*")
+  cluster/node/leader_role.cpp
+  "stalled_.is_stalled(from, now) && !beat.last()" "false" "*whose disk hangs*")
 mutant(late_pause_counts_as_confirmed unit_coordinator
   cluster/coordinator/ownership_stages.cpp
   "region->settings.overrun == overrun_policy::fence" "true")
@@ -426,7 +428,7 @@ mutant(cut_way_takes_all_room unit_coordinator
   cluster/coordinator/*.cpp "*a way that is cut takes*")
 mutant(state_is_given_up_too_soon unit_coordinator
   cluster/coordinator/node_reports.cpp
-  "node.liveness == liveness::up && !said && (sees(id) || !long_ago)" "false")
+  "node.liveness == liveness::up && !reported && (sees(id) || !timed_out)" "false")
 mutant(node_is_let_go_with_its_partitions unit_coordinator
   cluster/coordinator/membership_leaves.cpp
   "owns_nothing(map, node.id)" "true")
@@ -437,7 +439,7 @@ mutant(majority_goes_before_all_is_saved sim_cluster
   "!is_at_rest(b)" "false"
   "*takes long to stop*")
 mutant(old_disk_is_believed_to_be_the_newest sim_cluster
-  cluster/node/node_core_commands.cpp "raft_.restarted(with);" ""
+  cluster/node/node_core_inputs.cpp "node_.raft.restarted(with);" ""
   "*older than what it acknowledged*")
 
 # The node.
@@ -445,24 +447,24 @@ mutant(messages_of_the_node_leave_before_the_disk sim_cluster
   cluster/raft/driver.cpp
   "waiting_.front().first <= written_" "true"
   ${strict})
-mutant(routes_come_after_the_host sim_cluster cluster/node/node_core_map.cpp
+mutant(routes_come_after_the_host sim_cluster cluster/node/map_applier.cpp
   [==[    if (routing_)
-      emit(route_changed{key, route_of(*a)});
-    host_.learn(key, *a);
-    perform_host();]==]
-  [==[    host_.learn(key, *a);
-    perform_host();
+      node_.emit(route_changed{key, route_of(*a)});
+    node_.host.learn(key, *a);
+    states_.perform_host();]==]
+  [==[    node_.host.learn(key, *a);
+    states_.perform_host();
     if (routing_)
-      emit(route_changed{key, route_of(*a)});]==]
+      node_.emit(route_changed{key, route_of(*a)});]==]
   ${strict})
-mutant(owner_lost_is_not_told unit_node cluster/node/node_core_map.cpp
+mutant(owner_lost_is_not_told unit_node cluster/node/map_applier.cpp
   [==[  farewells_.erase(id);
   if (in_order)]==]
   [==[  farewells_.erase(id);
   if (true)
     return;
   if (in_order)]==])
-mutant(farewell_is_not_waited_for unit_node cluster/node/node_core_map.cpp
+mutant(farewell_is_not_waited_for unit_node cluster/node/map_applier.cpp
   [==[  if (in_order)
 ]==]
   [==[  if (false)
@@ -470,11 +472,11 @@ mutant(farewell_is_not_waited_for unit_node cluster/node/node_core_map.cpp
 mutant(snapshot_counts_before_it_is_durable sim_cluster
   cluster/node/node_core.cpp
   "installing_ = whole->bytes;"
-  "installing_ = whole->bytes;\n        restore(now, whole->meta, *whole->bytes);"
+  "installing_ = whole->bytes;\n        applier_.restore(now, whole->meta, *whole->bytes);"
   ${strict})
 mutant(session_ended_is_not_told_to_the_host unit_node
-  cluster/node/node_core_commands.cpp
-  "  host_.session_ended(with);" ";" "*sent again when the session*")
+  cluster/node/node_core_inputs.cpp
+  "  node_.host.session_ended(with);" ";" "*sent again when the session*")
 mutant(first_piece_is_taken_for_the_state sim_cluster
   cluster/node/state_transfer.cpp
   "if (bytes.size() < piece.total())" "if (false)"
@@ -493,7 +495,7 @@ mutant(answer_to_an_earlier_piece_counts unit_node
   "answer.next_offset() <= x.taken || answer.next_offset() > x.sent" "false"
   "*earlier pieces*")
 mutant(states_that_nobody_waits_for_are_kept unit_node
-  cluster/node/node_core.cpp "  forget_transfers();" ";"
+  cluster/node/node_core.cpp [==[forget_transfers();]==] ";"
   "*until nobody waits*")
 
 # What does not come to an end by itself.
@@ -661,15 +663,15 @@ mutant(part_of_the_facts_is_taken_for_all sim_cluster
   "*than one heartbeat names*")
 mutant(who_has_told_a_part_is_not_waited_for unit_coordinator
   cluster/coordinator/node_reports.cpp
-  "(sees(id) || !long_ago)" "!long_ago"
+  "(sees(id) || !timed_out)" "!timed_out"
   "*a part of its facts may hold the state*")
 mutant(node_speaks_before_it_looked_at_its_disk unit_node
-  cluster/node/node_core_messages.cpp
-  "if (looked_ && !retired_)" "if (!retired_)"
+  cluster/node/status_reporter.cpp
+  "if (looked_ && !node_.is_retired)" "if (!node_.is_retired)"
   "*looked for the states on its disk*")
 mutant(news_overtake_the_states_on_the_disk unit_node
-  cluster/node/node_core_map.cpp
-  "lease_.hurry();" ";"
+  cluster/node/map_applier.cpp
+  "node_.lease.hurry();" ";"
   "*looked for the states on its disk*")
 mutant(the_same_facts_are_told_each_time unit_handoff
   cluster/handoff/partition_host_facts.cpp
@@ -729,7 +731,7 @@ mutant(older_releases_get_what_they_cannot_read unit_coordinator
   "entry.command.mutable_node_up()->clear_reserved();" ";"
   "*wishes wait for the end of the upgrade*")
 mutant(who_leaves_waits_for_what_nobody_takes sim_cluster
-  cluster/node/standing.cpp "&& has_taker(p)" "&& (has_taker(p) || true)"
+  cluster/node/shutdown_checks.cpp "&& has_successor(p)" "&& (has_successor(p) || true)"
   "*though nobody may take*")
 
 # States and actors of a host.
@@ -870,24 +872,24 @@ mutant(fence_in_the_mailbox_is_dropped unit_handoff cluster/handoff/intake.hpp
   test/unit/handoff/intake_test.cpp "*one marker*")
 
 # What a node tells, and whom it hears.
-mutant(routes_before_it_is_up unit_node cluster/node/node_core_map.cpp
-  "if (routing_ || !joined())" "if (routing_)"
+mutant(routes_before_it_is_up unit_node cluster/node/map_applier.cpp
+  "if (routing_ || !node_.joined())" "if (routing_)"
   "*before the map shows the node up*")
-mutant(routes_of_the_past unit_node cluster/node/node_core_map.cpp
+mutant(routes_of_the_past unit_node cluster/node/map_applier.cpp
   [==[    if (routing_)
-      emit(route_changed{key, route_of(*a)});]==]
-  "    emit(route_changed{key, route_of(*a)});"
+      node_.emit(route_changed{key, route_of(*a)});]==]
+  "    node_.emit(route_changed{key, route_of(*a)});"
   "*before the map shows the node up*")
-mutant(retired_with_actors unit_node cluster/node/node_core_messages.cpp
-  [==[  if (host_.alive() > 0)
+mutant(retired_with_actors unit_node cluster/node/node_core_inputs.cpp
+  [==[  if (node_.host.alive() > 0)
     return;
 ]==]
   ""
   "*begins nothing more when nothing runs*")
-mutant(retired_and_starts unit_node cluster/node/node_core_messages.cpp
-  "  host_.retire();" ";" "*begins nothing more when nothing runs*")
+mutant(retired_and_starts unit_node cluster/node/node_core_inputs.cpp
+  "  node_.host.retire();" ";" "*begins nothing more when nothing runs*")
 mutant(heartbeat_of_another_start_counts unit_node
-  cluster/node/node_core_messages.cpp
+  cluster/node/leader_role.cpp
   [==[  if (!node || node->incarnation != started)
     return;
 ]==]
@@ -895,15 +897,15 @@ mutant(heartbeat_of_another_start_counts unit_node
     return;
 ]==]
   "*a heartbeat of another start*")
-mutant(who_is_down_gets_an_echo unit_node cluster/node/node_core_messages.cpp
+mutant(who_is_down_gets_an_echo unit_node cluster/node/leader_role.cpp
   "else if (node->liveness == liveness::up) {" "else {"
   "*who is down in the map gets no echo*")
-mutant(echo_before_it_knows_all unit_node cluster/node/node_core_messages.cpp
-  "if (!leadership_.caught_up)" "if (false)"
+mutant(echo_before_it_knows_all unit_node cluster/node/leader_role.cpp
+  "if (!node_.leadership.caught_up)" "if (false)"
   "*no echo before it knows*")
-mutant(own_streams_are_given_up unit_node cluster/node/node_core_map.cpp
+mutant(own_streams_are_given_up unit_node cluster/node/map_applier.cpp
   [==[  for (auto id : what.lost)
-    if (id != config_.self)
+    if (id != node_.self())
       lose(now, id);]==]
   [==[  for (auto id : what.lost)
     lose(now, id);]==]
@@ -911,35 +913,35 @@ mutant(own_streams_are_given_up unit_node cluster/node/node_core_map.cpp
 mutant(snapshot_counts_with_an_earlier_batch unit_node
   cluster/raft/driver.cpp "|| installing_->first > batch" ""
   "*with what was written before it*")
-mutant(snapshot_tells_of_no_new_start unit_node cluster/node/node_core_map.cpp
+mutant(snapshot_tells_of_no_new_start unit_node cluster/node/map_applier.cpp
   "!node || node->incarnation != started || node" "!node || node"
   "*routers hear of whoever went*")
-mutant(snapshot_extends_no_lease unit_node cluster/node/node_core_map.cpp
+mutant(snapshot_extends_no_lease unit_node cluster/node/map_applier.cpp
   [==[  publish_all(now, lost);
-  if (lease_.applied(applied()))
-    emit(lease_extended{lease_.end()});]==]
+  if (node_.lease.applied(node_.applied()))
+    node_.emit(lease_extended{node_.lease.end()});]==]
   "  publish_all(now, lost);"
   "*a lease is extended that waited*")
 mutant(state_on_the_disk_is_for_nobody unit_node
-  cluster/node/node_core_commands.cpp
-  [==[  if (auto* a = map_.find(key)) // of the snapshot on this disk
-    host_.learn(key, *a);
+  cluster/node/node_core_inputs.cpp
+  [==[  if (auto* a = node_.map.find(key)) // of the snapshot on this disk
+    node_.host.learn(key, *a);
 ]==]
   ""
   "*what its states are for*")
 mutant(who_steps_down_keeps_what_it_proposed unit_node
-  cluster/node/node_core.cpp
+  cluster/node/leader_role.cpp
   [==[    if (proposed_)
-      coordinator_.failed]==]
+      node_.planner.failed]==]
   [==[    if (false)
-      coordinator_.failed]==]
+      node_.planner.failed]==]
   "*a leader that steps down*")
-mutant(who_steps_down_answers_nobody unit_node cluster/node/node_core.cpp
-  [==[    coordinator_.retire();
+mutant(who_steps_down_answers_nobody unit_node cluster/node/leader_role.cpp
+  [==[    node_.planner.retire();
 ]==]
   ""
   "*a leader that steps down*")
-mutant(leadership_goes_to_who_goes unit_node cluster/node/node_core.cpp
+mutant(leadership_goes_to_who_goes unit_node cluster/node/leader_role.cpp
   "        && node->intent == intent::none && !" "        && !"
   "*nobody who is about to go*")
 
@@ -1007,45 +1009,45 @@ mutant(runs_outgrow_blocks unit_link cluster/link/outbox.cpp
   "x.takes(bytes)" "true" "*many small frames*")
 mutant(links_have_no_sums unit_link runtime/link/connection.cpp
   "!seal_ && protocol >= protocol_of_sums" "false" "fault: what is damaged*")
-mutant(cleaning_ends_at_damage unit_events runtime/log/event_log_cleaning.cpp
+mutant(cleaning_ends_at_damage unit_events runtime/log/event_log_compaction.cpp
   "!read && read.error().code != errc::corrupt" "!read" "*cleaning waits until*")
-mutant(damaged_file_stays unit_events runtime/log/event_log_cleaning.cpp
+mutant(damaged_file_stays unit_events runtime/log/event_log_compaction.cpp
   "damaged_.any_before(newest) ||" "false ||" "*whatever happens to its files*")
 mutant(check_believes_a_beginning unit_events runtime/log/segment_log.cpp
   "whole >= upto.at" "whole > 0" "*whatever happens to its files*")
 mutant(any_state_mends unit_events runtime/log/event_log_damage.cpp
-  " || !may_replace(key, next.upto())" "" "*only rows that are kept*")
-mutant(unreadable_is_read_again unit_events runtime/log/event_log_cleaning.cpp
+  " || !may_replace(key, next.last())" "" "*only rows that are kept*")
+mutant(unreadable_is_read_again unit_events runtime/log/event_log_compaction.cpp
   "guard{mutex_}; is_unreadable(key))" "guard{mutex_}; false)" "*is not read again*")
 mutant(deleted_spare_file_is_fatal unit_events runtime/log/segment_supply.cpp
   "out.error != 0 && out.error != -ENOENT" "out.error != 0" "*all files are deleted*")
-mutant(late_gift_is_taken unit_keep cluster/keep/mender.cpp
-  " || what.serial != serial_" "" "mender: asks one node*")
-mutant(old_copy_stays_damaged actor_durable cluster/keep/replicator.cpp
-  "if (is_whole_here)" "if (!is_whole_here)" "*a copy of long ago*")
+mutant(late_gift_is_taken unit_replication cluster/replication/repair_scheduler.cpp
+  " || response.serial != serial_" "" "mender: asks one node*")
+mutant(old_copy_stays_damaged actor_durable cluster/replication/replicator.cpp
+  "if (is_intact_here)" "if (!is_intact_here)" "*a copy of long ago*")
 mutant(mended_stays_in_quarantine actor_durable cluster/node/replica_supervisor.cpp
-  "!row || !node ||" "row || !node ||" "*the only good copy*")
+  "!assigned || !node ||" "assigned || !node ||" "*the only good copy*")
 mutant(actor_takes_last_state_along actor_durable
   actors/partition/lifecycle_driver.cpp "&& waits_for_snapshot()" "&& false"
   "*an actor that stops leaves*")
 mutant(actor_does_not_wait_for_last_state actor_durable
   actors/partition/lifecycle_driver.cpp "time_to_end() > boot_time{0}" "false"
   "*an actor that stops leaves*")
-mutant(last_state_is_given_up unit_events runtime/log/event_log_cleaning.cpp
+mutant(last_state_is_given_up unit_events runtime/log/event_log_compaction.cpp
   " && !damaged_.any())" ")" "*between its pieces")
-mutant(half_state_keeps_damage actor_durable cluster/keep/replicator.cpp
+mutant(half_state_keeps_damage actor_durable cluster/replication/replicator.cpp
   "  abandon_partial_snapshots(now);" "" "*whose rest does not come*")
-mutant(only_owners_say_what_is_kept actor_durable cluster/keep/mender.cpp
-  "what.kept > lacks_.front().upto" "false" "*not heard of the last state*")
-mutant(hole_in_the_middle_is_none unit_events runtime/log/event_remains.cpp
+mutant(only_owners_say_what_is_kept actor_durable cluster/replication/repair_scheduler.cpp
+  "response.committed > needs_.front().last" "false" "*not heard of the last state*")
+mutant(hole_in_the_middle_is_none unit_events runtime/log/salvaged_log.cpp
   "if (record.batch > next) {" "if ((next = record.batch) == 0) {" "remains: a partition is*")
-mutant(hole_at_the_end_is_none unit_events runtime/log/event_remains.cpp
+mutant(hole_at_the_end_is_none unit_events runtime/log/salvaged_log.cpp
   "!marked || marked->next_batch > next" "!marked" "remains: a partition is*")
 mutant(damaged_epoch_is_another unit_log runtime/log/partition_state_files.cpp
   "return sum_holds(*all);" "return false;" "*no flipped bit makes nothing*")
 mutant(lease_is_missed actor_data_plane actors/partition/lifecycle_driver.cpp
   "lease_holds() && may_run()" "false" "*is not missed")
-mutant(lost_command_is_waited_for unit_node cluster/node/node_core_commands.cpp
+mutant(lost_command_is_waited_for unit_node cluster/node/command_client.cpp
   "now + std::chrono::seconds{1})" "one.deadline)" "*a command goes to one leader once*")
 mutant(goodbye_is_not_counted unit_link runtime/link/peer_link.cpp
   "if (!out_.acknowledge(number)) {" "if (false) {"
@@ -1099,8 +1101,8 @@ mutant(restart_is_called_off_unheard sim_cluster
   cluster/coordinator/ownership_stages.cpp
   "told.seen() >= view_.nodes_at;" "true;" ${restart_back})
 mutant(who_begins_nothing_more_speaks_of_maps unit_node
-  cluster/node/node_core_messages.cpp
-  "if (looked_ && !retired_)" "if (looked_)" "*begins nothing more*")
+  cluster/node/status_reporter.cpp
+  "if (looked_ && !node_.is_retired)" "if (looked_)" "*begins nothing more*")
 mutant(restart_without_the_wish_for_it unit_node cluster/node/departure.cpp
   "bool wished = shows_intent(core);" "bool wished = true;"
   "*whose restart is taken back*")
@@ -1140,11 +1142,11 @@ mutant(cut_off_node_waits_for_a_majority sim_cluster cluster/node/departure.cpp
 mutant(refused_wish_is_not_said_again sim_cluster cluster/node/departure.cpp
   "if (in_time && seen && refused_at_ && may_leave(core)) {" "if (false) {"
   "*does once one of them stays*")
-mutant(last_node_waits_for_no_restart actor_durable cluster/node/standing.cpp
-  "return is_alone(core) && !any_beside(core, is_awaited);"
+mutant(last_node_waits_for_no_restart actor_durable cluster/node/shutdown_checks.cpp
+  "return is_alone(core) && !any_peer(core, is_awaited);"
   "return is_alone(core);" "*the only taker*")
 mutant(restart_of_the_only_other_host_is_not_waited_for actor_durable
-  cluster/node/standing.cpp "return map.can_host(region, x);" "return false;"
+  cluster/node/shutdown_checks.cpp "return map.can_host(region, x);" "return false;"
   "*the only taker*")
 mutant(departure_does_not_look_back sim_cluster cluster/node/departure.cpp
   "if (complete_ && !still && times_undone_ < undone_max) {" "if (false) {"
@@ -1153,14 +1155,14 @@ mutant(silent_node_stays_asked_to_restart sim_cluster
   cluster/coordinator/membership_planner.cpp
   "if (!anew && was_thought_to_restart(node))" "if (false)"
   "*is not asked for another*")
-mutant(who_leaves_takes_copies_along actor_durable cluster/node/standing.cpp
-  "&& places.is_to_hand_on(self, a)" "&& false" "*keeps what others own*")
-mutant(who_leaves_takes_states_along unit_node cluster/node/standing.cpp
-  ": places.is_to_give(self, a, core.stopped())" ": false"
+mutant(who_leaves_takes_copies_along actor_durable cluster/node/shutdown_checks.cpp
+  "&& placement.must_move_replica(self, a)" "&& false" "*keeps what others own*")
+mutant(who_leaves_takes_states_along unit_node cluster/node/shutdown_checks.cpp
+  ": placement.must_supply_state(self, a, core.planner().stopped())" ": false"
   "*who leaves stays until*")
 mutant(who_leaves_waits_for_what_is_parked actor_durable
-  cluster/coordinator/keeper_places.hpp "!a.parked || spills" "true || spills"
-  cluster/node/standing.cpp "*parked by now*")
+  cluster/coordinator/replica_placement.hpp "!a.parked || spills" "true || spills"
+  cluster/node/shutdown_checks.cpp "*parked by now*")
 mutant(late_answer_counts_for_the_next_question unit_node
   cluster/node/departure.cpp "if (is_current_)" "if (true)"
   "*late answer to the intent*")
@@ -1170,7 +1172,7 @@ mutant(vote_is_left_to_who_has_just_died unit_node cluster/raft/driver.cpp
 mutant(vote_is_given_to_who_has_just_died unit_raft cluster/raft/driver.cpp
   "!lives(due.member)" "false" "*shown that they live*")
 mutant(grave_command_is_logged_at_once unit_node
-  cluster/node/node_core_commands.cpp "if (is_grave(request))"
+  cluster/node/leader_role.cpp "if (is_grave(request))"
   "if (is_grave(request) && false)" "*grave command*")
 mutant(large_requests_share_an_entry unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "b.bytes += bytes;" ";"
@@ -1207,9 +1209,9 @@ mutant(standby_that_loads_is_ready unit_coordinator
 mutant(states_in_memory_are_not_waited_for unit_coordinator
   cluster/coordinator/node_reports.cpp
   "if (a.owner != node && (runs || a.source != node))"
-  "if (a.owner != node || !a.keepers)" "stand-ins*")
+  "if (a.owner != node || !a.replicas)" "stand-ins*")
 mutant(restart_hands_over_what_needs_its_disk actor_durable
-  cluster/coordinator/ownership_stages.cpp "< b.map.keepers_min(region))"
+  cluster/coordinator/ownership_stages.cpp "< b.map.replicas_min(region))"
   "< 1)" "*no keeper is to take*")
 
 # -- the run queue -------------------------------------------------------------
@@ -1225,11 +1227,11 @@ mutant(nobody_helps_while_all_are_busy actor_scheduling
 mutant(jobs_of_a_blocked_worker_wait actor_scheduling
   actors/scheduling/run_queue.cpp "stuck ? size" "false ? size"
   "*may wait for one that it has caused*")
-mutant(open_rows_hold_their_file unit_events runtime/log/event_log_cleaning.cpp
+mutant(open_rows_hold_their_file unit_events runtime/log/event_log_compaction.cpp
   "record_bytes_max / 2" "0" "*never said to be kept*")
-mutant(own_disk_bounds_nothing actor_durable cluster/keep/replicator.cpp
+mutant(own_disk_bounds_nothing actor_durable cluster/replication/replicator.cpp
   "to.own_bytes += part.size() - begin;" "" "*own disk is bounded*")
-mutant(slow_learner_sets_the_pace actor_durable cluster/keep/copies_watch.cpp
+mutant(slow_learner_sets_the_pace actor_durable cluster/replication/replica_tracker_checks.cpp
   "!awaited.contains(node)" "false" "*set the pace*")
 mutant(derived_event_counts_twice actor_durable actors/partition/journal.cpp
   "is_derived && is_loading" "false" "*follows from another*")
@@ -1267,7 +1269,7 @@ mutant(replay_brings_what_was_skipped unit_feed cluster/feed/reader_core.cpp
 mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
   "before = has_grown ?" "before = has_grown && false ?"
   "*split into*")
-mutant(crowded_outlet_slows_nothing actor_durable actors/partition/places.cpp
+mutant(crowded_outlet_slows_nothing actor_durable actors/partition/feed_offsets.cpp
   "!brake_.expired() &&" "false &&" "*slows a feed*")
 mutant(kept_error_holds_a_feed actor_durable actors/partition/message_runner.cpp
   "respond(self_.place() ?" "respond(false ?" "*copy of a command*")
@@ -1278,7 +1280,7 @@ mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"
   "*not given anew*")
 mutant(moves_go_where_no_link_is unit_coordinator
-  cluster/coordinator/node_reports.cpp "if (are_apart(a.owner, to) &&"
+  cluster/coordinator/node_reports.cpp "if (are_disconnected(a.owner, to) &&"
   "if (false &&" "cuts:*")
 mutant(other_keepers_end_a_plan unit_coordinator
   cluster/coordinator/ownership_placement.cpp "return bool{planned};"
@@ -1290,27 +1292,27 @@ mutant(most_disks_get_learners_first unit_coordinator
   cluster/coordinator/replica_planner.cpp "1, most)\n                   == disks"
   "1, most) == 4 - disks" "*fewest disks*")
 mutant(plan_ignores_keepers actor_durable
-  cluster/coordinator/ownership_input.cpp "row.keepers = a.keepers->nodes;"
+  cluster/coordinator/ownership_input.cpp "row.keepers = a.replicas->nodes;"
   "row.keepers = {};" "*move twice*")
 mutant(drain_leaves_one_zone actor_durable
   cluster/coordinator/replica_ranking.cpp "std::ranges::count(zones, x.zone)"
   "x.needs_copy ? std::ranges::count(zones, x.zone) + 3 : 0" "*in one zone*")
-mutant(slow_learner_never_needed actor_durable cluster/keep/copies_watch.cpp
-  "stuck + going > part.extra" "0 > part.extra" "*slow disk is waited for*")
+mutant(slow_learner_never_needed actor_durable cluster/replication/replica_tracker_checks.cpp
+  "stuck + leaving > part.surplus" "0 > part.surplus" "*slow disk is waited for*")
 mutant(keeper_goes_for_its_owner unit_coordinator
-  cluster/coordinator/replica_candidates.cpp "id == of.owner && !places_.goes(id)"
+  cluster/coordinator/replica_candidates.cpp "id == of.owner && !placement_.is_leaving(id)"
   "id == of.owner"
   "*owner that goes*")
 mutant(plan_among_starts_is_made_again unit_coordinator
   cluster/coordinator/ownership_placement.cpp "&& plan.assignments.empty();" ";"
   "*made among starts*")
-mutant(time_without_lease_is_overrun unit_node cluster/node/node_core_commands.cpp
+mutant(time_without_lease_is_overrun unit_node cluster/node/partition_watch.cpp
   "if (closed < now)" "if (false && closed < now)" "*handler that does not return*")
 mutant(heirs_wait_for_their_piece unit_coordinator
   cluster/coordinator/replica_planner.cpp "add_move_targets(b, out);"
   "{}"
   "*in pieces*")
-mutant(slow_learner_holds_its_place actor_durable cluster/node/node_core_messages.cpp
+mutant(slow_learner_holds_its_place actor_durable cluster/node/status_reporter.cpp
   "add_slow_disks(id.value)" "add_slow_disks(id.value * 0)" "*place of a slow learner*")
 mutant(forgotten_voter_goes_at_once unit_coordinator cluster/coordinator/voter_plan.cpp
   "if (enough_without(id))" "if (!group.serves(id) || enough_without(id))"
@@ -1338,21 +1340,21 @@ mutant(keys_come_before_the_start_is_over actor_durable cluster/handoff/lifecycl
 mutant(full_disk_gets_partitions actor_durable
   cluster/coordinator/ownership_input.cpp "out.insert(node->id);" "{}"
   "*full disk gets no partitions*")
-mutant(start_waits_for_room_for_ever unit_node cluster/node/node_core.cpp
-  "give_up_starts_without_room(now);" ";" "*finds no room*")
-mutant(failed_read_is_the_last unit_keep cluster/keep/copies_watch.cpp
-  "copy::stage::unread && of.too_few" "copy::stage::unread && false"
+mutant(start_waits_for_room_for_ever unit_node cluster/node/replica_watch.cpp
+  "yield_starts_without_space(now);" ";" "*finds no room*")
+mutant(failed_read_is_the_last unit_replication cluster/replication/replica_tracker_checks.cpp
+  "progress::stage::read_failed && part.too_few" "progress::stage::read_failed && false"
   "*after a failed read*")
-mutant(full_keeper_stays actor_durable cluster/keep/copies_watch.cpp
-  "stuck == 0 && is_to_be_relieved" "false && is_to_be_relieved"
+mutant(full_keeper_stays actor_durable cluster/replication/replica_tracker_checks.cpp
+  "stuck == 0 && should_drop_full" "false && should_drop_full"
   "*full keeper is dropped*")
-mutant(full_keeper_takes_all actor_durable cluster/keep/copies_watch.cpp
-  "cramped_.insert(key);" ";" "*keeper that is needed is full*")
+mutant(full_keeper_takes_all actor_durable cluster/replication/replica_tracker_checks.cpp
+  "out_of_space_.insert(key);" ";" "*keeper that is needed is full*")
 mutant(full_keepers_are_not_replaced actor_durable
-  cluster/coordinator/replica_candidates.cpp "places_.is_cramped(a)"
+  cluster/coordinator/replica_candidates.cpp "placement_.is_blocked_by_full(a)"
   "false"
   "*take the place of full keepers*")
-mutant(others_take_the_last_room actor_durable cluster/keep/replicator.cpp
+mutant(others_take_the_last_room actor_durable cluster/replication/replicator.cpp
   "starved_bytes_ <= half_a_file" "true || half_a_file" "*last room of a log*"
   "*a full disk does not take*")
 
@@ -1376,12 +1378,12 @@ mutant(one_disk_is_enough_after_full_ones actor_durable
   "of.reachable >= replicas_min_"
   "*second copy at once")
 mutant(owner_keeps_old_copies_min actor_durable cluster/node/replica_supervisor.cpp
-  "least) == least)" "least) < 9)" "room: a greater copies_min*")
+  "minimum) == minimum)" "minimum) < 9)" "room: a greater copies_min*")
 mutant(stop_waits_for_dead_keepers actor_durable
-  cluster/node/node_core_disks.cpp "before.contains(id)" "false"
+  cluster/node/replica_watch.cpp "before.contains(id)" "false"
   "durable stops: partitions that lack*")
 mutant(rest_waits_for_dead_keepers actor_durable
-  cluster/coordinator/membership_leaves.cpp "places.is_stuck(a, view_.stopped) &&" "false &&"
+  cluster/coordinator/membership_leaves.cpp "placement.is_stuck(a, view_.stopped)" "false"
   "durable stops: partitions that lack*")
 mutant(waits_use_up_a_drain actor_durable
   actors/coordinator/coordinator_actor.cpp
@@ -1416,7 +1418,7 @@ mutant(vote_goes_where_no_disk_is unit_coordinator cluster/coordinator/voter_pla
 mutant(voters_that_are_up_stay actor_durable cluster/coordinator/membership_leaves.cpp
   "!majority_is_in_doubt(b, id)" "true" "*has died unnoticed" "*a voter is about to restart")
 mutant(long_doubt_saves_nothing actor_durable cluster/coordinator/membership_leaves.cpp
-  "if (lasts <= voters_patience)" "if (lasts > voters_patience) return add_stopped(b, id); else"
+  "if (lasts <= voters_timeout)" "if (lasts > voters_timeout) return add_stopped(b, id); else"
   "*has died unnoticed" "*a voter is about to restart")
 mutant(old_lease_says_cut_off actor_durable cluster/node/departure.cpp
   "!until_ && core.leadership().leader" "false" "*only just back")
@@ -1441,11 +1443,11 @@ mutant(fetched_mail_overtakes actor_partition actors/partition/skipped_mail.cpp
 mutant(urgent_mail_stays_behind_a_rollback actor_partition
   actors/partition/mailbox_adapter.cpp "take_front(); is_routed(*next)"
   "take_front(); false" "*what is urgent goes back*")
-mutant(quiet_disk_stays_tight chaos_disks runtime/node/row_writer.cpp
+mutant(quiet_disk_stays_tight chaos_disks runtime/node/disk/entry_writer.cpp
   "5000ms" "5000000ms" "*room to spare again")
 mutant(crashed_test_node_leaks actor_durable runtime/testing/process.cpp
   "if (coordinator)" "if (false)" "*its test node crashes")
 
 # The cluster simulator runs the real replication.
-mutant(commit_waits_for_no_replica sim_cluster cluster/keep/copies.cpp
-  "kept = std::min(kept, copy.kept);" ";" "durable regions keep*")
+mutant(commit_waits_for_no_replica sim_cluster cluster/replication/replica_tracker.cpp
+  "committed = std::min(committed, replica.matched);" ";" "durable regions keep*")

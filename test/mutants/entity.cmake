@@ -55,7 +55,7 @@ mutant(split_accepts_any_modulus sim_entity cluster/entity/host.cpp
   "header.modulus != splitter_.modulus()" "splitter_.modulus() == 0" "splits:*")
 mutant(split_parent_fires_moved_timers sim_entity cluster/entity/executor.cpp
   "!own_.has(key)" "false" "splits:*")
-mutant(split_feed_names_no_modulus actor_entity actors/partition/places.cpp
+mutant(split_feed_names_no_modulus actor_entity actors/partition/feed_offsets.cpp
   "what.modulus > 0" "false" "*feed continues*")
 # INV-SPLIT-2
 mutant(split_misses_later_changes sim_entity cluster/entity/splitter.cpp

@@ -37,5 +37,5 @@ mutant(truncated_entries_come_back unit_log runtime/log/log_replay.cpp
   "entries_.erase(at, entries_.end());" "")
 mutant(truncation_is_not_written unit_log runtime/log/raft_store.cpp
   "add_truncate_from(records_, *batch.truncate_from);" "")
-mutant(repair_waits_for_an_event unit_events runtime/log/event_log_cleaning.cpp
-  "again && free >= 2 * file_bytes_" "false" "*without a new event")
+mutant(repair_waits_for_an_event unit_events runtime/log/event_log_compaction.cpp
+  "rechecks && free >= 2 * file_bytes_" "false" "*without a new event")

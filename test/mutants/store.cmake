@@ -1,15 +1,15 @@
 # The entity store and backups: planted bugs for runtime/store/README.md.
 
 # INV-STORE-1
-mutant(store_takes_uncommitted_entries sim_store cluster/keep/checkpoint.cpp
-  "return log.kept();" "return log.last().number;" "*whole history*")
+mutant(store_takes_uncommitted_entries sim_store cluster/replication/checkpoint.cpp
+  "return log.committed();" "return log.last().index;" "*whole history*")
 mutant(store_has_no_position sim_store runtime/store/record_store.cpp
   "changes.push_back({position_key(key), bytes});" "" "*whole history*")
 # INV-STORE-2
 mutant(store_checkpoint_precedes_the_flush sim_store runtime/store/log_applier.cpp
   "if (!due.empty())" "if (false)" "*whole history*")
-mutant(store_behind_its_checkpoint_is_used sim_store cluster/keep/checkpoint.cpp
-  "base <= applied.number && " "" "*behind its checkpoint*")
+mutant(store_behind_its_checkpoint_is_used sim_store cluster/replication/checkpoint.cpp
+  "base <= applied.index && " "" "*behind its checkpoint*")
 # INV-STORE-3
 mutant(store_cache_evicts_changes sim_store cluster/entity/paged_table.cpp
   "false) && is_clean(candidate))" "false))" "*store lags*")
@@ -23,4 +23,4 @@ mutant(store_scan_ignores_errors unit_rocks runtime/store/rocks/rocks_database.c
   "check(next->status());" "" "*after any damage*")
 # INV-STORE-6
 mutant(store_salvage_is_not_resumed sim_store runtime/store/log_applier.cpp
-  "if (in_.now() >= next_salvage_)" "if (damage().remains)" "*interrupted salvage*")
+  "if (deps_.now() >= next_salvage_)" "if (damage().remains)" "*interrupted salvage*")

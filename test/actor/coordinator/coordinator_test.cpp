@@ -55,7 +55,7 @@ struct lone_node final : coordinator_ports, disk_port, plane_listener {
 
   test::quiet_links silent;
   test::no_rows nothing;
-  keep::replication_driver replication{
+  replication::replication_driver replication{
       {{node_id{1}, {}}, nothing, nothing, silent, [this] { return now; }}};
 
   lone_node() {
@@ -156,8 +156,8 @@ struct lone_node final : coordinator_ports, disk_port, plane_listener {
   bool has_state(partition_key, const std::string&, epoch) const override {
     return false;
   }
-  keep::entry_log& log() override { return nothing; }
-  keep::state_store& store() override { return nothing; }
+  replication::entry_log& log() override { return nothing; }
+  replication::state_store& store() override { return nothing; }
   void ticked(const node_core&, boot_time) override {}
   void region_changed(const region_record& r) override {
     calls.push_back("region " + r.settings.name);

@@ -55,14 +55,14 @@ TEST_CASE("damage: two of three nodes get all from the third, with no actor's "
   large.set_blob(std::string(900'000, 'x'));
   for (int i = 0; i < 4; ++i)
     bank.ask<Total>(0, "a0", large);
-  auto keepers = all_keepers(bank);
+  auto replicas = all_keepers(bank);
   c.damage_disk(0);
   c.damage_disk(1);
   REQUIRE((c.is_damaged(0) && c.is_damaged(1)));
   deposit(bank, 0);
   mends(c, 0);
   mends(c, 1);
-  CHECK(all_keepers(bank) == keepers);
+  CHECK(all_keepers(bank) == replicas);
   c.damage_disk(2); // what they have got is good for others
   mends(c, 2);
   restart_all(c);

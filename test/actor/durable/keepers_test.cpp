@@ -38,10 +38,10 @@ TEST_CASE("durable: a node that only keeps what others own ends when another "
       "bank", account, {.partitions = 1, .durability = durability::replicated});
   c.settle();
   c.run_for(10s);
-  auto keepers = bank.keepers(0);
-  std::erase(keepers, *bank.owner(0));
-  c.stop(keepers.back());
-  CHECK_FALSE(keeps_any(bank, keepers.back()));
+  auto replicas = bank.keepers(0);
+  std::erase(replicas, *bank.owner(0));
+  c.stop(replicas.back());
+  CHECK_FALSE(keeps_any(bank, replicas.back()));
   CHECK(bank.keepers(0).size() == 3);
 }
 
@@ -177,9 +177,9 @@ TEST_CASE("durable: a new owner restarts before it is a keeper, and has all",
   deposit(bank, 0);
   c.run_for(1s); // there are three copies
   auto p = bank.partition_of("a1");
-  auto keepers = bank.keepers(p);
+  auto replicas = bank.keepers(p);
   std::size_t other = 0;
-  while (std::find(keepers.begin(), keepers.end(), other) != keepers.end())
+  while (std::find(replicas.begin(), replicas.end(), other) != replicas.end())
     ++other;
   bank.move(p, other);
   c.run_until(

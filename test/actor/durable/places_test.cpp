@@ -4,7 +4,7 @@
 
 #include "accounts.hpp"
 
-#include <troupe/actors/partition/places.hpp>
+#include <troupe/actors/partition/feed_offsets.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -92,17 +92,18 @@ TEST_CASE("places: a payment whose events are undone may come again",
 
 TEST_CASE("places: one that was handed on does not run again beside the next",
           "[actor][durable][places]") {
-  places all;
+  feed_offsets all;
   ledger owed;
   auto begin = [&](std::uint64_t number, std::uint64_t request) {
     return all.begin({"paid", 1, number}, nullptr,
                      caf::make_message_id(request), owed);
   };
-  REQUIRE(begin(1, 1) == places::verdict::begin); // another one answers it
+  REQUIRE(begin(1, 1)
+          == feed_offsets::verdict::begin); // another one answers it
   owed.begin(nullptr, caf::make_message_id(2));
-  REQUIRE(begin(2, 2) == places::verdict::begin);
-  CHECK(begin(1, 3) == places::verdict::open); // of the next reader
+  REQUIRE(begin(2, 2) == feed_offsets::verdict::begin);
+  CHECK(begin(1, 3) == feed_offsets::verdict::open); // of the next reader
   all.answered(nullptr, caf::make_message_id(2), false);
-  CHECK(begin(1, 4) == places::verdict::done);
-  CHECK(begin(2, 5) == places::verdict::done);
+  CHECK(begin(1, 4) == feed_offsets::verdict::done);
+  CHECK(begin(2, 5) == feed_offsets::verdict::done);
 }

@@ -8,9 +8,9 @@
 #include <test/actor/quiet_links.hpp>
 #include <test/catch.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
-#include <troupe/cluster/keep/book.hpp>
+#include <troupe/cluster/replication/record_index.hpp>
 #include <troupe/proto/keep.pb.h>
-#include <troupe/runtime/work_queue.hpp>
+#include <troupe/runtime/support/work_queue.hpp>
 
 using namespace troupe;
 
@@ -44,39 +44,39 @@ struct slow_disk final : test::no_rows {
   }
 };
 
-using keep::row;
-using keep::row_name;
+using replication::entry_id;
+using replication::log_record;
 
 constexpr partition_key key{region_id{1}, 0};
 
 /// Writes when it is told to, into a book.
 struct noting_disk final : test::no_rows {
-  keep::book book;
+  replication::record_index book;
   std::function<void()> ends;
-  mutable std::vector<row_name> read_at; // what it had then
+  mutable std::vector<entry_id> read_at; // what it had then
   bool starved = false;
 
   bool is_starved() const override { return starved; }
-  row_name last(partition_key of) const override { return book.last(of); }
+  entry_id last(partition_key of) const override { return book.last(of); }
 
   void append(std::vector<std::string> parts,
               std::function<void()> done) override {
     ends = [this, parts = std::move(parts), done = std::move(done)] {
       for (auto& part : parts)
-        keep::each_row(part, [&](const row& one, auto) {
+        replication::for_each_record(part, [&](const log_record& one, auto) {
           book.add(one, {1, 0, static_cast<std::uint32_t>(one.body.size()), 0});
         });
       done();
     };
   }
   std::optional<std::vector<std::string>>
-  read_missing(partition_key of, const std::vector<row_name>&,
+  read_missing(partition_key of, const std::vector<entry_id>&,
                std::uint64_t) const override {
     read_at.push_back(book.last(of));
     return std::nullopt;
   }
   void discard_partial_snapshot(partition_key of) override {
-    book.give_up_state(of);
+    book.discard_partial_snapshot(of);
   }
 };
 
@@ -86,7 +86,7 @@ struct bench {
   counting_links links;
   boot_time now{1};
   std::uint64_t busy_rows = 0;
-  keep::replication_driver driver{
+  replication::replication_driver driver{
       {{node_id{1}, incarnation{2}, 1u << 30}, disk, disk, links, [this] {
          return now;
        }}};
@@ -101,16 +101,16 @@ struct bench {
     next.owner = node_id{node};
     next.epoch = at;
     // Node 3 is not there: nothing is kept, so that nobody is to be told.
-    next.keepers = keeper_set{{node_id{1}, node_id{2}, node_id{3}}, {}, {}};
+    next.replicas = replica_set{{node_id{1}, node_id{2}, node_id{3}}, {}, {}};
     driver.assign(of, next, {});
   }
-  void begin_with(row_name upto, std::size_t bytes) {
+  void begin_with(entry_id upto, std::size_t bytes) {
     driver.add_initial_snapshot(
         key, upto, std::make_shared<const std::string>(bytes, 's'));
   }
-  void receive(const row& what) {
+  void receive(const log_record& what) {
     std::string frame(sizeof(std::uint64_t), '\0');
-    keep::write(what, frame);
+    replication::write(what, frame);
     driver.receive(node_id{2}, frame_kind::rows, frame);
   }
   /// With rows of another partition.
@@ -120,8 +120,8 @@ struct bench {
       owner(1, epoch{2}, busy);
     std::string large(1u << 20, 'e');
     for (int i = 0; i < 3; ++i) {
-      row next{row::kind::events, busy, epoch{2}, ++busy_rows};
-      next.before = busy_rows > 1 ? epoch{2} : epoch{};
+      log_record next{log_record::kind::entry, busy, epoch{2}, ++busy_rows};
+      next.previous_epoch = busy_rows > 1 ? epoch{2} : epoch{};
       next.body = large;
       driver.append(nullptr, nullptr, next);
     }
@@ -133,10 +133,11 @@ struct bench {
   }
 };
 
-keep::state_in_pieces in_two_pieces(row_name upto) {
-  return {key, upto,
-          std::make_shared<const std::string>(2 * keep::piece_bytes, 's'),
-          true};
+replication::chunked_snapshot in_two_pieces(entry_id upto) {
+  return {
+      key, upto,
+      std::make_shared<const std::string>(2 * replication::chunk_bytes, 's'),
+      true};
 }
 
 } // namespace
@@ -147,7 +148,7 @@ TEST_CASE(
   constexpr std::uint64_t rows = 3000;
   counting_links links;
   slow_disk disk;
-  keep::replication_driver driver{
+  replication::replication_driver driver{
       {{node_id{1}, {}, 1u << 30}, disk, disk, links, [] {
          return boot_time{1};
        }}};
@@ -158,9 +159,9 @@ TEST_CASE(
     mine.owner = node_id{1};
     mine.epoch = epoch{1};
     // Node 3 is not there: nothing is kept, so that nobody is to be told.
-    mine.keepers = keeper_set{{node_id{1}, node_id{3}}, {}, {}};
+    mine.replicas = replica_set{{node_id{1}, node_id{3}}, {}, {}};
     if (!without)
-      mine.keepers->nodes.push_back(node_id{2});
+      mine.replicas->nodes.push_back(node_id{2});
     driver.assign({region_id{1}, p}, mine, {});
   };
   std::vector<std::thread> all;
@@ -168,9 +169,11 @@ TEST_CASE(
     all.emplace_back([&, p] {
       own(p, false);
       for (std::uint64_t number = 1; number <= rows; ++number) {
-        keep::row row{
-            keep::row::kind::events, {region_id{1}, p}, epoch{1}, number};
-        row.before = number > 1 ? epoch{1} : epoch{};
+        replication::log_record row{replication::log_record::kind::entry,
+                                    {region_id{1}, p},
+                                    epoch{1},
+                                    number};
+        row.previous_epoch = number > 1 ? epoch{1} : epoch{};
         driver.append(nullptr, nullptr, row);
         if (number % 4 == 0) // what it has is asked for once more
           for (bool without : {true, false})
@@ -197,10 +200,10 @@ TEST_CASE(
   bench b;
   b.begin_with({epoch{1}, 7}, 5u << 20);
   b.driver.append(nullptr, nullptr,
-                  {row::kind::events, key, epoch{2}, 8, epoch{1}});
-  b.receive({row::kind::events, key, epoch{3}, 8, epoch{1}});
+                  {log_record::kind::entry, key, epoch{2}, 8, epoch{1}});
+  b.receive({log_record::kind::entry, key, epoch{3}, 8, epoch{1}});
   b.write_all();
-  CHECK(b.disk.book.last(key) == row_name{epoch{3}, 8});
+  CHECK(b.disk.book.last(key) == entry_id{epoch{3}, 8});
 }
 
 TEST_CASE(
@@ -212,14 +215,14 @@ TEST_CASE(
   b.owner(1, epoch{2});
   b.begin_with({epoch{1}, 7}, 8u << 20);
   b.driver.append(nullptr, nullptr,
-                  {row::kind::events, key, epoch{2}, 8, epoch{1}});
+                  {log_record::kind::entry, key, epoch{2}, 8, epoch{1}});
   b.write_one(); // the row leaves for the keeper
   proto::Kept lacks;
   lacks.set_shipment(b.links.last);
   lacks.add_misfits()->set_region(1);
   b.driver.receive(node_id{2}, frame_kind::kept, lacks.SerializeAsString());
   b.write_all();
-  CHECK(b.disk.read_at == std::vector{row_name{epoch{2}, 8}});
+  CHECK(b.disk.read_at == std::vector{entry_id{epoch{2}, 8}});
 }
 
 TEST_CASE(
@@ -233,24 +236,24 @@ TEST_CASE(
   b.begin_with({epoch{1}, 100}, 10);
   b.write_all();
   b.receive(sent.take());
-  b.receive({row::kind::events, key, epoch{3}, 151, epoch{3}});
+  b.receive({log_record::kind::entry, key, epoch{3}, 151, epoch{3}});
   b.write_all();
-  CHECK(b.disk.book.last(key) == row_name{epoch{3}, 151});
+  CHECK(b.disk.book.last(key) == entry_id{epoch{3}, 151});
 }
 
 TEST_CASE("replication: no row is taken before the map shows the node up "
           "[INV-KEEP-5]",
           "[actor][durable]") {
   bench b{false};
-  b.receive({row::kind::events, key, epoch{3}, 1});
+  b.receive({log_record::kind::entry, key, epoch{3}, 1});
   b.write_all();
-  CHECK(b.disk.book.last(key).number == 0);
+  CHECK(b.disk.book.last(key).index == 0);
   bool was_replaced = GENERATE(false, true); // while this node was away
   if (was_replaced)
     b.owner(3, epoch{4});
   b.driver.open({});
   b.write_all();
-  CHECK(b.disk.book.last(key).number == (was_replaced ? 0 : 1));
+  CHECK(b.disk.book.last(key).index == (was_replaced ? 0 : 1));
 }
 
 TEST_CASE("replication: a state gets its turn though rows never end",
@@ -263,7 +266,7 @@ TEST_CASE("replication: a state gets its turn though rows never end",
     b.fill_a_batch();
     b.write_one();
   }
-  CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
+  CHECK(b.disk.book.last(key) == entry_id{epoch{1}, 7});
 }
 
 TEST_CASE("replication: half a state whose rest does not come keeps no file",
@@ -299,7 +302,7 @@ TEST_CASE("replication: half a state whose rest does not come keeps no file",
     b.write_all();
     b.receive(again.take());
     b.write_all();
-    CHECK(b.disk.book.last(key) == row_name{epoch{3}, 150});
+    CHECK(b.disk.book.last(key) == entry_id{epoch{3}, 150});
   }
 }
 
@@ -312,26 +315,27 @@ TEST_CASE(
   bench b;
   b.driver.connected(node_id{2});
   b.owner(1, epoch{2}, large);
-  b.driver.append(nullptr, nullptr, {row::kind::events, large, epoch{2}, 1});
+  b.driver.append(nullptr, nullptr,
+                  {log_record::kind::entry, large, epoch{2}, 1});
   b.driver.add_snapshot(large, {epoch{2}, 1},
                         std::make_shared<const std::string>(32 * mib, 's'));
   b.write_all();
-  CHECK(b.disk.book.used() / mib == 4);
+  CHECK(b.disk.book.live_bytes() / mib == 4);
   b.begin_with({epoch{1}, 7}, 10);
   b.write_all();
-  CHECK(b.disk.book.last(key) == row_name{epoch{1}, 7});
+  CHECK(b.disk.book.last(key) == entry_id{epoch{1}, 7});
   proto::Kept stale; // to the start before, which had come as far
   stale.set_shipment(b.links.last % 1024);
   b.driver.receive(node_id{2}, frame_kind::kept, stale.SerializeAsString());
   b.write_all();
-  CHECK(b.disk.book.used() / mib == 4);
+  CHECK(b.disk.book.live_bytes() / mib == 4);
   for (int i = 0; i < 7; ++i) {
     proto::Kept all;
     all.set_shipment(b.links.last);
     b.driver.receive(node_id{2}, frame_kind::kept, all.SerializeAsString());
     b.write_all();
   }
-  CHECK(b.disk.book.find(large)->state.bytes == 32 * mib);
+  CHECK(b.disk.book.find(large)->snapshot.bytes == 32 * mib);
 }
 
 TEST_CASE("replication: a state that waits for a keeper holds up no other",
@@ -344,10 +348,11 @@ TEST_CASE("replication: a state that waits for a keeper holds up no other",
   without.stage = stage::running;
   without.owner = node_id{1};
   without.epoch = epoch{2};
-  without.keepers = keeper_set{{node_id{1}, node_id{3}}, {}, {}};
+  without.replicas = replica_set{{node_id{1}, node_id{3}}, {}, {}};
   b.driver.assign(key, without, {});
   for (auto one : {large, key}) {
-    b.driver.append(nullptr, nullptr, {row::kind::events, one, epoch{2}, 1});
+    b.driver.append(nullptr, nullptr,
+                    {log_record::kind::entry, one, epoch{2}, 1});
     auto bytes = one == large ? 32u << 20 : 10;
     b.driver.add_snapshot(one, {epoch{2}, 1},
                           std::make_shared<const std::string>(bytes, 's'));
@@ -357,8 +362,8 @@ TEST_CASE("replication: a state that waits for a keeper holds up no other",
     b.now += std::chrono::milliseconds{50};
     b.driver.tick(std::chrono::hours{1}, {}, [](node_id) { return false; });
   }
-  CHECK(b.disk.book.find(large)->state.bytes == 0);
-  CHECK(b.disk.book.find(key)->state.bytes == 10);
+  CHECK(b.disk.book.find(large)->snapshot.bytes == 0);
+  CHECK(b.disk.book.find(key)->snapshot.bytes == 10);
 }
 
 TEST_CASE("replication: the last room of a log is left for deletions",
@@ -368,14 +373,14 @@ TEST_CASE("replication: the last room of a log is left for deletions",
   b.disk.starved = true;
   std::string large(3u << 20, 'e');
   for (std::uint64_t number = 1; number <= 4; ++number) {
-    row next{row::kind::events, key, epoch{3}, number};
-    next.before = number > 1 ? epoch{3} : epoch{};
+    log_record next{log_record::kind::entry, key, epoch{3}, number};
+    next.previous_epoch = number > 1 ? epoch{3} : epoch{};
     next.body = large;
     b.receive(next);
     b.write_all();
   }
-  CHECK(b.disk.book.last(key).number == 2);
-  b.receive({row::kind::gone, key, epoch{3}});
+  CHECK(b.disk.book.last(key).index == 2);
+  b.receive({log_record::kind::erase, key, epoch{3}});
   b.write_all();
-  CHECK(b.disk.book.used() == 0);
+  CHECK(b.disk.book.live_bytes() == 0);
 }

@@ -6,7 +6,7 @@
 
 #include <caf/after.hpp>
 
-#include <troupe/cluster/keep/standby_scheduler.hpp>
+#include <troupe/cluster/replication/standby_scheduler.hpp>
 
 #include <test/tier.hpp>
 
@@ -114,7 +114,7 @@ TEST_CASE("standby: large ones leave workers to others, and small ones pass "
           "them",
           "[actor][durable][standby]") {
   std::vector<partition_id> made;
-  keep::standby_scheduler<caf::actor> all{
+  replication::standby_scheduler<caf::actor> all{
       {[&](partition_key key) {
          made.push_back(key.partition);
          return true;
@@ -299,7 +299,7 @@ TEST_CASE("standby: few are asked for at a time, and kept only if still wanted",
           "[actor][durable][standby]") {
   cluster c{1};
   int asked = 0;
-  keep::standby_scheduler<caf::actor> all{
+  replication::standby_scheduler<caf::actor> all{
       {[&](partition_key) { return ++asked > 0; },
        [](partition_key, const caf::actor&) {},
        [](partition_key) { return false; }},

@@ -37,7 +37,7 @@ TEST_CASE("state in parts: it is what protobuf reads, whatever the bytes",
     else if (damage > 0)
       tried.resize(random() % tried.size());
     proto::KeptState ours;
-    bool read = keep::read_in_parts(
+    bool read = replication::read_in_parts(
         tried, [&](std::string_view x) { ours.set_saved(std::string{x}); },
         [&](proto::KeptState& part) { ours.MergeFrom(part); });
     REQUIRE((read || damage > 0));
@@ -65,7 +65,7 @@ TEST_CASE("state in parts: it may have more than 2 GiB", "[actor][durable]") {
   tail.copy(at + size - tail.size(), tail.size());
   std::size_t loaded = 0;
   std::uint64_t number = 0;
-  CHECK(keep::read_in_parts(
+  CHECK(replication::read_in_parts(
       {at, size}, [&](std::string_view x) { loaded = x.size(); },
       [&](proto::KeptState& part) { number = part.number(); }));
   ::munmap(at, size);

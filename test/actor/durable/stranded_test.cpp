@@ -214,9 +214,9 @@ TEST_CASE("stranded: who was to give the state of a partition that is parked "
   c.run_for(10s);
   auto owner = bank.owner(0).value();
   auto next = 1 - owner;
-  auto keepers = bank.keepers(0);
-  auto third = std::ranges::max(keepers);
-  REQUIRE(keepers.size() == 3);
+  auto replicas = bank.keepers(0);
+  auto third = std::ranges::max(replicas);
+  REQUIRE(replicas.size() == 3);
   c.pause(next); // it counts as up, and says nothing of its disk
   c.crash(owner);
   c.run_until([&] { return bank.owner(0) == next; });

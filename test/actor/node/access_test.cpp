@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <spdlog/sinks/ostream_sink.h>
 
-#include <troupe/runtime/http/access_file.hpp>
+#include <troupe/runtime/http/access/access_file.hpp>
 #include <troupe/runtime/logger.hpp>
 
 #include "directory.hpp"
@@ -155,7 +155,7 @@ TEST_CASE(
   };
   CHECK(count("a: alice at 127.0.0.1 asks for POST /v1/nodes/b/drain") == 1);
   CHECK(count("a: HTTP refuses 127.0.0.1 GET /v1/status") == 1); // of many
-  CHECK(count("HTTP keeps its previous access rules: ") == 1);
+  CHECK(count("a keeps its previous HTTP access rules: ") == 1);
   CHECK(count("HTTP access rules reloaded from ") == 1);
 }
 

@@ -1,6 +1,6 @@
 #include <test/catch.hpp>
 
-#include <troupe/runtime/node/caller_log.hpp>
+#include <troupe/runtime/node/backend/caller_log.hpp>
 
 using namespace troupe;
 using namespace std::chrono_literals;

@@ -6,8 +6,8 @@
 #include <test/sim_fs/sim_fs.hpp>
 #include <test/unit/log/small_settings.hpp>
 
-#include <troupe/runtime/log/second_try.hpp>
-#include <troupe/runtime/node/disk_writer.hpp>
+#include <troupe/runtime/log/read_retry.hpp>
+#include <troupe/runtime/node/disk/disk_writer.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -47,7 +47,7 @@ struct lab {
             },
             [this] { ++warnings; }, [](auto&&...) {}, [](auto) {},
             [](auto, auto) {}, [this](bool starved) { is_starved = starved; }},
-        log_in_memory{{}, entries(1, 3).append});
+        raft_log_mirror{{}, entries(1, 3).append});
   }
 
   /// Runs `f` on the writer's thread, behind all that it was given.
@@ -162,7 +162,7 @@ TEST_CASE("disk writer: damaged or deleted files of the map are written anew",
   later.truncate_from = raft::log_index{39};
   l.writer->perform(persist{entries(4, 40, 400)});
   l.writer->perform(persist{later});
-  l.writer->look_at_map(true);
+  l.writer->request_map_check(true);
   bool was_sound = false;
   l.in_between([&, ending = ending, is_deleted = is_deleted] {
     was_sound = l.writer->map_damage().found == 0;
@@ -172,9 +172,9 @@ TEST_CASE("disk writer: damaged or deleted files of the map are written anew",
       else if (path.ends_with(ending))
         l.fs.find(path)->flip(ending == ".log" ? 512 : 0, 1);
   });
-  l.writer->look_at_map(!is_deleted);
+  l.writer->request_map_check(!is_deleted);
   l.in_between([] {});
-  l.writer->look_at_map(false); // the file that was made ahead
+  l.writer->request_map_check(false); // the file that was made ahead
   l.writer->perform(persist{entries(42, 42, 100, 2)});
   l.writer->stop();
   CHECK(was_sound);
@@ -194,7 +194,7 @@ TEST_CASE("disk writer: one failed call makes no state unreadable",
           "[actor][node]") {
   const int failures = GENERATE(1, 2);
   int calls = 0;
-  auto got = disk::with_second_try([&]() -> disk::result<int> {
+  auto got = disk::with_one_retry([&]() -> disk::result<int> {
     if (++calls <= failures)
       return disk::failed_call("read", "file", -EIO);
     return 7;
@@ -255,23 +255,23 @@ TEST_CASE("row writer: rows that find no room get that of files without use",
   std::uint64_t number = 0;
   auto state = [&](partition_id p, std::size_t size) {
     std::string body(size, 's'), out;
-    keep::write({keep::row::kind::state,
-                 {region_id{1}, p},
-                 epoch{1},
-                 ++number,
-                 {},
-                 0,
-                 0,
-                 size,
-                 body},
-                out);
+    replication::write({replication::log_record::kind::snapshot,
+                        {region_id{1}, p},
+                        epoch{1},
+                        ++number,
+                        {},
+                        0,
+                        0,
+                        size,
+                        body},
+                       out);
     return out;
   };
   for (partition_id i = 0; i < 40; ++i) // half of it is of use
     REQUIRE((*log)->append(state(i % 20, 6000)));
   fs.set_capacity(fs.used());
   std::promise<void> done;
-  row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  entry_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
   writer.append({state(0, 20'000)}, [&] { done.set_value(); });
   CHECK(done.get_future().wait_for(std::chrono::seconds{30})
         == std::future_status::ready);
@@ -289,7 +289,7 @@ TEST_CASE("row writer: under a quota it is full before a write is refused, and "
   auto log = disk::event_log::open(fs, "/d/events", settings);
   REQUIRE(log);
   fs.set_capacity(12'000);
-  row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  entry_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
   auto is_soon = [&](bool full, std::string rows, std::function<void()> then) {
     auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{30};
     do {
@@ -304,7 +304,9 @@ TEST_CASE("row writer: under a quota it is full before a write is refused, and "
     return writer.is_full() == full;
   };
   std::string row;
-  keep::write({keep::row::kind::events, {region_id{1}, 0}, epoch{1}, 1}, row);
+  replication::write(
+      {replication::log_record::kind::entry, {region_id{1}, 0}, epoch{1}, 1},
+      row);
   CHECK(is_soon(true, row, [] {}));
   CHECK(writer.is_starved());
   CHECK(is_soon(false, {}, [&] { fs.set_capacity(0); }));

@@ -5,7 +5,7 @@
 
 #include <troupe/actors/feed/feed_reader.hpp>
 #include <troupe/actors/payload/payload.hpp>
-#include <troupe/cluster/feed/reader_region.hpp>
+#include <troupe/cluster/map/reader_region.hpp>
 
 #include "directory.hpp"
 #include "http_client.hpp"

@@ -5,7 +5,7 @@
 #include <troupe/cluster/bootstrap/founding_set.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
-#include <troupe/runtime/node/own_identity.hpp>
+#include <troupe/runtime/node/membership/own_identity.hpp>
 #include <troupe/troupe.hpp>
 
 #include "directory.hpp"

@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <troupe/runtime/node/certificate_end.hpp>
-#include <troupe/runtime/node/http_keys.hpp>
+#include <troupe/runtime/health/node_checks.hpp>
+#include <troupe/runtime/node/settings/http_keys.hpp>
 #include <troupe/troupe.hpp>
 
 #include "http_client.hpp"
@@ -133,8 +133,10 @@ TEST_CASE("node: HTTP takes new certificates while it runs, and no wrong ones",
 TEST_CASE("node: the end of its certificate is told in time", "[actor][node]") {
   tls::date now{std::chrono::days{20'000}};
   auto told = [&](std::chrono::hours left) {
-    return problem_of_end("n1", {now - std::chrono::days{300}, now + left},
-                          now);
+    health::problems found;
+    check_certificate("n1", health::certificate_use::links,
+                      {now - std::chrono::days{300}, now + left}, now, found);
+    return found.empty() ? std::nullopt : std::optional{found[0]};
   };
   CHECK_FALSE(told(std::chrono::days{15}));
   REQUIRE(told(std::chrono::days{13}));

@@ -15,8 +15,8 @@
 
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
-#include <troupe/runtime/line_output.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/support/line_output.hpp>
 
 using namespace troupe;
 

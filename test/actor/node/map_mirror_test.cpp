@@ -1,7 +1,7 @@
 // What those see who read the map while it changes.
 #include <test/catch.hpp>
 
-#include <troupe/runtime/node/map_mirror.hpp>
+#include <troupe/runtime/node/membership/map_mirror.hpp>
 
 using namespace troupe;
 

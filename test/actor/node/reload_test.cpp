@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include <troupe/runtime/http/access_file.hpp>
+#include <troupe/runtime/http/access/access_file.hpp>
 #include <troupe/troupe.hpp>
 
 #include "directory.hpp"

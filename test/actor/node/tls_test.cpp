@@ -7,8 +7,8 @@
 
 #include <caf/scoped_actor.hpp>
 
-#include <troupe/runtime/file_watch.hpp>
 #include <troupe/runtime/link/link_keys.hpp>
+#include <troupe/runtime/support/file_watch.hpp>
 #include <troupe/troupe.hpp>
 
 using namespace troupe;

@@ -3,7 +3,7 @@
 #include <test/actor/partition/journal.hpp>
 #include <test/catch.hpp>
 
-#include <troupe/actors/partition/places.hpp>
+#include <troupe/actors/partition/feed_offsets.hpp>
 #include <troupe/actors/plane/ledger.hpp>
 
 using namespace troupe;
@@ -94,10 +94,10 @@ TEST_CASE("places: a message is not begun before the one that it names is done",
 TEST_CASE("places: a message waits for the answer of the one before it, though "
           "that has recorded its events",
           "[actor][partition][places]") {
-  places all;
+  feed_offsets all;
   ledger owed;
   auto id = [](std::uint64_t x) { return caf::make_message_id(x); };
-  using verdict = places::verdict;
+  using verdict = feed_offsets::verdict;
   owed.begin(nullptr, id(1));
   CHECK(all.begin({"S", 1, 3}, nullptr, id(1), owed) == verdict::begin);
   all.done({"S", 1, 3});
@@ -122,8 +122,8 @@ TEST_CASE("places: numbers that begin anew are not taken for old ones",
 
 TEST_CASE("places: times tell what is new, whatever the series [INV-FEED-6]",
           "[actor][partition][places]") {
-  using verdict = places::verdict;
-  places all;
+  using verdict = feed_offsets::verdict;
+  feed_offsets all;
   ledger owed;
   std::uint64_t requests = 0;
   auto begin = [&](std::uint64_t series, std::uint64_t number,
@@ -194,24 +194,24 @@ TEST_CASE("places: they go to the next owner, with and without a state",
 TEST_CASE("places: what earlier releases saved is read as it is",
           "[actor][partition][places]") {
   for (std::string saved : {"", "x", "saved", "\x9d\x1f\xb6\x42"}) {
-    CHECK(put_places(saved, {}) == saved);
-    auto back = take_places(saved);
+    CHECK(append_offsets(saved, {}) == saved);
+    auto back = split_offsets(saved);
     CHECK(back.saved == saved);
-    CHECK(back.places.empty());
+    CHECK(back.offsets.empty());
   }
 }
 
 TEST_CASE("places: any state comes back as it was saved",
           "[actor][partition][places]") {
   std::vector<stream_place> two{{"S", 1, 7}, {std::string{"\0x", 2}, 2, 9}};
-  auto with = put_places("saved", two);
+  auto with = append_offsets("saved", two);
   for (auto state : {std::string{}, std::string{"saved"}, with, with + "x",
                      with.substr(with.size() - 16)})
-    for (auto& places : {std::vector<stream_place>{}, two}) {
-      auto joined = put_places(state, places);
-      auto back = take_places(joined);
+    for (auto& offsets : {std::vector<stream_place>{}, two}) {
+      auto joined = append_offsets(state, offsets);
+      auto back = split_offsets(joined);
       CHECK(back.saved == state);
-      CHECK(back.places == places);
+      CHECK(back.offsets == offsets);
     }
-  CHECK_FALSE(take_places(put_places(std::nullopt, two)).saved);
+  CHECK_FALSE(split_offsets(append_offsets(std::nullopt, two)).saved);
 }

@@ -37,6 +37,7 @@ if(NOT TROUPE_SANITIZE) # the one row that takes no times
   set_tests_properties(compare_reports PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} RUN_SERIAL ON
     PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")
+  long_only(compare_reports)
 endif()
 troupe_peer(entities bench_envelope troupe_entities)
 troupe_peer(asio bench_envelope Boost::headers)

@@ -45,7 +45,7 @@ TEST_CASE("beside eight busy processes, and with handlers that never rest, no "
   std::set<std::string> happened;
   for (std::size_t i = 0; i < c.size(); ++i) {
     INFO(c[i].child.output());
-    CHECK(c[i].child.output().find("is reachable") == std::string::npos);
+    CHECK(c[i].child.output().find("[no_quorum]") == std::string::npos);
     for (auto& event : c[i].events(since))
       happened.insert(event["event"]);
   }

@@ -8,7 +8,7 @@ using namespace troupe::chaos;
 TEST_CASE(
     "the death of a leader that owns nothing fails no message and changes "
     "no partition [SF-6] [R-1]",
-    "[chaos][crash]") {
+    "[chaos][crash][quick]") {
   cluster c{{4, 16, {}}};
   c.start();
   auto* leader = c.leader();

@@ -37,7 +37,7 @@ finished ctl(const counter_node& through, std::vector<std::string> words) {
 } // namespace
 
 TEST_CASE("options come from a file; what can change at once does at SIGHUP",
-          "[chaos][options]") {
+          "[chaos][options][quick]") {
   cluster c{{3, 12, {}}};
   for (auto* n : {&c[0], &c[1], &c[2]}) {
     n->flags.insert(n->flags.end(), {"--config", n->data + ".toml"});

@@ -23,7 +23,7 @@ struct refusal {
 
 TEST_CASE("a cluster at rest routes, agrees and refuses "
           "[SF-1] [SF-2] [SF-3] [SF-4] [SF-9] [SF-11] [SF-12] [AR-2]",
-          "[chaos][routing]") {
+          "[chaos][routing][quick]") {
   cluster c{{3, 10, {}}};
   auto begun = clock::now();
   // In any order: the last founder first.

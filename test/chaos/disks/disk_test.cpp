@@ -11,7 +11,7 @@
 
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/log/identity_file.hpp>
-#include <troupe/runtime/node/row_writer.hpp>
+#include <troupe/runtime/node/disk/entry_writer.hpp>
 
 using namespace troupe::chaos;
 
@@ -57,7 +57,7 @@ TEST_CASE("a node that was replaced as a keeper deletes what it has",
 }
 
 TEST_CASE("a full disk takes no events, and loses none",
-          "[chaos][durable][disk]") {
+          "[chaos][durable][disk][quick]") {
   cluster c{{1, 4, {"--durable"}}};
   auto& node = c[0];
   small_disk disk{node.data, 200};
@@ -212,9 +212,9 @@ TEST_CASE("a disk that gets no rows notices that it has room to spare again",
       troupe::disk::posix_file_system(), data + "/events",
       {.node = {}, .self = {}, .begins_late = true});
   REQUIRE(log);
-  troupe::row_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
-  REQUIRE(eventually(seconds{30}, [&] { return !writer.has_room_to_spare(); }));
+  troupe::entry_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  REQUIRE(eventually(seconds{30}, [&] { return !writer.has_spare_space(); }));
   REQUIRE_FALSE(writer.is_full());
   disk.make_room();
-  CHECK(eventually(seconds{30}, [&] { return writer.has_room_to_spare(); }));
+  CHECK(eventually(seconds{30}, [&] { return writer.has_spare_space(); }));
 }

@@ -62,7 +62,7 @@ TEST_CASE("an owner that cannot read its only copy says so, and saves anew",
 
 TEST_CASE("a keeper's log is damaged while it runs: its partition goes on, "
           "and then moves there",
-          "[chaos][durable][disk]") {
+          "[chaos][durable][disk][quick]") {
   cluster c{{3, 1, {"--durable"}}};
   c.start();
   auto& heir = c[c[0].partitions()[0].owner == "n1" ? 1 : 0];
@@ -111,7 +111,7 @@ TEST_CASE("both logs rot or are deleted under load: the nodes find it, and "
   }
   CHECK(is_mended(c[0], 2));
   CHECK(is_mended(c[1], 2));
-  CHECK(says(c[1], "its log of events is repaired"));
+  CHECK(says(c[1], "[damage_repaired]"));
   CHECK(c[2].metric("troupe_damaged_files_total") == 0);
   CHECK(eventually(seconds{30}, [&] {
     auto health = c[2].get("/v1/health").text;
@@ -138,7 +138,7 @@ TEST_CASE("a node mends its log: the restarts of the others wait",
   for (std::size_t i = 1; i < 3; ++i) // it asks for one partition at a time
     c.net().delay(c[i].host(), c[0].host(), milliseconds{60});
   REQUIRE(std::filesystem::remove(c[0].data + "/events/0000000001.log"));
-  REQUIRE(says(c[0], "it cannot restart"));
+  REQUIRE(says(c[0], "cannot restart"));
   for (std::size_t i = 1; i < 3; ++i)
     REQUIRE(c[i].post("/v1/nodes/" + c[i].name + "/restart").good());
   for (std::size_t i = 1; i < 3; ++i)

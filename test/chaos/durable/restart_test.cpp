@@ -21,7 +21,7 @@ void wait_for_three_copies(cluster& c) {
 } // namespace
 
 TEST_CASE("a node restarts, and all partitions answer while it is away",
-          "[chaos][durable][restart]") {
+          "[chaos][durable][restart][quick]") {
   cluster c{handing_over()};
   c.start();
   wait_for_three_copies(c);

@@ -157,7 +157,7 @@ std::vector<int> without(int one) {
 
 TEST_CASE("[ER-2] [ER-5] election: three processes agree over UDP, and again "
           "after kill -9 of the leader, and of all",
-          "[chaos][group]") {
+          "[chaos][group][quick]") {
   electorate x{3};
   auto first = x.agree({1, 2, 3});
   auto killed = clock::now();

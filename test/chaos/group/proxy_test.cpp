@@ -100,7 +100,7 @@ constexpr milliseconds a_while{100};
 } // namespace
 
 TEST_CASE("proxy: what is said arrives, and who ends a direction ends it",
-          "[chaos][harness]") {
+          "[chaos][harness][quick]") {
   two_hosts x;
   x.connect();
   say(x.dialler, "hello");
@@ -119,7 +119,7 @@ TEST_CASE("proxy: what is said arrives, and who ends a direction ends it",
 }
 
 TEST_CASE("proxy: one way is stalled, the other goes on, and nothing is lost",
-          "[chaos][harness]") {
+          "[chaos][harness][quick]") {
   two_hosts x;
   x.connect();
   x.net.stall(x.one, x.other);
@@ -132,7 +132,7 @@ TEST_CASE("proxy: one way is stalled, the other goes on, and nothing is lost",
 }
 
 TEST_CASE("proxy: what is lost while a way is cut resets the connection after",
-          "[chaos][harness]") {
+          "[chaos][harness][quick]") {
   two_hosts x;
   x.connect();
   x.net.cut(x.one, x.other);
@@ -159,7 +159,7 @@ TEST_CASE("proxy: what is lost while a way is cut resets the connection after",
 }
 
 TEST_CASE("proxy: no connection comes about while one way is closed",
-          "[chaos][harness]") {
+          "[chaos][harness][quick]") {
   two_hosts x;
   SECTION("there") {
     x.net.cut(x.one, x.other);
@@ -173,7 +173,8 @@ TEST_CASE("proxy: no connection comes about while one way is closed",
   CHECK(x.take());
 }
 
-TEST_CASE("proxy: a way that is slow keeps the order", "[chaos][harness]") {
+TEST_CASE("proxy: a way that is slow keeps the order",
+          "[chaos][harness][quick]") {
   two_hosts x;
   x.connect();
   x.net.delay(x.one, x.other, a_while);
@@ -188,7 +189,7 @@ TEST_CASE("proxy: a way that is slow keeps the order", "[chaos][harness]") {
 }
 
 TEST_CASE("proxy: a connection breaks in the middle of what is said",
-          "[chaos][harness]") {
+          "[chaos][harness][quick]") {
   two_hosts x;
   x.connect();
   SECTION("after so many bytes") {
@@ -206,7 +207,7 @@ TEST_CASE("proxy: a connection breaks in the middle of what is said",
   CHECK(hear(x.taker, 4) == "anew");
 }
 
-TEST_CASE("proxy: nobody listens there", "[chaos][harness]") {
+TEST_CASE("proxy: nobody listens there", "[chaos][harness][quick]") {
   two_hosts x;
   x.door.close();
   x.dial();

@@ -121,7 +121,7 @@ std::string value_of(http_client& from, const std::string& key,
 
 TEST_CASE("[HR-5] group: what was acknowledged survives kill -9 of the leader, "
           "and of all",
-          "[chaos][group]") {
+          "[chaos][group][quick]") {
   kv_cluster x{3};
   auto leader = x.wait_for_leader();
   // A writer for each member, until told to stop; each keeps what was

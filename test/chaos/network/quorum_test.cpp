@@ -131,7 +131,7 @@ TEST_CASE(
     "a node is cut off and its partitions are given away: the strict ones "
     "begin elsewhere after they ended, those that keep running end when "
     "it hears of it [AR-11]",
-    "[chaos][network]") {
+    "[chaos][network][quick]") {
   witnessed c{{3, 6}};
   c.start();
   auto* leader = c.leader();

@@ -7,7 +7,7 @@
 
 using namespace troupe;
 using namespace troupe::chaos;
-using keep::row;
+using replication::log_record;
 
 namespace {
 
@@ -27,19 +27,19 @@ public:
     log_ = std::move(*opened);
   }
 
-  keep::row_name last() const { return log_->last(key); }
+  replication::entry_id last() const { return log_->last(key); }
 
-  void add(const row& what) {
+  void add(const log_record& what) {
     std::string bytes;
-    keep::write(what, bytes);
+    replication::write(what, bytes);
     REQUIRE(log_->append(bytes));
   }
 
   // Each says that the one before it is kept.
   void add_events(std::uint64_t of, std::uint64_t upto) {
-    for (auto end = last(); end.number < upto; end = last())
-      add({row::kind::events, key, epoch{of}, end.number + 1, end.epoch,
-           end.number});
+    for (auto end = last(); end.index < upto; end = last())
+      add({log_record::kind::entry, key, epoch{of}, end.index + 1, end.epoch,
+           end.index});
   }
 
 private:
@@ -56,7 +56,7 @@ TEST_CASE("of two disks a recovery takes the copy with what was kept last",
   for (std::size_t i : {1, 2, 0}) // the first one's log is the newest
     c[i].child.kill();
   std::size_t better = GENERATE(0, 1);
-  keep::row_name end;
+  replication::entry_id end;
   {
     log_of wins{c[better]};
     log_of loses{c[1 - better]};
@@ -68,7 +68,7 @@ TEST_CASE("of two disks a recovery takes the copy with what was kept last",
     SECTION("the state has events whose loss was accepted") {
       wins.add_events(1, 5);
       wins.add_events(2, 20);
-      loses.add({row::kind::state, key, epoch{1}, 9});
+      loses.add({log_record::kind::snapshot, key, epoch{1}, 9});
     }
     end = wins.last();
   }

@@ -119,12 +119,12 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
                      R"({"type": "counter.)" + type + R"(", "message": {}})");
   };
   auto count = [&] { return send("Get").body()["message"]["applied"]; };
-  auto keepers = [&](std::size_t by = 0) {
+  auto replicas = [&](std::size_t by = 0) {
     return c[by].get("/v1/regions/counter").body()["partitions"][0]["keepers"];
   };
   earlier.start();
   c.wait_settled();
-  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  REQUIRE(eventually(seconds{20}, [&] { return replicas().size() == 2; }));
   REQUIRE(c[0].post("/v1/regions/counter", R"({"copies_min": 1})").good());
   REQUIRE(send("Add").good());
   auto older = count();
@@ -132,7 +132,7 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
   REQUIRE(send("Add").good());
   REQUIRE(count() != older);
   // By the owner's map: an answer does not wait for that of others.
-  REQUIRE(keepers(3) == json::array({last.name}));
+  REQUIRE(replicas(3) == json::array({last.name}));
   last.child.kill();
   earlier.start();
   auto move = R"({"region": "counter", "partition": 0, "accept_loss": true, )"
@@ -152,7 +152,7 @@ TEST_CASE("the only keeper is gone for good: who accepts the loss goes on from "
   REQUIRE(send("Add").good());
   auto newer = count();
   last.start();
-  REQUIRE(eventually(seconds{20}, [&] { return keepers().size() == 2; }));
+  REQUIRE(eventually(seconds{20}, [&] { return replicas().size() == 2; }));
   earlier.child.kill();
   c.wait_settled();
   CHECK(count() == newer);
@@ -256,7 +256,8 @@ TEST_CASE("a recovery goes on after it was killed among its last steps",
   CHECK(l.problems().empty());
 }
 
-TEST_CASE("what is recovered has a keeper before it runs", "[chaos][durable]") {
+TEST_CASE("what is recovered has a keeper before it runs",
+          "[chaos][durable][quick]") {
   cluster c{{3, 4, {"--durable"}}};
   c.start();
   load l{c.fronts()};

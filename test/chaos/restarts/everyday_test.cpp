@@ -111,7 +111,7 @@ TEST_CASE("a first node that would found again is warned once others join",
 }
 
 TEST_CASE("a copied data directory is refused while its node runs [AR-9]",
-          "[chaos][start]") {
+          "[chaos][start][quick]") {
   cluster c;
   c.start();
   auto& original = c[2];

@@ -80,10 +80,10 @@ TEST_CASE("a full disk is told while the node runs, and so is its end",
   disk.make_room();
   CHECK(eventually(seconds{10}, [&] { return health()["healthy"] == true; }));
   // What it prints may come a little later.
-  for (auto* line :
-       {"only 0 MiB are free in ", "disk space is available again in "}) {
+  for (auto& line : {"only 0 MiB are free in " + node.data,
+                     std::string{" s: [disk_space_low]"}}) {
     INFO(node.child.output());
-    CHECK(eventually(seconds{5}, [&] { return says(node, line + node.data); }));
+    CHECK(eventually(seconds{5}, [&] { return says(node, line); }));
   }
 }
 

@@ -34,7 +34,7 @@ void start_elsewhere(cluster& c, std::size_t listed) {
 
 TEST_CASE("a rolling restart of all nodes moves nothing and keeps every state "
           "[AR-6] [AR-8] [R-19]",
-          "[chaos][restart]") {
+          "[chaos][restart][quick]") {
   cluster c;
   c.start();
   auto before = owners(c[0]);

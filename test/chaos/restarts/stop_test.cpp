@@ -92,7 +92,7 @@ TEST_CASE("cluster: a node ends that is told so at any moment of its start",
 }
 
 TEST_CASE("cluster: all nodes told to stop at once end soon, without a warning",
-          "[chaos][cluster]") {
+          "[chaos][cluster][quick]") {
   auto count = GENERATE(2u, 3u);
   cluster c{{count, 12, {}}};
   c.start();

@@ -5,7 +5,10 @@
 #include <thread>
 
 #include <troupe/entity.hpp>
+#ifdef HAS_NATS
 #include <troupe/nats.hpp>
+#endif
+#include <troupe/troupe.hpp>
 
 #include "faults.pb.h"
 
@@ -116,23 +119,50 @@ struct customer : troupe::entity<customer, Count> {
   }
 };
 
+#ifdef HAS_NATS
+struct nats_streams {
+  caf::actor outlet(troupe::program& app) {
+    client.emplace(troupe::nats::client_options{
+        .servers = {app.setting("nats", "")},
+        .domain = app.setting("domain", ""),
+        .nkey = app.setting("nkey", ""),
+        .nkey_seed = app.setting("nkey_seed", "")});
+    return *client->outlet(app.node(), {.subject = "out.{{key}}"});
+  }
+
+  void feed(troupe::program& app, const troupe::region& region) {
+    troupe::nats::feed_options options{.stream = "IN",
+                                       .subject = "in.{{key}}",
+                                       .type = "faults.Order",
+                                       .tries = 2,
+                                       .window_messages = 256,
+                                       .failed = app.setting("failed", "")};
+    if (app.setting("nats", "").empty())
+      return;
+    if (auto why = client->feed(app.node(), region, options))
+      throw std::runtime_error{why.detail};
+  }
+
+  std::optional<troupe::nats::client> client;
+};
+#else // the cases that use streams are skipped
+struct nats_streams {
+  caf::actor outlet(troupe::program&) { return {}; }
+  void feed(troupe::program&, const troupe::region&) {}
+};
+#endif
+
 } // namespace
 
 int main(int argc, char** argv) {
-  std::optional<troupe::nats::client> nats;
+  nats_streams nats;
   troupe::node_options defaults;
   defaults.configure_caf = [](caf::actor_system_config& config) {
     config.set("scheduler.max-threads", 2);
   };
   return troupe::run(argc, argv, defaults, [&](troupe::program& app) {
     auto& node = app.node();
-    auto server = app.setting("nats", "");
-    nats.emplace(troupe::nats::client_options{
-        .servers = {server},
-        .domain = app.setting("domain", ""),
-        .nkey = app.setting("nkey", ""),
-        .nkey_seed = app.setting("nkey_seed", "")});
-    auto receipts = *nats->outlet(node, {.subject = "out.{{key}}"});
+    auto receipts = nats.outlet(app);
     auto actor = [receipts](troupe::stateful_partition<counts>* self) {
       return count_orders(self, receipts);
     };
@@ -147,14 +177,6 @@ int main(int argc, char** argv) {
         node.spawn_region("actor", actor,
                           {.partitions = app.setting("partitions", 12u),
                            .durability = troupe::durability::replicated});
-    troupe::nats::feed_options feed{.stream = "IN",
-                                    .subject = "in.{{key}}",
-                                    .type = "faults.Order",
-                                    .tries = 2,
-                                    .window_messages = 256,
-                                    .failed = app.setting("failed", "")};
-    if (auto why =
-            server.empty() ? troupe::failure{} : nats->feed(node, region, feed))
-      throw std::runtime_error{why.detail};
+    nats.feed(app, region);
   });
 }

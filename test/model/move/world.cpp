@@ -105,18 +105,18 @@ void world::commit(state& s, log_ref next, std::string& broken) {
     set_broken("a move is taken back at the same epoch");
   if (logs_.at(next).says_lost)
     for (std::size_t i = 0; i < node_count; ++i)
-      if ((s.keepers >> i & 1) && lives(s, i) && logs_.is_up(s.log, id_of(i)))
+      if ((s.replicas >> i & 1) && lives(s, i) && logs_.is_up(s.log, id_of(i)))
         set_broken(std::string{"a state is called lost that "}
                    + letter(id_of(i)) + " had to keep");
   if (after.stage == stage::starting && after.source) {
-    s.keepers = bit(after.source.value - 1);
+    s.replicas = bit(after.source.value - 1);
     if (after.source != after.owner)
-      s.keepers |= bit(after.owner.value - 1);
+      s.replicas |= bit(after.owner.value - 1);
   } else if (after.stage == stage::running) {
-    s.keepers = 0;
+    s.replicas = 0;
     s.books.runs();
   } else if (logs_.at(next).says_lost) {
-    s.keepers = 0;
+    s.replicas = 0;
   }
   for (std::size_t i = 0; i < node_count; ++i)
     if (logs_.is_up(next, id_of(i)) && !logs_.is_up(s.log, id_of(i)))
@@ -190,7 +190,7 @@ digest world::digest_of(const state& s) const {
   };
   bytes(s.said_at[0], s.said_at[1], s.said_at[2], s.echo[0], s.echo[1],
         s.echo[2], s.cut, s.pending != 0);
-  bytes(s.dead, s.left, s.asked_to_leave, s.silent, s.keepers);
+  bytes(s.dead, s.left, s.asked_to_leave, s.silent, s.replicas);
   bytes(s.moves, s.rollbacks, s.hard_stops, s.overdue_fences, s.overdue_states,
         s.cuts, s.crashes, s.changes);
   s.books.add_to(d);

@@ -64,7 +64,7 @@ public:
     node_set left = 0;
     node_set asked_to_leave = 0;
     node_set silent = 0;    // for longer than its lease
-    node_set keepers = 0;   // of the state that the next actor starts from
+    node_set replicas = 0;  // of the state that the next actor starts from
     std::uint8_t moves = 0; // made so far; the others are left to make
     std::uint8_t rollbacks = 0, hard_stops = 0, overdue_fences = 0,
                  overdue_states = 0, cuts = 0, crashes = 0, changes = 0;

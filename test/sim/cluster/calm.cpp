@@ -30,7 +30,7 @@ std::string unrest_of_node(sim_node& node, sim_node& lead) {
 // What the partition wants is not there, and nothing else is to run it.
 bool waits_for_ever(const shard_map& map, const region_record& region,
                     partition_id p) {
-  return region.partitions[p].parked && !map.has_taker_beside({}, region, p);
+  return region.partitions[p].parked && !map.has_successor({}, region, p);
 }
 
 // A partition is where it fits best, and no node that suits it as well has

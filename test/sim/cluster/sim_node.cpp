@@ -165,7 +165,7 @@ void sim_node::plan_tick() {
 
 void sim_node::tick() {
   next_tick_ = boot_time::max();
-  for (auto id : core_->missed())
+  for (auto id : core_->findings().suspected)
     if (world_.node(id.value).only_slow() && world_.net().reachable(id_, id)
         && world_.net().reachable(id, id_))
       core_->acknowledges(now(), id);

@@ -272,7 +272,7 @@ void sim_node::perform(read_from_disk& x) {
                           ? replication_->load(x.key)
                           : disk_.read(x.key, x.epoch));
   };
-  if (disk_.events().last(x.key).number > 0)
+  if (disk_.events().last(x.key).index > 0)
     replication_->after_sync(read);
   else
     read();

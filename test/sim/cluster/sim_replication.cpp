@@ -32,10 +32,10 @@ bool sim_replication::perform() {
   if (out.write)
     node_.disk().append(std::move(*out.write),
                         node_.guarded([this] { write_done(); }));
-  for (auto& one : out.shipments) {
-    auto header = keep::shipment_header(one.number);
+  for (auto& one : out.requests) {
+    auto header = replication::append_header(one.sequence);
     send(one.to, frame_kind::rows,
-         std::string{header.data(), header.size()} + one.rows);
+         std::string{header.data(), header.size()} + one.records);
   }
   for (auto& one : out.acknowledgements)
     send(one.to, frame_kind::kept, encode(one.report));
@@ -43,8 +43,9 @@ bool sim_replication::perform() {
     node_.world_.time().after(
         node_.world_.luck().between(boot_time{0}, node_.disk().slowness()),
         node_.guarded([this, read] {
-          core_.read_done(read, std::vector{node_.disk().events().read_missing(
-                                    read.key, read.has, read.upto)});
+          core_.read_done(read,
+                          std::vector{node_.disk().events().read_missing(
+                              read.key, read.epoch_ends, read.last_index)});
         }));
   for (auto [key, index] : out.commits)
     if (auto found = owners_.find(key); found != owners_.end()) {
@@ -89,12 +90,13 @@ void sim_replication::session_ended(process_id peer) {
 void sim_replication::receive(process_id from, frame_kind kind,
                               std::string_view bytes) {
   if (kind == frame_kind::kept)
-    return core_.receive(node_.now(), from.node, *keep::decode_report(bytes));
-  auto number = keep::take_shipment_header(bytes).value();
+    return core_.receive(node_.now(), from.node,
+                         *replication::decode_report(bytes));
+  auto number = replication::take_append_header(bytes).value();
   core_.receive(node_.now(), from.node, number, bytes);
 }
 
-const keep::log_view& sim_replication::log() const {
+const replication::log_view& sim_replication::log() const {
   return node_.disk().events();
 }
 
@@ -106,14 +108,14 @@ state_on_disk sim_replication::load(partition_key key) const {
   auto last = log().last(key);
   return {partition_state{true, std::make_shared<const std::string>(
                                     std::to_string(last.epoch.value) + ' '
-                                    + std::to_string(last.number)
+                                    + std::to_string(last.index)
                                     + node_.disk().events().content(key))}};
 }
 
 // -- for the supervisor -------------------------------------------------------
 
 void sim_replication::assign(partition_key key, const assignment& row,
-                             keep::disk_counts disks) {
+                             replication::replica_counts disks) {
   core_.assign(node_.now(), key, row, disks);
 }
 
@@ -127,11 +129,11 @@ void sim_replication::drop(std::vector<partition_key> keys) {
 }
 
 void sim_replication::offer(node_id to, std::vector<partition_key> spare) {
-  send(to, frame_kind::kept, keep::encode({.spare = std::move(spare)}));
+  send(to, frame_kind::kept, replication::encode({.spare = std::move(spare)}));
 }
 
-std::vector<keep::finding>
-sim_replication::tick(boot_time patience, keep::room_of_nodes room,
+std::vector<replication::finding>
+sim_replication::tick(boot_time patience, replication::node_capacity room,
                       const std::function<bool(node_id)>& is_gone) {
   return core_.tick(node_.now(), patience, std::move(room), is_gone);
 }
@@ -167,7 +169,7 @@ void sim_replication::start(partition_key key, epoch at,
   auto& actor = owners_[key] = {at};
   if (stored.present) {
     std::istringstream in{*stored.bytes};
-    in >> actor.last.epoch.value >> actor.last.number;
+    in >> actor.last.epoch.value >> actor.last.index;
     char kind = 0;
     for (durable_history::state next = 0; in >> kind >> next;
          actor.state = next)
@@ -178,7 +180,7 @@ void sim_replication::start(partition_key key, epoch at,
   }
   check(key, registry.history.started(key, actor.state, registry.is_strict()));
   append(key, {""});
-  actor.gate.start_ends_at(actor.last.number);
+  actor.gate.start_ends_at(actor.last.index);
 }
 
 // A message sometimes stands for several, so that batches have several entries.
@@ -197,10 +199,10 @@ void sim_replication::append(partition_key key,
   auto& actor = owners_.at(key);
   std::vector<std::string_view> views{bodies.begin(), bodies.end()};
   if (core_.append({key, actor.epoch, actor.last, views})
-      == keep::replicator::append_result::stale_start)
+      == replication::replicator::append_result::stale_start)
     abort_start(key, actor.epoch);
-  actor.last = {actor.epoch, actor.last.number + bodies.size()};
-  actor.outputs.push(actor.last.number, {actor.last, actor.state});
+  actor.last = {actor.epoch, actor.last.index + bodies.size()};
+  actor.outputs.push(actor.last.index, {actor.last, actor.state});
 }
 
 void sim_replication::release(partition_key key) {

@@ -4,9 +4,9 @@
 #include <functional>
 #include <map>
 
-#include <troupe/cluster/keep/commit_gate.hpp>
-#include <troupe/cluster/keep/replicator.hpp>
 #include <troupe/cluster/node/replica_supervisor.hpp>
+#include <troupe/cluster/replication/commit_gate.hpp>
+#include <troupe/cluster/replication/replicator.hpp>
 
 #include "registry.hpp"
 
@@ -17,11 +17,12 @@ class sim_node;
 /// Runs the real `replicator`, `replica_supervisor` and `commit_gate` for one
 /// simulated process. An entry is "e" and a snapshot is "s", each followed by a
 /// `durable_history::state`.
-class sim_replication final : keep::replicator_port, public keep::state_store {
+class sim_replication final : replication::replicator_port,
+                              public replication::state_store {
 public:
   explicit sim_replication(sim_node& node);
 
-  keep::replica_supervisor supervisor;
+  replication::replica_supervisor supervisor;
 
   /// Returns false if there was nothing to perform.
   bool perform();
@@ -41,27 +42,27 @@ public:
 
 private:
   struct output {
-    keep::row_name entry;
+    replication::entry_id entry;
     durable_history::state state;
   };
   struct owner {
     troupe::epoch epoch;
-    keep::row_name last{};
+    replication::entry_id last{};
     durable_history::state state = 0;
-    keep::commit_gate gate{};
-    keep::output_queue<output> outputs{};
+    replication::commit_gate gate{};
+    replication::output_queue<output> outputs{};
   };
 
-  const keep::log_view& log() const override;
-  const keep::state_store& store() const override { return *this; }
+  const replication::log_view& log() const override;
+  const replication::state_store& store() const override { return *this; }
   std::uint64_t bytes(partition_key key) const override;
   void assign(partition_key key, const assignment& row,
-              keep::disk_counts disks) override;
+              replication::replica_counts disks) override;
   void open(std::vector<partition_key> spare) override;
   void drop(std::vector<partition_key> keys) override;
   void offer(node_id to, std::vector<partition_key> spare) override;
-  std::vector<keep::finding>
-  tick(boot_time patience, keep::room_of_nodes room,
+  std::vector<replication::finding>
+  tick(boot_time patience, replication::node_capacity room,
        const std::function<bool(node_id)>& is_gone) override;
   bool is_catching_up() const override;
   std::vector<node_id> slow_disks() const override {
@@ -78,7 +79,7 @@ private:
   void check(partition_key key, const std::string& violation);
 
   sim_node& node_;
-  keep::replicator core_;
+  replication::replicator core_;
   std::map<partition_key, owner> owners_;
   std::map<node_id, process_id> sessions_;
   std::deque<std::function<void()>> barriers_;

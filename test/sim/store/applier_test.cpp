@@ -29,11 +29,11 @@ struct replica {
     settings.segment_bytes = 64u << 10;
     settings.background = false;
     log = std::move(*disk::event_log::open(*files, "/events", settings));
-    for (int i = 0; i < 100 && *log->clean(); ++i) // before the program hosts
+    for (int i = 0; i < 100 && *log->compact(); ++i) // before the program hosts
       continue;
     applier.emplace(
         *log, std::make_shared<storage::record_store>(store),
-        storage::log_applier::surroundings{
+        storage::log_applier::dependencies{
             [this] { return now; }, [] { return std::set{key.region}; }});
   }
 
@@ -54,10 +54,11 @@ struct replica {
     auto body = entry.SerializeAsString();
     committed += random() % (history.size() - committed);
     std::string record;
-    keep::write({keep::row::kind::events, key, owner, history.size(),
-                 log->names(key).epoch_of(history.size() - 1), committed, 0, 0,
-                 body},
-                record);
+    replication::write({replication::log_record::kind::entry, key, owner,
+                        history.size(),
+                        log->summary_of(key).epoch_of(history.size() - 1),
+                        committed, 0, 0, body},
+                       record);
     REQUIRE(log->append(record));
   }
 
@@ -71,7 +72,7 @@ struct replica {
   void work() {
     now += 1s * static_cast<int>(random() % 4);
     applier->tick(random() % 50 == 0);
-    while (random() % 20 != 0 && *log->clean())
+    while (random() % 20 != 0 && *log->compact())
       continue;
   }
 
@@ -79,7 +80,7 @@ struct replica {
     now += 2s; // a salvage that has failed waits so long
     applier->catch_up(key);
     REQUIRE(!applier->has_lost(key));
-    REQUIRE(applier->records().applied(key).number <= committed);
+    REQUIRE(applier->records().applied(key).index <= committed);
     entities::store expected{nullptr}, found{nullptr};
     for (auto& writes : history)
       expected.apply(writes);
@@ -140,7 +141,7 @@ TEST_CASE("applier: a store behind its checkpoint counts as damaged") {
     for (int i = 0; i < 10; ++i)
       node.append();
     node.applier->checkpoint_all();
-    REQUIRE(node.log->clean());
+    REQUIRE(node.log->compact());
   }
   node.check();
   *node.store = GENERATE(true, false) ? earlier : storage::memory_store{};
@@ -157,7 +158,7 @@ TEST_CASE("applier: an interrupted salvage continues [INV-STORE-6]") {
   for (int i = 0; i < 10; ++i)
     node.append();
   node.applier->checkpoint_all();
-  REQUIRE(node.log->clean());
+  REQUIRE(node.log->compact());
   node.store->corrupt("other", "other");
   node.store->scrub(0);
   node.store->refuses_writes = true;

@@ -617,7 +617,7 @@ TEST_CASE("coordinator: the only keeper of a partition does not leave",
   auto& change = *entry.add_commands()->mutable_configure_region();
   change.set_region("r");
   change.set_copies_min(1);
-  keeper_set next{{other}, {}, l.row(0).keepers->changed_at};
+  replica_set next{{other}, {}, l.row(0).replicas->changed_at};
   if (!alone)
     next.nodes.push_back(owner);
   auto& row = *entry.add_commands()->mutable_keep()->add_rows();
@@ -625,7 +625,7 @@ TEST_CASE("coordinator: the only keeper of a partition does not leave",
   row.set_epoch(l.row(0).epoch.value);
   to_proto(next, *row.mutable_keepers());
   l.apply(entry);
-  REQUIRE(l.row(0).keepers->has(other));
+  REQUIRE(l.row(0).replicas->has(other));
   ask_to_leave(l, other.value);
   l.next();
   CHECK(l.leader.leaving().contains(other) == !alone);

@@ -58,7 +58,7 @@ TEST_CASE("cuts: a move that balances waits for the link",
   l.intend(3, proto::INTENT_DRAIN);
   for (int i = 0; i < 60; ++i)
     l.run_for(1s);
-  if (l.row(0).keepers) // a keeper would need no link to the owner
+  if (l.row(0).replicas) // a keeper would need no link to the owner
     l.keep([&](partition_id p) { return std::vector{l.row(p).owner}; });
   l.intend(3, proto::INTENT_UNSPECIFIED);
   l.go_on();

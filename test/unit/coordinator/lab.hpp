@@ -88,7 +88,7 @@ struct coordinator_lab {
       one.set_region(1);
       one.set_partition(p);
       one.set_epoch(row(p).epoch.value);
-      to_proto(troupe::keeper_set{of(p), {}, row(p).keepers->changed_at},
+      to_proto(troupe::replica_set{of(p), {}, row(p).replicas->changed_at},
                *one.mutable_keepers());
     }
     apply(entry);

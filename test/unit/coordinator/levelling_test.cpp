@@ -23,7 +23,7 @@ struct uneven_lab : coordinator_lab {
     for (; span > 0s; --span)
       run_for(1s);
     return std::count_if(rows().begin(), rows().end(), [](const auto& a) {
-      return bool{a.keepers->learner};
+      return bool{a.replicas->learner};
     });
   }
 };
@@ -53,8 +53,8 @@ TEST_CASE("levelling: no keeper is dropped in place of an owner that goes",
   l.pass(100ms);
   l.step();
   for (const auto& a : l.rows()) {
-    CHECK(a.keepers->has(node_id{1}) == (a.owner == node_id{1}));
-    CHECK(a.keepers->nodes.size() == (a.owner == node_id{1} ? 4 : 3));
+    CHECK(a.replicas->has(node_id{1}) == (a.owner == node_id{1}));
+    CHECK(a.replicas->nodes.size() == (a.owner == node_id{1} ? 4 : 3));
   }
 }
 
@@ -68,12 +68,12 @@ TEST_CASE("levelling: a slow learner gives way, but not to one that was slow",
   l.run_for(200ms);
   auto after_it_was_slow = [&] {
     proto::Facts facts;
-    facts.add_slow_disks(l.row(0).keepers->learner.value);
+    facts.add_slow_disks(l.row(0).replicas->learner.value);
     l.hear(l.row(0).owner, facts);
     l.run_for(200ms);
-    return l.row(0).keepers->learner;
+    return l.row(0).replicas->learner;
   };
-  auto first = l.row(0).keepers->learner;
+  auto first = l.row(0).replicas->learner;
   REQUIRE(first);
   auto second = after_it_was_slow();
   CHECK(second);

@@ -205,7 +205,7 @@ TEST_CASE(
   lab l{3, many, narrow(), {}, "balanced", {}, durability::replicated};
   l.run();
   l.keep([&](partition_id p) {
-    auto all = l.row(p).keepers->nodes;
+    auto all = l.row(p).replicas->nodes;
     if (p < many - per_entry)
       all.push_back(node_id{l.row(p).owner.value % 3 + 1});
     return all;
@@ -213,7 +213,7 @@ TEST_CASE(
   l.pass(100ms);
   l.step();
   for (partition_id p = 0; p < many; ++p)
-    CHECK(bool{l.row(p).keepers->learner} == (p >= many - per_entry));
+    CHECK(bool{l.row(p).replicas->learner} == (p >= many - per_entry));
 }
 
 TEST_CASE("coordinator: a plan is given up when something else happens",
@@ -398,7 +398,7 @@ TEST_CASE(
 TEST_CASE("coordinator: the keepers of very many partitions are looked at in "
           "pieces, and those that are to move ahead of their turn",
           "[unit][coordinator]") {
-  constexpr std::uint32_t piece = replica_planner::piece_max;
+  constexpr std::uint32_t piece = replica_planner::batch_max;
   cluster_settings wide;
   wide.entry_partitions_max = 4 * piece;
   lab l{3, 3 * piece + 1, wide, {}, "balanced", {}, durability::replicated};
@@ -408,7 +408,7 @@ TEST_CASE("coordinator: the keepers of very many partitions are looked at in "
   }
   auto learners = [&] {
     return std::count_if(l.rows().begin(), l.rows().end(),
-                         [](auto& a) { return bool{a.keepers->learner}; });
+                         [](auto& a) { return bool{a.replicas->learner}; });
   };
   REQUIRE(learners() == 0);
   REQUIRE(l.leader.is_busy()); // the first piece had its turn before they ran
@@ -418,7 +418,7 @@ TEST_CASE("coordinator: the keepers of very many partitions are looked at in "
     l.pass(100ms);
     all(l);
     CHECK(learners() == so_far);
-    CHECK(l.row(0).keepers->learner == node_id{heir});
+    CHECK(l.row(0).replicas->learner == node_id{heir});
   }
 }
 
@@ -434,7 +434,7 @@ TEST_CASE("coordinator: owners' wishes for other keepers fill half an entry, "
     row.set_region(1);
     row.set_partition(i % 6);
     row.set_epoch(a.epoch.value);
-    to_proto(*a.keepers, *row.mutable_keepers());
+    to_proto(*a.replicas, *row.mutable_keepers());
     l.leader.request(l.now, {node_id{1}, 100 + i}, what, l.map);
   }
   for (int commands : {3, 3, 12})

@@ -152,7 +152,7 @@ TEST_CASE("reports: who is no keeper of a durable partition has nothing of it "
   fill(*entry.add_commands()->mutable_started()->add_rows());
   lab.apply(entry);
   auto& a = *lab.map.find(key);
-  REQUIRE(a.keepers);
+  REQUIRE(a.replicas);
   proto::Facts facts;
   fill(*facts.add_holding());
   node_reports all;

@@ -28,11 +28,11 @@ struct standby_lab : coordinator_lab {
     to.set_region(1);
     to.set_partition(p);
     to.set_epoch(row(p).epoch.value);
-    to.mutable_keepers()->set_changed_at(row(p).keepers->changed_at.value);
+    to.mutable_keepers()->set_changed_at(row(p).replicas->changed_at.value);
     for (auto id : nodes)
       to.mutable_keepers()->add_nodes(id);
     apply(entry);
-    REQUIRE(row(p).keepers->nodes.size() == nodes.size());
+    REQUIRE(row(p).replicas->nodes.size() == nodes.size());
   }
 
   boot_time until_down() {

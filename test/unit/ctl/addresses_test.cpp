@@ -189,14 +189,14 @@ TEST_CASE("troupectl: watch stays with a node that has nothing to say",
 
 TEST_CASE("troupectl: a node without a map is passed over", "[unit][ctl]") {
   ctl_fixture newcomer, member;
-  http::health none{true, false, "not yet a member"};
+  http::node_health none{true, false, "not yet a member"};
   none.has_map = false;
   newcomer.backend.set_health(none);
   auto both = newcomer.server.address() + ',' + member.server.address();
   CHECK(ctl::run({"regions", "--addr", both}).code == 0);
   CHECK(ctl::run({"region", "counter", "--weight", "1=5", "--addr", both}).code
         == 0);
-  CHECK(member.backend.changed.weights.size() == 1);
+  CHECK(member.backend.changed.weights().size() == 1);
   CHECK(newcomer.run({"regions"}).code == 1);
 }
 

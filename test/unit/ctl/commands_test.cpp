@@ -114,7 +114,10 @@ TEST_CASE("troupectl: a move that ends elsewhere is a failure", "[unit][ctl]") {
     if (!contains(out, "0 of 1 moved"))
       return;
     f.backend.delay_moves(0);
-    f.backend.move({}, {"counter", 0, "n2"}, [](auto) {});
+    proto::MoveRequest first;
+    first.set_region("counter");
+    first.set_to("n2");
+    f.backend.move({}, first, false, [](auto) {});
   };
   auto x = f.run({"move", "counter", "0", "--to", "n3", "--wait"},
                  {{}, false, roll_back});
@@ -198,9 +201,11 @@ TEST_CASE("troupectl: a drain that somebody takes back is a failure",
     if (!contains(out, owns ? "partitions left" : "other nodes are copying"))
       return;
     if (restarts)
-      f.backend.restart({}, "n1", [](auto) {});
+      f.backend.command_node({}, "n1", http::node_command::restart,
+                             [](auto) {});
     else
-      f.backend.undrain({}, "n1", [](auto) {});
+      f.backend.command_node({}, "n1", http::node_command::undrain,
+                             [](auto) {});
   };
   auto x = f.run({"drain", "n1"}, {{}, false, take_back});
   CHECK(x.code == 1);
@@ -237,9 +242,9 @@ TEST_CASE("troupectl: a region is deleted, by force only if that is said",
   auto x = f.run({"delete-region", "counter"});
   CHECK(x.code == 0);
   CHECK(x.out == "region counter is deleted\n");
-  CHECK(f.backend.changed.region == "counter");
-  CHECK_FALSE(f.backend.changed.force);
+  CHECK(f.backend.deleted.region() == "counter");
+  CHECK_FALSE(f.backend.deleted.force());
   CHECK(f.run({"delete-region", "a/b", "--force"}).code == 0);
-  CHECK(f.backend.changed.region == "a/b");
-  CHECK(f.backend.changed.force);
+  CHECK(f.backend.deleted.region() == "a/b");
+  CHECK(f.backend.deleted.force());
 }

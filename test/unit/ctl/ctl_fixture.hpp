@@ -4,7 +4,7 @@
 #include <test/unit/ctl/process.hpp>
 #include <test/unit/http/fake_backend.hpp>
 
-#include <troupe/runtime/http/http_server.hpp>
+#include <troupe/runtime/http/server/http_server.hpp>
 
 namespace troupe::ctl {
 

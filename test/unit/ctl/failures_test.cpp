@@ -179,7 +179,7 @@ TEST_CASE("troupectl: numbers are decimal, and none is no zero",
   CHECK(f.run({"move", "counter", "0x1", "--to", "n3"}).code == 2);
   CHECK(f.run({"ping", "counter", "--partition", ""}).code != 0);
   CHECK(f.run({"region", "counter", "--partitions", "010"}).code == 0);
-  CHECK(f.backend.changed.partitions == 10);
+  CHECK(f.backend.changed.partitions() == 10);
   CHECK(f.run({"move", "counter", "00", "--to", "n2"}).code == 0);
 }
 

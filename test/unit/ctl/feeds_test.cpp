@@ -30,8 +30,9 @@ struct reader {
         CHECK(skipped.number() == 4711);
         now.clear_failing();
       }
-      done(http::send_reply{
-          troupe::type_name_of(now), now.SerializeAsString(), "n2", 0, {}, {}});
+      done(http::send_reply{.type = troupe::type_name_of(now),
+                            .node = "n2",
+                            .payload = now.SerializeAsString()});
     };
   }
 

@@ -1,6 +1,7 @@
 #include <test/unit/ctl/ctl_fixture.hpp>
 
 #include <nlohmann/json.hpp>
+#include <troupe/cluster/map/codec.hpp>
 
 using namespace troupe;
 using namespace troupe::ctl;
@@ -213,13 +214,14 @@ TEST_CASE("troupectl: region shows settings and changes them", "[unit][ctl]") {
   CHECK(x.out
         == "region counter has the requested options, from map version 101\n");
   auto& got = f.backend.changed;
-  CHECK(got.partitions == 128);
-  CHECK(got.weights == std::map<partition_id, std::uint32_t>{{3, 200}, {4, 2}});
-  CHECK(got.strategy == "pinned");
-  CHECK(got.strategy_options
+  CHECK(got.partitions() == 128);
+  CHECK(std::map(got.weights().begin(), got.weights().end())
+        == std::map<partition_id, std::uint32_t>{{3, 200}, {4, 2}});
+  CHECK(got.strategy() == "pinned");
+  CHECK(from_proto(got.strategy_options())
         == std::map<std::string, std::string>{{"0-3", "n1"}});
-  CHECK(got.if_version == 42);
-  CHECK(got.force);
+  CHECK(got.expected_version() == 42);
+  CHECK(got.force());
   x = f.run({"region", "counter", "--weight", "3=2", "--if-version", "41"});
   CHECK(x.code == 1);
   CHECK(contains(x.err, "is at version 42"));
@@ -228,6 +230,7 @@ TEST_CASE("troupectl: region shows settings and changes them", "[unit][ctl]") {
   CHECK(x.code == 2);
   CHECK(contains(x.err, "from 1 to 1000000, not '0'"));
   CHECK(f.run({"region", "counter", "--partitions", "0"}).code == 2);
+  CHECK(f.run({"region", "counter", "--strategy", ""}).code == 2);
   CHECK(f.run({"region", "none"}).code == 1);
 }
 
@@ -240,21 +243,21 @@ TEST_CASE("troupectl: region changes every option, or only shows what would "
                   "--overrun", "exit"});
   CHECK(x.code == 0);
   auto& got = f.backend.changed;
-  CHECK(got.roles == std::vector<std::string>{"a", "b"});
-  CHECK(got.keep_running == true);
-  CHECK(got.overrun == "exit");
+  CHECK(std::ranges::equal(got.roles().roles(), std::array{"a", "b"}));
+  CHECK(got.keep_running() == true);
+  CHECK(to_string(overrun_policy(got.overrun())) == "exit");
   CHECK(
       f.run({"region", "counter", "--roles", "", "--keep-running", "off"}).code
       == 0);
-  CHECK(got.roles == std::vector<std::string>{});
-  CHECK(got.keep_running == false);
+  CHECK((got.has_roles() && got.roles().roles().empty()));
+  CHECK((got.has_keep_running() && !got.keep_running()));
   got = {};
   CHECK(f.run({"region", "counter", "--want", "", "--dry-run"}).code == 0);
   x = f.run({"region", "counter", "--overrun", "fence", "--dry-run"});
   CHECK(x.code == 0);
   CHECK(contains(x.out, "would change: overrun wait to fence\n"));
   CHECK(contains(x.out, "1 move\n"));
-  CHECK(got.region.empty());
+  CHECK(got.region().empty());
   CHECK(f.run({"region", "counter", "--dry-run"}).code == 2);
   CHECK(f.run({"region", "counter", "--keep-running", "maybe"}).code == 2);
   CHECK(f.run({"region", "counter", "--overrun", "stop"}).code == 2);

@@ -1,6 +1,6 @@
 #include <test/unit/ctl/ctl_fixture.hpp>
 
-#include <troupe/runtime/http/access_file.hpp>
+#include <troupe/runtime/http/access/access_file.hpp>
 
 #include <filesystem>
 #include <fstream>

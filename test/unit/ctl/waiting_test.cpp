@@ -13,10 +13,13 @@ namespace {
 
 /// A cluster whose plan is empty after some looks at it.
 struct settling_backend : http::fake_backend {
-  void plan(std::string, http::callback<http::plan_view> done) override {
-    http::plan_view out;
+  void submit(const http::caller& by, proto::CommandRequest request,
+              http::callback<proto::CommandReply> done) override {
+    if (!request.has_plan())
+      return fake_backend::submit(by, request, done);
+    proto::CommandReply out;
     if (looks > 0 && --looks > 0)
-      out.waiting_for = "1 move under way";
+      out.set_waiting_for("1 move under way");
     done(out);
   }
 

@@ -12,7 +12,7 @@
 using namespace troupe;
 using namespace troupe::disk;
 using namespace troupe::test;
-using keep::row;
+using replication::log_record;
 
 namespace {
 
@@ -45,10 +45,10 @@ public:
   void look() const {
     for (std::uint64_t file = 1; file > 0;)
       file = log->check(file);
-    log->look_at_files();
+    log->check_files();
     for (int steps = 0;; ++steps) {
       REQUIRE(steps < 1000); // it comes to rest
-      auto cleaned = log->clean();
+      auto cleaned = log->compact();
       REQUIRE(cleaned);
       if (!*cleaned)
         return;
@@ -56,7 +56,7 @@ public:
   }
 
   std::string text_of(partition_id p) const {
-    auto bytes = log->state(key(p));
+    auto bytes = log->read_state(key(p));
     if (!bytes)
       return bytes.error().what;
     proto::KeptState state;
@@ -79,22 +79,24 @@ public:
     proto::KeptEvents events;
     events.add_events()->set_data(text);
     auto body = events.SerializeAsString();
-    row next{row::kind::events, key(p), epoch{3}, ++numbers_.at(p)};
-    next.before = next.number > 1 ? next.epoch : epoch{};
+    log_record next{log_record::kind::entry, key(p), epoch{3},
+                    ++numbers_.at(p)};
+    next.previous_epoch = next.index > 1 ? next.epoch : epoch{};
     next.body = body;
     std::string rows;
-    keep::write(next, rows);
+    replication::write(next, rows);
     if (is_kept)
-      keep::write({row::kind::kept, key(p), next.epoch, next.number}, rows);
+      replication::write(
+          {log_record::kind::commit, key(p), next.epoch, next.index}, rows);
     REQUIRE(hurt.log->append(rows));
     REQUIRE(whole.log->append(rows));
   }
 
-  void give(const keep::lack& what) const {
-    auto state = whole.log->state_for(what);
+  void give(const replication::repair_need& what) const {
+    auto state = whole.log->export_snapshot(what);
     REQUIRE(state);
-    hurt.log->mend({what.key, what.upto,
-                    std::make_shared<const std::string>(state.value_or(""))});
+    hurt.log->repair({what.key, what.last,
+                      std::make_shared<const std::string>(state.value_or(""))});
   }
 
   void flip(const std::string& text) {
@@ -176,7 +178,7 @@ TEST_CASE("damage: a sound log is left as it is", "[unit][events]") {
   both.hurt.look();
   both.hurt.fs.has_descriptors = false;
   both.hurt.look();
-  CHECK(!both.hurt.log->state(key(0)));
+  CHECK(!both.hurt.log->read_state(key(0)));
   CHECK(both.hurt.log->damage().found == 0);
   CHECK(both.hurt.fs.calls() <= calls + files); // a sync before each is read
 }
@@ -203,8 +205,8 @@ TEST_CASE("damage: what waits for others is not read again by the cleaning",
   both.hurt.look();
   CHECK(both.hurt.log->damage().partitions == 1);
   auto before = both.hurt.fs.bytes_read();
-  CHECK(both.hurt.log->look_at_files());
-  CHECK(!*both.hurt.log->clean());
+  CHECK(both.hurt.log->check_files());
+  CHECK(!*both.hurt.log->compact());
   CHECK(both.hurt.fs.bytes_read() - before < 100);
 }
 
@@ -219,22 +221,22 @@ TEST_CASE("damage: only rows that are kept, and the same, are replaced "
     both.flip("open");
     both.hurt.look();
     REQUIRE(log.unreadable().size() == 1);
-    CHECK(log.unreadable()[0].upto == keep::row_name{});
+    CHECK(log.unreadable()[0].last == replication::entry_id{});
     both.give({key(0), {epoch{3}, 2}});
     both.hurt.look();
-    CHECK(log.names(key(0)).kept() == 1);
+    CHECK(log.summary_of(key(0)).committed() == 1);
     both.write(0, "next");
   }
   SECTION("a row of another owner is neither given nor taken") {
     both.flip("first");
     both.hurt.look();
-    keep::row_name other{epoch{4}, 1};
-    CHECK(!both.whole.log->state_for({key(0), other}));
-    CHECK(!both.whole.log->state_for({key(0), {epoch{3}, 3}}));
-    CHECK(!log.state_for({key(0), {epoch{3}, 1}}));
-    log.mend({key(0), other, std::make_shared<const std::string>("other")});
+    replication::entry_id other{epoch{4}, 1};
+    CHECK(!both.whole.log->export_snapshot({key(0), other}));
+    CHECK(!both.whole.log->export_snapshot({key(0), {epoch{3}, 3}}));
+    CHECK(!log.export_snapshot({key(0), {epoch{3}, 1}}));
+    log.repair({key(0), other, std::make_shared<const std::string>("other")});
     both.hurt.look();
-    CHECK(log.last(key(0)) == keep::row_name{epoch{3}, 2});
+    CHECK(log.last(key(0)) == replication::entry_id{epoch{3}, 2});
   }
   REQUIRE(log.unreadable().size() == 1);
   both.give(log.unreadable()[0]);
@@ -262,8 +264,8 @@ TEST_CASE("damage: a repair says how much room it waits for",
   both.hurt.fs.find(first_file)->flip(1, 1);
   log.check(1);
   auto needs_with = [&](std::uint64_t free) {
-    log.look_at_files();
-    REQUIRE(log.clean(false, free));
+    log.check_files();
+    REQUIRE(log.compact(false, free));
     return log.damage().needs_free;
   };
   auto needed = needs_with(0);
@@ -281,10 +283,10 @@ TEST_CASE("damage: a repair goes on when there is room, without a new event",
   log->check(1);
   REQUIRE(fs.unlink("/events/0000000002.log") == 0);
   fs.set_capacity(fs.used());
-  REQUIRE(!log->clean(true, 0));
-  REQUIRE(log->found_no_room());
-  log->look_at_files();
-  CHECK(log->clean(true, 0)); // it does not try again in vain
+  REQUIRE(!log->compact(true, 0));
+  REQUIRE(log->is_out_of_space());
+  log->check_files();
+  CHECK(log->compact(true, 0)); // it does not try again in vain
   fs.set_capacity(0);
   both.hurt.look();
   REQUIRE(log->unreadable().size() == 1);
@@ -300,7 +302,7 @@ TEST_CASE("damage: all files are deleted, also those that are to be used again",
   while (both.hurt.fs.paths().size() < log.files() + 5) {
     both.write(1, std::string(3000, 'x'));
     std::string gone;
-    keep::write({row::kind::gone, key(1), epoch{3}}, gone);
+    replication::write({log_record::kind::erase, key(1), epoch{3}}, gone);
     REQUIRE((log.append(gone) && both.whole.log->append(gone)));
     while (log.files() > 8)
       both.hurt.look();
@@ -309,9 +311,9 @@ TEST_CASE("damage: all files are deleted, also those that are to be used again",
   for (auto& path : both.hurt.fs.paths())
     if (path.starts_with("/events/"))
       both.hurt.fs.unlink(path);
-  CHECK(!log.state(key(0))); // it knows of that file alone
+  CHECK(!log.read_state(key(0))); // it knows of that file alone
   for (int i = 0; i < 10; ++i)
-    REQUIRE(log.clean());
+    REQUIRE(log.compact());
   for (int round = 0; round < 3; ++round) {
     for (auto& one : log.unreadable())
       both.give(one);
@@ -325,14 +327,15 @@ TEST_CASE("damage: a state mends it though many files come between its pieces",
   twins both{1};
   both.write(0, "rotten");
   both.flip("rotten");
-  auto state = both.whole.log->state_for({key(0), {epoch{3}, 1}}).value_or("");
+  auto state =
+      both.whole.log->export_snapshot({key(0), {epoch{3}, 1}}).value_or("");
   auto put = [&](std::size_t offset, std::size_t bytes) {
-    row piece{row::kind::state, key(0), epoch{3}, 1};
+    log_record piece{log_record::kind::snapshot, key(0), epoch{3}, 1};
     piece.offset = offset;
     piece.total = state.size();
     piece.body = std::string_view{state}.substr(offset, bytes);
     std::string rows;
-    keep::write(piece, rows);
+    replication::write(piece, rows);
     REQUIRE(both.hurt.log->append(rows));
   };
   put(0, 4);

@@ -58,8 +58,9 @@ public:
     after_ = kept_;
     for (auto& [p, one] : kept_)
       if (one.number > 0 && p != left)
-        keep::write({keep::row::kind::kept, key(p), epoch{one.at}, one.number},
-                    rows);
+        replication::write({replication::log_record::kind::commit, key(p),
+                            epoch{one.at}, one.number},
+                           rows);
     if (random_() % 8 == 0)
       put_state(rows);
     for (auto n = random_() % 6; n > 0 || rows.empty(); n -= n > 0)
@@ -68,7 +69,7 @@ public:
       return false;
     kept_ = after_;
     return with_room([&] {
-      auto cleaned = log_->clean();
+      auto cleaned = log_->compact();
       cleans_ += cleaned && *cleaned;
       return bool{cleaned};
     });
@@ -113,7 +114,7 @@ private:
   static partition_key key(partition_id p) { return {region_id{3}, p}; }
 
   std::string text_of(partition_id p) {
-    auto bytes = log_->state(key(p));
+    auto bytes = log_->read_state(key(p));
     if (!bytes)
       return bytes.error().what;
     if (!*bytes)
@@ -131,7 +132,7 @@ private:
   // until then.
   bool with_room(const std::function<bool()>& f) {
     while (!f()) {
-      if (!simulated_ || simulated_->dead() || !log_->found_no_room())
+      if (!simulated_ || simulated_->dead() || !log_->is_out_of_space())
         return false;
       ++refusals_;
       simulated_->set_capacity(0);
@@ -148,7 +149,8 @@ private:
     auto& to = after_[p];
     if (random_() % 50 == 0) { // it went elsewhere
       if (to.number > 0)
-        keep::write({keep::row::kind::gone, key(p), epoch{to.at}}, rows);
+        replication::write(
+            {replication::log_record::kind::erase, key(p), epoch{to.at}}, rows);
       to = {{}, 0, to.at, 0};
     }
     auto before = to.number == 0 ? 0 : to.at;
@@ -163,14 +165,14 @@ private:
       text += std::string(random_() % 200, '.');
     to.text += text;
     auto body = events.SerializeAsString();
-    keep::row row{keep::row::kind::events, key(p), epoch{to.at}, ++to.number,
-                  epoch{before}};
-    row.kept =
-        kept_[p].number == 0 ? 0 : std::min(kept_[p].number, row.number - 1);
+    replication::log_record row{replication::log_record::kind::entry, key(p),
+                                epoch{to.at}, ++to.number, epoch{before}};
+    row.committed =
+        kept_[p].number == 0 ? 0 : std::min(kept_[p].number, row.index - 1);
     if (p == left)
-      row.kept /= 2;
+      row.committed /= 2;
     row.body = body;
-    keep::write(row, rows);
+    replication::write(row, rows);
   }
 
   // What an actor saves is kept by then, and written later, between rows that
@@ -192,14 +194,15 @@ private:
       return;
     auto& bytes = state.mapped().text;
     auto half = bytes.size() / 2;
-    keep::row row{keep::row::kind::state, key(p), epoch{state.mapped().at},
-                  state.mapped().number};
+    replication::log_record row{replication::log_record::kind::snapshot, key(p),
+                                epoch{state.mapped().at},
+                                state.mapped().number};
     row.total = bytes.size();
     row.body = std::string_view{bytes}.substr(0, half);
-    keep::write(row, rows);
+    replication::write(row, rows);
     row.offset = half;
     row.body = std::string_view{bytes}.substr(half);
-    keep::write(row, rows);
+    replication::write(row, rows);
   }
 
   std::mt19937_64 random_;
@@ -291,16 +294,17 @@ TEST_CASE("event_log: another write takes the place of one that found no room",
   REQUIRE(make_directory(fs, "/d"));
   auto log = event_log::open(fs, "/d/events", small_files());
   auto append = [&](partition_id p, const std::string& body) {
-    keep::row row{keep::row::kind::events, {region_id{1}, p}, epoch{3}, 1};
+    replication::log_record row{
+        replication::log_record::kind::entry, {region_id{1}, p}, epoch{3}, 1};
     row.body = body;
     std::string rows;
-    keep::write(row, rows);
+    replication::write(row, rows);
     return bool{(*log)->append(rows)};
   };
   REQUIRE((log && append(0, "first")));
   fs.faults.copies_on_write = true;
   fs.set_capacity(fs.used());
-  REQUIRE((!append(1, "refused") && (*log)->found_no_room()));
+  REQUIRE((!append(1, "refused") && (*log)->is_out_of_space()));
   fs.set_capacity(0);
   REQUIRE(append(2, std::string(7500, 'x')));
   log = event_log::open(fs, "/d/events", small_files());
@@ -389,10 +393,11 @@ TEST_CASE("event_log: what is missing at either end is named, until the mark "
     REQUIRE(opened);
     std::string body(3000, 'x');
     for (partition_id p = 0; p < 6; ++p) { // two in each file
-      keep::row row{keep::row::kind::events, {region_id{1}, p}, epoch{3}, 1};
+      replication::log_record row{
+          replication::log_record::kind::entry, {region_id{1}, p}, epoch{3}, 1};
       row.body = body;
       std::string rows;
-      keep::write(row, rows);
+      replication::write(row, rows);
       REQUIRE((*opened)->append(rows));
     }
     REQUIRE((*opened)->files() == 3);
@@ -427,12 +432,14 @@ TEST_CASE("event_log: cleaning waits until damaged bytes are of no use",
   event_run run{9, fs};
   REQUIRE(run.open() == "");
   partition_key cold{region_id{1}, 2};
-  keep::row row{keep::row::kind::events, cold, epoch{3}, 1};
+  replication::log_record row{replication::log_record::kind::entry, cold,
+                              epoch{3}, 1};
   row.body = "a cold event";
   std::string rows;
-  keep::write(row, rows);
+  replication::write(row, rows);
   if (GENERATE(true, false))
-    keep::write({keep::row::kind::kept, cold, epoch{3}, 1}, rows);
+    replication::write(
+        {replication::log_record::kind::commit, cold, epoch{3}, 1}, rows);
   REQUIRE(run.log().append(rows));
   std::string path = "/data/events/0000000001.log";
   auto flip = [&, at = read_file(fs, path)->find("cold")] {
@@ -442,7 +449,7 @@ TEST_CASE("event_log: cleaning waits until damaged bytes are of no use",
   auto go_on = [&] {
     for (int i = 0; i < 1500; ++i)
       REQUIRE(run.step());
-    for (int i = 0; *run.log().clean(true); ++i)
+    for (int i = 0; *run.log().compact(true); ++i)
       REQUIRE(i < 1000); // it rests
     REQUIRE(run.verify() == "");
   };
@@ -450,12 +457,13 @@ TEST_CASE("event_log: cleaning waits until damaged bytes are of no use",
   CHECK(run.log().damage().why.starts_with(path + ": damaged at "));
   SECTION("as the copy is dropped") {
     rows.clear();
-    keep::write({keep::row::kind::gone, cold, epoch{3}, 0}, rows);
+    replication::write(
+        {replication::log_record::kind::erase, cold, epoch{3}, 0}, rows);
     REQUIRE(run.log().append(rows));
   }
   SECTION("or can be read again") {
     flip();
-    run.log().look_at_files();
+    run.log().check_files();
     CHECK(!run.log().has_unreadable());
   }
   go_on();
@@ -472,10 +480,11 @@ TEST_CASE("event_log: bytes that changed on the disk are not served",
   REQUIRE(opened);
   auto& log = **opened;
   partition_key key{region_id{1}, 2};
-  keep::row row{keep::row::kind::events, key, epoch{3}, 1};
+  replication::log_record row{replication::log_record::kind::entry, key,
+                              epoch{3}, 1};
   row.body = "the only event";
   std::string rows;
-  keep::write(row, rows);
+  replication::write(row, rows);
   REQUIRE(log.append(rows));
   REQUIRE(log.append(rows)); // known already
   auto path = "/data/0000000001.log";
@@ -484,10 +493,10 @@ TEST_CASE("event_log: bytes that changed on the disk are not served",
   iovec part{rows.data(), 1};
   REQUIRE(file->pwritev({&part, 1}, at) == 1);
   REQUIRE(file->fdatasync() == 0);
-  auto state = log.state(key);
+  auto state = log.read_state(key);
   REQUIRE(!state);
   REQUIRE(state.error().what.starts_with(path + std::string{": damaged at "}));
-  REQUIRE(log.last(key) == keep::row_name{epoch{3}, 1});
+  REQUIRE(log.last(key) == replication::entry_id{epoch{3}, 1});
   opened = event_log::open(fs, "/data", small_files());
   REQUIRE(!opened);
   REQUIRE(opened.error().what.starts_with(path + std::string{": damaged at "}));
@@ -496,7 +505,7 @@ TEST_CASE("event_log: bytes that changed on the disk are not served",
 TEST_CASE("event_log: scattered rows cost their own reads, and are cleaned a "
           "few at a time",
           "[unit][events]") {
-  using keep::row;
+  using replication::log_record;
   constexpr partition_id quiet = 40; // partitions that never save
   sim_fs fs{1};
   auto settings = small_files();
@@ -510,32 +519,34 @@ TEST_CASE("event_log: scattered rows cost their own reads, and are cleaned a "
     std::string rows;
     for (partition_id p = 0; p < quiet; ++p)
       for (auto number : {2 * batch - 1, 2 * batch}) {
-        row one{row::kind::events, {region_id{3}, p}, epoch{1}, number};
-        one.before = epoch{number > 1};
-        one.kept = number - 1;
+        log_record one{
+            log_record::kind::entry, {region_id{3}, p}, epoch{1}, number};
+        one.previous_epoch = epoch{number > 1};
+        one.committed = number - 1;
         one.body = "event";
-        keep::write(one, rows);
+        replication::write(one, rows);
       }
-    row state{row::kind::state, {region_id{3}, quiet}, epoch{1}, batch};
+    log_record state{
+        log_record::kind::snapshot, {region_id{3}, quiet}, epoch{1}, batch};
     state.total = large.size();
     state.body = large;
-    keep::write(state, rows);
+    replication::write(state, rows);
     REQUIRE(log.append(rows));
   }
   auto before = fs.bytes_read();
-  REQUIRE(log.state({region_id{3}, 7}));
+  REQUIRE(log.read_state({region_id{3}, 7}));
   CHECK(fs.bytes_read() - before < 120 * 4096);
   REQUIRE(log.files() > 4);
   for (bool more = true; more;) {
     before = fs.bytes_read();
-    auto cleaned = log.clean();
+    auto cleaned = log.compact();
     REQUIRE(cleaned);
     REQUIRE(fs.bytes_read() - before < 2u << 20);
     more = *cleaned;
   }
   CHECK(log.files() == 4);
   for (partition_id p = 0; p < quiet; ++p) {
-    auto has = log.state({region_id{3}, p});
+    auto has = log.read_state({region_id{3}, p});
     REQUIRE((has && *has));
     CHECK(std::ranges::count(**has, 'v') == 120);
   }
@@ -543,7 +554,7 @@ TEST_CASE("event_log: scattered rows cost their own reads, and are cleaned a "
 
 TEST_CASE("event_log: one long history is cleaned a part at a time",
           "[unit][events]") {
-  using keep::row;
+  using replication::log_record;
   sim_fs fs{1};
   auto settings = small_files();
   settings.segment_bytes = 4u << 20;
@@ -557,34 +568,34 @@ TEST_CASE("event_log: one long history is cleaned a part at a time",
   auto append = [&] {
     std::string rows;
     ++number;
-    keep::write({row::kind::events, quiet, epoch{1}, number, epoch{number > 1},
-                 number - 1, 0, 0, "event"},
-                rows);
-    keep::write({row::kind::state,
-                 busy,
-                 epoch{1},
-                 number,
-                 {},
-                 0,
-                 0,
-                 large.size(),
-                 large},
-                rows);
+    replication::write({log_record::kind::entry, quiet, epoch{1}, number,
+                        epoch{number > 1}, number - 1, 0, 0, "event"},
+                       rows);
+    replication::write({log_record::kind::snapshot,
+                        busy,
+                        epoch{1},
+                        number,
+                        {},
+                        0,
+                        0,
+                        large.size(),
+                        large},
+                       rows);
     REQUIRE(log.append(rows));
   };
   while (log.files() <= 4)
     append();
   for (bool more = true; more; append()) {
     auto before = fs.bytes_read();
-    auto cleaned = log.clean(true);
+    auto cleaned = log.compact(true);
     REQUIRE(cleaned);
     REQUIRE(fs.bytes_read() - before < 2u << 20);
     more = *cleaned;
   }
   CHECK(log.files() <= 4);
-  CHECK(std::ranges::count(**log.state(quiet), 'v')
+  CHECK(std::ranges::count(**log.read_state(quiet), 'v')
         >= static_cast<long>(number));
-  CHECK(log.last(quiet).number == number);
+  CHECK(log.last(quiet).index == number);
 }
 
 namespace {
@@ -615,7 +626,7 @@ struct states_on_disk {
     auto total = 2 * files * piece.size();
     ++number;
     for (std::uint64_t at = 0; at < total; at += piece.size())
-      append({keep::row::kind::state,
+      append({replication::log_record::kind::snapshot,
               {region_id{1}, p},
               epoch{1},
               number,
@@ -625,14 +636,14 @@ struct states_on_disk {
               total,
               piece});
   }
-  void append(const keep::row& what) {
+  void append(const replication::log_record& what) {
     std::string bytes;
-    keep::write(what, bytes);
+    replication::write(what, bytes);
     REQUIRE(log->append(bytes));
   }
   void clean(bool needs_room = false) {
     for (int steps = 0; steps < 10'000; ++steps) {
-      auto cleaned = log->clean(needs_room, capacity - fs.used());
+      auto cleaned = log->compact(needs_room, capacity - fs.used());
       REQUIRE(cleaned);
       if (!*cleaned)
         return;
@@ -650,14 +661,14 @@ TEST_CASE("event_log: what is deleted gives its room back at once",
   x.save(1, 60);
   x.clean();
   REQUIRE(x.log->files() > 60);
-  x.append({keep::row::kind::gone, {region_id{1}, 1}, epoch{1}});
+  x.append({replication::log_record::kind::erase, {region_id{1}, 1}, epoch{1}});
   x.clean();
   CHECK(x.log->files() <= 4);
   CHECK(x.log->partitions().size() == 1);
 }
 
 TEST_CASE("event_log: cleaning keeps up with large batches", "[unit][events]") {
-  using keep::row;
+  using replication::log_record;
   constexpr partition_id lasting = 20; // partitions that never save
   constexpr std::uint64_t each = 50;   // rows in a batch
   states_on_disk x;
@@ -667,28 +678,28 @@ TEST_CASE("event_log: cleaning keeps up with large batches", "[unit][events]") {
     std::string rows;
     for (partition_id p = 0; p < lasting; ++p)
       for (auto n = batch * each + 1; n <= (batch + 1) * each; ++n)
-        keep::write({row::kind::events,
-                     {region_id{1}, p},
-                     epoch{1},
-                     n,
-                     epoch{n > 1},
-                     n - 1,
-                     0,
-                     0,
-                     "event"},
-                    rows);
-    keep::write({row::kind::state,
-                 {region_id{2}, 0},
-                 epoch{1},
-                 batch + 1,
-                 {},
-                 0,
-                 0,
-                 large.size(),
-                 large},
-                rows);
+        replication::write({log_record::kind::entry,
+                            {region_id{1}, p},
+                            epoch{1},
+                            n,
+                            epoch{n > 1},
+                            n - 1,
+                            0,
+                            0,
+                            "event"},
+                           rows);
+    replication::write({log_record::kind::snapshot,
+                        {region_id{2}, 0},
+                        epoch{1},
+                        batch + 1,
+                        {},
+                        0,
+                        0,
+                        large.size(),
+                        large},
+                       rows);
     REQUIRE(x.log->append(rows));
-    REQUIRE(x.log->clean()); // the next batch is there at once
+    REQUIRE(x.log->compact()); // the next batch is there at once
   }
   for (auto key : x.log->partitions())
     used += x.log->bytes(key);
@@ -717,7 +728,7 @@ TEST_CASE("event_log: a restart in the middle of a copy leaves room for the "
   for (int i = 0; i < 500; ++i) {
     x.save(1, 1);
     auto before = x.fs.used();
-    while (!restarted && *x.log->clean(false, x.capacity - x.fs.used()))
+    while (!restarted && *x.log->compact(false, x.capacity - x.fs.used()))
       if (x.fs.used() > before + 80 * x.file) {
         x.open();
         restarted = true;
@@ -735,18 +746,18 @@ TEST_CASE("event_log: a batch that finds no room takes none",
   auto before = x.fs.used();
   x.limit(before + 10 * x.file);
   std::string state(20 * x.file, 's'), bytes;
-  keep::write({keep::row::kind::state,
-               {region_id{1}, 1},
-               epoch{1},
-               1,
-               {},
-               0,
-               0,
-               state.size(),
-               state},
-              bytes);
+  replication::write({replication::log_record::kind::snapshot,
+                      {region_id{1}, 1},
+                      epoch{1},
+                      1,
+                      {},
+                      0,
+                      0,
+                      state.size(),
+                      state},
+                     bytes);
   REQUIRE_FALSE(x.log->append(bytes));
-  CHECK(x.log->found_no_room());
+  CHECK(x.log->is_out_of_space());
   CHECK(x.fs.used() <= before + 2 * x.file);
   x.save(0, 2);
   x.open();
@@ -771,19 +782,26 @@ TEST_CASE("event_log: a copy that would not fit is not begun, and cleaning for "
 
 TEST_CASE("event_log: a state that rests does not grow by being cleaned",
           "[unit][events]") {
-  using keep::row;
+  using replication::log_record;
   sim_fs fs{1};
   REQUIRE(make_directory(fs, "/d"));
   auto log = event_log::open(fs, "/d/events", small_files());
   REQUIRE(log);
   auto save = [&](partition_key key, std::uint64_t number, std::size_t size) {
     std::string state(size, 's'), bytes;
-    keep::write(
-        {row::kind::state, key, epoch{1}, number, {}, 0, 0, size, state},
-        bytes);
+    replication::write({log_record::kind::snapshot,
+                        key,
+                        epoch{1},
+                        number,
+                        {},
+                        0,
+                        0,
+                        size,
+                        state},
+                       bytes);
     REQUIRE((*log)->append(bytes));
     for (bool more = true; more;) {
-      auto cleaned = (*log)->clean();
+      auto cleaned = (*log)->compact();
       REQUIRE(cleaned);
       more = *cleaned;
     }
@@ -799,18 +817,18 @@ TEST_CASE("event_log: a state that rests does not grow by being cleaned",
 TEST_CASE("event_log: rows that are never said to be kept hold no file, and "
           "can still be undone",
           "[unit][events]") {
-  using keep::row;
+  using replication::log_record;
   sim_fs fs{1};
   REQUIRE(make_directory(fs, "/d"));
   auto open = [&] { return event_log::open(fs, "/d/events", small_files()); };
   auto log = open();
   REQUIRE(log);
-  auto append = [&](const row& what) {
+  auto append = [&](const log_record& what) {
     std::string bytes;
-    keep::write(what, bytes);
+    replication::write(what, bytes);
     REQUIRE((*log)->append(bytes));
     for (bool more = true; more;) {
-      auto cleaned = (*log)->clean();
+      auto cleaned = (*log)->compact();
       REQUIRE(cleaned);
       more = *cleaned;
     }
@@ -818,11 +836,11 @@ TEST_CASE("event_log: rows that are never said to be kept hold no file, and "
   partition_key left{region_id{1}, 0}, busy{region_id{2}, 0};
   auto kept = GENERATE(0u, 2u);
   for (std::uint64_t number = 1; number <= 4; ++number)
-    append({row::kind::events, left, epoch{1}, number, epoch{number > 1},
+    append({log_record::kind::entry, left, epoch{1}, number, epoch{number > 1},
             std::min<std::uint64_t>(kept, number - 1), 0, 0, "event"});
   std::string state(3000, 's');
   for (std::uint64_t number = 1; number <= 100; ++number)
-    append({row::kind::state,
+    append({log_record::kind::snapshot,
             busy,
             epoch{1},
             number,
@@ -835,9 +853,9 @@ TEST_CASE("event_log: rows that are never said to be kept hold no file, and "
   log->reset();
   log = open();
   REQUIRE(log);
-  CHECK((*log)->last(left) == keep::row_name{epoch{1}, 4});
-  CHECK((*log)->names(left).kept() == kept);
-  CHECK(std::ranges::count(**(*log)->state(left), 'v') == 4);
-  append({row::kind::events, left, epoch{2}, 3, epoch{1}});
-  CHECK((*log)->last(left) == keep::row_name{epoch{2}, 3});
+  CHECK((*log)->last(left) == replication::entry_id{epoch{1}, 4});
+  CHECK((*log)->summary_of(left).committed() == kept);
+  CHECK(std::ranges::count(**(*log)->read_state(left), 'v') == 4);
+  append({log_record::kind::entry, left, epoch{2}, 3, epoch{1}});
+  CHECK((*log)->last(left) == replication::entry_id{epoch{2}, 3});
 }

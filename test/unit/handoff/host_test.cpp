@@ -327,7 +327,7 @@ TEST_CASE("host: what a start that gave way has read is not used again",
   host_lab a{1};
   auto start_from = [&](std::uint64_t source, std::uint64_t at) {
     auto now = row(stage::starting, 1, at, 0, source, 5);
-    now.keepers = keeper_set{{node_id{1}, node_id{2}}, {}, {}};
+    now.replicas = replica_set{{node_id{1}, node_id{2}}, {}, {}};
     a.learn(now);
   };
   start_from(1, 6);

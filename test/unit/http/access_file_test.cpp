@@ -1,7 +1,7 @@
 // The file of http.access, as people write it.
 #include <test/catch.hpp>
 
-#include <troupe/runtime/http/access_file.hpp>
+#include <troupe/runtime/http/access/access_file.hpp>
 
 #include <algorithm>
 

@@ -339,15 +339,17 @@ TEST_CASE("http: only a caller that may read data sees hot keys",
 TEST_CASE("http: strangers hear whether a node is ready, not of whom it waits",
           "[unit][http]") {
   guarded g;
-  health waits;
-  waits.reason = "not yet a member of the cluster: n2 at 10.0.0.2 is silent";
+  node_health waits;
+  waits.reason = "not yet a member of the cluster";
+  waits.detail = "n2 at 10.0.0.2 is silent";
   g.f.backend.set_health(waits);
   CHECK(g.ask("", "GET", "/readyz").body
         == "not yet a member of the cluster\n");
-  CHECK(g.ask("read", "GET", "/readyz").body == waits.reason + "\n");
+  CHECK(g.ask("read", "GET", "/readyz").body
+        == waits.reason + ": " + waits.detail + "\n");
   server_fixture open;
   open.backend.set_health(waits);
-  CHECK(open.get("/readyz").body == waits.reason + "\n");
+  CHECK(open.get("/readyz").body == waits.reason + ": " + waits.detail + "\n");
 }
 
 TEST_CASE("http: a page on this machine is served under names of its own alone",

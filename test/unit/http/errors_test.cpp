@@ -3,7 +3,6 @@
 #include <set>
 
 using namespace troupe::http;
-using nlohmann::json;
 
 namespace {
 
@@ -279,7 +278,7 @@ TEST_CASE("http: a backend that never answers costs its client a 504",
     kept = std::move(done);
   };
   raw_client client(f.port);
-  json body = json::parse(source_context());
+  plain_json body = plain_json::parse(source_context());
   body["timeout_ms"] = 1;
   auto reply = client.post(send_path + "?key=k", body.dump());
   CHECK(reply.status == 504);

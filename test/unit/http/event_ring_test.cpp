@@ -1,6 +1,6 @@
 #include <test/catch.hpp>
 
-#include <troupe/runtime/http/event_ring.hpp>
+#include <troupe/runtime/http/api/event_ring.hpp>
 
 using namespace troupe::http;
 

@@ -2,7 +2,7 @@
 #include <test/unit/http/fake_backend.hpp>
 #include <test/unit/http/raw_client.hpp>
 
-#include <troupe/runtime/http/event_writer.hpp>
+#include <troupe/runtime/http/server/event_writer.hpp>
 
 using namespace troupe::http;
 using boost::asio::ip::tcp;

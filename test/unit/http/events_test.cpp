@@ -3,7 +3,6 @@
 #include <thread>
 
 using namespace troupe::http;
-using nlohmann::json;
 
 namespace {
 
@@ -18,12 +17,12 @@ event_row moved(std::uint64_t seq) {
   x.node = "n1";
   x.cause = "join of n3";
   x.duration_ms = 1.5;
-  x.more = {{"extra", "1"}, {"seq", "not this"}};
+  x.message_type = "1";
   return x;
 }
 
-json line(raw_client& client) {
-  return json::parse(client.read_line(), nullptr, false);
+plain_json line(raw_client& client) {
+  return plain_json::parse(client.read_line(), nullptr, false);
 }
 
 } // namespace
@@ -38,18 +37,18 @@ TEST_CASE("http: events that are there are listed and end", "[unit][http]") {
   CHECK(reply.headers["content-type"] == "application/x-ndjson");
   CHECK(reply.headers["transfer-encoding"] == "chunked");
   auto end = reply.body.find('\n');
-  CHECK(json::parse(reply.body.substr(0, end))
-        == json({{"seq", 4},
-                 {"event", "partition_started"},
-                 {"time_ms", 1'700'000'000'000},
-                 {"region", "counter"},
-                 {"partition", 0},
-                 {"epoch", 20},
-                 {"node", "n1"},
-                 {"cause", "join of n3"},
-                 {"duration_ms", 1.5},
-                 {"extra", "1"}}));
-  CHECK(json::parse(reply.body.substr(end)).at("seq") == 5);
+  CHECK(plain_json::parse(reply.body.substr(0, end))
+        == plain_json({{"seq", 4},
+                       {"event", "partition_started"},
+                       {"time_ms", 1'700'000'000'000},
+                       {"region", "counter"},
+                       {"partition", 0},
+                       {"epoch", 20},
+                       {"node", "n1"},
+                       {"cause", "join of n3"},
+                       {"duration_ms", 1.5},
+                       {"message_type", "1"}}));
+  CHECK(plain_json::parse(reply.body.substr(end)).at("seq") == 5);
   // The connection goes on.
   CHECK(client.get("/v1/events?since=5&follow=false").body.empty());
   CHECK(client.get("/healthz").status == 200);
@@ -62,7 +61,7 @@ TEST_CASE("http: a request pipelined behind a list of events is answered",
   raw_client client(f.port);
   client.send("GET /v1/events?follow=false HTTP/1.1\r\nHost: a\r\n\r\n"
               "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n");
-  CHECK(json::parse(client.read().body).at("seq") == 1);
+  CHECK(plain_json::parse(client.read().body).at("seq") == 1);
   CHECK(client.read().body == "ok\n");
 }
 
@@ -74,7 +73,7 @@ TEST_CASE("http: an HTTP/1.0 client gets events without chunks",
   client.send("GET /v1/events?follow=false HTTP/1.0\r\n\r\n");
   auto reply = client.read();
   CHECK(reply.headers.count("transfer-encoding") == 0);
-  CHECK(json::parse(reply.body).at("seq") == 1);
+  CHECK(plain_json::parse(reply.body).at("seq") == 1);
 }
 
 TEST_CASE("http: followers get each event as it comes", "[unit][http]") {
@@ -110,15 +109,16 @@ TEST_CASE("http: the local sequence is another one", "[unit][http]") {
   x.kind = "node_suspected";
   f.backend.local_events.append_next(x);
   auto reply = f.get("/v1/events?local=true&follow=false");
-  CHECK(json::parse(reply.body).at("event") == "node_suspected");
+  CHECK(plain_json::parse(reply.body).at("event") == "node_suspected");
   reply = f.get("/v1/events?local=true&follow=false&since=9");
-  CHECK(json::parse(reply.body.substr(0, reply.body.find('\n')))
-        == json({{"seq", 0},
-                 {"event", "gap"},
-                 {"cause", "the node was started again, and counts from 1"}}));
+  CHECK(plain_json::parse(reply.body.substr(0, reply.body.find('\n')))
+        == plain_json(
+            {{"seq", 0},
+             {"event", "gap"},
+             {"cause", "the node was started again, and counts from 1"}}));
   CHECK(reply.body.find("node_suspected") != std::string::npos);
   reply = f.get("/v1/events?local=false&follow=false");
-  CHECK(json::parse(reply.body).at("event") == "partition_started");
+  CHECK(plain_json::parse(reply.body).at("event") == "partition_started");
 }
 
 TEST_CASE("http: who asks for events that are gone gets one gap",
@@ -130,11 +130,11 @@ TEST_CASE("http: who asks for events that are gone gets one gap",
   client.send("GET /v1/events?since=10 HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(client.read_head().status == 200);
   CHECK(line(client)
-        == json({{"seq", 50},
-                 {"event", "gap"},
-                 {"first", 11},
-                 {"last", 50},
-                 {"lost", 40}}));
+        == plain_json({{"seq", 50},
+                       {"event", "gap"},
+                       {"first", 11},
+                       {"last", 50},
+                       {"lost", 40}}));
   CHECK(line(client).at("seq") == 51);
 }
 

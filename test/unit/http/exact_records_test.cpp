@@ -10,8 +10,8 @@
 #include <test/tier.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/cluster/entity/idempotency_key.hpp>
-#include <troupe/runtime/http/proto_json.hpp>
-#include <troupe/runtime/http/record_lines.hpp>
+#include <troupe/runtime/http/json/proto_json.hpp>
+#include <troupe/runtime/http/json/record_lines.hpp>
 
 namespace {
 

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/cluster/map/types.hpp>
+#include <troupe/runtime/health/cluster_checks.hpp>
+
 namespace troupe::http {
 
 fake_backend::fake_backend() {
@@ -27,7 +30,7 @@ fake_backend::fake_backend() {
   counter_.region = "counter";
   counter_.version = 42;
   counter_.hosts = {"n1", "n2", "n3"};
-  counter_.settings = {4, "balanced", {"worker"}, false};
+  counter_.settings = {4, "balanced", {}, {"worker"}, false};
   const char* owners[] = {"n1", "n2", "n3", "n1"};
   for (partition_id i = 0; i < 4; ++i)
     counter_.partitions.push_back(
@@ -57,21 +60,22 @@ node_status fake_backend::status() {
   x.map_version = version_;
   x.map_level = level;
   x.map_level_newest = 2;
-  x.id = node_id(1);
-  x.name = "n1";
-  x.incarnation = troupe::incarnation(1);
-  x.address = "127.0.0.1:7101";
-  x.http = "127.0.0.1:8101";
-  x.role = "follower";
-  x.state = node_state::up;
+  x.node.id = node_id(1);
+  x.node.name = "n1";
+  x.node.incarnation = troupe::incarnation(1);
+  x.node.address = "127.0.0.1:7101";
+  x.node.http = "127.0.0.1:8101";
+  x.node.role = "follower";
+  x.node.state = node_state::up;
   x.voters = {"n1", "n2", "n3"};
   x.quorum = true;
   x.lease_ms = 950;
-  x.uptime_s = 12.5;
+  x.node.uptime_s = 12.5;
   x.version = "0.1.0";
   x.messages.accepted = 12;
   x.messages.settled = 9;
   x.messages.unknown = 1;
+  x.messages.under_way = 2;
   x.messages.answered = 4;
   x.messages.dropped = {{"expired", 2}, {"overloaded", 1}};
   if (!sound)
@@ -109,7 +113,7 @@ std::vector<region_row> fake_backend::regions() {
   std::lock_guard guard(mutex_);
   region_row counter{"counter", counter_.settings};
   counter.running = 4;
-  region_row proxied{"proxied", {0, "pinned", {}, true}};
+  region_row proxied{"proxied", {0, "pinned", {}, {}, true}};
   if (fed)
     return {counter, {"counter.feed.ORDERS", {1, "balanced", {}}}, proxied};
   return {counter, proxied};
@@ -121,7 +125,7 @@ std::optional<region_view> fake_backend::region(std::string_view name) {
   if (name == "counter")
     return counter_;
   if (name == "proxied")
-    return region_view{"proxied", 7, {0, "pinned", {}, true}, {}, {}};
+    return region_view{"proxied", 7, {0, "pinned", {}, {}, true}, {}, {}};
   return std::nullopt;
 }
 
@@ -159,10 +163,10 @@ std::vector<setting_row> fake_backend::settings() {
 
 void fake_backend::set_keepers(std::vector<std::string> nodes) {
   std::lock_guard guard(mutex_);
-  counter_.partitions[0].keepers = std::move(nodes);
+  counter_.partitions[0].replicas = std::move(nodes);
 }
 
-health fake_backend::health() {
+node_health fake_backend::health() {
   std::lock_guard guard(mutex_);
   return health_;
 }
@@ -181,7 +185,7 @@ std::string fake_backend::owner_of_key(const target& to,
   return counter_.partitions[partition].owner;
 }
 
-void fake_backend::ping(ping_request request, callback<ping_reply> done) {
+void fake_backend::ping(send_request request, callback<ping_reply> done) {
   if (failed(done))
     return;
   ping_reply x;
@@ -210,95 +214,110 @@ void fake_backend::send(send_request request, callback<send_reply> done) {
   done(x);
 }
 
-void fake_backend::plan(std::string, callback<plan_view> done) {
-  if (!failed(done))
-    done(plan_view{100, {{"counter", 3, "n1", "n2"}}, waiting_for});
+std::vector<problem> fake_backend::problems() {
+  auto all = health::check_quorum(*this);
+  std::ranges::move(health::check_cluster(*this), std::back_inserter(all));
+  if (own_problems)
+    std::ranges::move(own_problems(), std::back_inserter(all));
+  health::sort_by_severity(all);
+  return all;
 }
 
-void fake_backend::rebalance(const caller& by, std::string,
-                             callback<plan_view> done) {
+static void add_load(proto::LoadSummary& to) {
+  auto& node = *to.add_nodes();
+  node.set_node_name("n1");
+  node.set_calls(120);
+  node.set_busy(0.5);
+  node.set_bytes(4096);
+  auto& partition = *to.add_partitions() = node;
+  partition.set_region_name("counter");
+  partition.set_partition(3);
+  (*to.add_keys() = partition).set_key("user-7");
+}
+
+void fake_backend::submit(const caller& by, proto::CommandRequest request,
+                          callback<proto::CommandReply> done) {
   asked_by = by.name();
   if (failed(done))
     return;
-  std::unique_lock lock(mutex_);
-  planned_move move{"counter", 3, counter_.partitions[3].owner, "n2"};
-  start_move(move);
-  lock.unlock();
-  done(plan_view{100, {move}, ""});
+  auto& command = request.map();
+  if (auto version = command.configure_region().expected_version();
+      version != 0 && version != 42)
+    return done(api_error{api_errc::refused,
+                          "region 'counter' is at version 42",
+                          "read it again"});
+  proto::CommandReply reply;
+  reply.set_index(1);
+  if (std::lock_guard guard(mutex_); request.has_plan()) {
+    auto& move = *reply.add_moves();
+    move.set_region("counter");
+    move.set_partition(3);
+    move.set_from(request.plan().apply() ? counter_.partitions[3].owner : "n1");
+    move.set_to("n2");
+    if (request.plan().apply())
+      start_move({"counter", 3, move.from(), "n2"});
+    else
+      reply.set_waiting_for(waiting_for);
+  } else if (request.has_load()) {
+    add_load(*reply.mutable_load());
+  } else if (command.has_configure_region()) {
+    changed = command.configure_region();
+    reply.set_index(101);
+  } else if (command.has_delete_region()) {
+    deleted = command.delete_region();
+  } else if (command.has_raise_level()) {
+    level = 2;
+    reply.set_index(++version_);
+  }
+  done(reply);
 }
 
-void fake_backend::move(const caller& by, move_request request,
-                        callback<move_accepted> done) {
+void fake_backend::move(const caller& by, proto::MoveRequest request, bool,
+                        callback<move_view> done) {
   asked_by = by.name();
   if (failed(done))
     return;
   std::unique_lock lock(mutex_);
   auto known = std::any_of(nodes_.begin(), nodes_.end(),
-                           [&](auto& n) { return n.name == request.to; });
-  auto& p = counter_.partitions[request.partition];
-  planned_move move{request.region, request.partition, p.owner, request.to};
-  auto epoch = p.epoch;
-  bool same = p.owner == request.to;
+                           [&](auto& n) { return n.name == request.to(); });
+  auto& p = counter_.partitions[request.partition()];
+  move_view move{request.region(), request.partition(), p.owner, request.to()};
+  move.started = {p.epoch};
+  bool same = p.owner == request.to();
   if (known && !same)
     start_move(move);
   lock.unlock();
   if (!known)
     return done(api_error{api_errc::unknown_node,
-                          "there is no node '" + request.to + "'"});
+                          "there is no node '" + request.to() + "'"});
   if (same)
     return done(api_error{api_errc::refused,
-                          request.to + " owns the partition already"});
-  done(move_accepted{move, epoch});
+                          request.to() + " owns the partition already"});
+  done(move);
 }
 
-void fake_backend::configure(const caller& by, region_change change,
-                             callback<region_changed> done) {
-  asked_by = by.name();
+void fake_backend::try_region(proto::ConfigureRegion change,
+                              callback<region_reply> done) {
   if (failed(done))
     return;
-  if (change.if_version != 0 && change.if_version != 42)
-    return done(api_error{api_errc::refused,
-                          "region 'counter' is at version 42",
-                          "read it again"});
-  changed = change;
-  done(region_changed{change.region, 101});
+  std::string overrun{to_string(overrun_policy(change.overrun()))};
+  done(region_reply{change.region(),
+                    true,
+                    "overrun wait to " + overrun,
+                    100,
+                    {{"", {{"counter", 3, "n1", "n2"}}}}});
 }
 
-void fake_backend::try_region(region_change change,
-                              callback<region_trial> done) {
-  if (failed(done))
-    return;
-  done(region_trial{change.region,
-                    "overrun wait to " + change.overrun,
-                    {100, {{"counter", 3, "n1", "n2"}}, ""}});
-}
-
-void fake_backend::delete_region(const caller& by, std::string region,
-                                 bool force, callback<region_changed> done) {
+void fake_backend::command_node(const caller& by, std::string node,
+                                node_command command,
+                                callback<node_command_accepted> done) {
   asked_by = by.name();
-  if (failed(done))
-    return;
-  changed = {};
-  changed.region = region;
-  changed.force = force;
-  done(region_changed{region, 1});
-}
-
-void fake_backend::finish_upgrade(const caller& by,
-                                  callback<upgrade_finished> done) {
-  asked_by = by.name();
-  if (failed(done))
-    return;
-  std::unique_lock lock(mutex_);
-  level = 2;
-  auto version = ++version_;
-  lock.unlock();
-  done(upgrade_finished{version});
-}
-
-void fake_backend::forget(const caller& by, std::string node,
-                          callback<node_command_accepted> done) {
-  asked_by = by.name();
+  if (command == node_command::drain)
+    return set_state(node, node_state::draining, std::move(done), true);
+  if (command == node_command::undrain)
+    return set_state(node, node_state::up, std::move(done), false);
+  if (command == node_command::restart)
+    return set_state(node, node_state::restarting, std::move(done), false);
   std::unique_lock lock(mutex_);
   for (auto& n : nodes_)
     if (n.name == node)
@@ -307,7 +326,7 @@ void fake_backend::forget(const caller& by, std::string node,
   set_state(node, node_state::left, std::move(done), false);
 }
 
-void fake_backend::start_move(const planned_move& move) {
+void fake_backend::start_move(const move_view& move) {
   if (delay_ == 0)
     return assign(move);
   auto& p = counter_.partitions[move.partition];
@@ -323,12 +342,12 @@ void fake_backend::progress() {
   std::erase_if(moves_, [](auto& m) { return m.readings == 0; });
 }
 
-void fake_backend::assign(const planned_move& move) {
+void fake_backend::assign(const move_view& move) {
   auto& p = counter_.partitions[move.partition];
-  auto keepers = std::move(p.keepers);
+  auto replicas = std::move(p.replicas);
   p = {move.partition, move.to, troupe::epoch(++version_),
        partition_stage::running, ""};
-  p.keepers = std::move(keepers);
+  p.replicas = std::move(replicas);
 }
 
 void fake_backend::set_state(const std::string& node, node_state state,
@@ -356,38 +375,13 @@ void fake_backend::set_state(const std::string& node, node_state state,
   done(node_command_accepted{node, state, left});
 }
 
-void fake_backend::drain(const caller& by, std::string node,
-                         callback<node_command_accepted> done) {
-  asked_by = by.name();
-  set_state(node, node_state::draining, std::move(done), true);
-}
-
-void fake_backend::undrain(const caller& by, std::string node,
-                           callback<node_command_accepted> done) {
-  asked_by = by.name();
-  set_state(node, node_state::up, std::move(done), false);
-}
-
-void fake_backend::restart(const caller& by, std::string node,
-                           callback<node_command_accepted> done) {
-  asked_by = by.name();
-  set_state(node, node_state::restarting, std::move(done), false);
-}
-
-void fake_backend::load(std::string, std::uint32_t, callback<load_view> done) {
-  done(load_view{.nodes = {{"n1", "", 0, "", 120, 0.5, 4096}},
-                 .partitions = {{"n1", "counter", 3, "", 120, 0.5, 4096}},
-                 .keys = {{"n1", "counter", 3, "user-7", 120, 0.5, 0}}});
-}
-
-void fake_backend::reload(std::string node, callback<options_reloaded> done) {
-  if (failed(done))
-    return;
+result<options_reloaded> fake_backend::reload(const std::string& node) {
+  if (std::lock_guard guard(mutex_); error_)
+    return *error_;
   if (node == "n1")
-    done(options_reloaded{node, {"log"}, {"lease"}});
-  else
-    done(api_error{api_errc::refused,
-                   "this is n1, and " + node + " reads its own options"});
+    return options_reloaded{node, {"log"}, {"lease"}};
+  return api_error{api_errc::refused,
+                   "this is n1, and " + node + " reads its own options"};
 }
 
 void fake_backend::judged(const judgement& what) {
@@ -419,7 +413,7 @@ void fake_backend::fail(std::optional<api_error> error) {
   error_ = std::move(error);
 }
 
-void fake_backend::set_health(http::health x) {
+void fake_backend::set_health(http::node_health x) {
   std::lock_guard guard(mutex_);
   health_ = std::move(x);
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <troupe/runtime/http/api_backend.hpp>
-#include <troupe/runtime/http/event_ring.hpp>
+#include <troupe/runtime/http/api/api_backend.hpp>
+#include <troupe/runtime/http/api/event_ring.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
 
 #include <atomic>
@@ -18,10 +18,18 @@ namespace troupe::http {
 ///
 /// What tests want otherwise they say in `on_send` and `fail`. Commands take
 /// effect at once, so that whoever waits for them sees them done.
-class fake_backend : public api_backend {
+class fake_backend : public api_backend,
+                     public cluster_view,
+                     public message_backend,
+                     public command_backend {
 public:
   fake_backend();
 
+  cluster_view& view() override { return *this; }
+  message_backend& messages() override { return *this; }
+  command_backend& commands() override { return *this; }
+  std::uint64_t map_version() override { return health().has_map ? 100 : 0; }
+  std::vector<problem> problems() override;
   node_status status() override;
   std::vector<node_row> nodes() override;
   std::vector<region_row> regions() override;
@@ -32,54 +40,34 @@ public:
   std::optional<std::uint32_t>
   partition_count(std::string_view region) override;
   std::vector<setting_row> settings() override;
-  http::health health() override;
+  http::node_health health() override;
   void ask_others(std::chrono::milliseconds,
                   std::function<void(std::vector<problem>)> done) override {
     done(of_others);
   }
   std::string metrics_text() override;
-  void ping(ping_request request, callback<ping_reply> done) override;
+  void ping(send_request request, callback<ping_reply> done) override;
   void send(send_request request, callback<send_reply> done) override;
-  void plan(std::string region, callback<plan_view> done) override;
-  void plan_drain(std::string node, callback<plan_view> done) override {
+  void control_entity(send_request, callback<send_reply> done) override {
+    done(api_error{api_errc::unknown_region, "there is no such entity type"});
+  }
+  void try_drain(std::string node, callback<plan_view> done) override {
     done(plan_view{
-        100, {{"counter", 3, node, "n2"}, {"other", 0, node, "n2"}}, {}});
+        100, {"", {{"counter", 3, node, "n2"}, {"other", 0, node, "n2"}}}});
   }
   void activity(const proto::ActivityQuery&, std::chrono::milliseconds,
                 std::function<void(activity_by_node)> done) override {
     done({});
   }
-  void rebalance(const caller& by, std::string region,
-                 callback<plan_view> done) override;
-  void move(const caller& by, move_request request,
-            callback<move_accepted> done) override;
-  void configure(const caller& by, region_change change,
-                 callback<region_changed> done) override;
-  void try_region(region_change change, callback<region_trial> done) override;
-  void delete_region(const caller& by, std::string region, bool force,
-                     callback<region_changed> done) override;
-  void finish_upgrade(const caller& by,
-                      callback<upgrade_finished> done) override;
-  void forget(const caller& by, std::string node,
-              callback<node_command_accepted> done) override;
-  void remove(const caller& by, std::string node,
-              callback<node_command_accepted> done) override {
-    forget(by, std::move(node), std::move(done));
-  }
-  void suspend(const caller& by, suspend_request request,
-               callback<region_changed> done) override {
-    asked_by = by.name();
-    done(region_changed{request.region, 1});
-  }
-  void drain(const caller& by, std::string node,
-             callback<node_command_accepted> done) override;
-  void undrain(const caller& by, std::string node,
-               callback<node_command_accepted> done) override;
-  void restart(const caller& by, std::string node,
-               callback<node_command_accepted> done) override;
-  void load(std::string region, std::uint32_t limit,
-            callback<load_view> done) override;
-  void reload(std::string node, callback<options_reloaded> done) override;
+  void submit(const caller& by, proto::CommandRequest request,
+              callback<proto::CommandReply> done) override;
+  void move(const caller& by, proto::MoveRequest request, bool empty,
+            callback<move_view> done) override;
+  void try_region(proto::ConfigureRegion change,
+                  callback<region_reply> done) override;
+  void command_node(const caller& by, std::string node, node_command command,
+                    callback<node_command_accepted> done) override;
+  result<options_reloaded> reload(const std::string& node) override;
   event_page events(event_sequence sequence, std::uint64_t since,
                     std::size_t count_max) override;
   std::shared_ptr<void> on_events(event_sequence sequence,
@@ -92,7 +80,7 @@ public:
   /// Every command fails with this from now on.
   void fail(std::optional<api_error> error);
 
-  void set_health(http::health x);
+  void set_health(http::node_health x);
 
   /// Moves show this many readings of the map later; zero: at once.
   void delay_moves(int readings);
@@ -108,6 +96,9 @@ public:
   /// Whose disks have the first partition.
   void set_keepers(std::vector<std::string> nodes);
 
+  /// What is wrong with this node.
+  std::function<std::vector<problem>()> own_problems;
+
   /// What other nodes say is wrong with them.
   std::vector<problem> of_others;
 
@@ -120,7 +111,8 @@ public:
   std::atomic<int> waits_for_descriptors{0};
 
   /// The last change of a region.
-  region_change changed;
+  proto::ConfigureRegion changed;
+  proto::DeleteRegion deleted;
 
   /// Who gave the last command.
   std::string asked_by;
@@ -146,14 +138,14 @@ public:
 
 private:
   struct pending_move {
-    planned_move move;
+    move_view move;
     int readings = 0;
   };
 
   std::string owner_of_key(const target& to, partition_id& partition);
-  void start_move(const planned_move& move);
+  void start_move(const move_view& move);
   void progress();
-  void assign(const planned_move& move);
+  void assign(const move_view& move);
   std::uint32_t owned(const std::string& node);
   void set_state(const std::string& node, node_state state,
                  callback<node_command_accepted> done, bool away);
@@ -164,7 +156,7 @@ private:
   std::mutex mutex_;
   std::vector<judgement> judgements_;
   std::optional<api_error> error_;
-  http::health health_{true, true, ""};
+  http::node_health health_{true, true, ""};
   std::vector<node_row> nodes_;
   region_view counter_;
   std::vector<pending_move> moves_;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include <troupe/runtime/http/http_settings.hpp>
+#include <troupe/runtime/http/server/http_settings.hpp>
 #include <troupe/runtime/tls/credentials.hpp>
 #include <troupe/runtime/tls/issue.hpp>
 

@@ -1,9 +1,10 @@
 #include <test/unit/http/server_fixture.hpp>
 
 #include <troupe/cluster/map/wishes.hpp>
-#include <troupe/runtime/http/problems.hpp>
+#include <troupe/runtime/health/cluster_checks.hpp>
 
 using namespace troupe::http;
+namespace health = troupe::health;
 
 namespace {
 
@@ -30,7 +31,7 @@ struct sick_backend : fake_backend {
     auto out = fake_backend::regions();
     out[0].unassigned = unassigned;
     out[0].pausing = saved_on.empty() ? 0 : 4;
-    if (durable || !keepers.empty())
+    if (durable || !replicas.empty())
       out[0].settings.durability = "replicated";
     out[0].other_keys = !other_keys.empty();
     out[0].settings.roles = roles;
@@ -54,9 +55,10 @@ struct sick_backend : fake_backend {
     if (durable)
       out->settings.durability = "replicated";
     for (auto& p : out->partitions) {
-      p.keepers = keepers;
-      p.keepers_left = keepers_left;
+      p.replicas = replicas;
+      p.replicas_left = replicas_left;
       p.learner = learner;
+      p.is_new = is_growing;
       if (!saved_on.empty()) {
         p.stage = partition_stage::pausing;
         p.owner = p.next = saved_on;
@@ -77,6 +79,7 @@ struct sick_backend : fake_backend {
   std::uint32_t unassigned = 0;
   std::string saved_on;
   bool starting = false;
+  bool is_growing = false;
   std::vector<std::size_t> weightless;
   bool ownerless = false;
   bool durable = false; // though nobody keeps it
@@ -85,8 +88,8 @@ struct sick_backend : fake_backend {
   bool elsewhere = false; // they run in other processes
   bool fourth_is_east = false;
   bool third_is_to_vote = false;
-  std::vector<std::string> keepers;
-  std::vector<std::string> keepers_left;
+  std::vector<std::string> replicas;
+  std::vector<std::string> replicas_left;
   std::string learner;
   std::vector<std::string> other_keys;
   std::vector<std::string> roles;
@@ -96,28 +99,28 @@ struct sick_backend : fake_backend {
 
 TEST_CASE("problems: a sound cluster has none", "[unit][http]") {
   sick_backend x;
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.states[1] = node_state::draining;
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
 }
 
 TEST_CASE("problems: partitions that other processes run are none",
           "[unit][http]") {
   sick_backend x;
   x.unassigned = 3;
-  CHECK_FALSE(problems_of(x).empty());
+  CHECK_FALSE(x.problems().empty());
   x.elsewhere = true;
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
 }
 
 TEST_CASE("problems: a lost majority comes first", "[unit][http]") {
   sick_backend x;
   x.states[2] = node_state::down;
-  health now{true, false, "no quorum"};
+  node_health now{true, false, "no quorum"};
   now.quorum = false;
   now.age = std::chrono::milliseconds{12'340};
   x.set_health(now);
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 2);
   CHECK(all[0].urgent);
   CHECK(all[0].what.find("(n1, n2, n3) has been reachable for 12.3 s")
@@ -128,10 +131,10 @@ TEST_CASE("problems: a lost majority comes first", "[unit][http]") {
   CHECK(all[1].what == "n3 is down");
   now.never_heard = true;
   x.set_health(now);
-  CHECK(problems_of(x)[0].what.find("since this node started, 12.3 s ago")
+  CHECK(x.problems()[0].what.find("since this node started, 12.3 s ago")
         != std::string::npos);
   x.set_health({true, true, ""}); // there is one again, with nothing to spare
-  all = problems_of(x);
+  all = x.problems();
   REQUIRE(all.size() == 2);
   CHECK(all[1].what.find("only running voters are n1, n2:")
         != std::string::npos);
@@ -141,21 +144,21 @@ TEST_CASE("problems: a lost majority comes first", "[unit][http]") {
 TEST_CASE("problems: what works without a leader is not said to stand still",
           "[unit][http]") {
   sick_backend x;
-  health now{true, true, ""};
+  node_health now{true, true, ""};
   now.quorum = false;
   x.set_health(now);
-  REQUIRE(problems_of(x).size() == 1);
-  CHECK_FALSE(problems_of(x)[0].urgent);
+  REQUIRE(x.problems().size() == 1);
+  CHECK_FALSE(x.problems()[0].urgent);
   now.ready = x.sound = false;
   x.set_health(now);
-  CHECK(problems_of(x)[0].what.find("only regions with keep_running work")
+  CHECK(x.problems()[0].what.find("only regions with keep_running work")
         != std::string::npos);
 }
 
 TEST_CASE("problems: partitions without an owner, and why", "[unit][http]") {
   sick_backend x;
   x.unassigned = 3;
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 2);
   CHECK(all[0].what
         == "partition 0 of region counter failed to start too often: no "
@@ -165,8 +168,9 @@ TEST_CASE("problems: partitions without an owner, and why", "[unit][http]") {
   CHECK(all[1].what == "2 partitions of region counter have no owner");
   partition_row unread;
   unread.failure = "its state on n1 cannot be read";
-  unread.keepers = {"n1", "n2"};
-  CHECK(problem_of("bank", unread)
+  unread.was_unreadable = true;
+  unread.replicas = {"n1", "n2"};
+  CHECK(health::explain_stopped("bank", unread)
             .step.starts_with(
                 "if one of its in-sync replicas (n1, n2) is down, start that"));
 }
@@ -182,7 +186,7 @@ TEST_CASE("problems: of many quarantined partitions three are named",
     }
   } x;
   x.unassigned = 4;
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 4);
   CHECK(all[3].step.ends_with("troupectl retry counter"));
 }
@@ -200,10 +204,10 @@ TEST_CASE("problems: no loss is offered for what waits for its turn to start",
       return out;
     }
   } x;
-  x.keepers = {"n1", "n2", "n3"};
+  x.replicas = {"n1", "n2", "n3"};
   x.states[1] = GENERATE(node_state::up, node_state::down);
   x.unassigned = 2;
-  auto all = problems_of(x);
+  auto all = x.problems();
   CHECK(all.at(0).what == "2 partitions of region counter have no owner yet");
   for (auto& one : all)
     CHECK(one.step.find("--accept-loss") == std::string::npos);
@@ -211,16 +215,16 @@ TEST_CASE("problems: no loss is offered for what waits for its turn to start",
 
 TEST_CASE("problems: durable partitions that wait for a disk", "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2", "n3"};
-  CHECK(problems_of(x).empty());
+  x.replicas = {"n1", "n2", "n3"};
+  CHECK(x.problems().empty());
   x.states[1] = node_state::down;
   x.starting = GENERATE(false, true);
-  auto before = problems_of(x).size();
-  x.keepers.pop_back();
+  auto before = x.problems().size();
+  x.replicas.pop_back();
   x.two_hosts = true; // one keeper is enough then
-  CHECK(problems_of(x).size() == before);
+  CHECK(x.problems().size() == before);
   x.two_hosts = false;
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == before + 2); // and n3 is to get a copy
   std::string text;
   for (auto& one : all)
@@ -235,11 +239,11 @@ TEST_CASE("problems: partitions that wait for their owner's return",
   sick_backend x;
   x.durable = GENERATE(false, true);
   if (x.durable)
-    x.keepers = {"n1", "n2", "n3"};
+    x.replicas = {"n1", "n2", "n3"};
   x.saved_on = "n2";
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.states[1] = node_state::down;
-  auto first = problems_of(x).at(0);
+  auto first = x.problems().at(0);
   CHECK(first.what
         == "4 partitions of region counter wait for the return of n2");
   CHECK(first.step.ends_with("troupectl forget n2"));
@@ -248,48 +252,48 @@ TEST_CASE("problems: partitions that wait for their owner's return",
 
 TEST_CASE("problems: a keeper that runs is not to be started", "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2"};
+  x.replicas = {"n1", "n2"};
   x.states[1] = node_state::drained;
-  REQUIRE(problems_of(x).size() == 2); // n3 is to get a copy
-  CHECK(!problems_of(x)[1].urgent);
-  CHECK(problems_of(x)[1].what
+  REQUIRE(x.problems().size() == 2); // n3 is to get a copy
+  CHECK(!x.problems()[1].urgent);
+  CHECK(x.problems()[1].what
         == "4 partitions of region counter could not commit events without n2");
   x.ownerless = true;
   x.weightless = {0, 2};
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 1);
   CHECK(all[0].what
         == "4 partitions of region counter have no owner: n1 has the weight 0, "
            "n2 is drained, n3 has the weight 0");
   CHECK(all[0].step.find("loss") == std::string::npos);
   x.states[0] = x.states[1] = node_state::down;
-  CHECK(problems_of(x).at(0).step.starts_with("start n1 or n2; only if"));
+  CHECK(x.problems().at(0).step.starts_with("start n1 or n2; only if"));
 }
 
 TEST_CASE("problems: keepers that run may have lost their events",
           "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2", "n3"};
+  x.replicas = {"n1", "n2", "n3"};
   x.durable = x.ownerless = true;
-  CHECK(problems_of(x).at(0).step.ends_with(
+  CHECK(x.problems().at(0).step.ends_with(
       "troupectl move counter 0 --to NODE --accept-loss; if there is no "
       "replica, use --empty"));
 }
 
 TEST_CASE("problems: keepers that run may lack the region", "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n3"};
+  x.replicas = {"n3"};
   x.durable = x.ownerless = x.two_hosts = true;
   x.states[0] = x.states[1] = node_state::down;
-  auto all = problems_of(x);
+  auto all = x.problems();
   CHECK(std::ranges::count(all, "start n1 or n2", &problem::step) == 1);
 }
 
 TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2", "n3"};
+  x.replicas = {"n1", "n2", "n3"};
   auto says = [&](const std::string& text) {
-    return std::ranges::any_of(problems_of(x), [&](auto& one) {
+    return std::ranges::any_of(x.problems(), [&](auto& one) {
       return one.what.find(text) != std::string::npos;
     });
   };
@@ -304,37 +308,37 @@ TEST_CASE("problems: keepers that have gone do not count", "[unit][http]") {
 TEST_CASE("problems: all copies are in one zone", "[unit][http]") {
   sick_backend x;
   x.fourth_is_east = true;
-  x.keepers = {"n1", "n2", "n4"};
+  x.replicas = {"n1", "n2", "n4"};
   CHECK(
-      problems_of(x).at(0).what
+      x.problems().at(0).what
       == "4 partitions of region counter have all their replicas in one zone");
   x.weightless = {2};
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.weightless = {};
-  x.keepers = {"n1", "n2", "n3"};
-  CHECK(problems_of(x).empty());
+  x.replicas = {"n1", "n2", "n3"};
+  CHECK(x.problems().empty());
 }
 
 TEST_CASE("problems: hosts that get no copies", "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1"};
+  x.replicas = {"n1"};
   x.starting = GENERATE(false, true);
-  CHECK(problems_of(x).at(0).step.starts_with("wait for the replicas"));
+  CHECK(x.problems().at(0).step.starts_with("wait for the replicas"));
   x.weightless = {1, 2};
-  CHECK(problems_of(x).at(0).what
+  CHECK(x.problems().at(0).what
         == "4 partitions of region counter are on fewer than 2 disks: n2 has "
            "the weight 0, n3 has the weight 0");
   x.weightless = {};
   x.states[1] = x.states[2] = node_state::down;
-  CHECK(std::ranges::any_of(problems_of(x), [](auto& one) {
+  CHECK(std::ranges::any_of(x.problems(), [](auto& one) {
     return one.what.ends_with("fewer than 2 disks: no other host runs");
   }));
   x.states[1] = x.states[2] = node_state::up;
-  x.keepers = {"n1", "n2"};
+  x.replicas = {"n1", "n2"};
   x.weightless = {2};
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.states[1] = node_state::down;
-  CHECK(problems_of(x).at(0).step.ends_with(
+  CHECK(x.problems().at(0).step.ends_with(
       "(n3 has the weight 0); or require fewer replicas: troupectl region "
       "counter --copies-min 1"));
 }
@@ -344,34 +348,34 @@ TEST_CASE("problems: a node that replaces another, until it has its vote and "
           "[unit][http]") {
   sick_backend x;
   auto only = [&] {
-    auto all = problems_of(x);
+    auto all = x.problems();
     REQUIRE(all.size() == 1);
     CHECK_FALSE(all[0].urgent);
     CHECK_FALSE(all[0].remark);
     return all[0].what;
   };
-  x.keepers = {"n1", "n2"};
+  x.replicas = {"n1", "n2"};
   CHECK(only() == "4 partitions of region counter wait for another replica");
   x.learner = "n3";
   CHECK(only().ends_with("wait for another replica, on n3"));
-  x.keepers = {"n1", "n2", "n4"};
-  x.keepers_left = {"n4"};
+  x.replicas = {"n1", "n2", "n4"};
+  x.replicas_left = {"n4"};
   CHECK(only().ends_with("wait for another replica, on n3"));
   x.two_hosts = true;
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.third_is_to_vote = true;
   CHECK(
       only()
       == "there are too few voters until n3 has caught up and become a voter");
   x.third_is_to_vote = false;
   x.states[2] = node_state::joining;
-  CHECK(problems_of(x).at(0).step.ends_with("reach it at 127.0.0.1:7103"));
+  CHECK(x.problems().at(0).step.ends_with("reach it at 127.0.0.1:7103"));
 }
 
 TEST_CASE("problems: roles that no host has", "[unit][http]") {
   sick_backend x;
   x.roles = {"vault"};
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 1);
   CHECK(all[0].what
         == "no host of region counter has its roles (vault): no partition can "
@@ -382,7 +386,7 @@ TEST_CASE("problems: roles that no host has", "[unit][http]") {
 TEST_CASE("problems: programs that name different keys", "[unit][http]") {
   sick_backend x;
   x.other_keys = {"n2"};
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 1);
   CHECK_FALSE(all[0].urgent);
   CHECK(all[0].what
@@ -392,7 +396,7 @@ TEST_CASE("problems: programs that name different keys", "[unit][http]") {
 
 TEST_CASE("problems: a handler that does not return, and where",
           "[unit][http]") {
-  auto x = problem_of({"counter", 3, std::chrono::milliseconds{12'340}}, "n1");
+  auto x = health::make<health::handler_hangs>(3, "counter", "n1", "12.3 s");
   CHECK(x.urgent);
   CHECK(x.what
         == "partition 3 of region counter on n1 has been processing one "
@@ -405,8 +409,8 @@ TEST_CASE("problems: of many, the gravest are told, and how grave the rest is",
                            {false, "one", ""},
                            {true, "urgent", ""},
                            {false, "two", ""}};
-  CHECK(gravest_of(all, 3, "n2").back().what == "remark");
-  auto told = gravest_of(all, 1, "n2");
+  CHECK(health::most_severe(all, 3, "n2").back().what == "remark");
+  auto told = health::most_severe(all, 1, "n2");
   REQUIRE(told.size() == 2);
   CHECK(told[0].what == "urgent");
   CHECK(told[1].what == "n2 names 3 more");
@@ -416,7 +420,8 @@ TEST_CASE("problems: of many, the gravest are told, and how grave the rest is",
 TEST_CASE("http: what is wrong with another node is so for each",
           "[unit][http]") {
   server_fixture f;
-  f.backend.of_others = {silence_of({"n3"}), {true, "of n2", "mend it"}};
+  f.backend.of_others = {health::make<health::no_report>("n3"),
+                         {true, "of n2", "mend it"}};
   auto x = parsed(f.get("/v1/health"));
   auto& all = x.at("problems");
   CHECK(x.at("healthy") == false);
@@ -431,7 +436,7 @@ TEST_CASE("http: what is wrong with another node is so for each",
 
 TEST_CASE("http: views of the cluster say how old they are", "[unit][http]") {
   server_fixture f;
-  health now{true, false, "no quorum"};
+  node_health now{true, false, "no quorum"};
   now.quorum = false;
   now.age = std::chrono::milliseconds{7000};
   f.backend.set_health(now);
@@ -451,7 +456,7 @@ TEST_CASE("problems: the only keeper was replaced", "[unit][http]") {
   x.ownerless = x.durable = true;
   x.state_on =
       GENERATE("n2", "node 7"); // its successor runs, or it has no name
-  CHECK(problems_of(x).at(0).what.ends_with("that is no longer a member"));
+  CHECK(x.problems().at(0).what.ends_with("that is no longer a member"));
 }
 
 TEST_CASE(
@@ -459,9 +464,9 @@ TEST_CASE(
     "[unit][http]") {
   sick_backend x;
   x.starting = true;
-  CHECK(problems_of(x).empty());
+  CHECK(x.problems().empty());
   x.durable = true;
-  auto all = problems_of(x);
+  auto all = x.problems();
   REQUIRE(all.size() == 1);
   CHECK(all[0].what.ends_with("are on no disk yet"));
 }
@@ -469,10 +474,10 @@ TEST_CASE(
 TEST_CASE("problems: each node knows of another one's full disk",
           "[unit][http]") {
   sick_backend x;
-  x.keepers = {"n1", "n2", "n3"};
+  x.replicas = {"n1", "n2", "n3"};
   x.second_is_full = true;
   auto said = [&] {
-    auto all = problems_of(x);
+    auto all = x.problems();
     std::erase_if(all, [](auto& one) {
       return one.what.find("free space") == one.what.npos;
     });
@@ -485,9 +490,9 @@ TEST_CASE("problems: each node knows of another one's full disk",
              "n2 has too little free space";
   };
   CHECK(said() == refuse("1")); // it owns that
-  x.keepers = {"n1", "n2"};
+  x.replicas = {"n1", "n2"};
   CHECK(said() == refuse("4"));
-  x.keepers = {};
+  x.replicas = {};
   CHECK(said() == "free space is low on the disk of n2");
 }
 
@@ -495,15 +500,30 @@ TEST_CASE("problems: a node that has left gives no advice about regions",
           "[unit][http]") {
   sick_backend x;
   x.unassigned = 1;
-  health now{true, false, "no quorum"};
+  node_health now{true, false, "no quorum"};
   now.quorum = false;
   x.set_health(now);
   auto names_region = [&] {
-    return std::ranges::any_of(problems_of(x), [](auto& one) {
+    return std::ranges::any_of(x.problems(), [](auto& one) {
       return one.what.find("of region") != std::string::npos;
     });
   };
   CHECK(names_region());
   x.states[0] = node_state::left;
   CHECK_FALSE(names_region());
+}
+
+TEST_CASE("problems: the new partitions of a growing region are only a remark",
+          "[unit][http]") {
+  sick_backend x;
+  x.is_growing = true;
+  x.replicas = GENERATE(names{"n1"}, names{"n1", "n2"});
+  auto all = x.problems();
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].id == "region_growing");
+  CHECK(all[0].remark);
+  x.states[1] = node_state::down;
+  CHECK(std::ranges::any_of(x.problems(), [](auto& one) {
+    return one.subject == "region=counter" && !one.remark;
+  }));
 }

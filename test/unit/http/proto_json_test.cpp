@@ -3,7 +3,7 @@
 #include <test/protos/legacy.pb.h>
 
 #include <troupe/cluster/protobuf_compat.hpp>
-#include <troupe/runtime/http/proto_json.hpp>
+#include <troupe/runtime/http/json/proto_json.hpp>
 
 TEST_CASE("json: an answer is shown as it is, or with a remark",
           "[unit][http]") {

@@ -59,7 +59,7 @@ TEST_CASE("http: answers that come late keep the order of their requests",
       answering.join();
     answering = std::thread([x, done] {
       done(send_reply{"",
-                      "",
+                      {},
                       "n1",
                       std::get<troupe::partition_id>(x.target),
                       troupe::epoch(1),

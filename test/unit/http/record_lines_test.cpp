@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include <troupe/runtime/http/record_lines.hpp>
+#include <troupe/runtime/http/json/record_lines.hpp>
 
 TEST_CASE("record lines: a mutated line is refused, or survives a round trip") {
   const std::string state_type = "troupe.proto.ScanEntities";

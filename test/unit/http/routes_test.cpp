@@ -1,11 +1,11 @@
 #include <test/unit/http/server_fixture.hpp>
 
-#include <troupe/runtime/http/api.hpp>
+#include <troupe/runtime/http/api/api.hpp>
 
+#include <troupe/cluster/map/codec.hpp>
 #include <troupe/proto/raft.pb.h>
 
 using namespace troupe::http;
-using nlohmann::json;
 
 TEST_CASE("http: status tells of the node and its cluster", "[unit][http]") {
   server_fixture f;
@@ -17,8 +17,8 @@ TEST_CASE("http: status tells of the node and its cluster", "[unit][http]") {
   CHECK(x.at("leader") == "n2");
   CHECK(x.at("term") == 7);
   CHECK(x.at("map_version") == 100);
-  CHECK(x.at("voters") == json({"n1", "n2", "n3"}));
-  CHECK(x.at("learners") == json::array());
+  CHECK(x.at("voters") == plain_json({"n1", "n2", "n3"}));
+  CHECK(x.at("learners") == plain_json::array());
   CHECK(x.at("quorum") == true);
   CHECK(x.at("lease_ms") == 950);
   CHECK(x.at("version") == "0.1.0");
@@ -34,9 +34,10 @@ TEST_CASE("http: status tells of the node and its cluster", "[unit][http]") {
   CHECK(messages.at("unknown") == 1);
   CHECK(messages.at("under_way") == 2);
   CHECK(messages.at("answered") == 4);
-  CHECK(messages.at("dropped") == json({{"expired", 2}, {"overloaded", 1}}));
+  CHECK(messages.at("dropped")
+        == plain_json({{"expired", 2}, {"overloaded", 1}}));
   CHECK(x.at("degraded")
-        == json::array({json{
+        == plain_json::array({plain_json{
             {"region", "counter"}, {"level", "warning"}, {"seconds", 10.5}}}));
 }
 
@@ -48,7 +49,7 @@ TEST_CASE("http: nodes are listed with what they own", "[unit][http]") {
   CHECK(x[2].at("status") == "up");
   CHECK(x[2].at("member") == "voter");
   CHECK(x[2].at("labels").at("zone") == "west");
-  CHECK(x[2].at("roles") == json({"worker"}));
+  CHECK(x[2].at("roles") == plain_json({"worker"}));
   CHECK(x[2].at("partitions").at("counter") == 1);
   CHECK(x[0].at("partitions").at("counter") == 2);
 }
@@ -71,25 +72,29 @@ TEST_CASE("http: a region is changed by what the body names [AR-5]",
   const std::string path = "/v1/regions/counter";
   auto x = parsed(f.get(path));
   CHECK(x.at("version") == 42);
-  CHECK(x.at("hosts") == json({"n1", "n2", "n3"}));
+  CHECK(x.at("hosts") == plain_json({"n1", "n2", "n3"}));
   auto reply = f.post(path, R"({"partitions": 128, "weights": {"3": 200},
     "strategy": "pinned", "strategy_options": {"0-3": "n1"},
     "if_version": 42, "force": true})");
   CHECK(reply.status == 200);
-  CHECK(parsed(reply) == json({{"region", "counter"}, {"map_version", 101}}));
-  CHECK(f.backend.changed.partitions == 128);
-  CHECK(f.backend.changed.weights.at(3) == 200);
-  CHECK(f.backend.changed.strategy_options.at("0-3") == "n1");
-  CHECK(f.backend.changed.force);
-  CHECK_FALSE(f.backend.changed.roles);
-  CHECK_FALSE(f.backend.changed.keep_running);
+  CHECK(parsed(reply)
+        == plain_json({{"region", "counter"}, {"map_version", 101}}));
+  CHECK(f.backend.changed.partitions() == 128);
+  CHECK(f.backend.changed.weights().at(3) == 200);
+  CHECK(troupe::from_proto(f.backend.changed.strategy_options()).at("0-3")
+        == "n1");
+  CHECK(f.backend.changed.force());
+  CHECK_FALSE(f.backend.changed.has_roles());
+  CHECK_FALSE(f.backend.changed.has_keep_running());
   reply = f.post(path, R"({"roles": [], "keep_running": false,
     "overrun": "fence"})");
   CHECK(reply.status == 200);
-  REQUIRE(f.backend.changed.roles);
-  CHECK(f.backend.changed.roles->empty());
-  CHECK(f.backend.changed.keep_running == false);
-  CHECK(f.backend.changed.overrun == "fence");
+  REQUIRE(f.backend.changed.has_roles());
+  CHECK(f.backend.changed.roles().roles().empty());
+  CHECK(f.backend.changed.has_keep_running());
+  CHECK(f.backend.changed.keep_running() == false);
+  CHECK(to_string(troupe::overrun_policy(f.backend.changed.overrun()))
+        == "fence");
   reply = f.post(path, R"({"partitions": 4, "if_version": 41})");
   CHECK(reply.status == 409);
   CHECK(error_of(reply) == "refused");
@@ -116,17 +121,17 @@ TEST_CASE("http: a change of a region is tried without doing it",
       f.post("/v1/regions/counter", R"({"overrun": "exit", "dry_run": true})");
   CHECK(reply.status == 200);
   CHECK(parsed(reply)
-        == json({{"region", "counter"},
-                 {"dry_run", true},
-                 {"change", "overrun wait to exit"},
-                 {"map_version", 100},
-                 {"waiting_for", nullptr},
-                 {"moves",
-                  {{{"region", "counter"},
-                    {"partition", 3},
-                    {"from", "n1"},
-                    {"to", "n2"}}}}}));
-  CHECK(f.backend.changed.region.empty());
+        == plain_json({{"region", "counter"},
+                       {"dry_run", true},
+                       {"change", "overrun wait to exit"},
+                       {"map_version", 100},
+                       {"waiting_for", nullptr},
+                       {"moves",
+                        {{{"region", "counter"},
+                          {"partition", 3},
+                          {"from", "n1"},
+                          {"to", "n2"}}}}}));
+  CHECK(f.backend.changed.region().empty());
 }
 
 TEST_CASE("http: an upgrade is finished, and a node forgotten",
@@ -134,7 +139,7 @@ TEST_CASE("http: an upgrade is finished, and a node forgotten",
   server_fixture f;
   CHECK(parsed(f.get("/v1/status")).at("map_level") == 1);
   CHECK(parsed(f.get("/v1/status")).at("map_level_newest") == 2);
-  CHECK(parsed(f.post("/v1/upgrade")) == json({{"map_version", 101}}));
+  CHECK(parsed(f.post("/v1/upgrade")) == plain_json({{"map_version", 101}}));
   CHECK(parsed(f.get("/v1/status")).at("map_level") == 2);
   auto reply = f.post("/v1/nodes/n3/forget");
   CHECK(reply.status == 202);
@@ -154,10 +159,10 @@ TEST_CASE("http: regions are listed, and each shows its map", "[unit][http]") {
   CHECK(x.at("settings").at("keep_running") == false);
   REQUIRE(x.at("partitions").size() == 4);
   CHECK(x.at("partitions")[2]
-        == json({{"partition", 2},
-                 {"owner", "n3"},
-                 {"epoch", 12},
-                 {"stage", "running"}}));
+        == plain_json({{"partition", 2},
+                       {"owner", "n3"},
+                       {"epoch", 12},
+                       {"stage", "running"}}));
 }
 
 TEST_CASE("http: a partition on its way shows its next owner", "[unit][http]") {
@@ -177,23 +182,24 @@ TEST_CASE("http: settings come with value, unit, default and description",
   server_fixture f;
   auto x = parsed(f.get("/v1/settings")).at("settings");
   CHECK(x[0]
-        == json({{"name", "lease"},
-                 {"value", "1000"},
-                 {"unit", "ms"},
-                 {"default", "1000"},
-                 {"description", "How long a node may run on."},
-                 {"applies", "restart"},
-                 {"from", "node.toml:14"},
-                 {"next", "2000"}}));
+        == plain_json({{"name", "lease"},
+                       {"value", "1000"},
+                       {"unit", "ms"},
+                       {"default", "1000"},
+                       {"description", "How long a node may run on."},
+                       {"applies", "restart"},
+                       {"from", "node.toml:14"},
+                       {"next", "2000"}}));
 }
 
 TEST_CASE("http: a node reads its options again, without a map too",
           "[unit][http]") {
   server_fixture f;
   CHECK(parsed(f.post("/v1/nodes/n1/reload"))
-        == json({{"node", "n1"}, {"taken", {"log"}}, {"waiting", {"lease"}}}));
+        == plain_json(
+            {{"node", "n1"}, {"taken", {"log"}}, {"waiting", {"lease"}}}));
   CHECK(f.post("/v1/nodes/n2/reload").status == 409);
-  health none;
+  node_health none;
   none.has_map = false;
   f.backend.set_health(none);
   CHECK(f.post("/v1/nodes/n1/reload").status == 200);
@@ -204,7 +210,7 @@ TEST_CASE("http: who sends to a region that is on its way into the map may try "
           "again",
           "[unit][http]") {
   server_fixture f;
-  health now{true, true, ""};
+  node_health now{true, true, ""};
   now.unannounced = {"new"};
   f.backend.set_health(now);
   CHECK(f.post("/v1/regions/new/ping?key=a").status == 503);
@@ -230,7 +236,7 @@ TEST_CASE("http: health and readiness are told apart", "[unit][http]") {
 TEST_CASE("http: a node without a map is alive, and refuses what needs one",
           "[unit][http]") {
   server_fixture f;
-  f.backend.set_health({true, false, "not yet a member", false});
+  f.backend.set_health({true, false, "not yet a member", "", "", false});
   for (auto path : {"/healthz", "/metrics", "/v1/status", "/v1/nodes"})
     CHECK(f.get(path).status == 200);
   for (auto& reply : {f.get("/v1/regions/counter"), f.post("/v1/rebalance"),
@@ -283,7 +289,8 @@ TEST_CASE("http: the compact map and single partitions agree with the region",
   std::string stages;
   for (auto& row : rows) {
     int owner = map.at("owners").at(stages.size());
-    CHECK(row.at("owner") == (owner < 0 ? json() : map.at("nodes").at(owner)));
+    CHECK(row.at("owner")
+          == (owner < 0 ? plain_json() : map.at("nodes").at(owner)));
     CHECK(row
           == parsed(f.get(path + "/partitions/" + row.at("partition").dump())));
     stages += row.at("stage").get<std::string>().front();
@@ -306,33 +313,34 @@ TEST_CASE("http: ping tells the owner and the way to it [SF-2]",
           "[unit][http]") {
   server_fixture f;
   CHECK(parsed(f.post("/v1/regions/counter/ping?partition=0"))
-        == json({{"partition", 0},
-                 {"node", "n1"},
-                 {"epoch", 10},
-                 {"hops", 1},
-                 {"path", {"n1"}}}));
+        == plain_json({{"partition", 0},
+                       {"node", "n1"},
+                       {"epoch", 10},
+                       {"hops", 1},
+                       {"path", {"n1"}}}));
   auto x = parsed(f.post("/v1/regions/counter/ping?key=ab&timeout_ms=100"));
   CHECK(x.at("partition") == 2);
   CHECK(x.at("hops") == 2);
-  CHECK(x.at("path") == json({"n1", "n3"}));
+  CHECK(x.at("path") == plain_json({"n1", "n3"}));
 }
 
 TEST_CASE("http: send takes a message in JSON and answers in JSON [SF-1]",
           "[unit][http]") {
   server_fixture f;
   std::string type{troupe::proto::RaftMemberChange::descriptor()->full_name()};
-  json body{{"type", type},
-            {"message", {{"op", "RAFT_CHANGE_OP_REMOVE"}, {"member", 3}}}};
+  plain_json body{
+      {"type", type},
+      {"message", {{"op", "RAFT_CHANGE_OP_REMOVE"}, {"member", 3}}}};
   auto reply = f.post("/v1/regions/counter/send?partition=1", body.dump());
   REQUIRE(reply.status == 200);
-  CHECK(
-      parsed(reply)
-      == json({{"type", type},
-               {"message", {{"op", "RAFT_CHANGE_OP_REMOVE"}, {"member", "3"}}},
-               {"node", "n2"},
-               {"partition", 1},
-               {"epoch", 11},
-               {"path", {"n1", "n2"}}}));
+  CHECK(parsed(reply)
+        == plain_json(
+            {{"type", type},
+             {"message", {{"op", "RAFT_CHANGE_OP_REMOVE"}, {"member", "3"}}},
+             {"node", "n2"},
+             {"partition", 1},
+             {"epoch", 11},
+             {"path", {"n1", "n2"}}}));
 }
 
 TEST_CASE("http: send hands on key, mode and timeout as they were given",
@@ -343,10 +351,10 @@ TEST_CASE("http: send hands on key, mode and timeout as they were given",
     seen = x;
     done(send_reply{});
   };
-  json body{{"type", "google.protobuf.SourceContext"},
-            {"message", {{"fileName", "x"}}},
-            {"timeout_ms", 321},
-            {"mode", "tell"}};
+  plain_json body{{"type", "google.protobuf.SourceContext"},
+                  {"message", {{"fileName", "x"}}},
+                  {"timeout_ms", 321},
+                  {"mode", "tell"}};
   auto reply =
       f.post("/v1/regions/counter/send?key=a%00%2F+%2b%ff", body.dump());
   CHECK(reply.status == 202);
@@ -362,7 +370,8 @@ TEST_CASE("http: an answer of a type that this node lacks is still answered",
           "[unit][http]") {
   server_fixture f;
   f.backend.on_send = [](send_request, callback<send_reply> done) {
-    done(send_reply{"other.Type", "?", "n2", 1, troupe::epoch(11), {"n1"}});
+    done(send_reply{
+        "other.Type", {}, "n2", 1, troupe::epoch(11), {"n1"}, "", "?"});
   };
   auto x = parsed(
       f.post("/v1/regions/counter/send?key=k",
@@ -379,10 +388,10 @@ TEST_CASE("http: a plan is shown and changes nothing", "[unit][http]") {
   auto reply = f.post("/v1/plan?region=counter");
   CHECK(reply.status == 200);
   CHECK(parsed(reply).at("moves")
-        == json::array({{{"region", "counter"},
-                         {"partition", 3},
-                         {"from", "n1"},
-                         {"to", "n2"}}}));
+        == plain_json::array({{{"region", "counter"},
+                               {"partition", 3},
+                               {"from", "n1"},
+                               {"to", "n2"}}}));
   CHECK(parsed(reply).at("waiting_for") == nullptr);
   CHECK(f.post("/v1/plan").status == 200);
   CHECK(f.get("/v1/regions/counter").body == before);
@@ -411,7 +420,8 @@ TEST_CASE("http: nodes are drained, taken back and restarted", "[unit][http]") {
   auto reply = f.post("/v1/nodes/n1/drain");
   CHECK(reply.status == 202);
   CHECK(parsed(reply)
-        == json({{"node", "n1"}, {"status", "draining"}, {"partitions", 2}}));
+        == plain_json(
+            {{"node", "n1"}, {"status", "draining"}, {"partitions", 2}}));
   CHECK(state().at("status") == "draining");
   CHECK(f.post("/v1/nodes/n1/undrain").status == 202);
   CHECK(state().at("status") == "up");

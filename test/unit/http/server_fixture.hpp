@@ -5,11 +5,14 @@
 #include <test/unit/http/over_tls.hpp>
 #include <test/unit/http/raw_client.hpp>
 
-#include <troupe/runtime/http/http_server.hpp>
+#include <troupe/runtime/http/server/http_server.hpp>
 
 #include <nlohmann/json.hpp>
 
 namespace troupe::http {
+
+/// Compares objects without regard to the order of their members.
+using plain_json = nlohmann::json;
 
 /// A server on a free port in front of the fake cluster.
 struct server_fixture {

@@ -1,7 +1,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/runtime/http/host.hpp>
-#include <troupe/runtime/http/json_body.hpp>
+#include <troupe/runtime/http/json/json_body.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
 using namespace troupe::http;

@@ -2,7 +2,7 @@
 
 #include <test/catch.hpp>
 
-#include <troupe/runtime/complaints.hpp>
+#include <troupe/runtime/support/complaints.hpp>
 
 using namespace troupe;
 using namespace std::chrono_literals;

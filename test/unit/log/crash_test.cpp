@@ -49,7 +49,7 @@ TEST_CASE(
     REQUIRE(run.open(fs, "/data") == "");
   }
   REQUIRE(calls > 900);
-  for (std::uint64_t n = 1; n <= calls; ++n) {
+  for (std::uint64_t n = 1; n <= calls; n += troupe::test::by_tier(7, 1)) {
     INFO("dies at call " << n << " of " << calls);
     sim_fs fs{seed + n};
     store_run run{seed, settings};

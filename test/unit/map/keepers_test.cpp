@@ -42,7 +42,7 @@ struct kept_partition {
   }
 
   const assignment& now() { return *map.find({region_id{1}, 0}); }
-  std::vector<node_id> keepers() { return now().keepers->nodes; }
+  std::vector<node_id> keepers() { return now().replicas->nodes; }
   void row(proto::PartitionRow& to, std::uint64_t node) {
     to.set_region(1);
     to.set_epoch(now().epoch.value);
@@ -63,7 +63,7 @@ struct kept_partition {
     keep.set_epoch(now().epoch.value);
     for (auto id : nodes)
       keep.mutable_keepers()->add_nodes(id);
-    keep.mutable_keepers()->set_changed_at(now().keepers->changed_at.value);
+    keep.mutable_keepers()->set_changed_at(now().replicas->changed_at.value);
     apply();
   }
   void down(std::uint64_t id) {
@@ -134,7 +134,7 @@ TEST_CASE("keepers: a region says how many are left at least",
     cmd.set_region("r");
     cmd.set_copies_min(copies);
     REQUIRE_FALSE(r.apply().results[0].refused);
-    return r.map.keepers_min(*r.map.region("r"));
+    return r.map.replicas_min(*r.map.region("r"));
   };
   CHECK(least(3) == 3);
   r.down(1);
@@ -227,6 +227,6 @@ TEST_CASE("keepers: one whose program lacks the region stays one",
   row.set_unstarted(true);
   row.set_unhosted(unhosted);
   x.apply();
-  CHECK(x.now().keepers->has(node_id{1})
+  CHECK(x.now().replicas->has(node_id{1})
         == (unhosted && level == map_level_unhosted));
 }

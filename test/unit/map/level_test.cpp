@@ -227,13 +227,13 @@ TEST_CASE("map: one node goes on with regions, weights and what it saved; "
   CHECK(r.partitions[3].epoch.value == 3);
   // Others may get the ids of those that had copies.
   for (partition_id p = 0; p < 4; ++p)
-    CHECK_FALSE(r.partitions[p].keepers);
+    CHECK_FALSE(r.partitions[p].replicas);
 
   // Node 1 was dropped as a keeper of a durable one, perhaps in its last epoch.
   kept.mutable_regions(0)->mutable_settings()->set_durability(1);
-  auto& keepers =
+  auto& replicas =
       *kept.mutable_regions(0)->mutable_partitions(3)->mutable_keepers();
-  keepers.mutable_nodes()->erase(keepers.nodes().begin());
+  replicas.mutable_nodes()->erase(replicas.nodes().begin());
   REQUIRE(map.restore(kept));
   auto sought = [&](std::set<node_id> also) {
     return survivor_map(map, node_id{1}, "d", log_index{1000}, std::move(also))

@@ -20,7 +20,7 @@
 #include <troupe/nats.hpp>
 #include <troupe/nats/connection.hpp>
 #include <troupe/runtime/logger.hpp>
-#include <troupe/runtime/node/outlet_tally.hpp>
+#include <troupe/runtime/node/checks/outlet_tally.hpp>
 
 #include "post_office.hpp"
 

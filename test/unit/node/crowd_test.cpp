@@ -42,13 +42,14 @@ TEST_CASE("node: all hear whose program names other keys than most",
   auto region = c.leader()->map().regions().rbegin()->first;
   auto know = [&](const named_keys::others& what) {
     return c.reach(15s, [&] {
-      return c.node(1).other_keys() == what && c.node(2).other_keys() == what
-             && c.node(3).other_keys() == what;
+      return c.node(1).findings().other_keys == what
+             && c.node(2).findings().other_keys == what
+             && c.node(3).findings().other_keys == what;
     });
   };
   for (std::uint64_t id = 1; id <= 3; ++id)
-    c.node(id).names_keys({{region, id == 2 ? 8 : 7}});
+    c.node(id).facts().keys = {{region, id == 2 ? 8 : 7}};
   CHECK(know({{region, {node_id{2}}}}));
-  c.node(2).names_keys({{region, 7}});
+  c.node(2).facts().keys = {{region, 7}};
   CHECK(know({}));
 }

@@ -199,13 +199,13 @@ TEST_CASE("node: the last one tells of its copies, if others have come that "
   *runs.add_commands()->mutable_started()->add_rows() = start;
   l.run(runs);
   auto& a = *l.core->map().find({region_id{2}, 0});
-  REQUIRE(a.keepers);
+  REQUIRE(a.replicas);
   entry.Clear();
   auto& kept = *entry.add_commands()->mutable_keep()->add_rows();
   kept.set_region(2);
   kept.set_epoch(a.epoch.value);
   kept.mutable_keepers()->add_nodes(1);
-  kept.mutable_keepers()->set_changed_at(a.keepers->changed_at.value);
+  kept.mutable_keepers()->set_changed_at(a.replicas->changed_at.value);
   l.run(entry);
   l.run(left(2));
   l.run(left(3));

@@ -509,7 +509,7 @@ TEST_CASE("node: a start that finds no room is left to a keeper that has some",
   auto pass = [&](boot_time span) {
     for (; span > 0s; span -= 500ms) {
       if (full)
-        l.core->finds_no_room(l.now);
+        l.core->facts().disk_is_full(l.now);
       l.say(raft::heartbeat{});
       l.echo(l.now, l.last);
       l.pass(500ms);

@@ -5,7 +5,7 @@
 
 #include <troupe/cluster/link/types.hpp>
 #include <troupe/proto/health.pb.h>
-#include <troupe/runtime/node/inquiries.hpp>
+#include <troupe/runtime/node/telemetry/inquiries.hpp>
 
 using namespace troupe;
 using namespace std::chrono_literals;

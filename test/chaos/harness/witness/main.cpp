@@ -12,7 +12,7 @@
 
 #include <samples/counter/counter.hpp>
 
-#include <troupe/runtime/boot_clock.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 
 namespace {
 

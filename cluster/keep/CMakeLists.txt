@@ -1,2 +1,0 @@
-troupe_library(troupe_keep troupe_map)
-troupe_tune(troupe_keep)

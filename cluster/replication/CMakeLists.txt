@@ -1,0 +1,2 @@
+troupe_library(troupe_replication troupe_map)
+troupe_tune(troupe_replication)

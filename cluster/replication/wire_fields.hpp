@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <troupe/cluster/varint.hpp>
+
+/// Protobuf fields without copies and without the limit of 2 GiB, for the
+/// messages of keep.proto, which have only varints and bytes.
+namespace troupe::replication {
+
+struct wire_field {
+  std::uint64_t id = 0;
+  std::uint64_t number = 0; // of a varint
+  std::string_view bytes{};
+};
+
+/// Returns false at the end, or if the next field is malformed.
+inline bool take_field(std::string_view& message, wire_field& field) {
+  auto rest = message;
+  std::uint64_t tag = 0;
+  if (!take_varint(rest, tag) || tag == 0)
+    return false;
+  field = {tag / 8};
+  if (tag % 8 == 0 ? !take_varint(rest, field.number)
+                   : tag % 8 != 2 || !take_text(rest, field.bytes))
+    return false;
+  message = rest;
+  return true;
+}
+
+inline void put_number_field(std::string& to, std::uint64_t id,
+                             std::uint64_t number) {
+  put_varint(id * 8, to);
+  put_varint(number, to);
+}
+
+/// The field's bytes must follow.
+inline void begin_bytes_field(std::string& to, std::uint64_t id,
+                              std::uint64_t size) {
+  put_varint(id * 8 + 2, to);
+  put_varint(size, to);
+}
+
+} // namespace troupe::replication

@@ -1,0 +1,128 @@
+#include <ctime>
+#include <memory>
+
+#include <troupe/runtime/ctl/commands/commands.hpp>
+#include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/ctl/output/utc_text.hpp>
+#include <troupe/runtime/http/uri.hpp>
+
+namespace troupe::ctl {
+
+namespace {
+
+struct entity_arguments {
+  std::string region;
+  std::string key; // or the prefix of a list
+  bool parked = false;
+  bool retry = false;
+  bool erase = false;
+  std::optional<std::string> skip;
+
+  std::string path(const std::string& rest) const {
+    return "/v1/regions/" + http::percent_encode(region) + rest
+           + http::percent_encode(key);
+  }
+};
+
+void list_entities(session& with, const entity_arguments& args) {
+  auto target = args.path("/entities?prefix=")
+                + (args.parked ? "&parked=true" : "") + "&cursor=";
+  json cursor = "";
+  while (cursor.is_string()) {
+    auto text =
+        with.get_text(target + http::percent_encode(cursor.get<std::string>()));
+    cursor = with.parse(text).value("next", json{});
+    with.record(text, [](const json& page) {
+      std::string lines;
+      for (auto& key : page.value("keys", json::array()))
+        lines += printable(key.get<std::string>()) + '\n';
+      return lines;
+    });
+  }
+}
+
+std::string entity_line(const std::string& label, const json& item) {
+  auto line = label + ": " + text_of(item, "type") + ' '
+              + item.value("message", json{}).dump();
+  if (item.contains("detail"))
+    line += " (" + text_of(item, "detail") + ')';
+  return printable(line) + '\n';
+}
+
+std::string show_entity(const json& entity) {
+  auto out = entity_line(entity.value("stored", false) ? "state"
+                                                       : "state (not stored)",
+                         entity.value("state", json::object()));
+  for (auto& one : rows_of(entity, "maps"))
+    out +=
+        printable("map '" + text_of(one, "name") + "': " + text_of(one, "size")
+                  + " entries of " + text_of(one, "type"))
+        + '\n';
+  for (auto& one : rows_of(entity, "timers"))
+    out +=
+        entity_line("timer '" + text_of(one, "name") + "' at "
+                        + utc_text(number_of(one, "due_ms"))
+                        + (number_of(one, "period_ms") > 0
+                               ? ", every " + text_of(one, "period_ms") + " ms"
+                               : ""),
+                    one);
+  for (auto& one : rows_of(entity, "effects"))
+    out += entity_line("effect " + text_of(one, "id"), one);
+  for (auto& one : rows_of(entity, "parked"))
+    out += entity_line("parked " + text_of(one, "number"), one);
+  if (number_of(entity, "parked_count") > 0)
+    out += printable(text_of(entity, "parked_count") + " parked; attempt "
+                     + text_of(entity, "attempts")
+                     + " of the first failed: " + text_of(entity, "last_error"))
+           + "\nrun them now with --retry, or discard one with --skip NUMBER\n";
+  return out;
+}
+
+void run_entity_command(session& with, const entity_arguments& args) {
+  auto post = [&](const std::string& target, const char* confirmation) {
+    with.record(with.post_text(target),
+                [&](const json&) { return std::string{confirmation}; });
+  };
+  if (args.erase)
+    post(args.path("/entity/erase?key="),
+         "the state, maps and timers are erased\n");
+  else if (args.retry)
+    post(args.path("/entity/retry?key="), "the parked messages are retried\n");
+  else if (args.skip)
+    post(args.path("/entity/skip?key=")
+             + "&id=" + http::percent_encode(*args.skip),
+         "it is discarded\n");
+  else
+    with.record(with.get_text(args.path("/entity?key=")), show_entity);
+}
+
+} // namespace
+
+void add_entity_commands(CLI::App& app, session& with) {
+  auto args = std::make_shared<entity_arguments>();
+  auto* list =
+      add_command(app, "entities", "Lists the keys of an entity region",
+                  "troupectl entities wallet --prefix al");
+  list->add_option("REGION", args->region, "The region's name")->required();
+  list->add_option("--prefix", args->key, "Only keys that start with this");
+  list->add_flag("--parked", args->parked, "Only keys with parked messages");
+  list->callback([&with, args] { list_entities(with, *args); });
+
+  auto* one = add_command(app, "entity",
+                          "Shows an entity's state, timers and parked messages",
+                          "troupectl entity wallet alice");
+  one->add_option("REGION", args->region, "The region's name")->required();
+  one->add_option("KEY", args->key, "The entity's key")->required();
+  auto* retry =
+      one->add_flag("--retry", args->retry, "Retry its parked messages now");
+  auto* skip =
+      one->add_option("--skip", args->skip,
+                      "Discard a parked message by number, or an effect by id")
+          ->excludes(retry);
+  one->add_flag("--erase", args->erase, "Delete its state, maps and timers")
+      ->excludes(retry)
+      ->excludes(skip);
+  one->callback([&with, args] { run_entity_command(with, *args); });
+}
+
+} // namespace troupe::ctl

@@ -1,0 +1,71 @@
+#include <thread>
+#include <utility>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/ctl/data/backup.hpp>
+#include <troupe/runtime/ctl/data/storage_client.hpp>
+#include <troupe/runtime/ctl/output/table.hpp>
+
+namespace troupe::ctl {
+
+// Returns the merged replies.
+static proto::StorageReply
+run_everywhere(storage_client& cluster, proto::StorageRequest::Step step,
+               const proto::StorageRequest& request) {
+  proto::StorageReply all;
+  for (auto busy = cluster.running_nodes(); !busy.empty();) {
+    std::erase_if(busy, [&](node_id node) {
+      auto reply = cluster.ask(step, node, request);
+      all.MergeFrom(reply);
+      return reply.is_done();
+    });
+    if (!busy.empty())
+      std::this_thread::sleep_for(std::chrono::seconds{1});
+  }
+  return all;
+}
+
+void compact_cluster(session& with) {
+  using step = proto::StorageRequest;
+  storage_client cluster{
+      with,
+      "erased data may remain; check troupectl health, then compact again"};
+  auto count_partitions = [&] {
+    cluster.ask(step::DESCRIBE);
+    std::size_t count = 0;
+    for (auto& [id, region] : cluster.map().regions())
+      count += region.partitions.size();
+    return count;
+  };
+  step purge;
+  // A split may have copied erased data into a partition that the step missed.
+  for (std::size_t count = count_partitions(), covered = 0; covered != count;
+       covered = std::exchange(count, count_partitions())) {
+    with.progress("taking snapshots");
+    *purge.mutable_marks() =
+        run_everywhere(cluster, step::SNAPSHOT, {}).marks();
+  }
+  with.progress("rewriting files");
+  run_everywhere(cluster, step::PURGE, purge);
+
+  for (auto& [id, node] : cluster.map().nodes())
+    if (node.is_member() && node.liveness != liveness::up)
+      with.progress(printable(node.name)
+                    + " is not running, so its files are unchanged");
+  std::map<region_id, std::set<partition_id>> compacted;
+  for (auto& mark : purge.marks())
+    compacted[region_id{mark.region()}].insert(mark.partition());
+  std::vector<std::string> incomplete;
+  for (auto& [id, region] : cluster.map().regions())
+    if (region.settings.durable()
+        && compacted[id].size() < region.partitions.size())
+      incomplete.push_back(region.settings.name);
+  if (!incomplete.empty())
+    throw failure{exit_code::refused,
+                  "old events remain in " + list_of(incomplete)
+                      + ", because some partitions took no snapshot",
+                  "all partitions must be running, and partition actors need a "
+                  "working on_save"};
+}
+
+} // namespace troupe::ctl

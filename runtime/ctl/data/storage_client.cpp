@@ -1,0 +1,70 @@
+#include <troupe/runtime/ctl/data/storage_client.hpp>
+
+#include <random>
+#include <thread>
+
+namespace troupe::ctl {
+
+storage_client::storage_client(session& with, std::string hint)
+    : with_(with), hint_(std::move(hint)), session_(std::random_device{}()) {
+}
+
+proto::StorageReply storage_client::ask(step::Step next, node_id node,
+                                        proto::StorageRequest request) {
+  if (next == step::CUT)
+    ++session_; // late steps of an earlier attempt must not count
+  request.set_step(next);
+  request.set_node(node.value);
+  request.set_session(session_);
+  proto::StorageReply reply;
+  auto bytes = with_.node().post("/v1/storage", request.SerializeAsString(),
+                                 std::chrono::seconds{125}, effect::some);
+  if (!reply.ParseFromString(bytes)
+      || (reply.has_map() && !map_.restore(reply.map())))
+    throw failure{exit_code::refused,
+                  "cannot read the answer of " + with_.node().where(),
+                  "use the same release as the cluster"};
+  if (reply.error().empty())
+    return reply;
+  auto text = (node ? "on " + map_.name_of(node) + ", " : "") + reply.error();
+  if (reply.may_retry())
+    throw temporary_failure{{exit_code::refused, text, hint_}};
+  throw failure{exit_code::refused, text, hint_};
+}
+
+std::uint64_t storage_client::command(const proto::MapCommand& command) {
+  proto::StorageRequest request;
+  *request.mutable_command() = command;
+  auto version = ask(step::COMMAND, {}, request).map_version();
+  wait_for("the map", [&] { return map_.version().value >= version; });
+  return version;
+}
+
+void storage_client::wait_for(const std::string& subject,
+                              const std::function<bool()>& holds) {
+  auto deadline = client::clock::now() + with_.wait_timeout();
+  auto refresh = [&] {
+    try {
+      ask(step::DESCRIBE);
+      return true;
+    } catch (const temporary_failure&) {
+      return false; // such as an election
+    }
+  };
+  while (!refresh() || !holds()) {
+    if (client::clock::now() > deadline)
+      throw failure{exit_code::deadline, "timed out waiting for " + subject,
+                    "check troupectl health"};
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
+  }
+}
+
+std::vector<node_id> storage_client::running_nodes() const {
+  std::vector<node_id> running;
+  for (auto& [id, node] : map_.nodes())
+    if (node.liveness == liveness::up)
+      running.push_back(id);
+  return running;
+}
+
+} // namespace troupe::ctl

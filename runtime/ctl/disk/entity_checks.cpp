@@ -1,0 +1,81 @@
+#include <troupe/runtime/ctl/disk/entity_checks.hpp>
+
+#include <filesystem>
+
+#include <troupe/cluster/entity/audit.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
+#include <troupe/proto/keep.pb.h>
+#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/store/partition_image.hpp>
+#include <troupe/runtime/store/rocks/rocks_store.hpp>
+
+namespace troupe::ctl {
+
+// Only the snapshot of a KeptState comes from a store.
+static std::string audit_state(std::string_view state,
+                               partition_id partition) try {
+  for (replication::wire_field field; take_field(state, field);)
+    if (field.id == proto::KeptState::kSavedFieldNumber)
+      return entities::audit(field.bytes, partition);
+  return {};
+} catch (const entities::malformed_data&) {
+  return "is malformed";
+}
+
+std::vector<std::string> audit_backup(const backup_files& files) {
+  std::vector<std::string> found;
+  for (int number = 0; number < files.manifest.regions_size(); ++number) {
+    auto& region = files.manifest.regions(number);
+    for (int p = 0; region.has_growth() && p < region.files_size(); ++p)
+      if (auto flaw = audit_state(files.read(number, p), p); !flaw.empty())
+        found.push_back("partition " + std::to_string(p) + " of region "
+                        + region.name() + ' ' + flaw);
+  }
+  return found;
+}
+
+static void check_checkpoints(const disk::event_log& log,
+                              const storage::record_store* records,
+                              const std::string& path) {
+  for (auto key : log.partitions()) {
+    auto chain = log.locate(key);
+    if (next_store_action(chain.summary,
+                          records ? records->applied(key)
+                                  : replication::entry_id{},
+                          take(log.checkpoint_base(key, chain)))
+        == replication::store_action::repair)
+      throw storage::storage_error{
+          path + " was damaged or deleted, and lacks partitions"};
+  }
+}
+
+std::size_t verify_store(const disk::event_log& log,
+                         const std::string& directory) try {
+  auto path = directory + "/entities";
+  if (!std::filesystem::exists(path)) {
+    check_checkpoints(log, nullptr, path);
+    return 0;
+  }
+  auto store = storage::read_rocks(path);
+  scrub_all(*store);
+  storage::record_store records{store};
+  check_checkpoints(log, &records, path);
+  for (auto key : records.partitions())
+    if (records.applied(key).index > 0)
+      if (auto flaw =
+              audit_state(stored_snapshot(*store, key, true), key.partition);
+          !flaw.empty())
+        throw failure{exit_code::refused,
+                      "partition " + std::to_string(key.partition)
+                          + " of region number "
+                          + std::to_string(key.region.value) + ' ' + flaw,
+                      incomplete_copy_hint};
+  return records.partitions().size();
+} catch (const storage::storage_error& error) {
+  throw failure{exit_code::refused, error.what(),
+                "check the disk; a running node repairs a damaged store from "
+                "other replicas"};
+}
+
+} // namespace troupe::ctl

@@ -1,0 +1,1 @@
+troupe_library(troupe_health troupe_map troupe_tls)

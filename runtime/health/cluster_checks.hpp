@@ -1,0 +1,21 @@
+#pragma once
+
+#include <troupe/runtime/health/conditions.hpp>
+#include <troupe/runtime/management/cluster_view.hpp>
+
+namespace troupe::health {
+
+/// Whether this node is a member, and reaches a majority of the voters.
+problems check_quorum(cluster_view& view);
+
+/// Everything that the map shows about nodes, partitions and replicas.
+problems check_cluster(cluster_view& view);
+
+/// Why a partition is suspended or quarantined, or blocks a message.
+problem explain_stopped(const std::string& region, const partition_row& row);
+
+/// The remedy for a lost quorum. `directory` is the disk to recover from.
+std::string quorum_hint(const names& unreachable,
+                        std::string_view directory = "DIR");
+
+} // namespace troupe::health

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <troupe/cluster/entity/key_watch.hpp>
+#include <troupe/cluster/protocol/protocol.hpp>
+
+namespace troupe::http {
+
+/// The services that clients, schemas and watches need from their node. The
+/// caller has checked the roles and the limits.
+///
+/// Threads: as `api_backend`. Completions run once, on any thread.
+class client_backend {
+public:
+  /// None before the node has joined its cluster.
+  virtual std::optional<v1::Welcome> welcome() = 0;
+  virtual failure describe(const std::string& region, v1::Region& out) = 0;
+  /// Fills in the state type and the methods of entities, but no files. For
+  /// partition actors, it fills in nothing.
+  virtual failure schema(const std::string& region, v1::Schema& out) = 0;
+
+  /// The outcome's bytes are the host's reply. After a failure, `done` is not
+  /// called.
+  virtual failure run_batch(const std::string& region, partition_id partition,
+                            std::string batch, entities::completion done) = 0;
+  /// Runs the call as one of this node. Its `type` need not have static
+  /// storage. `hides_exceptions`: the caller lacks the role `data`.
+  virtual void invoke(const std::string& region, entities::call request,
+                      bool hides_exceptions) = 0;
+  virtual std::unique_ptr<entities::key_watch>
+  watch(const std::string& region, std::string key,
+        entities::watch_callback callback) = 0;
+
+protected:
+  ~client_backend() = default;
+};
+
+} // namespace troupe::http

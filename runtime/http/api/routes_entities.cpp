@@ -1,0 +1,127 @@
+// Listing, inspecting and repairing entities.
+#include <troupe/cluster/entity/limits.hpp>
+#include <troupe/cluster/protobuf_compat.hpp>
+#include <troupe/proto/entity.pb.h>
+#include <troupe/runtime/http/api/redaction.hpp>
+#include <troupe/runtime/http/api/route.hpp>
+#include <troupe/runtime/http/json/proto_json.hpp>
+#include <troupe/runtime/management/entities.hpp>
+
+namespace troupe::http {
+
+namespace {
+
+template <class T>
+pending ask_host(api_call& call, result<std::string> key,
+                 const google::protobuf::Message& request, callback<T> done,
+                 T (*view)(const send_reply&)) {
+  if (!key)
+    return key.error();
+  auto timeout = call.limits.message_timeout;
+  call.backend.messages().control_entity(
+      {call.args[0], std::move(*key), type_name_of(request),
+       request.SerializeAsString(), send_mode::ask, timeout},
+      converting(redacting(call, std::move(done)), view));
+  return timeout;
+}
+
+empty_body empty_view(const send_reply&) {
+  return {};
+}
+
+entity_page page_view(const send_reply& reply) {
+  proto::EntityPage page;
+  std::ignore = page.ParseFromString(reply.payload);
+  return {{page.keys().begin(), page.keys().end()}, page.next()};
+}
+
+entity_item item_of(const proto::EntityDetails::Item& item, entity_item out) {
+  auto [text, remark] = proto_to_json(item.type(), item.payload());
+  out.type = item.type();
+  out.message.text = text ? to_text(json::parse(*text)) : "";
+  out.detail = remark;
+  return out;
+}
+
+entity_view details_view(const send_reply& reply) {
+  proto::EntityDetails details;
+  std::ignore = details.ParseFromString(reply.payload);
+  entity_view out{.stored = details.stored(),
+                  .state = item_of(details.state(), {}),
+                  .parked_count = details.parked_count(),
+                  .attempts = details.attempts(),
+                  .last_error = details.error()};
+  for (auto& x : details.maps())
+    out.maps.push_back({x.name(), x.type(), x.number()});
+  for (auto& x : details.timers())
+    out.timers.push_back(item_of(x, {x.name(), x.due_ms(), x.period_ms()}));
+  for (auto& x : details.effects())
+    out.effects.push_back(item_of(x, {.id = x.name()}));
+  for (auto& x : details.parked())
+    out.parked.push_back(item_of(x, {.parked = {{x.number(), x.name()}}}));
+  return out;
+}
+
+pending get_entities(api_call& call, callback<entity_page> done) {
+  auto limit = parse_number(
+      "limit", call.param("limit", std::to_string(entities::page_keys_max)));
+  auto parked = parse_flag("parked", call.param("parked", "false"));
+  if (!limit || !parked)
+    return limit ? parked.error() : limit.error();
+  proto::ScanEntities request;
+  request.set_prefix(call.query["prefix"]);
+  request.set_from(call.query["cursor"]);
+  request.set_limit(
+      std::clamp<std::uint64_t>(*limit, 1, entities::page_keys_max));
+  request.set_parked(*parked);
+  return ask_host(call, std::string{}, request, done, page_view);
+}
+
+pending get_entity(api_call& call, callback<entity_view> done) {
+  return ask_host(call, parse_key(call), proto::InspectEntity{}, done,
+                  details_view);
+}
+
+template <class Request>
+pending post_entity(api_call& call, callback<empty_body> done) {
+  return ask_host(call, parse_key(call), Request{}, done, empty_view);
+}
+
+pending post_entity_skip(api_call& call, callback<empty_body> done) {
+  auto& id = call.query["id"];
+  if (id.empty())
+    return api_error{
+        api_errc::malformed, "'id' is missing",
+        "give the number of a parked message, or the id of an effect"};
+  proto::RetryParked request;
+  if (auto number = parse_number("id", id); number && *number > 0)
+    request.set_skip(*number);
+  else
+    request.set_skip_id(id);
+  return ask_host(call, parse_key(call), request, done, empty_view);
+}
+
+} // namespace
+
+std::vector<route> entity_routes() {
+  return {
+      route("GET /v1/regions/{region}/entities?prefix&cursor&limit&parked",
+            role::data, "listEntities", get_entities,
+            "One page of the keys of an entity region."),
+      route(
+          "GET /v1/regions/{region}/entity?key", role::data, "getEntity",
+          get_entity,
+          "An entity's state, timers, unfinished effects and parked messages."),
+      route("POST /v1/regions/{region}/entity/retry?key", role::operate,
+            "retryParked", post_entity<proto::RetryParked>,
+            "Retries an entity's parked messages now."),
+      route("POST /v1/regions/{region}/entity/skip?key&id", role::operate,
+            "skipParked", post_entity_skip,
+            "Discards one parked message or unfinished effect."),
+      route("POST /v1/regions/{region}/entity/erase?key", role::admin,
+            "eraseEntity", post_entity<proto::EraseEntity>,
+            "Deletes an entity's state, maps and timers."),
+  };
+}
+
+} // namespace troupe::http

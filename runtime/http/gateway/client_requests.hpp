@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include <troupe/cluster/protocol/batch_codec.hpp>
+#include <troupe/runtime/http/api/api_backend.hpp>
+#include <troupe/runtime/http/gateway/client_outbox.hpp>
+
+namespace troupe::http {
+
+/// Checks the role for each request of one client, and hands it to the node.
+///
+/// In:      frames that a `frame_reader` has accepted.
+/// Out:     one last response for each request that is not cancelled.
+/// Threads: one at a time. Responses go to the outbox from any thread.
+class client_requests {
+public:
+  client_requests(api_backend& backend, caller who, std::string address,
+                  std::shared_ptr<client_outbox> out);
+
+  /// `memory` is held until all requests of the frame have their responses,
+  /// and these have left the outbox.
+  void run(const v1::ClientFrame& frame, const std::string& client_id,
+           const std::shared_ptr<memory_lease>& memory);
+  /// The request's last response has left the outbox.
+  void ended(std::uint64_t id);
+  void end_watches() { watches_.clear(); }
+
+  const caller& who() const { return who_; }
+  /// Without watches.
+  std::size_t open() const { return open_.size(); }
+
+private:
+  failure check(role needed, const std::string& region);
+  protocol::batch_origin origin(const std::string& client_id) const;
+  failure describe(const v1::Request& request);
+  failure run_batch(const v1::Request& request, const std::string& client_id,
+                    const std::shared_ptr<memory_lease>& memory);
+  void refuse_calls(std::uint64_t id, int count, const failure& why);
+  failure invoke(const v1::Request& request, const std::string& client_id,
+                 const std::shared_ptr<memory_lease>& memory);
+  failure watch(const v1::Request& request);
+
+  api_backend& backend_;
+  client_backend& node_;
+  const caller who_;
+  const std::string address_;
+  const std::shared_ptr<client_outbox> out_;
+  std::map<std::uint64_t, std::shared_ptr<memory_lease>> open_;
+  std::map<std::uint64_t, std::unique_ptr<entities::key_watch>> watches_;
+};
+
+} // namespace troupe::http

@@ -1,0 +1,148 @@
+#include <troupe/runtime/http/json/not_json.hpp>
+
+#include <troupe/cluster/text.hpp>
+
+#include <algorithm>
+#include <cctype>
+
+namespace troupe::http {
+
+namespace {
+
+using namespace std::string_view_literals;
+
+struct cause {
+  std::string_view text;
+  std::string_view what; // after "the body "
+  std::string_view hint;
+};
+
+constexpr auto as_utf8 = "save it as UTF-8"sv;
+constexpr auto plain = "send it uncompressed"sv;
+constexpr auto from_file =
+    "put the JSON into a file, and send that with curl --data-binary @FILE"sv;
+constexpr auto straight = "write \" around names and strings"sv;
+constexpr auto space = "write a space in its place"sv;
+
+/// The longer ones first.
+constexpr cause encodings[] = {
+    {"\xff\xfe\0\0"sv, "is UTF-32", as_utf8},
+    {"\0\0\xfe\xff"sv, "is UTF-32", as_utf8},
+    {"\xff\xfe"sv, "is UTF-16", as_utf8},
+    {"\xfe\xff"sv, "is UTF-16", as_utf8},
+    {"\x1f\x8b"sv, "is compressed with gzip", plain},
+    {"\x28\xb5\x2f\xfd"sv, "is compressed with zstd", plain},
+};
+
+constexpr cause fronts[] = {
+    {"'"sv, "is in single quotes, which the shell did not remove", from_file},
+    {"%7B"sv, "is percent-encoded", "send it as it is"},
+    {"%7b"sv, "is percent-encoded", "send it as it is"},
+    {"\"{\"\""sv, "has its quotes doubled, as a spreadsheet writes a cell",
+     "copy the text in the cell, not the cell"},
+    {"--"sv, "is a multipart form", from_file},
+    {"```"sv, "is wrapped in code block markers", "leave them out"},
+};
+
+constexpr cause characters[] = {
+    {"'"sv, "has single quotes", straight},
+    {"\u2018"sv, "has typographic quotes", straight},
+    {"\u2019"sv, "has typographic quotes", straight},
+    {"\u201c"sv, "has typographic quotes", straight},
+    {"\u201d"sv, "has typographic quotes", straight},
+    {"\u201e"sv, "has typographic quotes", straight},
+    {"\u00ab"sv, "has typographic quotes", straight},
+    {"\u00bb"sv, "has typographic quotes", straight},
+    {"\u00a0"sv, "has a no-break space", space},
+    {"\u202f"sv, "has a no-break space", space},
+    {"\u3000"sv, "has a wide space", space},
+    {"\u200b"sv, "has an invisible character", "leave it out"},
+    {"\u2060"sv, "has an invisible character", "leave it out"},
+    {"\ufeff"sv, "has a byte-order mark within", "leave it out"},
+};
+
+template <std::size_t N>
+const cause* find(const cause (&all)[N], std::string_view text) {
+  auto i = std::find_if(std::begin(all), std::end(all), [&](const cause& x) {
+    return text.starts_with(x.text);
+  });
+  return i == std::end(all) ? nullptr : i;
+}
+
+/// JSON begins with a character of ASCII: the zeros beside it show its width.
+std::string_view width_by_zeros(std::string_view text) {
+  auto front = text.substr(0, 4);
+  if (std::count(front.begin(), front.end(), '\0') == 3)
+    return "is UTF-32";
+  bool wide = text.size() > 1 && (text[0] == '\0') != (text[1] == '\0');
+  return wide ? "is UTF-16" : "";
+}
+
+/// `name=value`, and no base64, which may end with `=`.
+bool is_form(std::string_view text) {
+  auto at = text.find_first_of("=&{}[]\" \t\r\n");
+  return at != text.npos && at > 0 && text[at] == '='
+         && text.find_first_not_of("=\r\n", at) != text.npos;
+}
+
+/// Whether all characters that begin before `end` are UTF-8.
+bool is_utf8(std::string_view text, std::size_t end) {
+  text = text.substr(0, end + 3); // the last one may have four bytes
+  auto readable = for_people(text, text.npos);
+  auto differs =
+      std::mismatch(text.begin(), text.end(), readable.begin(), readable.end());
+  return differs.first - text.begin() >= static_cast<std::ptrdiff_t>(end);
+}
+
+cause find_cause(std::string_view body, std::size_t end,
+                 const std::string& words) {
+  auto first = body.find_first_not_of(" \t\r\n");
+  if (first == body.npos)
+    return {{}, "is empty", "send one JSON object"};
+  if (auto* x = find(fronts, body.substr(first)))
+    return *x;
+  if (is_form(body.substr(first)))
+    return {{}, "is a form", "send one JSON object"};
+  end = std::min(std::max<std::size_t>(end, 1), body.size());
+  auto last = body.substr(end - 1);
+  if (auto* x = find(characters, last))
+    return *x;
+  if (!is_utf8(body, end))
+    return {{},
+            "is not UTF-8, but Latin-1 or the like",
+            "save it as UTF-8; in PowerShell add -ContentType "
+            "'application/json; charset=utf-8'"};
+  if (std::isalpha(static_cast<unsigned char>(last[0]))
+      && words.find("object key - invalid literal") != words.npos)
+    return {{},
+            "has names without quotes; a shell may have removed them",
+            from_file};
+  return {{}, "is not JSON", {}};
+}
+
+} // namespace
+
+std::string_view without_mark(std::string_view body) {
+  while (body.starts_with("\ufeff"))
+    body.remove_prefix(3);
+  return body;
+}
+
+std::optional<api_error> other_encoding(std::string_view body) {
+  auto* known = find(encodings, body);
+  auto what = known ? known->what : width_by_zeros(body);
+  if (what.empty())
+    return std::nullopt;
+  return api_error{api_errc::invalid_json, "the body " + std::string(what),
+                   std::string(known ? known->hint : as_utf8)};
+}
+
+api_error not_json(std::string_view body, std::size_t end,
+                   const std::string& words) {
+  auto x = find_cause(body, end, words);
+  return {api_errc::invalid_json,
+          "the body " + std::string(x.what) + ": " + words,
+          std::string(x.hint)};
+}
+
+} // namespace troupe::http

@@ -1,0 +1,108 @@
+#include <troupe/runtime/http/server/server_core.hpp>
+
+#include <sys/resource.h>
+
+#include <algorithm>
+
+namespace troupe::http {
+
+server_core::server_core(const http_settings& settings, api_backend& backend,
+                         metrics::registry& metrics)
+    : settings_(settings),
+      api_(backend, settings.limits, settings.guests),
+      metrics_(metrics),
+      open_(metrics.level("troupe_http_connections", "Open HTTP connections.")),
+      clients_(metrics.level("troupe_client_connections",
+                             "Open connections of clients and watchers.")),
+      context_(settings.threads) {
+}
+
+auto server_core::enter(std::weak_ptr<connection> x) -> place {
+  std::lock_guard guard(mutex_);
+  auto most = settings_.connections_max;
+  if (connections_.size() - promoted_ >= most + most / 8)
+    return {};
+  connections_.emplace(++last_, std::move(x));
+  open_.set(static_cast<double>(connections_.size()));
+  return {last_, connections_.size() - promoted_ > most};
+}
+
+// The node needs the other descriptors for its links and files.
+bool server_core::promote() {
+  rlimit descriptors{};
+  ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  std::lock_guard guard(mutex_);
+  if (promoted_
+      >= std::min<std::size_t>(settings_.clients_max, descriptors.rlim_cur / 2))
+    return false;
+  clients_.set(static_cast<double>(++promoted_));
+  return true;
+}
+
+void server_core::leave(std::uint64_t number, bool is_promoted) {
+  std::lock_guard guard(mutex_);
+  if (is_promoted)
+    clients_.set(static_cast<double>(--promoted_));
+  connections_.erase(number);
+  open_.set(static_cast<double>(connections_.size()));
+  left_.notify_all();
+}
+
+bool server_core::is_half_full() {
+  std::lock_guard guard(mutex_);
+  return 2 * (connections_.size() - promoted_) > settings_.connections_max;
+}
+
+std::vector<std::shared_ptr<connection>> server_core::connections() {
+  std::vector<std::shared_ptr<connection>> out;
+  std::lock_guard guard(mutex_);
+  for (auto& [number, x] : connections_)
+    if (auto ptr = x.lock())
+      out.push_back(std::move(ptr));
+  return out;
+}
+
+bool server_core::wait_empty(std::chrono::milliseconds limit) {
+  std::unique_lock lock(mutex_);
+  return left_.wait_for(lock, limit, [this] { return connections_.empty(); });
+}
+
+bool server_core::reserve(std::size_t bytes) {
+  std::lock_guard guard(mutex_);
+  if (bytes > settings_.body_bytes_total_max - body_bytes_)
+    return false;
+  body_bytes_ += bytes;
+  return true;
+}
+
+void server_core::release(std::size_t bytes) {
+  std::lock_guard guard(mutex_);
+  body_bytes_ -= bytes;
+}
+
+void server_core::count_request(std::string_view route, int status,
+                                double seconds) {
+  std::lock_guard guard(mutex_);
+  auto& [count, duration] = requests_[{route, status}];
+  if (!count) {
+    std::string where(route.empty() ? "none" : route);
+    duration = &metrics_.distribution(
+        "troupe_http_request_seconds",
+        "Time from a complete HTTP request to its response.",
+        metrics::latency_bounds_s(), {{"route", where}});
+    count = &metrics_.count(
+        "troupe_http_requests_total", "HTTP requests by route and status.",
+        {{"route", where}, {"code", std::to_string(status)}});
+  }
+  count->inc();
+  duration->observe(seconds);
+}
+
+void server_core::count_closed(const char* reason) {
+  metrics_
+      .count("troupe_http_closed_total", "HTTP connections closed abnormally.",
+             {{"reason", reason}})
+      .inc();
+}
+
+} // namespace troupe::http

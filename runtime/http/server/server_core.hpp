@@ -1,0 +1,107 @@
+#pragma once
+
+#include <troupe/runtime/http/api/api.hpp>
+#include <troupe/runtime/http/gateway/memory_account.hpp>
+#include <troupe/runtime/http/server/http_settings.hpp>
+#include <troupe/runtime/metrics/registry.hpp>
+
+#include <boost/asio/io_context.hpp>
+
+#include <atomic>
+#include <condition_variable>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace troupe::http {
+
+class connection;
+
+/// What the connections of one server share. It outlives them, and whatever a
+/// backend still holds to answer them.
+///
+/// Threads: any.
+class server_core {
+public:
+  server_core(const http_settings& settings, api_backend& backend,
+              metrics::registry& metrics);
+
+  boost::asio::io_context& context() { return context_; }
+
+  const http_settings& settings() const { return settings_; }
+
+  http::api& api() { return api_; }
+
+  /// For a connection that begins now.
+  http::protection protection() const {
+    return settings_.safety ? settings_.safety->now() : http::protection{};
+  }
+
+  // -- the open connections ---------------------------------------------------
+
+  /// Messages that wait for their answers may take all connections. Then an
+  /// eighth more are let in, for probes and operators: one request each, which
+  /// sends no message.
+  struct place {
+    std::uint64_t number = 0; // zero: there are too many
+    bool is_spare = false;
+  };
+  place enter(std::weak_ptr<connection> x);
+
+  /// The connection becomes a client's or a watcher's, and frees its place.
+  /// False: there are too many of these.
+  bool promote();
+
+  void leave(std::uint64_t number, bool is_promoted);
+
+  bool is_half_full();
+
+  /// See `http_server::drain`.
+  std::atomic<bool> is_draining{false};
+
+  std::vector<std::shared_ptr<connection>> connections();
+
+  /// Waits until all connections left; false when the time is over before.
+  bool wait_empty(std::chrono::milliseconds limit);
+
+  // -- what request bodies may take -------------------------------------------
+
+  bool reserve(std::size_t bytes);
+
+  void release(std::size_t bytes);
+
+  std::shared_ptr<memory_account> open_client_account() const {
+    return std::make_shared<memory_account>(client_memory_,
+                                            settings_.client_bytes_max);
+  }
+
+  // -- metrics ----------------------------------------------------------------
+
+  void count_request(std::string_view route, int status, double seconds);
+
+  /// A connection that ended otherwise than by the client's or our wish.
+  void count_closed(const char* reason);
+
+private:
+  const http_settings settings_;
+  const std::shared_ptr<memory_pool> client_memory_ =
+      std::make_shared<memory_pool>(settings_.client_bytes_total_max);
+  http::api api_;
+  metrics::registry& metrics_;
+  metrics::gauge& open_;
+  metrics::gauge& clients_;
+  std::mutex mutex_;
+  std::condition_variable left_;
+  /// By route and status, because a lookup in the registry is slow.
+  std::map<std::pair<std::string_view, int>,
+           std::pair<metrics::counter*, metrics::histogram*>>
+      requests_;
+  std::uint64_t last_ = 0;
+  std::map<std::uint64_t, std::weak_ptr<connection>> connections_;
+  std::size_t promoted_ = 0; // of the connections
+  std::size_t body_bytes_ = 0;
+  boost::asio::io_context context_;
+};
+
+} // namespace troupe::http

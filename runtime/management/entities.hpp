@@ -1,0 +1,68 @@
+#pragma once
+
+#include <troupe/runtime/management/fields.hpp>
+
+/// Messages about entities.
+namespace troupe::management {
+
+struct empty_body {
+  TROUPE_MESSAGE(empty_body, "Empty");
+};
+
+struct entity_page {
+  TROUPE_MESSAGE(entity_page, "EntityPage");
+  TROUPE_FIELD(names, keys){};
+  TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
+};
+
+struct parked_position {
+  TROUPE_MESSAGE(parked_position, "ParkedPosition");
+  TROUPE_FIELD(std::uint64_t, number){};
+  TROUPE_FIELD(std::string, timer, .if_default = null){};
+};
+
+/// A state, timer, effect or parked message.
+struct entity_item {
+  TROUPE_MESSAGE(entity_item, "EntityItem");
+  TROUPE_FIELD(std::optional<std::string>, name, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::int64_t>, due_ms, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::int64_t>, period_ms, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::string>, id, .if_default = omit){};
+  TROUPE_FIELD(std::optional<parked_position>, parked, .is_inline = true){};
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(json_text<>, message){};
+  TROUPE_FIELD(std::string, detail, .if_default = omit){};
+};
+
+struct entity_map {
+  TROUPE_MESSAGE(entity_map, "EntityMap");
+  TROUPE_FIELD(std::string, name){};
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(std::uint64_t, size){};
+};
+
+struct entity_view {
+  TROUPE_MESSAGE(entity_view, "Entity");
+  TROUPE_FIELD(bool, stored){};
+  TROUPE_FIELD(entity_item, state){};
+  TROUPE_FIELD(std::vector<entity_map>, maps){};
+  TROUPE_FIELD(std::vector<entity_item>, timers){};
+  TROUPE_FIELD(std::vector<entity_item>, effects){};
+  TROUPE_FIELD(std::vector<entity_item>, parked){};
+  TROUPE_FIELD(std::uint64_t, parked_count){};
+  TROUPE_FIELD(std::uint32_t, attempts){};
+  TROUPE_FIELD(std::string, last_error, .if_default = null){};
+};
+
+/// The first line of an export's page.
+struct export_header {
+  TROUPE_MESSAGE(export_header, "ExportHeader");
+  TROUPE_FIELD(std::string, next, .if_default = null){};
+};
+
+struct records_imported {
+  TROUPE_MESSAGE(records_imported, "Imported");
+  TROUPE_FIELD(std::size_t, records){};
+};
+
+} // namespace troupe::management

@@ -1,0 +1,215 @@
+#include <troupe/runtime/node/checks/health_monitor.hpp>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/health/cluster_checks.hpp>
+#include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/support/disk_space.hpp>
+
+namespace troupe {
+
+using health::add;
+
+health_monitor::health_monitor(node_view& view, credentials files,
+                               metrics::registry& metrics)
+    : table(boot_now,
+            [this](health::severity level, const std::string& line) {
+              logger().log(level == health::severity::urgent
+                               ? spdlog::level::err
+                               : spdlog::level::warn,
+                           "{}: {}", name(), line);
+            }),
+      feeds(metrics),
+      damage(metrics, table),
+      memory(metrics, table),
+      clock(metrics, table),
+      view_(view),
+      node_(view.node),
+      credentials_(files),
+      metrics_(metrics) {
+}
+
+void health_monitor::start() {
+  thread_.emplace(std::chrono::seconds{5});
+  thread_->add([this] {
+    recent_problems();
+    table.tick();
+  });
+}
+
+// The cluster's checks read every partition, so they get 0.5 % of the time.
+health::problems health_monitor::recent_problems() {
+  constexpr boot_time pause_max = std::chrono::minutes{1};
+  check_node();
+  if (auto began = boot_now(); began >= next_cluster_check_.load()) {
+    next_cluster_check_ = began + pause_max;
+    check_cluster();
+    next_cluster_check_ =
+        began + std::min(200 * (boot_now() - began), pause_max);
+  }
+  return table.all();
+}
+
+health::problems health_monitor::all_problems() {
+  check_node();
+  check_cluster();
+  return table.all();
+}
+
+health::problems health_monitor::node_problems() {
+  constexpr std::size_t count_max = 20;
+  check_node();
+  return health::most_severe(table.all(health::scope::node), count_max, name());
+}
+
+// -- the cluster --------------------------------------------------------------
+
+void health_monitor::set_quorum_lost(bool is_lost) {
+  if (has_lost_quorum_.exchange(is_lost) != is_lost)
+    check_quorum();
+}
+
+// A lost quorum is logged at once, but the wait after a start or a pause is
+// not.
+void health_monitor::check_quorum() {
+  std::lock_guard guard{quick_checks_};
+  table.set("cluster", health::check_quorum(view_),
+            has_lost_quorum_ ? health::scope::local : health::scope::cluster);
+}
+
+void health_monitor::check_cluster() {
+  check_quorum();
+  std::lock_guard guard{cluster_checks_};
+  auto found = health::check_cluster(view_);
+  check_links(found);
+  auto state = node_.map.state();
+  auto& settings = node_.options.settings;
+  if (state.joined)
+    health::check_backup(view_.backup_age(), settings.backup_age_max, found);
+  if (auto time = state.stuck_for(boot_now(), settings))
+    add<health::coordinator_stuck>(found, seconds_of(*time));
+  table.set("cluster map", std::move(found), health::scope::cluster);
+}
+
+void health_monitor::check_links(health::problems& found) {
+  auto& map = node_.map;
+  auto self = node_.self.copy().node;
+  for (auto& [region, id] : map.blocked()) // partitions of this node
+    if (auto peer = map.node(id); peer && peer->liveness == liveness::up)
+      add<health::replies_blocked>(found, region, name(), peer->name);
+  auto state = map.state();
+  for (auto& [from, to, region] : state.outages)
+    if (region && from != self)
+      add<health::replies_blocked>(found, map.name_of(region),
+                                   map.name_of(from), map.name_of(to));
+    else if (!region && (from < to || !state.outages.contains({to, from})))
+      add<health::link_down>(found, map.name_of(from), map.name_of(to));
+  if (auto leader = state.leadership.leader; leader && leader != self)
+    for (auto& node : map.linked_and_down())
+      add<health::node_not_readmitted>(found, node, name(),
+                                       map.name_of(leader));
+}
+
+// -- this node ----------------------------------------------------------------
+
+void health_monitor::check_node() {
+  check_handlers();
+  damage.check();
+  std::lock_guard guard{node_checks_};
+  // Other nodes ask the readers themselves, because errors may quote data.
+  table.set("feeds", feeds.check(), health::scope::local);
+  health::problems found;
+  check_regions(found);
+  for (auto& [subject, tally] : outlets_)
+    tally->check(boot_now(), for_people(subject), name(), found);
+  check_entities(found);
+  check_credentials(found);
+  table.set("node", std::move(found));
+}
+
+void health_monitor::check_handlers() {
+  std::lock_guard guard{quick_checks_};
+  health::problems found;
+  for (auto& x : node_.map.hanging(boot_now()))
+    if (auto time = seconds_of(x.lasted); x.is_constructor)
+      add<health::constructor_hangs>(found, x.partition, x.region, name(),
+                                     time);
+    else
+      add<health::handler_hangs>(found, x.partition, x.region, name(), time);
+  table.set("handlers", std::move(found));
+}
+
+// A hot key itself is data, which the role `read` must not see.
+void health_monitor::check_regions(health::problems& found) {
+  auto hot = view_.plane().meter().saturating_key();
+  for (auto& region : node_.map.regions()) {
+    auto& region_name = region.settings.name;
+    auto* here = view_.plane().find(region_name);
+    if (auto error = here ? here->keys.problem() : ""; !error.empty())
+      add<health::keys_outdated>(found, region_name, name(), error);
+    if (hot && hot->region() == region.id.value)
+      add<health::hot_key>(found, hot->partition(), region_name, name());
+  }
+}
+
+void health_monitor::check_entities(health::problems& found) {
+  auto* service = node_.actors->entities();
+  auto backlog = service ? service->backlog() : entities::entity_backlog{};
+  for (auto& [region, sum] : backlog.regions) {
+    if (sum.parked_entities > 0)
+      add<health::messages_parked>(found, name(), region, sum.parked_entities);
+    if (sum.largest_bytes > sum.bytes_max / 10 * 9)
+      add<health::partition_large>(
+          found, name(), region, sum.largest_bytes >> 20, sum.bytes_max >> 20);
+  }
+  for (auto& [region, error] : backlog.messages)
+    add<health::messages_stalled>(found, name(), region, error);
+  for (auto& target : backlog.effects)
+    add<health::effect_unfinished>(found, name(), target);
+  for (auto& target : backlog.external_messages)
+    add<health::message_unfinished>(found, name(), target);
+}
+
+void health_monitor::check_credentials(health::problems& found) {
+  using health::certificate_use;
+  auto& [links, http, guests] = credentials_;
+  if (auto why = guests ? guests->trouble() : failure{})
+    add<health::access_rules_invalid>(found, name(), why.detail, why.hint);
+  if (auto why = links->trouble(); !why.empty())
+    add<health::certificate_invalid>(found, name(), "links", why);
+  if (auto why = http ? http->trouble() : ""; !why.empty())
+    add<health::certificate_invalid>(found, name(), "HTTP", why);
+  auto now = tls::date_now();
+  if (auto own = links->now().own)
+    check_certificate(name(), certificate_use::links, own->period(), now,
+                      found);
+  if (auto period = http ? http->own_period() : std::nullopt)
+    check_certificate(name(), certificate_use::http, *period, now, found);
+}
+
+std::shared_ptr<outlet_tally>
+health_monitor::outlet(const std::string& subject) {
+  std::lock_guard guard{node_checks_};
+  auto& tally = outlets_[subject];
+  if (!tally)
+    tally = std::make_shared<outlet_tally>(metrics_, subject);
+  return tally;
+}
+
+// Other nodes learn of a full disk from the leader.
+void health_monitor::check_disk_space(bool is_log_starved) {
+  if (auto disk = disk_space_at(node_.data))
+    table.set("disk space",
+              disk_space_(name(), node_.data, disk->free, is_log_starved),
+              health::scope::local);
+}
+
+void health_monitor::check_disk_speed(boot_time now, boot_time writing_for) {
+  if (now < next_disk_check_)
+    return;
+  next_disk_check_ = now + std::chrono::milliseconds{500};
+  table.set("node disk",
+            health::check_disk_speed(name(), node_.data, writing_for,
+                                     node_.actors->has_slow_disk()));
+}
+
+} // namespace troupe

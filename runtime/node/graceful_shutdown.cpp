@@ -1,0 +1,219 @@
+#include <troupe/runtime/node/graceful_shutdown.hpp>
+
+#include <future>
+#include <thread>
+
+#include <caf/scoped_actor.hpp>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/logger.hpp>
+
+namespace troupe {
+
+bool graceful_shutdown::is_alone() {
+  return std::ranges::none_of(node_.mirror.nodes(), [&](auto& one) {
+    return one.first != node_.identity.node
+           && one.second.liveness == liveness::up;
+  });
+}
+
+void graceful_shutdown::begin_repair_wait() {
+  node_.disk->logged().check_files();
+  std::vector<std::string> names;
+  for (auto id : node_.actors->damaged_nodes())
+    names.push_back(for_people(node_.mirror.name_of(id)));
+  if (has_damage() || !names.empty())
+    logger().info(
+        "{}: shutdown is waiting for the repair of a corrupt log on {}",
+        node_.name(), list_of(names, "this node"));
+}
+
+void graceful_shutdown::stop_serving_clients() {
+  if (node_.http)
+    node_.http->server().drain();
+}
+
+// Returns true if no other node waits for this one.
+bool graceful_shutdown::leave(node::stop_kind how) {
+  using outcome = shutdown_sequence::outcome;
+  shutdown_sequence sequence{*node_.actors, *this,
+                             how == node::stop_kind::drain
+                                 ? departure::goal::leave
+                                 : departure::goal::restart,
+                             node_.live.now().settings};
+  auto result = sequence.advance();
+  for (; !result; result = sequence.advance()) {
+    bool has_left =
+        node_.actors->departure_state().now == departing::stage::ended;
+    if (std::lock_guard guard{node_.mutex}; node_.broken && !has_left)
+      return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds{2});
+  }
+  if (result == outcome::stuck) {
+    logger().error(
+        "{}: graceful shutdown did not finish: stopping as in a crash",
+        node_.name());
+    return false;
+  }
+  tell_of_saved(node_.actors->departure_state());
+  tell_of_unsaved(node_.actors->departure_state());
+  return result == outcome::orderly;
+}
+
+void graceful_shutdown::warn_of_broken_quorum() const {
+  auto voters = node_.mirror.state().members.voters;
+  auto self = node_.mirror.node(node_.identity.node);
+  if (!self || std::ranges::count(voters, self->id) == 0
+      || 2 * node_.mirror.voters_up_beside(self->id) > voters.size())
+    return;
+  // It is no accident if all nodes are stopping.
+  bool others_stay = std::ranges::any_of(node_.mirror.nodes(), [&](auto& one) {
+    return one.first != self->id && one.second.available();
+  });
+  std::vector<std::string> names;
+  for (auto id : voters)
+    names.push_back(node_.mirror.name_of(id));
+  logger().log(others_stay ? spdlog::level::warn : spdlog::level::info,
+               "{}: this stop breaks the quorum: no majority of the voters "
+               "remains ({}), and the cluster is unavailable until one more "
+               "is back with its data directory; to shrink a cluster, use: "
+               "troupectl remove NODE",
+               node_.name(), list_of(names));
+}
+
+void graceful_shutdown::tell_of_saved(const departing& end) const {
+  if (node_.temporary && end.any_saved && !(end.last && end.alone))
+    logger().warn(
+        "{}: it has no data directory: the state of its partitions is "
+        "discarded when it stops; drain such nodes before the others stop",
+        node_.name());
+  else if (end.last && !end.alone && end.any_saved)
+    logger().info("{}: the state of partitions that no other node takes over "
+                  "is saved in {}",
+                  node_.name(), node_.data);
+  else if (end.last && end.alone && (node_.temporary || end.kept == 0))
+    logger().info("{}: the last running node: {}", node_.name(),
+                  node_.temporary ? "its state is discarded when it stops"
+                                  : "its state is saved in " + node_.data);
+  else if (end.last && end.alone)
+    logger().error("{}: the last running node, and no space in {}: {} "
+                   "partitions lose their state",
+                   node_.name(), node_.data, end.kept);
+  if (!end.alone && !end.only_vote && (end.votes || !end.let_go))
+    warn_of_broken_quorum();
+  if (end.last && end.only_vote && !end.alone)
+    logger().warn("{}: it is the only voter: the other nodes cannot elect a "
+                  "leader until it is restarted",
+                  node_.name());
+  if (!end.down.empty())
+    logger().warn("{}: no other node is running; returning nodes cannot elect "
+                  "a leader until {} is restarted: {}",
+                  node_.name(), node_.name(), end.down);
+}
+
+void graceful_shutdown::tell_of_unsaved(const departing& end) const {
+  auto is_durable = [](auto& region) { return region.settings.durable(); };
+  auto* kept = std::ranges::any_of(node_.mirror.regions(), is_durable)
+                   ? "; durable partitions recover from their replicas"
+                   : "";
+  if (end.kept > 0 && !end.last)
+    logger().warn(
+        "{}: {} partitions that no other node took over stop with it{}",
+        node_.name(), end.kept, kept);
+  else if (!end.in_order && end.any_unsaved && !end.refused.empty())
+    logger().warn("{}: stopping without handing over its partitions: {}{}",
+                  node_.name(), end.refused, kept);
+  else if (!end.in_order && end.any_unsaved)
+    logger().warn("{}: not all partitions were saved in time: the rest stop as "
+                  "in a crash{}",
+                  node_.name(), kept);
+}
+
+failure graceful_shutdown::left_behind() const {
+  std::lock_guard guard{node_.mutex};
+  if (node_.broken && node_.broken->code == errc::data_directory)
+    return *node_.broken;
+  if (node_.temporary)
+    return {};
+  if (auto why = node_.health.damage.unrepaired(); !why.empty())
+    return {errc::data_directory,
+            "stopping before its corrupt log is repaired, and cannot restart "
+            "with this directory: "
+                + why,
+            "keep " + node_.data
+                + "; if troupectl health reports all partitions healthy "
+                  "without this node, start it with an empty directory; "
+                  "otherwise see troupectl raft recover DIR"};
+  auto last_copies = node_.actors->departure_state().last_copies;
+  if (last_copies == 0)
+    return {};
+  return {errc::data_directory,
+          std::to_string(last_copies)
+              + " partitions have no replica on any remaining node",
+          "keep " + node_.data
+              + "; to retire it, restart the node while another host of its "
+                "regions is running, and stop it once this has succeeded: "
+                "troupectl drain "
+              + node_.name()};
+}
+
+void graceful_shutdown::say_goodbye() {
+  constexpr auto longest = shutdown_sequence::goodbye_limit;
+  auto& unknown = node_.actors->plane().counters().unknown;
+  std::uint64_t before = unknown;
+  auto began = boot_now();
+  node_.links->stop(longest);
+  // Else all were taken, though nobody has said yet that they were processed.
+  if (boot_now() - began >= longest && unknown > before)
+    logger().warn("{}: not all nodes have acknowledged its messages: up to {} "
+                  "messages may be lost",
+                  node_.name(), unknown - before);
+}
+
+void graceful_shutdown::stop_core() {
+  auto coordinator = node_.actors->end();
+  if (!coordinator)
+    return;
+  caf::scoped_actor self{*node_.system};
+  caf::anon_send(coordinator, coordinator_task{[&](coordinator_actor& c) {
+                   node_.killed = c.shut_down();
+                 }});
+  auto patience = std::max<boot_time>(node_.live.now().settings.stop_deadline,
+                                      std::chrono::seconds{1});
+  auto await_end = [&](const caf::actor& who, auto what_it_runs) {
+    self->monitor(who);
+    bool ended = false;
+    while (!ended)
+      self->receive(
+          [&](const caf::down_msg&) { ended = true; },
+          caf::after(patience) >>
+              [&] {
+                logger().error(
+                    "{}: shutdown is waiting for {}, which has not returned",
+                    node_.name(), what_it_runs());
+              });
+  };
+  await_end(coordinator,
+            [] { return "the coordinator, or a constructor of a partition"; });
+  for (auto& one : std::exchange(node_.killed, {}))
+    await_end(one, [&] {
+      auto& is = *caf::actor_cast<partition*>(one);
+      return "a handler of partition " + std::to_string(is.number())
+             + " of region " + is.region();
+    });
+}
+
+void graceful_shutdown::await_actors() {
+  auto& actors = node_.system->registry();
+  auto patience = std::max<boot_time>(node_.live.now().settings.stop_deadline,
+                                      std::chrono::seconds{1});
+  auto done = std::async(std::launch::async | std::launch::deferred,
+                         [&] { node_.system->await_all_actors_done(); });
+  while (done.wait_for(patience) == std::future_status::timeout)
+    logger().warn("{}: shutdown is waiting for {} application actors: make "
+                  "them quit, or release their handles and timers",
+                  node_.name(), actors.running());
+  done.get();
+}
+
+} // namespace troupe

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <troupe/actors/member/shutdown_sequence.hpp>
+#include <troupe/runtime/node/node_parts.hpp>
+
+namespace troupe {
+
+/// Takes a node out of its cluster, and reports what it leaves behind.
+///
+/// Threads: the one that stops the node; `left_behind` on any.
+class graceful_shutdown final : private shutdown_sequence::ports {
+public:
+  explicit graceful_shutdown(node_parts& node) : node_(node) {}
+
+  bool leave(node::stop_kind how);
+  void say_goodbye();
+  void stop_core();
+  void await_actors();
+  failure left_behind() const;
+
+private:
+  bool is_alone() override;
+  void begin_repair_wait() override;
+  bool has_damage() override {
+    return !node_.health.damage.unrepaired().empty();
+  }
+  void stop_serving_clients() override;
+
+  void warn_of_broken_quorum() const;
+  void tell_of_saved(const departing& end) const;
+  void tell_of_unsaved(const departing& end) const;
+
+  node_parts& node_;
+};
+
+} // namespace troupe

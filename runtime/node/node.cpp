@@ -1,0 +1,114 @@
+// The public class, which hides the parts.
+#include <troupe/runtime/node.hpp>
+
+#include <tuple>
+
+#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/router/router.hpp>
+#include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/node_impl.hpp>
+
+namespace troupe {
+
+node::node(node_options options)
+    : impl_(std::make_unique<impl>(std::move(options))) {
+}
+
+node::~node() {
+  if (impl_->is_forked()) // it would wait for threads that are not there
+    std::ignore = impl_.release();
+}
+
+failure node::start() {
+  if (impl_->is_forked())
+    return {errc::wrong_state,
+            "the node was created before a fork, and has lost its threads",
+            "fork first, then create the node"};
+  return impl_->start();
+}
+
+void node::stop(stop_kind how) {
+  if (impl_->is_forked())
+    return;
+  if (!partition_scope::is_in(system()))
+    return impl_->stop(how);
+  logger().warn(
+      "node::stop in a partition would deadlock: treating it as request_stop");
+  request_stop(how);
+}
+
+failure node::left_behind() const {
+  return impl_->shutdown_.left_behind();
+}
+
+void node::request_stop(stop_kind how) noexcept {
+  impl_->node_.request_stop(how);
+}
+
+node::reloaded node::reload() {
+  return impl_->reloader_.reload();
+}
+
+void node::request_reload() noexcept {
+  impl_->node_.reload_asked = true;
+  impl_->node_.stop_signal.release();
+}
+
+node::end node::wait() {
+  return impl_->wait();
+}
+
+caf::actor_system& node::system() {
+  return *impl_->node_.system;
+}
+
+std::string node::address() const {
+  return impl_->node_.address;
+}
+
+std::string node::http_address() const {
+  return impl_->node_.http ? impl_->node_.http->server().address()
+                           : std::string{};
+}
+
+std::string node::http_url() const {
+  return impl_->node_.http ? impl_->node_.http->server().url() : std::string{};
+}
+
+std::string node::name() const {
+  return impl_->node_.identity.name;
+}
+
+void node::subscribe(const caf::actor& who) {
+  // A router would make a dead letter of each event, which is an event.
+  if (!who || dynamic_cast<router*>(caf::actor_cast<caf::abstract_actor*>(who)))
+    return logger().error("subscribe takes an actor, not a router: subscribe "
+                          "an actor that forwards the events");
+  impl_->node_.events.subscribe(*impl_->node_.system, who);
+}
+
+bool node::hosts(const std::string& region) const {
+  return impl_->hosts(region);
+}
+
+region node::host(const std::string& name, region_options options,
+                  partition_factory make) {
+  return impl_->host(name, std::move(options), std::move(make));
+}
+
+region node::proxy_region(const std::string& name, region_options options) {
+  return impl_->host(name, std::move(options), nullptr);
+}
+
+void node::add_strategy(const std::string& name, placement_function place) {
+  auto made = make_strategy(name, std::move(place));
+  if (auto* strategy = std::get_if<placement_strategy_ptr>(&made))
+    impl_->node_.strategies[name] = *strategy;
+}
+
+std::shared_ptr<outlet_tally> outlet_tally::of(node& by,
+                                               const std::string& subject) {
+  return by.impl_->node_.health.outlet(subject);
+}
+
+} // namespace troupe

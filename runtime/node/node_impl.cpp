@@ -1,0 +1,222 @@
+#include <troupe/runtime/node/node_impl.hpp>
+
+#include <filesystem>
+
+#include <troupe/actors/error.hpp>
+#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/region_settings.hpp>
+
+namespace troupe {
+
+node::impl::impl(node_options options) : node_(std::move(options)) {
+  tidy(node_.options);
+  use_run_queue(node_.caf_config);
+  node_.caf_config.add_error_category(
+      error_category,
+      [](std::uint8_t code, caf::atom_value, const caf::message& context) {
+        std::string out{to_string(static_cast<errc>(code))};
+        if (context.size() == 1 && context.match_element<std::string>(0))
+          out += ": " + context.get_as<std::string>(0);
+        return out;
+      });
+  if (node_.options.configure_caf)
+    node_.options.configure_caf(node_.caf_config);
+  if (caf::get_or(node_.caf_config, "scheduler.max-threads", std::size_t{1})
+      == 0)
+    node_.caf_config.set("scheduler.max-threads",
+                         1); // as half of one processor
+  node_.system = std::make_unique<caf::actor_system>(node_.caf_config);
+  node_.arrivals.emplace(*node_.system);
+  node_.actors.emplace(*node_.system, observer_);
+}
+
+node::impl::~impl() {
+  stop(stop_kind::now);
+  if (auto* service = node_.actors->entities()) {
+    service->stop(); // the node may never have started
+    service->join();
+  }
+  // Waits for the user's actors; they may still send to routers meanwhile. What
+  // makes partitions may hold handles of theirs.
+  std::unique_lock guard{regions_mutex_};
+  auto regions = std::exchange(regions_, {});
+  guard.unlock();
+  regions.clear();
+  node_.events.let_go();
+  if (node_.links)
+    node_.links->join();
+  // What the system does first, too; but they could not reach it by then.
+  if (node_.system->await_actors_before_shutdown())
+    shutdown_.await_actors();
+  node_.activity.reset(); // its thread reads the plane
+  pools_.clear();
+  node_.system.reset();
+  node_.arrivals.reset(); // the last context of actors that ran there
+  node_.actors.reset();
+}
+
+node::end node::impl::wait() {
+  for (;;) {
+    node_.stop_signal.acquire();
+    reloader_.reload_if_asked();
+    std::lock_guard guard{node_.mutex};
+    if (node_.stop_asked >= 0 || node_.broken)
+      break;
+  }
+  node_.stop_signal.release(); // for the next one who waits
+  end out;
+  out.how = static_cast<stop_kind>(std::max(0, node_.stop_asked.load()));
+  std::lock_guard guard{node_.mutex};
+  if (node_.broken)
+    out.why = *node_.broken;
+  return out;
+}
+
+void node::impl::stop(stop_kind how) {
+  auto before = node_.phase.exchange(node_phase::stopping);
+  if (before == node_phase::stopping || before == node_phase::stopped) {
+    node_.phase = before;
+    return;
+  }
+  if (before == node_phase::started)
+    node_.check_directory();
+  node_.storage.stop();
+  bool wished =
+      before == node_phase::started && !node_.broken && how != stop_kind::now;
+  bool in_order = wished && shutdown_.leave(how);
+  node_.health.stop();
+  if (node_.http)
+    node_.http->server().stop();
+  if (node_.others)
+    node_.others->stop();
+  node_.actors->plane().stop();
+  // A goodbye says that all that was taken has been seen to.
+  if (node_.links && in_order)
+    shutdown_.say_goodbye();
+  else if (node_.links)
+    node_.links->abandon();
+  shutdown_.stop_core();
+  node_.actors->plane().end();
+  node_.log_all(
+      node_.events.take_lines(boot_now(), true)); // such as last dead letters
+  if (node_.spans)
+    node_.spans->stop();
+  node_.saved_time.reset();
+  node_.store.stop();
+  if (node_.disk)
+    node_.disk->stop();
+  node_.health.damage.stop();
+  if (auto why = shutdown_.left_behind(); why && !node_.broken)
+    logger().error("{}: {}; {}", node_.name(), why.detail, why.hint);
+  node_.disk.reset();
+  node_.directory.reset();
+  if (node_.temporary) {
+    std::error_code ignored;
+    std::filesystem::remove_all(node_.data, ignored);
+  }
+  node_.phase = node_phase::stopped;
+  node_.changed.notify_all();
+  node_.request_stop(how);
+  logger().flush(); // the program may end now, in whatever way
+}
+
+service_state node::impl::state_for_systemd() const {
+  using stage = service_state::stage;
+  auto map = node_.mirror.state();
+  bool is_alive = !map.stuck_for(boot_now(), node_.options.settings);
+  if (node_.phase > node_phase::started || node_.stop_asked >= 0)
+    return {stage::stopping, is_alive, "stopping"};
+  if (node_.phase == node_phase::started)
+    return {stage::running, is_alive,
+            map.lease_end > boot_now()
+                ? "running"
+                : "no majority of the voters is reachable"};
+  std::unique_lock guard{node_.mutex};
+  bool has_entry = node_.entry.has_value();
+  guard.unlock();
+  auto reason = has_entry ? node_.entry->waits_for().sentence : "";
+  return {stage::starting, is_alive,
+          "waiting for the cluster" + (reason.empty() ? "" : ": " + reason)};
+}
+
+failure node::impl::check_region(const hosted_region& region) const {
+  if (region.only && !node_.options.join.empty())
+    return {errc::invalid_setting,
+            "`only` runs a single partition standalone, but the node joins a "
+            "cluster",
+            "leave out `only` or `join`"};
+  return check_settings(region.settings,
+                        node_.strategies.contains(region.settings.strategy));
+}
+
+failure node::impl::check_regions() const {
+  std::lock_guard guard{regions_mutex_};
+  for (auto& [name, region] : regions_)
+    if (auto why = flaws_.at(name) ? flaws_.at(name) : check_region(region))
+      return {errc::invalid_setting, "region '" + name + "': " + why.detail,
+              why.hint};
+  return {};
+}
+
+region node::impl::host(const std::string& name, region_options options,
+                        partition_factory make) {
+  hosted_region region;
+  auto flaw = read_region(name, options, std::move(make), region);
+  auto partitions = std::clamp(options.partitions, 1u, partitions_max);
+  std::unique_lock guard{regions_mutex_};
+  auto known = regions_.find(name);
+  bool was_hosted = known != regions_.end() && known->second.hosts;
+  if (!region.hosts && was_hosted)
+    return {name, node_.actors->plane().find(name)->router};
+  bool is_late = node_.phase != node_phase::made; // else `start` checks it
+  if (is_late && !flaw && region.hosts)
+    flaw = check_region(region);
+  // The map would refuse it too, but only when the first one is replaced.
+  if (!flaw && was_hosted)
+    if (auto there = node_.mirror.find(name);
+        there && !there->agrees(region.settings, node_.mirror.state().level))
+      flaw = other_settings(region.settings, there->settings);
+  if (is_late && flaw) {
+    guard.unlock();
+    refuse_region(name, flaw);
+    return {name, node_.actors->plane().region(name, partitions).router};
+  }
+  if (region.hosts)
+    observer_.will_host(name);
+  if (region.hosts && options.blocking_threads > 0)
+    region.threads = pools_
+                         .emplace_back(std::make_unique<blocking_pool>(
+                             *node_.system, options.blocking_threads))
+                         .get();
+  regions_[name] = region; // as asked for
+  flaws_[name] = flaw;
+  region.settings.partitions = partitions;
+  if (node_.temporary && region.hosts && region.settings.durable())
+    logger().error(
+        "region '{}' is durable, but its local data is deleted when this node "
+        "stops: set a directory with --data or node_options::data, or spawn "
+        "the region before starting the node",
+        for_people(name));
+  return {name, node_.actors->host(region).router};
+}
+
+void node::impl::refuse_region(const std::string& name, const failure& why) {
+  event out;
+  out.set_kind(proto::EVENT_KIND_REFUSED);
+  out.set_local(true);
+  out.set_time_ms(node_.view.time_ms());
+  out.set_region(name);
+  out.set_text(why.detail + "; " + why.hint);
+  node_.happened(out);
+}
+
+bool node::impl::hosts(const std::string& region) const {
+  std::lock_guard guard{regions_mutex_};
+  auto& all = regions_;
+  auto found = all.find(region);
+  return found != all.end() && found->second.hosts;
+}
+
+} // namespace troupe

@@ -1,0 +1,142 @@
+#include <troupe/runtime/node/node_observer.hpp>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/logger.hpp>
+
+namespace troupe {
+
+void node_observer::plane_wakes() {
+  node_.actors->tell(coordinator_wake{});
+}
+
+void node_observer::handler_failed(handler_failure what) {
+  if (auto* region = node_.actors->plane().find(what.region))
+    region->meter->count_errors(errc::handler_failed);
+  auto left_out = failures_.add(what.region, boot_now());
+  if (!left_out)
+    return;
+  auto more = *left_out > 0 ? "; " + std::to_string(*left_out)
+                                  + " similar lines were suppressed"
+                            : "";
+  if (failures_.is_new(what) || *left_out > 0)
+    logger().warn("{}: region '{}', partition {}: {} failed: {}{}{}",
+                  node_.name(), for_people(what.region), what.partition,
+                  what.where, what.why,
+                  what.ends ? "; its actor is restarted" : "", more);
+  if (!what.ends) // else the map says so
+    node_.happened(to_event(std::move(what), node_.view.time_ms()));
+}
+
+void node_observer::lost_message(dead_letter letter) {
+  node_.happened(to_event(std::move(letter), node_.view.time_ms()));
+}
+
+void node_observer::ticked(const node_core& core, boot_time late) {
+  auto now = boot_now();
+  late_.observe(in_seconds(late));
+  if (node_.crashes)
+    node_.crashes->tick(core);
+  loading_.set(static_cast<double>(core.facts().loading.size()));
+  if (late > quorum_timeout(node_.options.settings))
+    awake_since_ = now; // it heard nobody, which says nothing of them
+  node_.mirror.update(core, now, awake_since_);
+  check_and_log(core, now);
+  node_.changed.notify_all();
+  if (node_.http)
+    node_.http->messages().ticked(now, core.lease_end());
+}
+
+void node_observer::check_and_log(const node_core& core, boot_time now) {
+  node_.events.drop_ended();
+  auto lines = node_.events.take_lines(now);
+  // Elected in what is history to it.
+  auto& led = core.leadership();
+  if (core.joined() && node_.events.begin() && led.leader)
+    lines.push_back({spdlog::level::info,
+                     for_people(core.map().name_of(led.leader))
+                         + " leads, term " + std::to_string(led.term.value)});
+  node_.log_all(lines);
+  node_.health.clock.check(core, now);
+  node_.health.check_disk_speed(now,
+                                now - node_.disk->writes_since().value_or(now));
+  if (node_.phase != node_phase::started)
+    return;
+  auto heard = core.lease_end();
+  if (!node_.health.has_lost_quorum() && awake_since_ != boot_time{0})
+    heard =
+        std::max(heard, awake_since_ + quorum_timeout(node_.options.settings));
+  node_.health.set_quorum_lost(core.lease_end() != boot_time{0}
+                               && now >= heard);
+  if (now >= heard)
+    node_.entry->seek_members(now);
+  drain_.check(core, node_.mirror, now);
+  follow_store(core, now);
+  if (node_.stop_asked < 0 && drain_.is_ready_for_removal(core))
+    node_.request_stop(node::stop_kind::drain);
+}
+
+void node_observer::follow_store(const node_core& core, boot_time now) {
+  if (!core.joined())
+    return;
+  auto& self = *core.map().node(node_.identity.node);
+  auto wish = self_drain_.tick(now, node_.store.is_failing(), self);
+  if (!wish)
+    return;
+  bool drains = wish == intent::drain;
+  proto::CommandRequest request;
+  auto& command = *request.mutable_map()->mutable_set_intent();
+  command.set_node(self.id.value);
+  command.set_incarnation(self.incarnation.value);
+  command.set_intent(drains ? proto::INTENT_DRAIN : proto::INTENT_UNSPECIFIED);
+  command.set_cause(drains ? "its entity store keeps failing"
+                           : "its entity store has recovered");
+  node_.actors->post(
+      [request](coordinator_actor& c) { c.core().ask(c.now(), request); });
+}
+
+// What was right for the first start is a trap once others have joined.
+void node_observer::warn_if_founder(const shard_map& map) {
+  bool founds_alone = node_.options.join.empty() || node_.options.expect == 1;
+  auto is_other = [&](auto& one) {
+    return one.first != node_.identity.node && one.second.is_member();
+  };
+  if (warned_founder_ || !founds_alone || node_.temporary
+      || std::ranges::none_of(map.nodes(), is_other))
+    return;
+  warned_founder_ = true;
+  logger().warn("{}: if it ever starts without its data directory, it may "
+                "bootstrap a second cluster: for its next start, give it a "
+                "join list with the other nodes, and do not set expect to 1",
+                node_.name());
+}
+
+void node_observer::region_changed(const region_record& region) {
+  node_.mirror.update(region);
+}
+
+void node_observer::partition_changed(const region_record& region,
+                                      partition_id p) {
+  node_.mirror.update(region, p);
+}
+
+void node_observer::nodes_changed(const node_core& core) {
+  node_.mirror.update_nodes(core);
+  warn_if_founder(core.map());
+  auto* self = core.map().node(node_.identity.node);
+  bool restart = self && self->intent == intent::restart
+                 && self->incarnation == node_.identity.self
+                 && self->liveness == liveness::up;
+  if (restart && node_.phase == node_phase::started)
+    node_.request_stop(node::stop_kind::restart);
+}
+
+void node_observer::goes_on_leaving(const departing& what) {
+  if (what.now == departing::stage::no_room)
+    logger().error(
+        "{}: no space in {} for the snapshots of its partitions: other nodes "
+        "take them over, and it leaves; free disk space, then restart it",
+        node_.name(), node_.data);
+  node_.actors->set_departure_state(what);
+}
+
+} // namespace troupe
