@@ -71,6 +71,13 @@ inline problem& quoting(problem& in, std::string text, std::string region) {
   return in;
 }
 
+/// Identifies a condition across checks. A remark with another text describes
+/// another event.
+inline std::string identity_of(const problem& x) {
+  auto& subject = x.remark ? x.what : x.subject;
+  return '[' + x.id + (subject.empty() ? "]" : "] " + subject);
+}
+
 inline severity severity_of(const problem& x) {
   return x.urgent   ? severity::urgent
          : x.remark ? severity::remark

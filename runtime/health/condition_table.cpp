@@ -70,10 +70,10 @@ void condition_table::log_current(boot_time now, const problem& one,
   auto where = check.where;
   if (one.remark && where == scope::cluster)
     return;
-  // A remark with another text describes another event.
-  auto& subject = one.remark ? one.what : one.subject;
-  auto& past =
-      histories_['[' + one.id + (subject.empty() ? "]" : "] " + subject)];
+  for (auto& name : one.stands_for)
+    if (auto found = histories_.find(name); found != histories_.end())
+      found->second.holds = true;
+  auto& past = histories_[identity_of(one)];
   past.holds = true;
   past.since = past.since.value_or(now);
   bool is_repeat = past.logged >= past.since;

@@ -57,10 +57,15 @@ static bool needs_owner(const partition_row& p) {
 template <const condition& More>
 void region_check::check_stopped(std::size_t named_max, auto is_stopped) {
   std::size_t count = 0;
+  names rest;
   for (auto& p : region_.partitions)
     if (is_stopped(p) && ++count <= named_max)
       found_.push_back(explain_stopped(region_.region, p));
-  report<More>(count - std::min(count, named_max));
+    else if (is_stopped(p))
+      rest.push_back(identity_of(explain_stopped(region_.region, p)));
+  report<More>(rest.size());
+  if (!rest.empty())
+    found_.back().stands_for = std::move(rest);
 }
 
 void region_check::check_partitions() {

@@ -19,6 +19,8 @@ struct problem {
   std::string quote = {};
   std::string quoted_region = {};
   std::string log_detail = {}; // only the log shows it
+  /// The conditions that this one counts without naming them, by `identity_of`.
+  std::vector<std::string> stands_for = {};
 };
 
 struct health_report {

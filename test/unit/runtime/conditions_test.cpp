@@ -137,3 +137,15 @@ TEST_CASE("room: a disk is tight below a fifth and below 10 GiB",
   CHECK(disk_space{9 * gib, 1000 * gib}.is_tight());
   CHECK_FALSE(disk_space{10 * gib, 1000 * gib}.is_tight());
 }
+
+TEST_CASE_METHOD(table_fixture,
+                 "conditions: one that is only counted is not resolved",
+                 "[unit][health]") {
+  auto first = make<partition_suspended>(30, "r", "test");
+  auto rest = make<more_suspended>(1, "r");
+  rest.stands_for = {identity_of(first)};
+  CHECK(after(0s, {first}).size() == 1);
+  CHECK(after(1s, {rest}).size() == 1);
+  CHECK(after(1s, {}).at(1)
+        == "resolved after 2.0 s: [partition_suspended] region=r partition=30");
+}
