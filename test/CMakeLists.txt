@@ -108,6 +108,7 @@ foreach(name link http)
   add_test(NAME unit_${name}_tls COMMAND ${launch} $<TARGET_FILE:unit_${name}>)
   set_tests_properties(unit_${name}_tls PROPERTIES
     LABELS unit TIMEOUT ${time_limit} ENVIRONMENT TROUPE_TEST_TLS=1)
+  long_only(unit_${name}_tls)
 endforeach()
 if(TARGET troupe_nats)
   add_subdirectory(unit/nats)
