@@ -9,7 +9,7 @@ namespace troupe::storage {
 /// The store of a simulated node. It outlives the node's processes.
 ///
 /// Threads: one at a time.
-class memory_store final : public ordered_store {
+class memory_store : public ordered_store {
 public:
   bool get(std::string_view key, std::string& value) const override {
     return current_->get(key, value);

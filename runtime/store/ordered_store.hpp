@@ -56,6 +56,9 @@ public:
   /// A hint: this many bytes of records in [from, until) were just deleted.
   virtual void erased(std::string /*from*/, std::string /*until*/,
                       std::uint64_t /*bytes*/) {}
+  /// A hint: many records in [first, last] were just deleted, and scans will
+  /// pass there.
+  virtual void purged(std::string_view /*first*/, std::string_view /*last*/) {}
   /// Starts background work. Call it regularly. While the disk is full, only
   /// work that frees space runs.
   virtual void maintain(bool /*is_disk_full*/) {}

@@ -2,6 +2,8 @@
 // zero bytes, which no region has, and then (region, partition).
 #include <troupe/runtime/store/record_store.hpp>
 
+#include <algorithm>
+
 #include <troupe/cluster/entity/ordered_keys.hpp>
 
 namespace troupe::storage {
@@ -37,6 +39,25 @@ std::map<partition_key, entry_id> positions_in(const ordered_view& view) {
   view.scan(position_prefix, entities::prefix_end(std::string{position_prefix}),
             add);
   return all;
+}
+
+// Other tables delete all the time, and are read from beyond their deletions.
+void report_purges(ordered_store& to, std::span<const change> sorted) {
+  using entities::table;
+  constexpr std::ptrdiff_t run_min = 2048;
+  auto table_of = [](const change& one) {
+    return static_cast<table>(one.key[sizeof(std::uint64_t)]);
+  };
+  for (auto first = sorted.begin(); sorted.end() - first >= run_min;) {
+    auto in = table_of(*first);
+    auto end = std::find_if(first, sorted.end(), [&](auto& one) {
+      return one.value || table_of(one) != in;
+    });
+    if (end - first >= run_min
+        && (in == table::states || in == table::map_entries))
+      to.purged(first->key, end[-1].key);
+    first = std::max(end, first + 1);
+  }
 }
 
 } // namespace
@@ -137,6 +158,8 @@ void record_store::write(partition_key key, std::vector<change> changes,
   auto bytes = entities::joined_fields(position.epoch.value, position.index);
   changes.push_back({position_key(key), bytes});
   store_->write(changes);
+  if (position.index > 0) // `erase` gives its own hint
+    report_purges(*store_, changes);
   std::lock_guard guard{mutex_};
   partitions_[key].exists = true;
   partitions_[key].applied = position;

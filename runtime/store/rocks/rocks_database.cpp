@@ -5,9 +5,17 @@
 #include <filesystem>
 #include <utility>
 
+#include <rocksdb/perf_context.h>
+
 namespace troupe::storage {
 
 using rocksdb::Status;
+
+// By all iterators of this thread so far, in tables and in memory.
+static std::uint64_t tombstones_skipped() {
+  rocksdb::SetPerfLevel(rocksdb::kEnableCount);
+  return rocksdb::get_perf_context()->internal_delete_skipped_count;
+}
 
 rocks_database::rocks_database(std::string path, rocksdb::Options options,
                                rocks_access mode,
@@ -22,7 +30,7 @@ rocks_database::rocks_database(std::string path, rocksdb::Options options,
   if (!is_open())
     return;
   has_range_deletions_ = finds_range_deletions();
-  if (has_range_deletions_ && mode == rocks_access::write && compact_all().ok())
+  if (has_range_deletions_ && mode == rocks_access::write && rewrite().ok())
     has_range_deletions_ = finds_range_deletions();
 }
 
@@ -69,13 +77,18 @@ void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
   options.ignore_range_deletions = true;
   std::unique_ptr<rocksdb::Iterator> next{db().NewIterator(options)};
   std::string unused;
-  for (next->Seek(from); next->Valid(); next->Next()) {
+  std::uint64_t live = 0, before = tombstones_skipped();
+  for (next->Seek(from); next->Valid(); next->Next(), ++live) {
     auto key = next->key().ToStringView();
     bool is_deleted = has_range_deletions_ && !get(at, key, unused);
     if (!is_deleted && !visit(key, next->value().ToStringView()))
       break;
   }
   check(next->status());
+  auto skipped = tombstones_skipped() - before;
+  if (!at && tombstone_ranges::is_dense(skipped, live))
+    tombstones_.skipped(
+        from, next->Valid() ? next->key().ToStringView() : until, skipped);
 }
 
 std::uint64_t rocks_database::disk_bytes() const {
@@ -117,15 +130,16 @@ rocksdb::CompactRangeOptions rocks_database::compact_options() {
   return options;
 }
 
-Status rocks_database::compact_all() {
+Status rocks_database::rewrite(const rocksdb::Slice* first,
+                               const rocksdb::Slice* last) {
   auto options = compact_options();
   options.bottommost_level_compaction =
       rocksdb::BottommostLevelCompaction::kForceOptimized;
-  return db().CompactRange(options, nullptr, nullptr);
+  return db().CompactRange(options, first, last);
 }
 
 void rocks_database::compact() {
-  check(compact_all());
+  check(rewrite());
   touch(); // the manifest lists the key ranges of the old files until then
 }
 
@@ -145,12 +159,22 @@ void rocks_database::maintain(bool is_disk_full) {
   bool is_reclaiming = reclaiming_.valid()
                        && reclaiming_.wait_for(std::chrono::seconds{0})
                               != std::future_status::ready;
-  if (erased_.empty() || is_reclaiming
-      || (!is_disk_full && erased_bytes_ < disk_bytes() / 16))
+  if (is_reclaiming)
     return;
+  if (!erased_.empty() && (is_disk_full || erased_bytes_ >= disk_bytes() / 16))
+    return start_reclaiming();
+  if (is_disk_full)
+    return;
+  if (auto due = tombstones_.take_due(std::chrono::steady_clock::now()))
+    reclaiming_ =
+        std::async(std::launch::async, &rocks_database::drop_tombstones, this,
+                   std::move(*due));
+}
+
+void rocks_database::start_reclaiming() {
   auto ranges = std::exchange(erased_, {});
   erased_bytes_ = 0;
-  if (!is_disk_full) // one pass is faster, but needs more space
+  if (!is_disk_full_) // one pass is faster, but needs more space
     ranges = {{ranges.begin()->first, ranges.rbegin()->second}};
   reclaiming_ = std::async(std::launch::async, &rocks_database::reclaim, this,
                            std::move(ranges));
@@ -161,6 +185,32 @@ void rocks_database::reclaim(key_ranges ranges) {
     rocksdb::Slice begin{from}, end{until};
     faults_->add(db_->CompactRange(compact_options(), &begin, &end));
   }
+}
+
+bool rocks_database::has_dense_tombstones(rocksdb::Slice from,
+                                          rocksdb::Slice until) const {
+  constexpr std::uint64_t live_max = 65536;
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  options.iterate_upper_bound = &until;
+  std::unique_ptr<rocksdb::Iterator> next{db_->NewIterator(options)};
+  std::uint64_t live = 0, before = tombstones_skipped();
+  auto is_dense = [&] {
+    return tombstone_ranges::is_dense(tombstones_skipped() - before, live);
+  };
+  for (next->Seek(from); next->Valid() && live < live_max && !is_dense();
+       ++live)
+    next->Next();
+  return is_dense();
+}
+
+// The deletions may be scattered, or have gone with those of another range.
+void rocks_database::drop_tombstones(const tombstone_ranges::range& in) {
+  auto began = std::chrono::steady_clock::now();
+  rocksdb::Slice first{in.first}, last{in.last};
+  if (has_dense_tombstones(first, last))
+    faults_->add(rewrite(&first, &last)); // it flushes the memtable first
+  tombstones_.compacted(began, std::chrono::steady_clock::now());
 }
 
 // -- damage -------------------------------------------------------------------

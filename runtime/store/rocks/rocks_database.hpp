@@ -6,6 +6,7 @@
 #include <troupe/runtime/store/ordered_store.hpp>
 #include <troupe/runtime/store/rocks/fault_listener.hpp>
 #include <troupe/runtime/store/rocks/rocks_files.hpp>
+#include <troupe/runtime/store/rocks/tombstone_ranges.hpp>
 
 namespace troupe::storage {
 
@@ -37,6 +38,9 @@ public:
   void compact();
   void cancel_compaction() { is_cancelled_ = true; }
   void erased(std::string from, std::string until, std::uint64_t bytes);
+  void purged(std::string_view first, std::string_view last) {
+    tombstones_.purged(first, last);
+  }
   void maintain(bool is_disk_full);
   std::uint64_t disk_bytes() const;
 
@@ -50,8 +54,13 @@ private:
   bool finds_range_deletions() const;
   rocksdb::ReadOptions read_options(const rocksdb::Snapshot* at) const;
   rocksdb::CompactRangeOptions compact_options();
-  rocksdb::Status compact_all();
+  /// Compacts all levels, also the last one. Null: there is no bound.
+  rocksdb::Status rewrite(const rocksdb::Slice* first = nullptr,
+                          const rocksdb::Slice* last = nullptr);
+  void start_reclaiming();
   void reclaim(key_ranges ranges);
+  bool has_dense_tombstones(rocksdb::Slice from, rocksdb::Slice until) const;
+  void drop_tombstones(const tombstone_ranges::range& in);
   std::string describe(const rocksdb::Status& error) const;
   void check(const rocksdb::Status& status) const;
 
@@ -65,6 +74,7 @@ private:
   bool is_disk_full_ = false;
   key_ranges erased_; // at most one for each partition
   std::uint64_t erased_bytes_ = 0;
+  mutable tombstone_ranges tombstones_;
   std::future<void> reclaiming_; // last, because it uses the others
 };
 

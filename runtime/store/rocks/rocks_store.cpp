@@ -108,6 +108,9 @@ public:
               std::uint64_t bytes) override {
     current()->erased(std::move(from), std::move(until), bytes);
   }
+  void purged(std::string_view first, std::string_view last) override {
+    current()->purged(first, last);
+  }
   void maintain(bool is_disk_full) override {
     current()->maintain(is_disk_full);
   }
