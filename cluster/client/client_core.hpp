@@ -39,6 +39,8 @@ public:
   void flush(time now);
   /// Ends all calls and watches.
   void fail_all(const failure& why);
+  /// The last input, when no call is open: releases the stored replies.
+  void announce_close() { links_.announce_close(); }
 
 private:
   // A call is dated by the nodes' clocks, because they expire its cursor.

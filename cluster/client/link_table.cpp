@@ -127,6 +127,14 @@ void link_table::flush(time now) {
     seed_link_ = dial(now, seeds_[next_seed_++ % seeds_.size()], 0);
 }
 
+void link_table::announce_close() {
+  for (auto& [id, one] : links_)
+    if (one.now == stage::open && one.has_sent_id) {
+      frame_of(one).set_closing(true);
+      send_frame(id, one);
+    }
+}
+
 // -- receiving ----------------------------------------------------------------
 
 bool link_table::received(time now, link_id id, const v1::NodeFrame& frame,

@@ -57,6 +57,8 @@ public:
   void cancel_watch(link_id id, std::uint64_t request);
   /// Sends all frames, and dials a seed if that is due.
   void flush(time now);
+  /// Sends `closing` to the nodes that know this client.
+  void announce_close();
 
   // -- receiving --------------------------------------------------------------
 

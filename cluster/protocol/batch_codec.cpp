@@ -9,10 +9,14 @@ namespace troupe::protocol {
 
 using entities::item_result;
 
+// The id of a node's own client begins with the node's id, which is not 0.
+static std::string cursor_name(const batch_origin& origin) {
+  return entities::joined_fields(0, origin.caller, origin.client_id);
+}
+
 std::string to_host_batch(const v1::Batch& batch, int count,
                           const batch_origin& origin) {
-  // The id of a node's own client begins with the node's id, which is not 0.
-  auto client = entities::joined_fields(0, origin.caller, origin.client_id);
+  auto client = cursor_name(origin);
   wall_time oldest{std::chrono::milliseconds{batch.oldest_call_ms()}};
   std::string out;
   out.reserve(64 * static_cast<std::size_t>(count + 1));
@@ -39,6 +43,16 @@ std::string to_host_batch(const v1::Batch& batch, int count,
     item.trace = trace.packed();
     item.write(out);
   }
+  return out;
+}
+
+std::string release_batch(std::uint32_t modulus, const batch_origin& origin) {
+  std::string out;
+  entities::batch_header{modulus, cursor_name(origin), origin.now, origin.now}
+      .write(out);
+  entities::batch_item{.kind = entities::item_kind::control,
+                       .type = entities::release_type}
+      .write(out);
   return out;
 }
 

@@ -24,6 +24,8 @@ struct batch_origin {
 /// erasures, under a cursor of this caller. [INV-CLIENT-1] [INV-CLIENT-2]
 std::string to_host_batch(const v1::Batch& batch, int count,
                           const batch_origin& origin);
+/// For a node: makes a partition drop the stored replies of a closed client.
+std::string release_batch(std::uint32_t modulus, const batch_origin& origin);
 /// For a node. False if the reply is malformed.
 bool from_host_reply(std::string_view reply, v1::Results& to);
 

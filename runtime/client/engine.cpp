@@ -294,6 +294,7 @@ void engine::close() {
 void engine::stop() {
   is_stopped_ = true;
   timer_.cancel();
+  core_.announce_close(); // an idle socket writes at once; none is waited for
   for (auto& [link, socket] : std::exchange(sockets_, {}))
     socket->close();
 }

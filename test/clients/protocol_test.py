@@ -1,9 +1,11 @@
 """Clients that violate the protocol, or do not read."""
 
+import asyncio
 import os
 import subprocess
 import unittest
 
+import websockets
 from client_case import ROOT, ClientCase, tally, wire
 from harness import quick
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
@@ -102,6 +104,53 @@ class Protocol(ClientCase):
         self.assertEqual(invoke(1, 0).result, invoke(1, 0).result)
         self.assertEqual(invoke(2, 3_600_000).error.code, "expired")
         self.assertEqual(self.client().call("counter", "k", tally.Get()).total, 1)
+
+    @quick
+    def test_a_client_that_closes_releases_its_replies(self):
+        self.found(1, partitions=1)
+        client, first = self.client(), self.raw()
+        client.call("counter", "k", tally.Fill(bytes=2000))
+        add = first.batch(tally.Add(by=1))
+        reply = first.ask(**add).results
+        first.close()  # only a connection
+        second, third = self.raw(), self.raw()
+        self.assertEqual(second.ask(**add).results, reply)
+        second.ask(**second.batch(tally.Echo(), first=2))  # a small read
+        second.send_message(wire.ClientFrame(closing=True).SerializeToString())
+        second.close()
+        codes = []
+
+        def is_released():
+            codes.append(third.ask(**add).results.results[0].error.code)
+            return codes[-1] == "outcome_unknown"
+
+        self.eventually(is_released)
+        self.assertEqual(self.metric("troupe_request_seconds_count"), 4 + len(codes))
+        self.assertEqual(client.call("counter", "k", tally.Get()).total, 2)
+
+    @quick
+    def test_both_clients_announce_that_they_close(self):
+        address = f"{self.host}:8101"
+
+        def in_python():
+            with self.client(address) as client:
+                self.fails("unknown_region", "", client.call, "r", "k", tally.Get())
+
+        async def last_frame(run_client):
+            async def node(peer):
+                await peer.send(wire.NodeFrame(welcome=hello).SerializeToString())
+                await peer.recv()
+                await peer.send(wire.NodeFrame(responses=[no]).SerializeToString())
+                last.set_result(wire.ClientFrame.FromString(await peer.recv()))
+
+            hello, no = dict(node_id=1), dict(id=1, error=dict(code="unknown_region"))
+            last = asyncio.Future()
+            async with websockets.serve(node, self.host, 8101):
+                await asyncio.to_thread(run_client)
+                return await asyncio.wait_for(last, 30)
+
+        for run in in_python, lambda: self.caller("probe", TROUPE_ADDR=address).wait():
+            self.assertTrue(asyncio.run(last_frame(run)).closing)
 
     def test_a_client_that_does_not_read_costs_little(self):
         self.found(1, partitions=1)

@@ -63,6 +63,8 @@ class Runner:
                 self.core.received(self.now, int(link), bytes.fromhex(frame.strip("-")))
             case "closed", link, code:
                 self.core.closed(self.now, int(link), Failure(code, ""))
+            case ["stop"]:
+                self.core.announce_close()
             case "wait", time:
                 self.now += int(time)
                 self.core.tick(self.now)

@@ -17,6 +17,9 @@ using entities::outcome;
 
 namespace {
 
+/// Smaller replies are not worth the write that releases them.
+constexpr std::size_t release_bytes_min = 1024;
+
 /// A frame with one response, for the outbox.
 class response_frame {
 public:
@@ -96,6 +99,8 @@ void client_requests::run(const v1::ClientFrame& frame,
     if (why)
       out_->add_error(request.id(), why.code, why.detail);
   }
+  if (frame.closing())
+    release_replies(client_id);
 }
 
 void client_requests::ended(std::uint64_t id) {
@@ -158,11 +163,17 @@ client_requests::run_batch(const v1::Request& request,
     why = node_.run_batch(
         request.region(), batch.partition(),
         protocol::to_host_batch(batch, count, origin(client_id)),
-        [out = out_, id = request.id(), memory,
+        [out = out_, id = request.id(), memory, holders = holders_,
+         place = std::pair{request.region(), batch.partition()},
+         modulus = batch.modulus(),
          hides =
              !who_.may(role::data, request.region())](const outcome& reply) {
           if (reply.code != errc::none)
             return out->add_error(id, reply.code, reply.bytes);
+          if (reply.bytes.size() >= release_bytes_min) {
+            std::lock_guard guard{holders->mutex};
+            holders->moduli[place] = modulus;
+          }
           response_frame response{id};
           auto& results = *response->mutable_results();
           if (!protocol::from_host_reply(reply.bytes, results))
@@ -189,6 +200,17 @@ void client_requests::refuse_calls(std::uint64_t id, int count,
     protocol::write_error(why.code, why.detail, *result.mutable_error());
   }
   out_->add(response);
+}
+
+// One attempt: after a failure, the replies expire with their cursor.
+void client_requests::release_replies(const std::string& client_id) {
+  std::unique_lock guard{holders_->mutex};
+  auto moduli = std::exchange(holders_->moduli, {});
+  guard.unlock();
+  for (auto& [place, modulus] : moduli)
+    node_.run_batch(place.first, place.second,
+                    protocol::release_batch(modulus, origin(client_id)),
+                    [](const outcome&) {});
 }
 
 // -- single calls and watches -------------------------------------------------

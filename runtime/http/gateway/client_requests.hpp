@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <utility>
 
 #include <troupe/cluster/protocol/batch_codec.hpp>
 #include <troupe/runtime/http/api/api_backend.hpp>
@@ -34,12 +36,20 @@ public:
   std::size_t open() const { return open_.size(); }
 
 private:
+  /// The partitions that have sent large replies. A small reply removes none:
+  /// after reads, a partition still stores the replies of an earlier batch.
+  struct reply_holders {
+    std::mutex mutex;
+    std::map<std::pair<std::string, partition_id>, std::uint32_t> moduli;
+  };
+
   failure check(role needed, const std::string& region);
   protocol::batch_origin origin(const std::string& client_id) const;
   failure describe(const v1::Request& request);
   failure run_batch(const v1::Request& request, const std::string& client_id,
                     const std::shared_ptr<memory_lease>& memory);
   void refuse_calls(std::uint64_t id, int count, const failure& why);
+  void release_replies(const std::string& client_id);
   failure invoke(const v1::Request& request, const std::string& client_id,
                  const std::shared_ptr<memory_lease>& memory);
   failure watch(const v1::Request& request);
@@ -49,6 +59,8 @@ private:
   const caller who_;
   const std::string address_;
   const std::shared_ptr<client_outbox> out_;
+  const std::shared_ptr<reply_holders> holders_ =
+      std::make_shared<reply_holders>();
   std::map<std::uint64_t, std::shared_ptr<memory_lease>> open_;
   std::map<std::uint64_t, std::unique_ptr<entities::key_watch>> watches_;
 };

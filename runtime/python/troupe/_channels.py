@@ -1,11 +1,12 @@
 """Calls to entities. Each partition has one channel with one batch in flight, which
-always starts at the oldest unanswered call. The partition can then deduplicate
+always starts with the calls that may have run. The partition can then deduplicate
 with one cursor per client."""
 
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from troupe._call_queue import CallQueue
 from troupe._links import Links, OpenRequest
 from troupe._protocol import (FULL_BYTES, NEVER, NOT_RUN, UNKNOWN, Call, Failure,
                               Layout, Ports, backoff, outcome_of, timed_out)
@@ -20,7 +21,10 @@ class Channel:
     region: str
     partition: int
     modulus: int
-    queue: deque[Call] = field(default_factory=deque)
+    waiting: CallQueue = field(default_factory=CallQueue)
+    queue: deque[Call] = field(default_factory=deque)  # their numbers are fixed
+    highest: int = 0  # of the numbers that the partition may have recorded
+    was_full: bool = False  # the last batch
     # None stands for a call that has expired while in flight.
     flight: list[Call | None] = field(default_factory=list)
     batch: int = 0  # the id of the flight
@@ -55,7 +59,11 @@ class Channels:
         if key not in self._channels:
             self._channels[key] = Channel(*key, layout.modulus_of(key[1]))
         channel = self._channels[key]
-        channel.queue.append(call)
+        if call.may_have_run:
+            channel.highest = call.number
+            channel.queue.append(call)
+        else:
+            channel.waiting.push(call)
         channel.next_deadline = min(channel.next_deadline, call.deadline)
         self._ready.add(key)
 
@@ -65,14 +73,24 @@ class Channels:
         ready, self._ready = self._ready, set()
         for key in sorted(ready):
             channel = self._channels.get(key)
-            if channel and channel.queue and channel.until is None:
+            if channel and (channel.queue or channel.waiting) and channel.until is None:
                 self._send(now, channel)
 
+    def _add_waiting(self, channel: Channel, room: int) -> None:
+        for call in channel.waiting.take(room):
+            if call.number <= channel.highest:  # it was overtaken
+                self._last_number += 1
+                call.number = self._last_number
+            channel.highest = call.number
+            channel.queue.append(call)
+
     def _send(self, now: int, channel: Channel) -> None:
+        self._add_waiting(channel, FULL_BYTES - sum(x.size() for x in channel.queue))
         calls, size = [], 0
         while channel.queue and size < FULL_BYTES:
             calls.append(channel.queue.popleft())
             size += calls[-1].size()
+        channel.was_full = size >= FULL_BYTES
         self._last_batch += 1
         channel.flight, channel.batch = list(calls), self._last_batch
         channel.until = now + BATCH_TIMEOUT
@@ -100,7 +118,7 @@ class Channels:
         if not 0 < len(results.results) <= len(channel.flight):
             self.failed(now, batch, Failure(UNKNOWN, "the reply is malformed"))
             return
-        obstacle = None
+        obstacle, keys = None, []
         for index, (call, result) in enumerate(zip(channel.flight, results.results)):
             if not call:
                 continue
@@ -109,12 +127,26 @@ class Channels:
                 obstacle = outcome
             else:
                 channel.flight[index] = None
+                keys.append(call.key)
                 self._out.finished(call, outcome)
         self._end_flight(channel, may_have_run=False)
         if obstacle:
             self._pause(now, channel, obstacle)
         else:
             channel.failures = 0
+            if keys:
+                self._share_turns(channel, keys)
+
+    def _share_turns(self, channel: Channel, answered: list[bytes]) -> None:
+        """The partition stops at the call that has used up its time. The calls after
+        it have not run, so others may overtake them."""
+        key = answered[-1]
+        is_busy = bool(channel.queue) or (
+            channel.was_full and 16 * answered.count(key) > len(answered))
+        while channel.queue and not channel.queue[-1].may_have_run:
+            channel.highest = channel.queue[-1].number - 1
+            channel.waiting.give_back(channel.queue.pop())
+        channel.waiting.end_batch(key if is_busy else None)
 
     def failed(self, now: int, batch: int, why: Failure) -> None:
         if channel := self._in_flight.get(batch):
@@ -158,19 +190,22 @@ class Channels:
             if call and now >= call.deadline:
                 channel.flight[index], call.may_have_run = None, True
                 self._out.finished(call, call.without_reply(why))
-        for call in channel.queue:
-            if now >= call.deadline:
+        for call in *channel.queue, *channel.waiting:
+            if call and now >= call.deadline:
                 self._out.finished(call, call.without_reply(why))
         channel.queue = deque(x for x in channel.queue if now < x.deadline)
-        channel.next_deadline = min(
-            (x.deadline for x in [*channel.flight, *channel.queue] if x), default=NEVER)
+        channel.waiting.drop_expired(now)
+        rest = *channel.flight, *channel.queue, *channel.waiting
+        channel.next_deadline = min((x.deadline for x in rest if x), default=NEVER)
 
     def _take(self, which: Callable[[Channel], bool]) -> list[Call]:
-        """Removes these channels, and returns their calls in the original order."""
+        """Removes these channels, and returns their calls in the order of sending."""
         calls: list[Call] = []
         for key, channel in list(self._channels.items()):
             if which(channel):
                 self._end_flight(channel, may_have_run=True)
+                while channel.waiting:
+                    self._add_waiting(channel, FULL_BYTES)
                 calls += self._channels.pop(key).queue
         return sorted(calls, key=lambda call: call.number)
 

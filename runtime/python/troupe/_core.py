@@ -118,6 +118,10 @@ class Core:
         self._channels.tick(now)
         self._singles.tick(now)
 
+    def announce_close(self) -> None:
+        """The last input, when no call is open: releases the stored replies."""
+        self._links.announce_close()
+
     def fail_all(self, why: Failure) -> None:
         self._regions.fail_all(why)
         self._fail_calls(why)

@@ -145,6 +145,9 @@ class Engine:
             latest.changed.set()
         for handle in filter(None, (self._flush, self._tick)):
             handle.cancel()
+        if self._sockets:  # a second `stop` finds none
+            self._core.announce_close()
+            await asyncio.sleep(0)  # an idle socket writes at once; none is waited for
         for link in list(self._sockets):
             self.close(link)
         await asyncio.gather(*self._tasks, return_exceptions=True)

@@ -147,6 +147,12 @@ class Links:
             self._seeds_dialed += 1
             self.seed = self._dial(now, address, 0)
 
+    def announce_close(self) -> None:
+        for link, one in self._links.items():
+            if one.stage == "open" and one.has_sent_id:
+                self._frame_of(one).closing = True
+                self._send_frame(link, one)
+
     # -- receiving -------------------------------------------------------------------
 
     def received(self, now: int, link: int, frame: wire.NodeFrame,

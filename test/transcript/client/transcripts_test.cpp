@@ -72,6 +72,8 @@ private:
       v1::Error error;
       error.set_code(next<std::string>());
       core_->closed(now_, link, {protocol::code_of(error), {}, {}});
+    } else if (verb == "stop") {
+      core_->announce_close();
     } else {
       REQUIRE(verb == "wait");
       core_->tick(now_ += std::chrono::milliseconds{next()});

@@ -38,16 +38,18 @@ class Call(_message.Message):
     def __init__(self, number: _Optional[int] = ..., key: _Optional[bytes] = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ..., idempotency_key: _Optional[bytes] = ..., traceparent: _Optional[bytes] = ..., tracestate: _Optional[bytes] = ...) -> None: ...
 
 class ClientFrame(_message.Message):
-    __slots__ = ["cancel", "client_id", "requests", "resume"]
+    __slots__ = ["cancel", "client_id", "closing", "requests", "resume"]
     CANCEL_FIELD_NUMBER: _ClassVar[int]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CLOSING_FIELD_NUMBER: _ClassVar[int]
     REQUESTS_FIELD_NUMBER: _ClassVar[int]
     RESUME_FIELD_NUMBER: _ClassVar[int]
     cancel: _containers.RepeatedScalarFieldContainer[int]
     client_id: bytes
+    closing: bool
     requests: _containers.RepeatedCompositeFieldContainer[Request]
     resume: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, client_id: _Optional[bytes] = ..., requests: _Optional[_Iterable[_Union[Request, _Mapping]]] = ..., resume: _Optional[_Iterable[int]] = ..., cancel: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, client_id: _Optional[bytes] = ..., requests: _Optional[_Iterable[_Union[Request, _Mapping]]] = ..., resume: _Optional[_Iterable[int]] = ..., cancel: _Optional[_Iterable[int]] = ..., closing: bool = ...) -> None: ...
 
 class Describe(_message.Message):
     __slots__ = []
