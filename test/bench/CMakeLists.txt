@@ -45,6 +45,10 @@ troupe_bench(cluster_load cluster_load.cpp troupe_runtime CLI11::CLI11
              nlohmann_json::nlohmann_json)
 troupe_protobuf(TARGET bench_cluster_load ROOT ${PROJECT_SOURCE_DIR}/samples/counter)
 
+troupe_bench(isolation isolation/main.cpp troupe_entities troupe::client)
+troupe_protobuf(TARGET bench_isolation ROOT isolation)
+add_dependencies(bench_isolation troupectl)
+
 add_subdirectory(compare)
 troupe_bench(entities entities_bench.cpp troupe_entities bench_load bench_envelope)
 target_include_directories(bench_entities PRIVATE ${PROJECT_SOURCE_DIR})
