@@ -11,6 +11,7 @@ import {session} from './session.js';
 
 const HISTORY_MS = 600000;
 const POLLED_ENTITY_BYTES = 4096;
+const SURVEY_TICKS = 5;
 
 const mapVersion = () => `${session.status?.map_version} ${session.status?.quorum}`;
 
@@ -93,6 +94,19 @@ export const schema = region =>
  * @returns {Resource<{keys: string[], next: ?string}>}
  */
 export const keys = (region, query) => read(url(['regions', region, 'entities'], query), 0);
+
+/**
+ * All pages of the survey. It asks every partition, so it is polled less often.
+ * @param {string} region @returns {Resource<import('./types.js').PendingPage[]>}
+ */
+export function pending(region) {
+  const path = ['regions', region, 'pending'];
+  return resource(url(path), Math.floor(session.tick / SURVEY_TICKS), async address => {
+    const pages = [await get(address)];
+    while (pages.at(-1).next) pages.push(await get(url(path, {cursor: pages.at(-1).next})));
+    return pages;
+  });
+}
 
 /**
  * A large entity is refreshed only on request.

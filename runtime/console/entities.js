@@ -5,6 +5,7 @@ import {h} from './dom.js';
 import {entityPanels} from './entity.js';
 import {distinct} from './format.js';
 import {messagePanel} from './message_form.js';
+import {pendingPanel} from './pending.js';
 import {href, hrefWith, parameter, setParameters} from './route.js';
 import {may, mayIn, session} from './session.js';
 import {button, empty, field, form, heading, input, loaded, panel, select} from './widgets.js';
@@ -49,7 +50,8 @@ function workspace(region, schema) {
     !key && panel('No key selected', null,
       empty(obstacle ? 'Enter a key above.' : 'Enter a key above, or choose one from the list.')),
     key && !obstacle && entityPanels(region, key),
-    key && mayIn('send', region) && messagePanel(region, key, schema));
+    key && mayIn('send', region) && messagePanel(region, key, schema),
+    !obstacle && pendingPanel(region));
   return obstacle ? details : h('div.aside-right', {}, details, keyList(region));
 }
 

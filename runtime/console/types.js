@@ -14,7 +14,8 @@
  * @typedef {{}} Empty
  * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
  *   effects:EntityItem[], parked:EntityItem[], parked_count:number, attempts:number,
- *   last_error:string|null}} Entity
+ *   last_error:string|null, waiting_count?:number, unsent_count?:number,
+ *   effect_count?:number}} Entity
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
@@ -59,6 +60,11 @@
  *   weight?:number, quarantined?:boolean, suspended?:string, blocked?:string, failure?:string,
  *   state_on?:string, keepers?:string[], keepers_left?:string[], learner?:string, wants?:string,
  *   unmet?:string, parked?:boolean}} Partition
+ * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number,
+ *   oldest_ms:number}} PendingGroup
+ * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[],
+ *   next:string|null}} PendingPage
+ * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean}} PendingPause
  * @typedef {{partition:number, node:string, epoch:number|null, hops:number, path:string[]}} Ping
  * @typedef {{map_version:number, waiting_for:string|null, moves:Move[]}} Plan
  * @typedef {{urgent:boolean, what:string, step:string, remark:boolean, id?:string,

@@ -134,6 +134,7 @@ int run(int argc, char** argv) {
   add_raft_commands(app);
   add_region_commands(app, with);
   add_entity_commands(app, with);
+  add_pending(app, with);
   add_export_commands(app, with);
   add_backup_commands(app, with);
   add_feed_commands(app, with);

@@ -391,6 +391,34 @@ TROUPE_CONDITION(
     message_unfinished, urgent,
     "on {node}, a message to {target} has been unfinished for over 30 s",
     effect_unfinished.remedy);
+TROUPE_CONDITION(
+    messages_overdue, warning,
+    "on {node}, a message of region {region} has been waiting for {time}",
+    "find the cause with: troupectl pending {region}");
+TROUPE_CONDITION(timers_overdue, warning,
+                 "on {node}, a timer of region {region} is overdue by {time}",
+                 messages_overdue.remedy);
+TROUPE_CONDITION(
+    effects_overdue, warning,
+    "on {node}, an effect of region {region} has been waiting for {time}",
+    messages_overdue.remedy);
+TROUPE_CONDITION(backlog_full, urgent,
+                 "on {node}, a key of region {region} has a backlog of {size} "
+                 "KiB, and backpressure starts at {limit} KiB",
+                 messages_overdue.remedy);
+TROUPE_CONDITION(partitions_congested, urgent,
+                 "on {node}, the backlogs of region {region} cause "
+                 "backpressure in {count} of its partitions",
+                 messages_overdue.remedy);
+TROUPE_CONDITION(
+    reply_quota_reached, urgent,
+    "on {node}, region {region} refuses new idempotency keys for {count} of "
+    "its entities, whose recorded replies have reached the quota",
+    "use smaller replies or fewer idempotency keys per entity; space is freed "
+    "as they expire");
+TROUPE_CONDITION(work_paused, remark,
+                 "on {node}, region {region} has paused work",
+                 "list the pauses with: troupectl pending {region}");
 
 // -- feeds and outlets --------------------------------------------------------
 

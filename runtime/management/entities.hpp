@@ -52,6 +52,41 @@ struct entity_view {
   TROUPE_FIELD(std::uint64_t, parked_count){};
   TROUPE_FIELD(std::uint32_t, attempts){};
   TROUPE_FIELD(std::string, last_error, .if_default = null){};
+  TROUPE_FIELD(std::uint64_t, waiting_count, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, unsent_count, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, effect_count, .if_default = omit){};
+};
+
+/// In the order of `proto::PendingKind`, from 1 on.
+inline constexpr std::string_view pending_kinds[] = {"messages", "unsent",
+                                                     "effects", "timers"};
+
+struct pending_group {
+  TROUPE_MESSAGE(pending_group, "PendingGroup");
+  TROUPE_FIELD(std::string, kind, .values = pending_kinds){};
+  TROUPE_FIELD(std::string, type, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::string>, key, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, count){};
+  TROUPE_FIELD(std::uint64_t, bytes){};
+  TROUPE_FIELD(std::uint64_t, oldest_ms){};
+};
+
+/// An omitted field matches everything, except for a hidden key.
+struct pending_pause {
+  TROUPE_MESSAGE(pending_pause, "PendingPause");
+  TROUPE_FIELD(std::string, kind, .if_default = omit,
+               .values = pending_kinds){};
+  TROUPE_FIELD(std::string, type, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::string>, key, .if_default = omit){};
+  TROUPE_FIELD(bool, key_hidden, .if_default = omit){};
+};
+
+struct pending_page {
+  TROUPE_MESSAGE(pending_page, "PendingPage");
+  TROUPE_FIELD(std::vector<pending_group>, groups){};
+  TROUPE_FIELD(std::vector<pending_group>, largest){};
+  TROUPE_FIELD(std::vector<pending_pause>, pauses){};
+  TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
 };
 
 /// The first line of an export's page.

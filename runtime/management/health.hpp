@@ -5,6 +5,10 @@
 /// Messages about what is wrong.
 namespace troupe::management {
 
+/// Replaces users' data for a caller who may not see it.
+inline constexpr auto hidden_text =
+    "(hidden without the role data; see the node's log)";
+
 /// A condition of runtime/health/conditions.hpp that holds for one subject.
 struct problem {
   TROUPE_MESSAGE(problem, "Problem");

@@ -17,7 +17,7 @@ groups:
       - alert: TroupeWarningCondition
         expr: |
           max by (job, condition, subject) (
-            troupe_condition{severity="warning"}
+            troupe_condition{severity="warning", condition!="timers_overdue"}
             and on (job, instance) troupe_lease_seconds > 0)
         for: 15m
         labels: {severity: warning}
@@ -232,11 +232,20 @@ groups:
         expr: |
           sum by (job, region) (rate(troupe_entity_late_timers_total[5m]))
           > 0.1 * sum by (job, region) (rate(troupe_entity_timers_total[5m]))
+          or max by (job, region) (troupe_entity_oldest_timer_seconds) > 30
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Over 10 % of the timers of {{ $labels.region }} fire late."
-          description: "Look for busy partitions with `troupectl top`, and for a full outbox."
+          summary: "Over 10 % of the timers of {{ $labels.region }} fire late, or one is over 30 s overdue."
+          description: "Look for busy partitions with `troupectl top`, and for backlogs with `troupectl pending {{ $labels.region }}`."
+      - alert: TroupeWorkPaused
+        expr: |
+          sum by (job, region) (troupe_entity_paused_partitions) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Work of {{ $labels.region }} has been paused for an hour."
+          description: "`troupectl pending {{ $labels.region }}` lists the pauses."
 
   - name: troupe-resources
     rules:

@@ -118,6 +118,22 @@ class Entities(ConsoleCase):
         self.see('0 parked messages.*"orders": 1', panel("State"))
         self.assertEqual(self.orders("dropped", "entity"), 0)
 
+    def test_pending_work(self) -> None:
+        self.program = [str(BUILD / "test/entity/entity_node")]
+        self.found(1, PATIENT)
+        self.open("entities?region=probe")
+        survey = panel("Pending work")
+        self.see("No work is waiting", survey)
+        self.ctl("pending", "probe", "--kind", "messages", "--key", KEY, "--pause")
+        for _ in range(2):
+            self.get("/v1/regions/probe/send?key=a",
+                     {"type": "probe.Step", "message": {"route": [KEY]}})
+        key = re.escape(KEY)
+        self.see(f"Paused: messages for key {key}.*{key} messages 2 ", survey)
+        self.click(key, survey)
+        self.see("2 waiting messages", panel("State"))
+        self.check_layout("pending")
+
     def test_feeds(self) -> None:
         nats = Server(self).add_stream("IN")
         self.found(1, PATIENT, nats=nats.url, partitions=1)

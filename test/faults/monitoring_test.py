@@ -62,6 +62,7 @@ CAUSES = {
         "troupe_entity_late_timers_total{}": "0+11x20",
         "troupe_entity_timers_total{}": "0+100x20",
     },
+    "WorkPaused": {"troupe_entity_paused_partitions{}": "1+0x70"},
     "DiskNearlyFull": {"troupe_data_free_bytes{}": "1000+0x20"},
     "MemoryNearlyFull": {
         "process_resident_memory_bytes{}": "95+0x20",
@@ -141,9 +142,10 @@ class Monitoring(ClusterCase):
     @quick
     def test_each_rule_fires_for_its_cause(self) -> None:
         self.assertCountEqual(re.findall(r"alert: Troupe(\w+)", RULES), CAUSES)
+        overdue = "TimersLate", {"troupe_entity_oldest_timer_seconds{}": "0+60x20"}
         (self.folder / "test.json").write_text(json.dumps({
             "rule_files": [str(SAMPLE / "alerts.yml")],
-            "tests": [rule_test(*entry) for entry in CAUSES.items()]}))
+            "tests": [rule_test(*entry) for entry in [*CAUSES.items(), overdue]]}))
         subprocess.run(["promtool", "test", "rules", self.folder / "test.json"],
                        check=True)
 

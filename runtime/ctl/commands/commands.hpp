@@ -53,6 +53,9 @@ void add_feed_commands(CLI::App& app, session& with);
 /// entities, entity
 void add_entity_commands(CLI::App& app, session& with);
 
+/// pending
+void add_pending(CLI::App& app, session& with);
+
 /// export, import
 void add_export_commands(CLI::App& app, session& with);
 

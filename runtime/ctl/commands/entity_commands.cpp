@@ -1,6 +1,7 @@
 #include <ctime>
 #include <memory>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
@@ -49,6 +50,17 @@ std::string entity_line(const std::string& label, const json& item) {
   return printable(line) + '\n';
 }
 
+std::string backlog_line(const json& entity) {
+  std::vector<std::string> parts;
+  for (auto [field, label] :
+       {std::pair{"waiting_count", " waiting in the inbox"},
+        {"unsent_count", " unsent"},
+        {"effect_count", " unfinished effect(s)"}})
+    if (auto count = number_of(entity, field); count > 0)
+      parts.push_back(std::to_string(count) + label);
+  return parts.empty() ? "" : "pending: " + list_of(parts) + '\n';
+}
+
 std::string show_entity(const json& entity) {
   auto out = entity_line(entity.value("stored", false) ? "state"
                                                        : "state (not stored)",
@@ -75,7 +87,7 @@ std::string show_entity(const json& entity) {
                      + text_of(entity, "attempts")
                      + " of the first failed: " + text_of(entity, "last_error"))
            + "\nrun them now with --retry, or discard one with --skip NUMBER\n";
-  return out;
+  return out + backlog_line(entity);
 }
 
 void run_entity_command(session& with, const entity_arguments& args) {

@@ -65,7 +65,7 @@ std::vector<route> all_routes() {
   for (auto& group :
        {console_routes(), status_routes(), region_routes(), message_routes(),
         admin_routes(), event_routes(), feed_routes(), entity_routes(),
-        data_routes(), client_routes()})
+        pending_routes(), data_routes(), client_routes()})
     out.insert(out.end(), group.begin(), group.end());
   return out;
 }

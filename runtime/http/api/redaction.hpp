@@ -6,9 +6,6 @@
 /// shown only to callers with the role `data` for their region.
 namespace troupe::http {
 
-inline constexpr auto hidden_text =
-    "(hidden without the role data; see the node's log)";
-
 void redact(const caller& who, std::string_view region, std::string& text);
 void redact(const caller& who, problem& one);
 void redact(const caller& who, event_row& event);

@@ -168,6 +168,7 @@ std::vector<route> admin_routes();
 std::vector<route> event_routes();
 std::vector<route> feed_routes();
 std::vector<route> entity_routes();
+std::vector<route> pending_routes();
 std::vector<route> data_routes();
 std::vector<route> client_routes();
 

@@ -50,7 +50,10 @@ entity_view details_view(const send_reply& reply) {
                   .state = item_of(details.state(), {}),
                   .parked_count = details.parked_count(),
                   .attempts = details.attempts(),
-                  .last_error = details.error()};
+                  .last_error = details.error(),
+                  .waiting_count = details.waiting_count(),
+                  .unsent_count = details.unsent_count(),
+                  .effect_count = details.effect_count()};
   for (auto& x : details.maps())
     out.maps.push_back({x.name(), x.type(), x.number()});
   for (auto& x : details.timers())

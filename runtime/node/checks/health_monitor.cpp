@@ -3,6 +3,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/cluster_checks.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/checks/entity_checks.hpp>
 #include <troupe/runtime/support/disk_space.hpp>
 
 namespace troupe {
@@ -121,7 +122,8 @@ void health_monitor::check_node() {
   check_regions(found);
   for (auto& [subject, tally] : outlets_)
     tally->check(boot_now(), for_people(subject), name(), found);
-  check_entities(found);
+  if (auto* service = node_.actors->entities())
+    health::check_backlog(name(), service->backlog(), found);
   check_credentials(found);
   table.set("node", std::move(found));
 }
@@ -149,24 +151,6 @@ void health_monitor::check_regions(health::problems& found) {
     if (hot && hot->region() == region.id.value)
       add<health::hot_key>(found, hot->partition(), region_name, name());
   }
-}
-
-void health_monitor::check_entities(health::problems& found) {
-  auto* service = node_.actors->entities();
-  auto backlog = service ? service->backlog() : entities::entity_backlog{};
-  for (auto& [region, sum] : backlog.regions) {
-    if (sum.parked_entities > 0)
-      add<health::messages_parked>(found, name(), region, sum.parked_entities);
-    if (sum.largest_bytes > sum.bytes_max / 10 * 9)
-      add<health::partition_large>(
-          found, name(), region, sum.largest_bytes >> 20, sum.bytes_max >> 20);
-  }
-  for (auto& [region, error] : backlog.messages)
-    add<health::messages_stalled>(found, name(), region, error);
-  for (auto& target : backlog.effects)
-    add<health::effect_unfinished>(found, name(), target);
-  for (auto& target : backlog.external_messages)
-    add<health::message_unfinished>(found, name(), target);
 }
 
 void health_monitor::check_credentials(health::problems& found) {

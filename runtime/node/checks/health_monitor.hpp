@@ -68,7 +68,6 @@ private:
   void check_node();
   void check_links(health::problems& found);
   void check_regions(health::problems& found);
-  void check_entities(health::problems& found);
   void check_credentials(health::problems& found);
 
   node_view& view_;

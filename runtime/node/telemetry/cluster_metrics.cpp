@@ -60,9 +60,11 @@ std::string metrics_with_cluster(metrics::registry& to, node_view& view,
                  {{"region", region.region}, {"stage", stage}})
           .set(count);
   }
+  auto* service = view.node.actors->entities();
+  auto backlog = service ? service->backlog() : entities::entity_backlog{};
   for (auto* region : view.plane().regions().all())
     if (!region->deleted)
-      add_region_metrics(of_regions, *region);
+      add_region_metrics(of_regions, *region, backlog.regions[region->name]);
   auto counts = [&](node_id id) { return running.contains(id); };
   auto members = view.node.map.nodes();
   auto blocked = view.node.map.blocked();

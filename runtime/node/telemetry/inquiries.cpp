@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include <troupe/cluster/link/types.hpp>
 
 namespace troupe {
@@ -26,8 +28,11 @@ void inquiries::ask(const std::vector<node_id>& whom,
         continue;
       found.emplace();
       for (auto& one : answer->problems())
-        found->push_back({one.urgent(), one.what(), one.step(), one.remark(),
-                          one.id(), one.subject()});
+        found->push_back(
+            {one.urgent(),
+             one.quote().empty() ? one.what() : one.what_with_quote(),
+             one.step(), one.remark(), one.id(), one.subject(), one.quote(),
+             one.quoted_region()});
     }
     done(std::move(out));
   });
@@ -180,6 +185,13 @@ void inquiries::answer(const std::map<node_id, std::uint64_t>& askers) {
     row.set_remark(one.remark);
     row.set_id(one.id);
     row.set_subject(one.subject);
+    if (!one.quote.empty()) {
+      boost::replace_all(*row.mutable_what(), one.quote,
+                         management::hidden_text);
+      row.set_what_with_quote(one.what);
+      row.set_quote(one.quote);
+      row.set_quoted_region(one.quoted_region);
+    }
   }
   for (auto& [id, number] : askers) {
     out.set_number(number);

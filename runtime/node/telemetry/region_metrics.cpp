@@ -22,7 +22,58 @@ static void add_region_errors(metrics::registry& to,
           .inc(errors[i]);
 }
 
-void add_region_metrics(metrics::registry& to, const region_plane& region) {
+static void
+add_backlog_metrics(metrics::registry& to, const region_plane& region,
+                    const entities::entity_backlog::totals& backlog) {
+  auto gauge = [&](const char* name, const char* help, const auto& value) {
+    to.level(name, help, {{"region", region.name}})
+        .set(static_cast<double>(value));
+  };
+  constexpr std::chrono::duration<double> second{1};
+  auto& meter = *region.meter;
+  gauge("troupe_entity_inbox_messages",
+        "Messages in the inboxes of local entities, including parked ones.",
+        meter.inbox_messages);
+  gauge("troupe_entity_waiting_timer_keys",
+        "Local entities whose timers are paused or under backpressure.",
+        meter.waiting_timers);
+  gauge("troupe_entity_pending_bytes",
+        "Size of all queues of local entities; on disk in a durable region.",
+        meter.pending_bytes);
+  gauge("troupe_entity_window_bytes",
+        "Size of the outbox entries that are in memory.", meter.window_bytes);
+  gauge("troupe_entity_cache_bytes",
+        "Size of cached entity records, including clients' stored replies.",
+        meter.cache_bytes);
+  gauge("troupe_entity_oldest_message_seconds",
+        "Age of the oldest waiting or unsent message that is not paused.",
+        backlog.oldest_message / second);
+  gauge("troupe_entity_oldest_effect_seconds",
+        "Age of the oldest unfinished effect that is not paused.",
+        backlog.oldest_effect / second);
+  gauge("troupe_entity_oldest_timer_seconds",
+        "Delay of the most overdue timer that is not paused.",
+        backlog.oldest_timer / second);
+  gauge("troupe_entity_largest_backlog_bytes",
+        "Size of the largest backlog of one local entity.",
+        backlog.backlog_bytes);
+  gauge("troupe_entity_backlog_limit_bytes",
+        "Size at which a backlog causes backpressure; 0 while no work is "
+        "pending.",
+        backlog.backlog_bytes_max);
+  gauge("troupe_entity_congested_partitions",
+        "Local partitions whose backlogs together cause backpressure.",
+        backlog.congested_partitions);
+  gauge("troupe_entity_keys_over_quota",
+        "Local entities whose recorded replies have reached their quota.",
+        backlog.keys_over_quota);
+  gauge("troupe_entity_paused_partitions",
+        "Local partitions that have a pause of pending work.",
+        backlog.paused_partitions);
+}
+
+void add_region_metrics(metrics::registry& to, const region_plane& region,
+                        const entities::entity_backlog::totals& backlog) {
   auto counter = [&](const char* name, const char* help, std::uint64_t value) {
     to.count(name, help, {{"region", region.name}}).inc(value);
   };
@@ -62,6 +113,7 @@ void add_region_metrics(metrics::registry& to, const region_plane& region) {
         meter.held);
   if (!region.gateway)
     return;
+  add_backlog_metrics(to, region, backlog);
   gauge("troupe_entity_outbox_messages",
         "Unacknowledged messages and unfinished effects of local entities.",
         meter.outbox_messages);

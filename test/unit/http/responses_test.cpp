@@ -71,10 +71,18 @@ struct varied_backend : fake_backend {
 
   void control_entity(send_request request,
                       callback<send_reply> done) override {
+    if (troupe::proto::ScanEntities scan;
+        scan.ParseFromString(request.payload) && scan.has_pending())
+      return done(reply_with<troupe::proto::EntityPage>(
+          R"(next: '4.2' pending {
+        groups {kind: 1 type: 'x.Y' count: 2 bytes: 3 oldest_ms: 4}
+        largest {kind: 3 key: 'a' count: 1} pauses {)"
+          + scan.pending().filter().ShortDebugString() + "}}"));
     if (request.type == "troupe.proto.ScanEntities")
       return done(reply_with<troupe::proto::EntityPage>("keys: ['a', 'b']"));
     done(reply_with<troupe::proto::EntityDetails>(R"(
       stored: true parked_count: 2 attempts: 1 error: 'e'
+      waiting_count: 3 unsent_count: 4 effect_count: 5
       state {type: 'troupe.proto.FeedStatus' payload: '\n\001<'}
       maps {name: 'm' type: 'x.Y' number: 3} timers {type: 'x.Y' due_ms: 9}
       effects {name: '1-2'} parked {number: 1} parked {number: 2 name: 't'})"));

@@ -79,6 +79,21 @@ TEST_CASE("inquiries: all that another node finds arrives as it is",
   CHECK((!all[1].urgent && all[1].remark));
 }
 
+TEST_CASE("inquiries: the text that older nodes read quotes no data",
+          "[unit][runtime]") {
+  std::promise<std::string> sent;
+  inquiries there{
+      [] {
+        return inquiries::problems{{.what = "of key 'a'", .quote = "key 'a'"}};
+      },
+      [&](node_id, frame_kind, auto x) { sent.set_value(std::string{x}); }};
+  there.receive(first, frame_kind::inquiry, "");
+  proto::Findings answer;
+  REQUIRE(answer.ParseFromString(sent.get_future().get()));
+  CHECK(answer.problems(0).what()
+        == std::string{"of "} + management::hidden_text);
+}
+
 TEST_CASE(
     "inquiries: an answer serves those who asked before, and no later one",
     "[unit][runtime]") {

@@ -1,0 +1,222 @@
+#include <algorithm>
+#include <memory>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/ctl/commands/commands.hpp>
+#include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/http/uri.hpp>
+#include <troupe/runtime/management/entities.hpp>
+
+namespace troupe::ctl {
+
+namespace {
+
+struct pending_arguments {
+  std::string region;
+  std::optional<std::string> kind, type, key;
+  bool count = false;
+  bool pause = false;
+  bool resume = false;
+  bool drop = false;
+  bool yes = false;
+
+  /// Ends with "cursor=".
+  std::string target(const session& with, const std::string& action) const {
+    auto timeout = std::min<session::milliseconds>(with.request_timeout(),
+                                                   std::chrono::minutes{10});
+    // The node's error says more than a timeout here, so it must come first.
+    auto out =
+        "/v1/regions/" + http::percent_encode(region) + "/pending" + action
+        + "?timeout_ms=" + std::to_string((timeout - timeout / 10).count());
+    for (auto& [name, value] :
+         {std::pair{"&kind=", kind}, {"&type=", type}, {"&key=", key}})
+      if (value)
+        out += name + http::percent_encode(*value);
+    return out + "&cursor=";
+  }
+};
+
+void add_group(json& groups, const json& group) {
+  auto same = std::find_if(groups.begin(), groups.end(), [&](const json& x) {
+    return text_of(x, "kind") == text_of(group, "kind")
+           && text_of(x, "type") == text_of(group, "type");
+  });
+  if (same == groups.end())
+    return groups.push_back(group);
+  for (auto* name : {"count", "bytes"})
+    (*same)[name] = number_of(*same, name) + number_of(group, name);
+  (*same)["oldest_ms"] =
+      std::max(number_of(*same, "oldest_ms"), number_of(group, "oldest_ms"));
+}
+
+void add_page(json& report, const json& page) {
+  constexpr std::size_t largest_max = 10;
+  for (auto& group : rows_of(page, "groups"))
+    add_group(report["groups"], group);
+  auto& largest = report["largest"].get_ref<json::array_t&>();
+  for (auto& group : rows_of(page, "largest"))
+    largest.push_back(group);
+  std::ranges::stable_sort(largest, std::greater{},
+                           [](const json& x) { return number_of(x, "bytes"); });
+  largest.resize(std::min(largest.size(), largest_max));
+  auto known = report["pauses"]; // equal ones in a page differ in a hidden key
+  for (auto& pause : rows_of(page, "pauses"))
+    if (std::find(known.begin(), known.end(), pause) == known.end())
+      report["pauses"].push_back(pause);
+}
+
+std::string total_count(const json& report) {
+  std::uint64_t sum = 0;
+  for (auto& group : rows_of(report, "groups"))
+    sum += number_of(group, "count");
+  return std::to_string(sum);
+}
+
+// Even the first page covers many partitions, and can fail between two of them.
+void note_partial_change(failure& error, const json& report) {
+  auto body = json::parse(error.json, nullptr, false);
+  error.what += "; the command may have been applied only in part";
+  if (!rows_of(report, "groups").empty())
+    error.what += " (at least " + total_count(report) + " dropped)";
+  error.hint = "remove the cause (see troupectl health), then repeat it";
+  if (body.is_object()) {
+    body["detail"] = error.what;
+    body["hint"] = error.hint;
+    error.json = body.dump();
+  }
+}
+
+bool is_refused_at_once(const failure& error) {
+  auto body = json::parse(error.json, nullptr, false);
+  auto code = body.is_object() ? text_of(body, "error") : "";
+  return error.code == exit_code::usage || code == "malformed"
+         || code == "unauthenticated" || code == "forbidden"
+         || code == "unknown_region" || code == "unknown_path";
+}
+
+/// Returns the sum of all pages.
+json walk_pending(session& with, const std::string& target, effect changes) {
+  json report{{"groups", json::array()},
+              {"largest", json::array()},
+              {"pauses", json::array()}};
+  std::string cursor;
+  try {
+    do {
+      auto next = target + http::percent_encode(cursor);
+      auto page = with.parse(changes == effect::some ? with.post_text(next)
+                                                     : with.get_text(next));
+      add_page(report, page);
+      cursor = text_of(page, "next");
+    } while (!cursor.empty());
+  } catch (failure& error) {
+    if (changes == effect::some
+        && !(cursor.empty() && is_refused_at_once(error)))
+      note_partial_change(error, report);
+    else if (!cursor.empty())
+      error.what += "; only a part of the region was read";
+    throw;
+  }
+  return report;
+}
+
+/// Groups have a type, a key or neither.
+std::string show_groups(const json& groups, bool colours) {
+  if (groups.empty())
+    return "";
+  bool by_key = groups.front().contains("key");
+  table out{{"KIND", by_key ? "KEY" : "TYPE", "COUNT", "BYTES", "OLDEST"}};
+  for (auto& x : groups)
+    out.add({text_of(x, "kind"),
+             printable(x.value(by_key ? "key" : "type", "(all)")),
+             text_of(x, "count"), text_of(x, "bytes"),
+             seconds_of(std::chrono::milliseconds(number_of(x, "oldest_ms")))});
+  return out.text(colours);
+}
+
+std::string show_pause(const json& pause) {
+  auto line = "paused: " + pause.value("kind", "all work");
+  if (pause.contains("type"))
+    line += " of type " + text_of(pause, "type");
+  if (pause.contains("key"))
+    line += " for key '" + text_of(pause, "key") + "'";
+  if (pause.contains("key_hidden"))
+    line += " for one key (hidden without the role data)";
+  return printable(line) + '\n';
+}
+
+void write_pending(session& with, const json& report,
+                   const std::string& title) {
+  if (with.as_json)
+    return with.write_line(report.dump());
+  with.write(title + show_groups(report["groups"], with.colours()));
+  if (!report["largest"].empty())
+    with.write("\nlargest backlogs:\n"
+               + show_groups(report["largest"], with.colours()));
+  for (auto& pause : report["pauses"])
+    with.write(show_pause(pause));
+}
+
+void run_pending_command(session& with, const pending_arguments& args) {
+  auto walk = [&](const char* action, effect changes) {
+    return walk_pending(with, args.target(with, action), changes);
+  };
+  if (args.pause || args.resume) {
+    auto report = walk(args.pause ? "/pause" : "/resume", effect::some);
+    // A command for one key visits only its partition.
+    auto* none =
+        args.key ? "nothing is paused for this key\n" : "nothing is paused\n";
+    write_pending(with, report,
+                  report["pauses"].empty() ? none
+                  : args.resume            ? "these pauses remain:\n"
+                                           : "");
+  } else if (args.yes) {
+    auto report = walk("/drop", effect::some);
+    write_pending(with, report, total_count(report) + " dropped\n");
+  } else {
+    bool counts = args.count || args.kind || args.type || args.key;
+    auto report = walk(counts ? "/count" : "", effect::none);
+    write_pending(with, report,
+                  total_count(report)
+                      + (args.drop ? " would be dropped\n" : " pending\n"));
+    if (args.drop)
+      throw failure{exit_code::refused, "nothing was dropped",
+                    "add --yes to drop this work; that cannot be undone"};
+  }
+}
+
+} // namespace
+
+void add_pending(CLI::App& app, session& with) {
+  using management::pending_kinds;
+  auto args = std::make_shared<pending_arguments>();
+  auto* x = add_command(
+      app, "pending",
+      "Shows, pauses or drops entities' messages, effects and timers",
+      "troupectl pending wallet --kind messages --key alice --pause");
+  // `add_option` would turn an empty value into no filter at all.
+  auto add_filter = [x](const char* name, auto& to, const char* help) {
+    return x->add_option_function<std::string>(
+        name, [&to](const std::string& value) { to = value; }, help);
+  };
+  x->add_option("REGION", args->region, "The region's name")->required();
+  auto* kind = add_filter("--kind", args->kind, "Only this kind of work")
+                   ->check(CLI::IsMember(management::names(
+                       std::begin(pending_kinds), std::end(pending_kinds))));
+  add_filter("--type", args->type, "Only this message type, by its full name");
+  add_filter("--key", args->key, "Only the work of this entity");
+  auto* count = x->add_flag("--count", args->count,
+                            "Count by type (the default with a filter)");
+  auto* pause = x->add_flag("--pause", args->pause, "Hold matching work back")
+                    ->excludes(count);
+  auto* resume = x->add_flag("--resume", args->resume,
+                             "End the pauses that the filter covers")
+                     ->excludes(count, pause);
+  auto* drop = x->add_flag("--drop", args->drop,
+                           "Show what would be deleted; with --yes, delete it")
+                   ->excludes(count, pause, resume)
+                   ->needs(kind);
+  x->add_flag("--yes", args->yes, "Confirm --drop")->needs(drop);
+  x->callback([&with, args] { run_pending_command(with, *args); });
+}
+
+} // namespace troupe::ctl

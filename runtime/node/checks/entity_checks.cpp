@@ -1,0 +1,58 @@
+#include <troupe/runtime/node/checks/entity_checks.hpp>
+
+#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/health/conditions.hpp>
+
+namespace troupe::health {
+
+static void check_totals(const std::string& node, const std::string& region,
+                         const entities::entity_backlog& all, problems& found) {
+  constexpr std::chrono::seconds overdue_after{30};
+  auto& sum = all.regions.at(region);
+  auto name_key = [&](problem& one) {
+    if (sum.backlog_bytes == 0)
+      return;
+    // Hiding a bare key would also hide, and so reveal, it in other words.
+    auto quote = "key '" + for_people(sum.backlog_key, 200) + "'";
+    quoting(one, quote, region).what += "; largest backlog: " + quote;
+  };
+  if (sum.parked_entities > 0)
+    add<messages_parked>(found, node, region, sum.parked_entities);
+  else if (sum.oldest_message > overdue_after)
+    name_key(add<messages_overdue>(found, node, region,
+                                   seconds_of(sum.oldest_message)));
+  if (sum.oldest_timer > overdue_after)
+    add<timers_overdue>(found, node, region, seconds_of(sum.oldest_timer));
+  if (sum.oldest_effect > overdue_after && all.effects.empty()
+      && all.external_messages.empty())
+    name_key(add<effects_overdue>(found, node, region,
+                                  seconds_of(sum.oldest_effect)));
+  // Under backpressure, a backlog hovers around its limit.
+  if (sum.backlog_bytes > sum.backlog_bytes_max / 10 * 9)
+    name_key(add<backlog_full>(found, node, region, sum.backlog_bytes >> 10,
+                               sum.backlog_bytes_max >> 10));
+  if (sum.congested_partitions > 0)
+    name_key(add<partitions_congested>(found, node, region,
+                                       sum.congested_partitions));
+  if (sum.keys_over_quota > 0)
+    add<reply_quota_reached>(found, node, region, sum.keys_over_quota);
+  if (sum.paused_partitions > 0)
+    add<work_paused>(found, node, region);
+  if (sum.largest_bytes > sum.bytes_max / 10 * 9)
+    add<partition_large>(found, node, region, sum.largest_bytes >> 20,
+                         sum.bytes_max >> 20);
+}
+
+void check_backlog(const std::string& node,
+                   const entities::entity_backlog& backlog, problems& found) {
+  for (auto& [region, sum] : backlog.regions)
+    check_totals(node, region, backlog, found);
+  for (auto& [region, error] : backlog.messages)
+    add<messages_stalled>(found, node, region, error);
+  for (auto& target : backlog.effects)
+    add<effect_unfinished>(found, node, target);
+  for (auto& target : backlog.external_messages)
+    add<message_unfinished>(found, node, target);
+}
+
+} // namespace troupe::health
