@@ -23,8 +23,9 @@ void region_check::check_replica_counts(std::size_t minimum) {
   std::set<std::string> learners;
   for (auto& p : region_.partitions) {
     auto count = p.replicas.size();
-    if (p.stage == partition_stage::unassigned
-        || count - p.replicas_left.size() >= replicas_wanted)
+    bool is_unassigned = p.stage == partition_stage::unassigned;
+    settling += is_unassigned && is_settling(p) && !p.epoch;
+    if (is_unassigned || count - p.replicas_left.size() >= replicas_wanted)
       continue;
     bool has_candidate = std::ranges::any_of(eligible_, [&](auto& name) {
       return std::ranges::count(p.replicas, name) == 0;

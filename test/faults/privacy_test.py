@@ -15,7 +15,10 @@ class Privacy(ClusterCase):
             if "get" in methods and path != "/v1/events":
                 paths |= {re.sub("{.*?}", "0", path.replace("{region}", region))
                           for region in ("actor", "entity")}
-        return {path for path in paths if "SECRET" in self.request(path)[1]}
+        paths.add("/v1/regions/entity/entity?key=SECRET")
+        replies = {path: self.request(path) for path in paths}
+        self.assertNotIn(0, [status for status, _ in replies.values()])
+        return {path for path, (_, text) in replies.items() if "SECRET" in text}
 
     @quick
     def test_no_route_quotes_data(self) -> None:

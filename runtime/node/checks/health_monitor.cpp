@@ -44,8 +44,9 @@ health::problems health_monitor::recent_problems() {
   if (auto began = boot_now(); began >= next_cluster_check_.load()) {
     next_cluster_check_ = began + pause_max;
     check_cluster();
-    next_cluster_check_ =
-        began + std::min(200 * (boot_now() - began), pause_max);
+    auto took = boot_now() - began; // a single stall does not count
+    auto cost = std::min(took, cluster_check_took_.exchange(took));
+    next_cluster_check_ = began + std::min(200 * cost, pause_max);
   }
   return table.all();
 }

@@ -77,6 +77,7 @@ private:
   health::disk_space_check disk_space_;
   boot_time next_disk_check_{};
   std::atomic<boot_time> next_cluster_check_{};
+  std::atomic<boot_time> cluster_check_took_{};
   std::atomic<bool> has_lost_quorum_{false};
   // A check holds one of these until it has set its findings, so that older
   // findings never replace newer ones. The first is held only briefly.

@@ -51,7 +51,7 @@ inline tls::credentials::pointer credentials_of(const std::string& name) {
   return tls::credentials::make({own.cert}, *own.key, {ca.cert});
 }
 
-/// All of these tests run twice: as they are, and with TROUPE_TEST_TLS set over
+/// The long tier runs these tests again, with TROUPE_TEST_TLS set, over
 /// encrypted links. Strangers may speak plainly then too.
 inline protection usual_protection() {
   if (!std::getenv("TROUPE_TEST_TLS"))
