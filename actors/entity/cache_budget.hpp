@@ -51,11 +51,11 @@ public:
              && bytes_ > share();
     }
 
-  private:
     std::size_t share() const {
       return of_.limit_ / std::max<std::size_t>(of_.caches_, 1);
     }
 
+  private:
     cache_budget& of_;
     std::size_t bytes_ = 0;
   };

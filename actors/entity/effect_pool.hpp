@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <condition_variable>
-#include <deque>
 #include <functional>
 #include <mutex>
 #include <thread>
 #include <troupe/actors/scheduling/signal_stack.hpp>
+#include <troupe/cluster/entity/effect_turns.hpp>
 #include <utility>
 #include <vector>
 
@@ -18,7 +18,7 @@ namespace troupe::entities {
 class effect_pool {
 public:
   explicit effect_pool(std::size_t threads_max)
-      : threads_max_(std::max<std::size_t>(threads_max, 1)) {}
+      : turns_(std::max<std::size_t>(threads_max, 1)) {}
 
   /// Drops the waiting tasks, and waits for the running ones.
   ~effect_pool() {
@@ -31,37 +31,44 @@ public:
       thread.join();
   }
 
-  void post(std::function<void()> task) {
+  void post(std::string key, bool is_retry, std::function<void()> task) {
     std::lock_guard guard{mutex_};
-    if (tasks_.size() >= idle_ && threads_.size() < threads_max_)
-      threads_.emplace_back([this] { run(); });
-    tasks_.push_back(std::move(task));
-    changed_.notify_one();
+    turns_.add({std::move(key), is_retry, std::move(task)});
+    call_thread();
   }
 
 private:
+  // Each thread that takes a task calls the next.
+  void call_thread() {
+    if (!turns_.can_start())
+      return;
+    if (busy_ == threads_.size())
+      threads_.emplace_back([this] { run(); });
+    changed_.notify_one();
+  }
+
   void run() {
     signal_stack stack;
     std::unique_lock guard{mutex_};
     for (;;) {
-      ++idle_;
-      changed_.wait(guard, [this] { return stopping_ || !tasks_.empty(); });
-      --idle_;
+      changed_.wait(guard, [this] { return stopping_ || turns_.can_start(); });
       if (stopping_)
         return;
-      auto task = std::move(tasks_.front());
-      tasks_.pop_front();
+      auto next = turns_.start();
+      ++busy_;
+      call_thread();
       guard.unlock();
-      std::exchange(task, nullptr)();
+      std::exchange(next.task, nullptr)();
       guard.lock();
+      --busy_;
+      turns_.finished(next);
     }
   }
 
-  const std::size_t threads_max_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::function<void()>> tasks_;
-  std::size_t idle_ = 0;
+  effect_turns<std::function<void()>> turns_;
+  std::size_t busy_ = 0;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

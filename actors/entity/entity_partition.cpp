@@ -89,7 +89,11 @@ public:
               wake_at_ = boot_time::max();
               step([&] { return run_due(); });
             },
-            [this](caf::flush_atom) { step([&] { return run_due(); }); }};
+            [this](caf::flush_atom) {
+              if (link_)
+                link_->is_woken = false;
+              step([&] { return run_due(); });
+            }};
   }
 
   // Timers may keep the actor's object alive for a minute.
@@ -121,6 +125,8 @@ private:
     host_->start(owner_epoch, growth_);
     measured_bytes_ = 0;
     announced_ = {};
+    pauses_version_ = 0;
+    findings_ = nullptr;
     wake_at_ = boot_time::max();
     step([] { return caf::message{}; });
   }
@@ -148,13 +154,26 @@ private:
     auto now = now_of(plane_);
     step_began_ = now.steady;
     auto& data = host_.value().data();
-    if (records_)
+    if (records_) {
       data.begin_entry({epoch(), journal().last().index + 1});
+      data.limits.window_bytes = std::clamp<std::size_t>(
+          cache_->share() / 2, 64u << 10, size_limits{}.window_bytes);
+    }
     host_->begin_step(now);
     follow_map();
-    if (!host_->data().outbox().empty())
-      for (auto [number, pressure] : link_->take_acknowledgements())
-        host_->acknowledged(number, pressure);
+    if (!data.window().empty() || host_->limiter().has_marks())
+      take_acknowledgements();
+  }
+
+  void take_acknowledgements() {
+    auto taken = link_->take_acknowledgements();
+    for (auto number : taken.numbers)
+      host_->sender().withdraw(number);
+    for (auto& [receiver, found] : taken.pressures) {
+      auto& [to, key, type] = receiver;
+      host_->limiter().reported({.to = to, .key = key, .type = type},
+                                std::move(found));
+    }
   }
 
   void follow_map() {
@@ -175,22 +194,18 @@ private:
       write();
     if (!data.watches.is_idle())
       answer_polls();
-    if (auto last = host_->last_sent();
-        !data.outbox().empty() && std::exchange(announced_, last) != last)
-      when_kept([this, last] { // [INV-ENTITY-2]
-        if (host_)
-          runtime_.dispatch(link_, host_->release(last));
-      });
+    send_outbox();
     auto wait = host_->time_to_wake();
     if (auto again = cache_ ? trim_cache() : std::nullopt)
       wait = std::min(wait.value_or(*again), *again);
+    if (!data.window().empty() && link_->has_results())
+      wait = std::chrono::milliseconds{host_->can_write() ? 1 : 20};
     if (wait && step_began_ + *wait < wake_at_ - *wait / 8) {
       wake_at_ = step_began_ + *wait;
       delayed_send(this, *wait, caf::tick_atom::value,
                    std::int64_t{wake_at_.count()});
     }
-    link_->parked_entities.store(data.inboxes().size(),
-                                 std::memory_order_relaxed);
+    publish_findings();
     publish_size(data.bytes());
     report_.update(data);
     if (auto modulus = host_->splits().modulus();
@@ -198,6 +213,36 @@ private:
       partition_runtime::of(*this).own_feeds().set_modulus(modulus);
     if (growth_.is_splitting())
       report_split();
+  }
+
+  void send_outbox() {
+    auto& data = host_->data();
+    link_->takes_failures.store(data.pages_queues(), std::memory_order_relaxed);
+    if (auto version = data.pauses_version();
+        std::exchange(pauses_version_, version) != version)
+      link_->set_pauses(data.pauses());
+    if (host_->limiter().has_marks())
+      runtime_.dispatch(link_, host_->limiter().take_probes());
+    if (data.window().empty())
+      return;
+    if (auto last = host_->last_sent(); std::exchange(announced_, last) != last)
+      when_kept([this, last] { // [INV-ENTITY-2]
+        if (host_)
+          runtime_.dispatch(link_, host_->sender().release(last));
+      });
+    auto& queues = data.queues();
+    if (queues.total_of(queue_kind::unsent).items
+            + queues.total_of(queue_kind::jobs).items
+        > 0)
+      link_->await_acknowledgement();
+  }
+
+  void publish_findings() {
+    link_->parked_entities.store(
+        host_->data().queues().total_of().parked_queues,
+        std::memory_order_relaxed);
+    if (auto& found = host_->findings().result(); found != findings_)
+      link_->set_findings(findings_ = found);
   }
 
   // The answers wait for the commit like any response. [INV-WATCH-1] A move
@@ -265,11 +310,14 @@ private:
   std::optional<boot_time> trim_cache() {
     using namespace std::chrono_literals;
     auto& data = host_->data();
-    cache_->set(data.cache_bytes());
+    // Beyond its limit, the window must not stop the writes that would empty
+    // it.
+    auto window = std::min(data.window().memory(), cache_->share() / 2);
+    cache_->set(data.cache_bytes() + window);
     if (auto excess = cache_->excess(); excess > 0) {
       if (!data.evict(excess))
         runtime_.records().request_apply();
-      cache_->set(data.cache_bytes());
+      cache_->set(data.cache_bytes() + window);
       return 50ms;
     }
     return cache_->is_large() ? std::optional<boot_time>{1s} : std::nullopt;
@@ -319,21 +367,33 @@ private:
           {region(), number(), key.substr(0, 256), result.code, type});
     // Records the feed's position. Repeated after a crash, a message that has
     // changed nothing could meet another state.
-    if (place() && (ends_here || result.code == errc::none) && is_writable())
+    if (place() && (ends_here || result.code == errc::none)
+        && host_->can_write())
       host_->data().writes().touch();
     return ends_here ? caf::message{} : answer_for(result);
   }
 
-  caf::message run_due() {
-    host_->run_due();
-    // Each result has sent a wake-up, so one per step is enough to finish.
-    for (bool more = is_writable(); more; more = !host_->should_end_step()) {
+  void take_results() {
+    for (bool more = host_->can_write(); more; more = host_->count_work()) {
       auto result = link_->take_result();
       if (!result)
         break;
-      host_->effect_finished(result->number, result->type, result->bytes);
+      if (result->is == result->succeeded)
+        host_->effect_finished(result->number, result->type, result->bytes);
+      else
+        host_->sender().put_back(result->number, result->is == result->failed);
     }
-    if (host_->data().writes().size() > 0 && is_writable())
+  }
+
+  // Either kind of work can fill a step, so they alternate in going first.
+  caf::message run_due() {
+    results_go_first_ = !results_go_first_;
+    if (results_go_first_)
+      take_results();
+    host_->run_due();
+    if (!results_go_first_)
+      take_results();
+    if (host_->data().writes().size() > 0 && host_->can_write())
       write();
     return {};
   }
@@ -372,9 +432,17 @@ private:
     return !records_
            || !(replication->log().is_full()
                 || replication->has_full_replica(key())
-                || runtime_.records().is_stalled(step_began_)
-                || cache_->is_overdrawn());
+                || runtime_.records().has_failed());
   }
+
+  bool is_lagging() override {
+    return records_
+           && (runtime_.records().is_stalled(step_began_)
+               || cache_->is_overdrawn());
+  }
+
+  bool may_page_queues() override { return plane_.level() >= map_level_queues; }
+  boot_time read_clock() override { return plane_.now(); }
 
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
 
@@ -409,6 +477,9 @@ private:
   std::uint64_t last_poll_ = 0;
   proto::EntityWrites event_;
   sequence announced_; // the last outbox entry that has a `when_kept`
+  std::uint64_t pauses_version_ = 0;              // that the link has
+  std::shared_ptr<const survey_result> findings_; // likewise
+  bool results_go_first_ = false;
   boot_time step_began_{};
   boot_time wake_at_ = boot_time::max();
 };

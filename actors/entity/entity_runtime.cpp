@@ -23,6 +23,24 @@ namespace {
 
 constexpr std::chrono::seconds stalled_after{30};
 
+void add_findings(entity_backlog::totals& sum, const survey_result& found,
+                  wall_time now) {
+  for (auto [kind, since] : found.oldest) {
+    auto& oldest = kind == queue_kind::timers ? sum.oldest_timer
+                   : kind == queue_kind::jobs ? sum.oldest_effect
+                                              : sum.oldest_message;
+    oldest = std::max(oldest, now - since);
+  }
+  if (found.longest_bytes > sum.backlog_bytes) {
+    sum.backlog_bytes = found.longest_bytes;
+    sum.backlog_key = found.longest_key;
+  }
+  sum.backlog_bytes_max = found.backlog_bytes_max;
+  sum.congested_partitions += found.is_congested;
+  sum.keys_over_quota += found.keys_over_quota;
+  sum.paused_partitions += !found.report.pauses().empty();
+}
+
 } // namespace
 
 entity_runtime& entity_runtime::of(member& node, threads kind) {
@@ -160,6 +178,8 @@ entity_backlog entity_runtime::backlog() {
   if (!plane_.is_attached())
     return {};
   entity_backlog out;
+  auto now = now_of(plane_).wall;
+  std::set<std::string> effects;
   {
     std::lock_guard guard{mutex_};
     for (auto& [id, weak] : links_)
@@ -169,14 +189,23 @@ entity_backlog entity_runtime::backlog() {
         sum.largest_bytes =
             std::max<std::size_t>(sum.largest_bytes, link->stored_bytes);
         sum.bytes_max = link->stored_bytes_max;
+        if (auto found = link->findings()) {
+          add_findings(sum, *found, now);
+          for (auto& [type, since] : found->oldest_effects)
+            if (since <= now - stalled_after)
+              effects.insert(type);
+        }
       }
   }
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))
     out.messages.emplace(region, error);
   for (auto& to : jobs_.stalled_since(before))
-    (to.kind == target_kind::effect ? out.effects : out.external_messages)
-        .push_back(to.name);
+    if (to.kind == target_kind::effect)
+      effects.insert(to.name);
+    else
+      out.external_messages.push_back(to.name);
+  out.effects.assign(effects.begin(), effects.end());
   return out;
 }
 

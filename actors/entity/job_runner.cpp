@@ -77,10 +77,11 @@ bool job_runner::has_outlet(std::string_view name) {
 void job_runner::add(const outbox_link_ptr& source, const outgoing_ptr& entry) {
   auto lane =
       entry->to.kind == target_kind::effect
-          ? id_of(source->id(), *entry)
+          ? joined_fields(source->id(), entry->number.epoch,
+                          entry->number.counter)
           : joined_fields(source->id(), entry->to.name, entry->to.partition);
   std::unique_lock guard{mutex_};
-  if (stopped_ || !queue_.add(lane, {source, entry}))
+  if (stopped_ || !queue_.add(lane, {source, entry, entry->failures}))
     return;
   guard.unlock();
   loop_.post([this, lane] { start(lane); });
@@ -92,12 +93,15 @@ void job_runner::start(const std::string& lane) {
   if (!first)
     return;
   const effect* declared = nullptr;
-  if (auto entry = first->lock();
-      entry && entry->to.kind == target_kind::effect)
+  auto entry = first->lock();
+  if (entry && entry->to.kind == target_kind::effect)
     declared = first->source->type.find_effect(entry->type);
+  auto key = declared ? entry->key : "";
+  entry.reset();
   auto task = [this, lane, next = *first] { run(lane, next); };
   if (declared && use_threads_)
-    return pools_.at(declared->identity).post(std::move(task));
+    return pools_.at(declared->identity)
+        .post(std::move(key), first->failures > 0, std::move(task));
   guard.unlock();
   if (declared)
     loop_.after(std::chrono::milliseconds{1}, std::move(task));
@@ -133,6 +137,12 @@ void job_runner::run(const std::string& lane, const job& next) {
   auto entry = next.lock();
   if (!entry)
     return done({});
+  // A message is in transit by now, and would hold up other keys in its lane.
+  if (entry->to.kind == target_kind::effect && next.source->is_paused(*entry)) {
+    next.source->add_result(
+        {entry->number, outbox_link::effect_result::paused});
+    return done({});
+  }
   if (!may_start(*next.source, *entry))
     return loop_.after(postponement, [this, lane] { start(lane); });
   try {
@@ -153,18 +163,26 @@ void job_runner::finished(const std::string& lane, const job& done,
   if (stopped_)
     return;
   if (!error || !needed) {
-    bool has_more = queue_.succeeded(lane);
+    bool has_more = queue_.pop(lane);
     guard.unlock();
     if (needed && !is_effect)
-      done.source->acknowledged(needed->number, 0);
+      done.source->acknowledged(needed->number);
     if (has_more)
       start(lane);
     return;
   }
   auto& entry = *needed;
-  auto pause = queue_.failed(lane);
-  guard.unlock();
-  loop_.after(pause, [this, lane] { start(lane); });
+  if (is_effect && done.source->takes_failures) {
+    bool has_more = queue_.pop(lane);
+    guard.unlock();
+    done.source->add_result({entry.number, outbox_link::effect_result::failed});
+    if (has_more)
+      start(lane);
+  } else {
+    auto pause = queue_.failed(lane);
+    guard.unlock();
+    loop_.after(pause, [this, lane] { start(lane); });
+  }
   plane_.listener().handler_failed(
       {std::string{done.source->type.name},
        done.source->partition,
@@ -204,7 +222,8 @@ void job_runner::run_effect(const job& next, const outgoing& entry) {
     }};
     if (plane_.blocklist().blocks_current())
       throw std::runtime_error{blocked_message_text};
-    source.add_result({entry.number, declared->result_type,
+    source.add_result({entry.number, outbox_link::effect_result::succeeded,
+                       declared->result_type,
                        (*function)(current, entry.payload)});
   } catch (...) {
     if (span)

@@ -13,22 +13,30 @@
 #include <caf/send.hpp>
 
 #include <troupe/cluster/entity/channel.hpp>
+#include <troupe/cluster/entity/survey.hpp>
 
 namespace troupe::entities {
 
 /// Carries acknowledgements and results of effects back to the partition whose
 /// outbox they belong to. Acknowledgements wait for the partition's next step;
-/// only a result wakes it, or an acknowledgement that a split waits for.
+/// only a result wakes it, or an acknowledgement that it waits for.
 ///
 /// Threads: any.
 class outbox_link final : public message_source {
 public:
   struct effect_result {
     sequence number;
-    std::string_view type;
-    std::string bytes;
+    enum { succeeded, failed, paused } is;
+    std::string_view type{};
+    std::string bytes{};
   };
-  using acknowledgements = std::vector<std::pair<sequence, std::uint8_t>>;
+  /// The latest for each receiver and message type.
+  using reports =
+      std::map<std::tuple<destination, std::string, std::string>, pressure>;
+  struct acknowledgements {
+    std::vector<sequence> numbers;
+    reports pressures;
+  };
 
   outbox_link(const entity_type& of, partition_id number, epoch at,
               std::string id, caf::weak_actor_ptr host)
@@ -42,9 +50,15 @@ public:
   bool is_open() const override { return open_; }
   void close() { open_ = false; }
 
-  void acknowledged(sequence number, std::uint8_t pressure) override {
+  void reported(const outgoing& entry, pressure found) override {
+    std::lock_guard guard{mutex_};
+    acknowledged_.pressures[{entry.to, entry.key, entry.type}] =
+        std::move(found);
+  }
+
+  void acknowledged(sequence number) override {
     std::unique_lock guard{mutex_};
-    acknowledged_.emplace_back(number, pressure);
+    acknowledged_.numbers.push_back(number);
     bool is_awaited = std::exchange(is_awaited_, false);
     guard.unlock();
     if (is_awaited)
@@ -53,7 +67,7 @@ public:
   /// Wakes the partition once, as soon as there is an acknowledgement.
   void await_acknowledgement() {
     std::unique_lock guard{mutex_};
-    bool is_awaited = is_awaited_ = acknowledged_.empty();
+    bool is_awaited = is_awaited_ = acknowledged_.numbers.empty();
     guard.unlock();
     if (!is_awaited)
       wake();
@@ -79,6 +93,31 @@ public:
     return first;
   }
 
+  bool has_results() {
+    std::lock_guard guard{mutex_};
+    return !results_.empty();
+  }
+
+  void set_pauses(pause_list pauses) {
+    std::lock_guard guard{mutex_};
+    pauses_ = std::move(pauses);
+  }
+
+  bool is_paused(const outgoing& job) {
+    std::lock_guard guard{mutex_};
+    return pauses_.holds(queue_kind::jobs, job.sender, job.type);
+  }
+
+  void set_findings(std::shared_ptr<const survey_result> found) {
+    std::lock_guard guard{mutex_};
+    findings_ = std::move(found);
+  }
+
+  std::shared_ptr<const survey_result> findings() {
+    std::lock_guard guard{mutex_};
+    return findings_;
+  }
+
   const entity_type& type;
   const partition_id partition;
   const epoch owner_epoch;
@@ -87,10 +126,14 @@ public:
   std::atomic<std::size_t> stored_bytes{0};
   std::size_t stored_bytes_max = 0;
   bool needs_lease = true;
+  /// The partition schedules the retries of its effects.
+  std::atomic<bool> takes_failures{false};
+  /// A wake-up is in the partition's mailbox.
+  std::atomic<bool> is_woken{false};
 
 private:
   void wake() {
-    if (auto host = host_.lock())
+    if (auto host = host_.lock(); host && !is_woken.exchange(true))
       caf::anon_send(caf::actor_cast<caf::actor>(host), caf::flush_atom::value);
   }
 
@@ -101,6 +144,8 @@ private:
   acknowledgements acknowledged_;
   bool is_awaited_ = false;
   std::deque<effect_result> results_;
+  pause_list pauses_;
+  std::shared_ptr<const survey_result> findings_;
 };
 
 using outbox_link_ptr = std::shared_ptr<outbox_link>;

@@ -3,7 +3,8 @@
 #include <map>
 #include <utility>
 
-#include <troupe/cluster/entity/splitter.hpp>
+#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/host.hpp>
 
 namespace troupe::entities {
 
@@ -42,12 +43,13 @@ relayed_calls begin_relay(tracing::tracer* tracer, const entity_type& type,
 }
 
 // No node sees a client give up, so each failed attempt counts, unless a move,
-// a split or a planned stop has caused it.
+// a split, a lagging store or a planned stop has caused it.
 void fail_relay(const relayed_calls& calls, const outcome& error,
                 region_meter& meter) {
   auto code = error.code;
   if (code != errc::moved && code != errc::wrong_state && code != errc::stopping
-      && !error.bytes.ends_with(is_being_split.bytes))
+      && !error.bytes.ends_with(is_being_split.bytes)
+      && !error.bytes.ends_with(is_catching_up))
     meter.count_errors(code, calls.count);
   for (auto& [position, span] : calls.spans)
     span.end(code);
@@ -66,10 +68,18 @@ std::uint32_t end_relay(const relayed_calls& calls, std::string_view results,
   return count;
 }
 
+bool is_release(std::string_view batch) {
+  batch_item first;
+  return batch_header{}.read(batch) && first.read(batch)
+         && first.kind == item_kind::control && first.type == release_type;
+}
+
 } // namespace
 
 completion observe_relayed_batch(data_plane& plane, const entity_type& type,
                                  std::string& batch, completion done) {
+  if (is_release(batch))
+    return done;
   return [&plane, &meter = *plane.find(type.name)->meter, began = plane.now(),
           calls = begin_relay(plane.tracer(), type, batch),
           done = std::move(done)](const outcome& reply) {

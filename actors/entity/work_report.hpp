@@ -22,11 +22,19 @@ public:
     add(meter_.cache_misses, counts.cache_misses);
     add(meter_.timers, counts.timers);
     add(meter_.late_timers, counts.late_timers);
-    set_backlog(data.outbox().size(), data.parked_count());
+    auto& window = data.window();
+    auto& queues = data.queues();
+    auto all = queues.total_of();
+    auto inbox = queues.total_of(queue_kind::inbox).items;
+    auto timers = queues.total_of(queue_kind::timers).items;
+    auto outbox = all.items - inbox - timers + window.entries().size()
+                  - window.queued().size();
+    set({outbox, all.parked_items, inbox, timers, all.bytes, window.memory(),
+         data.cache_bytes()});
   }
 
   /// The partition has stopped.
-  void withdraw() { set_backlog(0, 0); }
+  void withdraw() { set({}); }
 
 private:
   static void add(region_meter::number& total, std::uint64_t change) {
@@ -34,14 +42,21 @@ private:
       total += change;
   }
 
-  void set_backlog(std::uint64_t outbox, std::uint64_t parked) {
-    add(meter_.outbox_messages, outbox - std::exchange(outbox_, outbox));
-    add(meter_.parked_messages, parked - std::exchange(parked_, parked));
+  static constexpr std::array gauges{
+      &region_meter::outbox_messages, &region_meter::parked_messages,
+      &region_meter::inbox_messages,  &region_meter::waiting_timers,
+      &region_meter::pending_bytes,   &region_meter::window_bytes,
+      &region_meter::cache_bytes};
+  using values = std::array<std::uint64_t, gauges.size()>;
+
+  void set(const values& next) {
+    for (std::size_t i = 0; i < gauges.size(); ++i)
+      add(meter_.*gauges[i], next[i] - shares_[i]);
+    shares_ = next;
   }
 
   region_meter& meter_;
-  std::uint64_t outbox_ = 0;
-  std::uint64_t parked_ = 0;
+  values shares_{};
 };
 
 } // namespace troupe::entities

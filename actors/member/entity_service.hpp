@@ -12,12 +12,25 @@
 
 namespace troupe::entities {
 
-/// The work that waits on a node, for its health checks. It has no users' data.
+/// The work that waits on a node, for its health checks.
 struct entity_backlog {
   struct totals {
     std::size_t parked_entities = 0;
     std::size_t largest_bytes = 0; // of a partition
     std::size_t bytes_max = 0;
+    // How long the oldest has waited, unless it is paused or parked.
+    std::chrono::milliseconds oldest_message{}; // in an inbox, or unsent
+    std::chrono::milliseconds oldest_effect{};
+    std::chrono::milliseconds oldest_timer{}; // since it became due
+    // The largest backlog of one key, and the size that causes backpressure.
+    std::string backlog_key; // users' data
+    std::size_t backlog_bytes = 0;
+    std::size_t backlog_bytes_max = 0;
+    /// Partitions whose backlogs together cause backpressure.
+    std::size_t congested_partitions = 0;
+    /// Keys whose recorded replies have reached their quota.
+    std::size_t keys_over_quota = 0;
+    std::size_t paused_partitions = 0; // that have any pause
   };
   std::map<std::string, totals> regions;
   // Unfinished for over 30 s: by region with the last error, and by target.

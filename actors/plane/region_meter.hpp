@@ -36,6 +36,11 @@ struct region_meter {
   number late_timers{0};
   number outbox_messages{0};
   number parked_messages{0};
+  number inbox_messages{0}; // including the parked ones
+  number waiting_timers{0}; // keys whose timers are paused or under pressure
+  number pending_bytes{0};  // of all queues, on disk if the region is durable
+  number window_bytes{0};   // of the outbox entries that are in memory
+  number cache_bytes{0};    // including clients' stored replies
 
   void count_errors(errc reason, std::uint64_t count = 1) {
     if (auto index = static_cast<std::size_t>(reason); index < errors.size())

@@ -11,7 +11,8 @@ std::string audit(std::string_view snapshot, partition_id partition) {
   each_write(snapshot, [&](table in, std::string_view key, record_value value) {
     if (in == table::meta && value) { // it comes first
       books.apply(std::string{list_header} + joined_fields(in, key, *value));
-    } else if (value && std::ranges::count(paged_tables, in) > 0) {
+    } else if (value && in != table::clients
+               && std::ranges::count(paged_tables, in) > 0) {
       bytes += paged_table::bytes_of(key, *value);
       foreign += !key_range{partition, books.split.modulus}.has_hash(
           entity_hash(in, key));

@@ -47,11 +47,15 @@ struct batch_item {
   std::string_view idempotency_key{}; // of a call
   std::uint64_t fingerprint = 0;
   std::string_view trace{}; // a packed `trace_context`
+  std::uint32_t flow = 0;   // a hash of a message's sender; 0: unknown
 
   /// Differs from each kind. It and the trace precede an item that has one.
   static constexpr char trace_marker = 'T';
+  static constexpr char flow_marker = 'F'; // likewise
 
   void write(std::string& out) const {
+    if (flow != 0)
+      put_fields(out, flow_marker, flow);
     if (!trace.empty()) [[unlikely]]
       put_fields(out, trace_marker, trace);
     if (kind >= item_kind::message)
@@ -63,6 +67,10 @@ struct batch_item {
   }
   bool read(std::string_view& in) {
     trace = {};
+    flow = 0;
+    if (char marker = 0;
+        in.starts_with(flow_marker) && !take_fields(in, marker, flow))
+      return false;
     if (char marker = 0;
         in.starts_with(trace_marker) && !take_fields(in, marker, trace))
       return false;
@@ -83,14 +91,25 @@ struct item_result {
 
   status state = status::final;
   outcome result{};
-  /// Of a message: the number of hops to a congested queue that it fed; 0:
-  /// none.
+  /// Of a message: the parts of a `pressure`. Only the level is sent before
+  /// `map_level_queues`.
   std::uint8_t pressure = 0;
+  bool is_wide = false;
+  std::string_view cause{};
+
+  /// Differs from each status, and precedes a result that has a cause.
+  static constexpr char cause_marker = 'C';
 
   void write(std::string& out) const {
+    if (!cause.empty()) [[unlikely]]
+      put_fields(out, cause_marker, is_wide, cause);
     put_fields(out, state, result.code, result.type, result.bytes, pressure);
   }
+
   bool read(std::string_view& in) {
+    if (char marker = 0; in.starts_with(cause_marker)
+                         && !take_fields(in, marker, is_wide, cause))
+      return false;
     return take_fields(in, state, result.code, result.type, result.bytes,
                        pressure)
            && state <= status::not_run;

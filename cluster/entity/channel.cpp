@@ -42,9 +42,10 @@ batch_item view_of(const queued_item& item) {
             item.source->id(),
             {},
             0,
-            x->trace.packed()};
+            x->trace.packed(),
+            x->flow};
   auto& x = item.request;
-  return {x.kind, {0, item.order},   x.key,         x.type,          x.payload,
+  return {x.kind, {0, item.number},  x.key,         x.type,          x.payload,
           {},     x.idempotency_key, x.fingerprint, x.trace.packed()};
 }
 
@@ -62,20 +63,37 @@ finished_call give_up(queued_item_ptr item, errc code, std::string text) {
 void channel::push(queued_item_ptr item) {
   call_bytes_ += item->bytes;
   next_deadline_ = std::min(next_deadline_, item->deadline);
+  if (!item->message && !item->may_have_run)
+    return waiting_.push(std::move(item));
+  highest_ = item->number;
   items_.push_back(std::move(item));
+}
+
+// Numbers ascend in the order of sending. [INV-ENTITY-4]
+void channel::add_waiting(std::size_t bytes) {
+  auto before = std::ssize(items_);
+  waiting_.take(bytes, items_);
+  for (auto i = items_.begin() + before; i != items_.end(); ++i)
+    highest_ = (*i)->number =
+        (*i)->number > highest_ ? (*i)->number : ++last_number_;
 }
 
 std::string channel::take_batch(time now, batch_header header) {
   TROUPE_ASSERT(can_send(), "a second batch in flight, or an empty one");
+  if (!waiting_.empty()) {
+    auto room = batch_bytes_;
+    for (auto& item : items_)
+      room -= std::min(room, item->bytes);
+    add_waiting(room);
+  }
   header.oldest_call = header.sent;
   std::size_t bytes = 0;
   auto end = items_.begin();
-  for (; end != items_.end() && bytes < batch_bytes_max; ++end) {
+  for (; end != items_.end() && bytes < batch_bytes_; ++end) {
     if (items_.end() - end > items_ahead)
       prefetch(end[items_ahead].get(), sizeof(queued_item));
     auto& item = *end;
     if (!item->message) {
-      prefetch(item->request.payload.data(), 128);
       header.oldest_call = std::min(header.oldest_call, item->created);
       bytes += item->bytes;
     } else if (item->source->is_open()) {
@@ -86,6 +104,7 @@ std::string channel::take_batch(time now, batch_header header) {
   }
   end = items_.erase(std::remove(items_.begin(), end, nullptr), end);
   in_flight_ = static_cast<std::size_t>(end - items_.begin());
+  was_full_ = bytes >= batch_bytes_;
   std::string batch;
   if (in_flight_ == 0)
     return batch;
@@ -116,7 +135,10 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
         && (item->message || item->may_have_run)) {
       obstacle = one.result;
     } else if (item->message) {
-      item->source->acknowledged(item->message->number, one.pressure);
+      if (one.pressure > 0 || item->message->is_probe())
+        item->source->reported(*item->message, {one.pressure, one.is_wide,
+                                                std::string{one.cause}});
+      item->source->acknowledged(item->message->number);
       item = nullptr;
     } else {
       call_bytes_ -= item->bytes;
@@ -126,9 +148,26 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
   } while (!reply.empty());
   end_flight(false);
   if (obstacle.code != errc::none)
-    pause(now, obstacle.code, obstacle.bytes);
-  else
-    failures_ = 0;
+    return pause(now, obstacle.code, obstacle.bytes);
+  failures_ = 0;
+  if (!out.empty())
+    share_turns(out);
+}
+
+// The host stops at the call that has used up its time. The calls after it have
+// not run, so others may overtake them.
+void channel::share_turns(const finished_calls& answered) {
+  auto& key = answered.back().item->request.key;
+  auto has_key = [&](auto& one) { return one.item->request.key == key; };
+  bool is_busy = !items_.empty()
+                 || (was_full_
+                     && 16 * std::ranges::count_if(answered, has_key)
+                            > std::ssize(answered));
+  for (; !items_.empty() && !items_.back()->may_have_run; items_.pop_back()) {
+    highest_ = items_.back()->number - 1;
+    waiting_.give_back(std::move(items_.back()));
+  }
+  waiting_.end_batch(is_busy ? &key : nullptr);
 }
 
 void channel::failed(time now, errc code, std::string_view text) {
@@ -168,33 +207,37 @@ void channel::tick(time now, finished_calls& out) {
 
 void channel::expire_calls(time now, finished_calls& out) {
   next_deadline_ = time::max();
-  for (std::size_t index = 0; index < items_.size(); ++index) {
-    auto& item = items_[index];
+  auto expire = [&](queued_item_ptr& item, bool is_in_flight = false) {
     if (item && item->deadline > now) {
       next_deadline_ = std::min(next_deadline_, item->deadline);
     } else if (item) {
-      item->may_have_run = item->may_have_run || index < in_flight_;
+      item->may_have_run = item->may_have_run || is_in_flight;
       call_bytes_ -= item->bytes;
       out.push_back(give_up(std::move(item), errc::expired,
                             "no reply before the timeout"
                                 + (failures_ > 0 ? " (" + error_ + ')' : "")));
     }
-  }
+  };
+  for (std::size_t index = 0; index < items_.size(); ++index)
+    expire(items_[index], index < in_flight_);
+  waiting_.each(expire);
   auto unsent = items_.begin() + static_cast<std::ptrdiff_t>(in_flight_);
   items_.erase(std::remove(unsent, items_.end(), nullptr), items_.end());
 }
 
 std::deque<queued_item_ptr> channel::take_all() {
   end_flight(true);
+  while (!waiting_.empty())
+    add_waiting(batch_bytes_);
   call_bytes_ = 0;
   return std::exchange(items_, {});
 }
 
 bool channel::has_call_up_to(std::uint64_t order) const {
-  for (auto& item : items_)
-    if (item && !item->message)
-      return item->order <= order;
-  return false;
+  return call_bytes_ > 0
+         && (waiting_.has_order_up_to(order)
+             || std::ranges::any_of(
+                 items_, [&](auto& x) { return x && x->order <= order; }));
 }
 
 std::string_view channel::stalled_since(time before) const {

@@ -8,34 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/cluster/entity/records.hpp>
+#include <troupe/cluster/entity/call_queue.hpp>
 
 namespace troupe::entities {
-
-/// The outbox of one ownership of a partition, as its node's senders see it.
-class message_source {
-public:
-  virtual ~message_source() = default;
-  virtual std::string_view id() const = 0;
-  /// Once false, always false: the next owner sends the entries again.
-  virtual bool is_open() const = 0;
-  virtual void acknowledged(sequence number, std::uint8_t pressure) = 0;
-};
-
-/// A call or a message that has no final result yet.
-struct queued_item {
-  std::uint64_t order = 0; // on this node; also the sequence number of a call
-  std::size_t bytes = 0;   // of a call
-  wall_time created{};
-  std::chrono::nanoseconds deadline = std::chrono::nanoseconds::max();
-  /// A copy was sent whose fate is unknown. [INV-ENTITY-9]
-  bool may_have_run = false;
-  call request{};
-  outgoing_ptr message{};
-  std::shared_ptr<message_source> source{};
-};
-
-using queued_item_ptr = std::unique_ptr<queued_item>;
 
 /// A call whose completion has to run. `result` points into the reply that was
 /// passed in, or into the item.
@@ -46,9 +21,9 @@ struct finished_call {
 
 using finished_calls = std::vector<finished_call>;
 
-/// The calls and messages of one node for one partition. One batch is in flight
-/// at a time, and always starts at the oldest unacknowledged item, so batches
-/// grow with the load and nothing overtakes a lost item.
+/// The calls, or the messages, of one node for one partition. One batch is in
+/// flight at a time, and always starts at the oldest unacknowledged item, so
+/// batches grow with the load and nothing overtakes a lost item.
 ///
 /// Invariants: [INV-ENTITY-4], [INV-ENTITY-9] in README.md.
 /// Threads:    none of its own.
@@ -56,8 +31,12 @@ class channel {
 public:
   using time = std::chrono::nanoseconds;
 
+  /// `last_number` is the counter that gives the items their `order`.
+  channel(std::uint64_t& last_number, std::size_t batch_bytes)
+      : last_number_(last_number), batch_bytes_(batch_bytes) {}
+
   void push(queued_item_ptr item);
-  bool can_send() const { return state_ == state::idle && !items_.empty(); }
+  bool can_send() const { return state_ == state::idle && !empty(); }
   /// Returns an empty string if no item is left to send.
   std::string take_batch(time now, batch_header header);
 
@@ -70,8 +49,14 @@ public:
   /// Abandons the batch in flight and empties the channel.
   std::deque<queued_item_ptr> take_all();
 
-  bool empty() const { return items_.empty(); }
-  std::size_t call_bytes() const { return call_bytes_; }
+  bool empty() const { return items_.empty() && waiting_.empty(); }
+  /// A key that fills the channel leaves some room for the others.
+  bool has_room(const call& request) const {
+    auto bytes = call_bytes_ + request.bytes();
+    return bytes <= channel_bytes_max
+           || (bytes <= channel_bytes_max / 4 * 5
+               && waiting_.is_bystander(request.key));
+  }
   bool has_call_up_to(std::uint64_t order) const;
   /// The last error, if messages have made no progress since `before`.
   std::string_view stalled_since(time before) const;
@@ -79,15 +64,22 @@ public:
 private:
   enum class state { idle, in_flight, paused };
 
+  void add_waiting(std::size_t bytes);
+  void share_turns(const finished_calls& answered);
   void expire_calls(time now, finished_calls& out);
   void end_flight(bool may_have_run);
   void pause(time now, errc code, std::string_view text);
 
+  std::uint64_t& last_number_;
+  std::size_t batch_bytes_;
   state state_ = state::idle;
   time until_{}; // the batch's timeout, or the end of the pause
   /// Null stands for a call that has expired while in flight.
   std::deque<queued_item_ptr> items_;
   std::size_t in_flight_ = 0; // the first so many items
+  call_queue waiting_;
+  std::uint64_t highest_ = 0; // of the numbers that the host may have recorded
+  bool was_full_ = false;     // the last batch
   std::size_t call_bytes_ = 0;
   time next_deadline_ = time::max(); // no call expires earlier
   unsigned failures_ = 0;            // in a row

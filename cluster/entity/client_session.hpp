@@ -18,7 +18,7 @@ public:
       : data_(data), id_(header.client) {
     next_.used = std::max({now, header.sent, header.oldest_call});
     next_.active_at = data.running;
-    if (auto* known = data.client(id_)) {
+    if (auto known = data.clients().find(id_)) {
       last_ = known->last;
       replies_ = known->replies;
       next_.used = std::max(next_.used, known->used);
@@ -26,7 +26,7 @@ public:
       // After the time has gone back, new calls are below the watermark too.
       auto made = header.oldest_call;
       bool is_new = made >= now - retry_window && made <= now + retry_window;
-      expired_ = made <= data.watermark() && !is_new;
+      expired_ = made <= data.clients().watermark && !is_new;
     }
   }
 
@@ -51,16 +51,17 @@ public:
   }
 
   void record(std::uint64_t counter, const outcome& result) {
-    if (next_.replies.empty())
-      next_.replies.reserve(std::min<std::size_t>(replies_.size(), 16384));
+    if (next_replies_.empty())
+      next_replies_.reserve(std::min<std::size_t>(replies_.size(), 16384));
     next_.last = counter;
-    put_fields(next_.replies, counter, result.code, result.type, result.bytes);
+    put_fields(next_replies_, counter, result.code, result.type, result.bytes);
   }
 
   /// Stores the cursor if a new call has run.
   void close() {
+    next_.replies = next_replies_;
     if (next_.last > last_)
-      data_.put_client(id_, std::move(next_));
+      data_.clients().put(id_, next_);
   }
 
 private:
@@ -70,6 +71,7 @@ private:
   std::string_view replies_; // stored before this batch, and not yet passed
   bool expired_ = false;
   client_cursor next_;
+  std::string next_replies_;
 };
 
 } // namespace troupe::entities

@@ -16,6 +16,13 @@ inline constexpr std::string_view claim_type = "troupe.proto.ClaimKey";
 inline constexpr std::string_view retry_type = "troupe.proto.RetryParked";
 inline constexpr std::string_view import_type = "troupe.proto.EntityRecord";
 inline constexpr std::string_view scrub_type = "troupe.proto.ScrubReplies";
+/// These two take a ScanEntities with a PendingCommand. Earlier releases refuse
+/// them, instead of listing keys.
+inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
+inline constexpr std::string_view change_pending_type = "troupe.ChangePending";
+/// The batch's client has closed, so its stored replies can go. It has no
+/// number, key or payload.
+inline constexpr std::string_view release_type = "troupe.ReleaseReplies";
 
 /// Takes a ScanEntities, and fills one page from as many partitions as
 /// necessary.

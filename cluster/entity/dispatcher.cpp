@@ -5,8 +5,11 @@
 
 namespace troupe::entities {
 
-dispatcher::dispatcher(std::string client, directory& regions)
-    : client_(std::move(client)), directory_(regions) {
+dispatcher::dispatcher(std::string client, directory& regions,
+                       std::size_t batch_bytes)
+    : client_(std::move(client)),
+      directory_(regions),
+      batch_bytes_(batch_bytes) {
 }
 
 // Messages to an unknown region wait in a single channel until it is known.
@@ -16,26 +19,29 @@ auto dispatcher::region_of(std::string_view name) -> region_entry& {
     auto layout = directory_.layout_of(name);
     layout.count = std::max(layout.count, 1u);
     found = regions_.emplace(name, region_routes{layout}).first;
-    found->second.by_partition.resize(layout.count);
   }
   return *found;
 }
 
 auto dispatcher::route_of(region_entry& region, const call& request,
                           const outgoing* message) -> route& {
-  auto& [layout, by_partition, transfers] = region.second;
+  auto& [layout, calls, messages, transfers] = region.second;
   if (message && message->to.kind == target_kind::child) {
     auto& found = transfers[message->to.partition];
     if (!found)
-      found.reset(new route{region.first, message->to.partition});
+      found.reset(new route{
+          region.first, message->to.partition, 0, {last_order_, batch_bytes_}});
     return *found;
   }
   auto p = request.partition
                ? layout.partition_for_hash(*request.partition)
                : layout.partition_for(message ? message->key : request.key);
-  auto& found = by_partition[p];
+  auto& routes = message ? messages : calls;
+  routes.resize(layout.count);
+  auto& found = routes[p];
   if (!found)
-    found.reset(new route{region.first, p, layout.modulus_of(p)});
+    found.reset(new route{
+        region.first, p, layout.modulus_of(p), {last_order_, batch_bytes_}});
   return *found;
 }
 
@@ -47,7 +53,6 @@ void dispatcher::regroup(region_entry& region, key_layout next) {
                                  || to.modulus != next.modulus_of(to.partition);
   });
   region.second.layout = next;
-  region.second.by_partition.resize(next.count);
   for (auto& item : items) {
     auto& to = route_of(region, item->request, item->message.get());
     push(to, std::move(item));
@@ -74,8 +79,7 @@ failure dispatcher::add_call(moment now, call& request) {
       route_of(known != regions_.end() ? *known : region_of(request.region),
                request, nullptr);
   auto bytes = request.bytes();
-  if (call_bytes_ + bytes > queued_bytes_max
-      || to.queue.call_bytes() + bytes > channel_bytes_max)
+  if (call_bytes_ + bytes > queued_bytes_max || !to.queue.has_room(request))
     return {errc::overloaded, "too many calls of this node are waiting", {}};
   call_bytes_ += bytes;
   auto deadline = now.steady + request.timeout;
@@ -89,7 +93,7 @@ void dispatcher::add_message(std::shared_ptr<message_source> source,
                              outgoing_ptr entry) {
   auto item = std::make_unique<queued_item>();
   auto& to = route_of(region_of(entry->to.name), item->request, entry.get());
-  item->order = ++last_order_;
+  item->number = item->order = ++last_order_;
   item->message = std::move(entry);
   item->source = std::move(source);
   push(to, std::move(item));
@@ -179,13 +183,14 @@ dispatcher::take_routes(region_entry& region,
       items.push_back(std::move(item));
     to.reset();
   };
-  std::ranges::for_each(region.second.by_partition, take);
+  std::ranges::for_each(region.second.calls, take);
+  std::ranges::for_each(region.second.messages, take);
   auto& transfers = region.second.transfers;
   for (auto& [child, to] : transfers)
     take(to);
   std::erase_if(transfers, [](auto& one) { return !one.second; });
   std::sort(items.begin(), items.end(),
-            [](auto& x, auto& y) { return x->order < y->order; });
+            [](auto& x, auto& y) { return x->number < y->number; });
   return items;
 }
 
@@ -204,8 +209,10 @@ std::vector<outgoing_ptr> dispatcher::discard(std::string_view region,
   std::vector<outgoing_ptr> messages;
   for (auto& item : take_all(region_of(region)))
     if (item->message) {
-      item->source->acknowledged(item->message->number, 0);
-      if (item->message->to.kind != target_kind::child)
+      item->source->acknowledged(item->message->number);
+      if (item->message->is_probe())
+        item->source->reported(*item->message, {});
+      else if (item->message->to.kind != target_kind::child)
         messages.push_back(item->message);
     } else {
       call_bytes_ -= item->bytes;

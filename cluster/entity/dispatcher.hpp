@@ -13,7 +13,8 @@
 namespace troupe::entities {
 
 /// The sending side of a node or client: sorts its calls and its partitions'
-/// messages into one `channel` for each destination partition.
+/// messages by destination partition. Calls have a `channel` of their own, so
+/// they never wait behind messages.
 ///
 /// In:      calls, committed messages, replies, ticks.
 /// Out:     batches to send, and calls that have finished.
@@ -36,7 +37,10 @@ public:
 
   /// `client` must differ from the id of every other dispatcher, past or
   /// present.
-  dispatcher(std::string client, directory& regions);
+  dispatcher(std::string client, directory& regions,
+             std::size_t batch_bytes = batch_bytes_max);
+  dispatcher(const dispatcher&) = delete;
+  dispatcher& operator=(const dispatcher&) = delete;
 
   /// Takes the call unless it fails.
   failure add_call(moment now, call& request);
@@ -71,13 +75,14 @@ private:
     std::string_view region;
     partition_id partition = 0;
     std::uint32_t modulus = 0;
-    channel queue{};
+    channel queue;
     std::uint64_t batch_id = 0;
     bool is_active = false; // it is in `active_`
   };
   struct region_routes {
     key_layout layout;
-    std::vector<std::unique_ptr<route>> by_partition{};
+    std::vector<std::unique_ptr<route>> calls{}; // by partition
+    std::vector<std::unique_ptr<route>> messages{};
     /// By child. A child refuses its ordinary channel until it has all
     /// transfers, so they need a channel of their own.
     std::map<partition_id, std::unique_ptr<route>> transfers{};
@@ -99,6 +104,7 @@ private:
 
   std::string client_;
   directory& directory_;
+  std::size_t batch_bytes_;
   text_map<region_routes> regions_;
   std::vector<route*> ready_;
   std::vector<route*> active_;

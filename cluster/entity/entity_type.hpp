@@ -22,7 +22,7 @@ struct attempt {
   std::string id;
   /// The key of the entity that called `perform`.
   std::string key;
-  /// From 1. The count restarts when the partition gets another owner.
+  /// From 1. The count may restart when the partition gets another owner.
   unsigned number = 1;
   /// Pass it to the other system to continue the trace of the handler.
   trace_context trace{};

@@ -5,19 +5,17 @@
 #include <boost/container/static_vector.hpp>
 
 #include <troupe/cluster/entity/client_session.hpp>
+#include <troupe/cluster/entity/control.hpp>
 
 namespace troupe::entities {
 
 namespace {
 
-constexpr std::size_t step_bytes_max = 1u << 20;
-constexpr std::size_t step_items_max = 4096;
-
 constexpr item_result disk_is_full{
     item_result::status::not_run,
     {errc::overloaded,
      {},
-     "a disk of the entity's partition is full or too slow"}};
+     "a disk of the entity's partition is full or failing"}};
 constexpr item_result call_is_too_old{item_result::status::not_run,
                                       {errc::expired,
                                        {},
@@ -36,6 +34,7 @@ public:
     return !group_.empty();
   }
   const batch_item& next() { return group_[next_++]; }
+  bool is_last() const { return next_ == group_.size() && rest_.empty(); }
 
 private:
   static constexpr std::size_t group_max = 16;
@@ -67,43 +66,36 @@ private:
 host::host(const entity_type& type, config where, host_environment& environment)
     : type_(type),
       config_(where),
-      source_(source_name(type.name, where.partition)),
       environment_(environment),
-      data_(where.records),
-      executor_(type, data_, environment),
-      splitter_(type.name, where.partition, data_, executor_, environment,
-                where.split_limits) {
+      data_(where.records) {
 }
 
 void host::start(epoch owner_epoch, const region_growth& growth) {
-  executor_.start(owner_epoch, {config_.partition, data_.split.modulus});
+  context_.ownership = joined_fields(config_.partition, owner_epoch.value);
+  data_.retry_lead += std::chrono::minutes{1}; // it may run a corrected program
+  outbox_.start(owner_epoch);
+  limiter_.forget_marks();
+  data_.queues().start();
   splitter_.follow(growth);
-  released_ = {};
 }
 
 void host::begin_step(moment now) {
-  now_ = now;
+  context_.now = now;
+  context_.budget.begin(now.steady);
   writable_ = environment_.is_writable();
-  handled_ = 0;
-  executor_.set_time(now);
+  is_lagging_ = writable_ && environment_.is_lagging();
+  writable_ = writable_ && !is_lagging_;
+  if (!data_.pages_queues() && writable_ && environment_.may_page_queues()) {
+    data_.begin_paging();
+    splitter_.restart_copy(); // it lacks the cursors
+  }
   data_.timers().set_time(now.wall);
   auto since = counted_until_.value_or(now.steady);
   auto elapsed = std::chrono::floor<std::chrono::seconds>(now.steady - since);
   data_.running += elapsed;
   counted_until_ = since + elapsed;
-}
-
-// The clock is read after 1, 4, 16, 32, 48, ... items.
-bool host::is_step_full() {
-  auto count = handled_++;
-  return count > 0
-         && (count >= step_items_max || data_.writes().size() >= step_bytes_max
-             || ((count == 1 || count == 4 || count % 16 == 0)
-                 && environment_.is_out_of_time()));
-}
-
-bool host::should_end_step() {
-  return !writable_ || is_step_full();
+  context_.clock = data_.running + data_.retry_lead
+                   + std::chrono::floor<uptime>(now.steady - *counted_until_);
 }
 
 // -- receiving ----------------------------------------------------------------
@@ -118,20 +110,35 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
   }
   if (header.modulus != splitter_.modulus()) // [INV-SPLIT-1]
     return {is_being_split.code, std::string{is_being_split.bytes}, {}};
+  if (data_.is_migrating())
+    return {errc::overloaded, std::string{is_catching_up}, {}};
   client_session session{data_, header, now_.wall};
   reply.reserve(batch.size() / 4 + 32);
   batch_reader items{batch, data_.states().cache()};
-  while (items.has_next() && reply.size() < step_bytes_max && !is_step_full()) {
+  auto& budget = context_.budget;
+  bool releases = false;
+  for (; items.has_next() && reply.size() < data_.limits.step_bytes
+         && !budget.is_spent();
+       budget.count()) {
     auto& item = items.next();
-    auto result = item.kind == item_kind::message ? receive_message(item)
-                                                  : receive_call(item, session);
+    releases = item.kind == item_kind::control && item.type == release_type;
+    auto result = item.kind == item_kind::message
+                      ? receive_message(item, !items.is_last())
+                  : releases ? item_result{}
+                             : receive_call(item, session);
+    if (result.state == item_result::status::not_run && is_lagging_)
+      break;
     result.write(reply);
   }
-  is_backlogged_ = items.has_next();
+  is_backlogged_ = items.has_next() && !is_lagging_;
   session.close(); // in the same list as the calls' writes [INV-ENTITY-1]
+  if (releases && writable_)
+    data_.clients().drop_replies(header.client);
   executor_.trim();
   std::string{}.swap(control_reply_);
   std::string{}.swap(repeated_.bytes);
+  if (reply.empty() && is_lagging_)
+    return {errc::overloaded, std::string{is_catching_up}, {}};
   return {};
 }
 
@@ -139,21 +146,26 @@ void host::receive_transfers(std::string_view items, std::string& reply) {
   constexpr item_result is_not_ready{
       item_result::status::not_run,
       {errc::overloaded, {}, "the new partition cannot take its records yet"}};
-  for (batch_item item; !is_step_full() && item.read(items);) {
+  for (batch_item item; !context_.budget.is_spent() && item.read(items);
+       context_.budget.count()) {
     if (!writable_ || !splitter_.receive(item))
       return is_not_ready.write(reply);
     item_result{}.write(reply);
   }
 }
 
-item_result host::receive_message(const batch_item& item) {
-  if (item.number <= data_.last_from(item.source))
-    return {};
-  if (!writable_)
-    return disk_is_full;
-  data_.put_source(item.source, item.number);
-  return {.pressure =
-              executor_.deliver(item.key, item.type, item.payload, item.trace)};
+// Backlogs never refuse a message. [INV-ENTITY-8]
+item_result host::receive_message(const batch_item& item, bool others_wait) {
+  if (item.number > data_.last_from(item.source)) {
+    if (!writable_)
+      return disk_is_full;
+    data_.put_source(item.source, item.number);
+    inboxes_.deliver(item, others_wait);
+  }
+  reported_ = limiter_.of_message(item.key, item.type);
+  return {.pressure = reported_.level,
+          .is_wide = reported_.is_wide,
+          .cause = data_.pages_queues() ? reported_.cause : std::string_view{}};
 }
 
 item_result host::receive_call(const batch_item& item,
@@ -200,6 +212,12 @@ outcome host::run_once(const batch_item& item, const method* to) {
     repeated_ = std::move(*known);
     return {repeated_.code, repeated_.type, repeated_.bytes};
   }
+  if (data_.recorded().is_over_quota(item.key, data_.free_bytes()))
+    return {
+        errc::overloaded,
+        {},
+        "the entity's recorded replies have reached their quota: it takes new "
+        "idempotency keys when earlier ones have expired"};
   auto result = run(item, to);
   auto lifetime = is_temporary_key(item.idempotency_key) ? cursor_lifetime
                                                          : idempotency_lifetime;
@@ -223,8 +241,10 @@ outcome host::run(const batch_item& item, const method* to) {
 outcome host::run_single(std::string_view key, std::string_view type,
                          std::string_view payload) {
   auto* to = executor_.handler_for(item_kind::call, type);
-  if (!writable_ && to && !to->read_only)
-    return disk_is_full.result;
+  if (!can_write() && to && !to->read_only)
+    return writable_ || is_lagging_
+               ? outcome{errc::overloaded, {}, is_catching_up}
+               : disk_is_full.result;
   return executor_.call({.key = key, .type = type, .payload = payload}, to);
 }
 
@@ -233,17 +253,28 @@ outcome host::run_single(std::string_view key, std::string_view type,
 // Each kind of background work gets at least one page per step.
 template <class F>
 void host::work_in_pages(F page) {
-  while (writable_ && page() && data_.writes().size() < step_bytes_max
+  while (writable_ && page() && data_.writes().size() < data_.limits.step_bytes
          && !environment_.is_out_of_time())
     continue;
 }
 
 void host::run_due() {
-  bool has_keys = splitter_.modulus() > 0;
-  for (bool more = has_keys; more && !should_end_step();) {
-    more = executor_.retry_next_parked();
-    more = executor_.fire_next_timer() || more;
+  if (data_.is_migrating())
+    return work_in_pages([this] {
+      data_.migrate_page(now_.wall);
+      return data_.is_migrating();
+    });
+  if (splitter_.modulus() > 0) {
+    if (writable_)
+      scheduler_.run();
+    if (survey_.time_to_work() <= survey::time{})
+      survey_.work();
   }
+  run_maintenance();
+}
+
+void host::run_maintenance() {
+  bool has_keys = splitter_.modulus() > 0;
   if (splitter_.has_work())
     work_in_pages([this] {
       splitter_.work();
@@ -255,15 +286,19 @@ void host::run_due() {
       return timers.is_rewinding();
     });
   if (writable_ && has_keys) {
-    work_in_pages(
-        [this] { return data_.recorded().expire(now_.wall, data_.running); });
-    data_.expire_clients(config_.idle_cursors);
+    work_in_pages([this] {
+      return data_.recorded().expire(now_.wall, data_.running, context_.own());
+    });
+    work_in_pages([this] {
+      return data_.clients().expire(data_.running, config_.idle_cursors,
+                                    data_.limits.page_records);
+    });
   }
   executor_.trim();
 }
 
 // The wall clock may be set forward, so waits for it are limited.
-std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
+std::optional<std::chrono::nanoseconds> host::time_to_wake() {
   using namespace std::chrono_literals;
   auto wait = std::chrono::nanoseconds::max();
   auto wake_in = [&](std::chrono::nanoseconds x) { wait = std::min(wait, x); };
@@ -271,7 +306,8 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
     wake_in(std::clamp(time, now_.wall, now_.wall + wait_max) - now_.wall);
   };
   bool has_keys = splitter_.modulus() > 0;
-  if (splitter_.has_work() || (has_keys && data_.timers().is_rewinding()))
+  if (data_.is_migrating() || splitter_.has_work()
+      || (has_keys && data_.timers().is_rewinding()))
     wake_in(0ms);
   else if (splitter_.is_ready())
     wake_in(splitter::report_interval);
@@ -279,49 +315,34 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() const {
     wake_at(*next, 1s);
   if (auto next = data_.recorded().expiries.earliest(); next && has_keys)
     wake_at(*next + 1s, 1min); // late, to expire many records with one write
-  if (auto next = data_.clients_expire(); next < uptime::max() && has_keys)
+  if (auto next = data_.clients().next_expiry();
+      next < uptime::max() && has_keys)
     wake_in(std::min<uptime>(next - data_.running, 1min));
-  if (auto* next = executor_.retries().next(); next && has_keys)
-    wake_in(next->first - now_.steady);
+  if (has_keys)
+    wake_in(std::min(scheduler_.time_to_turn(), survey_.time_to_work()));
+  if (limiter_.has_marks())
+    wake_in(backpressure::probe_interval / 2);
   if (auto next = data_.watches.next_deadline())
     wake_in(*next - now_.steady);
-  if (!data_.outbox().empty() || data_.writes().size() > 0)
+  if (!data_.window().empty() || data_.writes().size() > 0)
     wake_in(100ms); // to collect acknowledgements and write the deletions
   if (wait == std::chrono::nanoseconds::max())
     return std::nullopt;
-  return std::max<std::chrono::nanoseconds>(wait, writable_ ? 1ms : 1000ms);
+  return std::max<std::chrono::nanoseconds>(wait, writable_     ? 1ms
+                                                  : is_lagging_ ? 20ms
+                                                                : 1000ms);
 }
 
 // -- sending ------------------------------------------------------------------
 
-std::vector<outgoing_ptr> host::release(sequence committed) {
-  std::vector<outgoing_ptr> entries;
-  auto& outbox = data_.outbox();
-  for (auto i = outbox.upper_bound(released_);
-       i != outbox.end() && i->first <= committed; ++i) {
-    entries.push_back(i->second);
-    released_ = i->first;
-  }
-  return entries;
-}
-
-void host::acknowledged(sequence number, std::uint8_t pressure) {
-  if (pressure > 0)
-    if (auto found = data_.outbox().find(number); found != data_.outbox().end())
-      executor_.slow_down(found->second->to, pressure);
-  data_.erase_outgoing(number);
-}
-
 void host::effect_finished(sequence number, std::string_view type,
                            std::string_view result) {
-  auto found = data_.outbox().find(number);
-  if (found == data_.outbox().end())
-    return;
-  auto entry = found->second;
-  acknowledged(number, type.empty()
-                           ? 0
-                           : executor_.deliver(entry->key, type, result,
-                                               entry->trace.packed()));
+  if (auto entry = outbox_.finish(number); entry && !type.empty())
+    inboxes_.deliver({.key = entry->key,
+                      .type = type,
+                      .payload = result,
+                      .trace = entry->trace.packed()},
+                     true);
 }
 
 } // namespace troupe::entities

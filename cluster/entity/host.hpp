@@ -7,11 +7,17 @@
 #include <string_view>
 #include <vector>
 
+#include <troupe/cluster/entity/scheduler.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
+#include <troupe/cluster/entity/survey.hpp>
 
 namespace troupe::entities {
 
 class client_session;
+
+/// No item of the batch has run, and its sender tries again.
+inline constexpr std::string_view is_catching_up =
+    "the entity store is catching up";
 
 /// One partition of entities: the receiving end of channels, and the outbox.
 ///
@@ -34,9 +40,10 @@ public:
 
   store& data() { return data_; }
   /// Names this partition as a source of messages.
-  const std::string& source() const { return source_; }
+  const std::string& source() const { return context_.source; }
 
-  /// Begins an ownership: the whole outbox is released again.
+  /// Begins an ownership: the whole outbox is released again, and all retries
+  /// are due.
   void start(epoch owner_epoch, const region_growth& growth);
   splitter& splits() { return splitter_; }
   /// The last batch had more calls than one step could run.
@@ -44,8 +51,7 @@ public:
 
   /// Begins a step at the given time. The following functions belong to one.
   void begin_step(moment now);
-  /// The step has done enough work, or cannot write.
-  bool should_end_step();
+  bool can_write() const { return writable_ && !data_.is_migrating(); }
   /// Completes the step's writes.
   void end_step() { splitter_.flush(); }
 
@@ -55,56 +61,68 @@ public:
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
                      std::string_view payload);
-  /// Runs due timers, retries parked messages, expires old records and
+  /// Runs due timers, gives the queues their turns, expires old records and
   /// advances a split.
   void run_due();
   /// When `run_due` should be called next.
-  std::optional<std::chrono::nanoseconds> time_to_wake() const;
+  std::optional<std::chrono::nanoseconds> time_to_wake();
 
   /// The newest outbox entry that may leave after its commit.
   sequence last_sent() const {
-    return splitter_.holds_outbox() ? sequence{} : executor_.last_sent();
+    return splitter_.holds_outbox() ? sequence{} : outbox_.last_sent();
   }
-  /// The entries that may be sent, now that the writes of all entries up to
-  /// `committed` are committed. [INV-ENTITY-2]
-  std::vector<outgoing_ptr> release(sequence committed);
-  void acknowledged(sequence number, std::uint8_t pressure);
+  outbox& sender() { return outbox_; }
+  backpressure& limiter() { return limiter_; }
+  const survey& findings() const { return survey_; }
+  /// Counts work that the owner has done, and returns whether it may do more.
+  bool count_work() {
+    context_.budget.count();
+    return !context_.budget.is_spent();
+  }
   /// Delivers the result of an effect to its entity, once.
   void effect_finished(sequence number, std::string_view type,
                        std::string_view result);
 
 private:
   void receive_transfers(std::string_view items, std::string& reply);
-  item_result receive_message(const batch_item& item);
+  item_result receive_message(const batch_item& item, bool others_wait);
   item_result receive_call(const batch_item& item, client_session& session);
   std::optional<recorded_reply> find_recorded(batch_item call);
   outcome run_once(const batch_item& item, const method* to);
   outcome run(const batch_item& item, const method* to);
-  bool is_step_full();
+  void run_maintenance();
   template <class F>
   void work_in_pages(F page);
 
   // host_control.cpp
   static bool is_query(const batch_item& item);
   outcome run_control(const batch_item& item);
+  outcome run_pending(const proto::ScanEntities& request);
+  outcome retry_parked(std::string_view key, std::uint64_t skip);
   outcome skip_job(std::string_view key, std::string_view id);
   std::string inspect(std::string_view key);
 
   const entity_type& type_;
   config config_;
-  std::string source_;
   host_environment& environment_;
   store data_;
-  executor executor_;
-  splitter splitter_;
-  sequence released_;
+  host_context context_{type_, environment_, data_, config_.partition};
+  outbox outbox_{context_};
+  backpressure limiter_{context_};
+  executor executor_{context_, outbox_, limiter_};
+  inbox_runner inboxes_{context_, executor_, limiter_};
+  timer_runner timers_{context_, executor_, inboxes_};
+  scheduler scheduler_{context_, inboxes_, timers_, outbox_, limiter_};
+  survey survey_{context_};
+  splitter splitter_{context_, outbox_, config_.split_limits};
   /// The monotonic time up to which the uptime has been counted.
   std::optional<std::chrono::nanoseconds> counted_until_;
   // Of the current step.
-  moment now_;
+  const moment& now_ = context_.now;
   bool is_backlogged_ = false;
   bool writable_ = true;
-  std::size_t handled_ = 0;
+  bool is_lagging_ = false;
+  pressure reported_;
   std::string control_reply_;
   recorded_reply repeated_;
 };

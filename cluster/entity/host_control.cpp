@@ -4,6 +4,7 @@
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/host.hpp>
 #include <troupe/cluster/entity/pages.hpp>
+#include <troupe/cluster/entity/pending_walk.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {
@@ -11,7 +12,7 @@ namespace troupe::entities {
 namespace {
 
 bool is_job_of(const outgoing& entry, std::string_view key) {
-  return entry.is_job() && entry.sender == key;
+  return entry.is_job() && !entry.queued_at && entry.sender == key;
 }
 
 /// Fills one list of an EntityDetails up to its limits.
@@ -22,10 +23,14 @@ public:
   explicit item_list(google::protobuf::RepeatedPtrField<item>* items)
       : items_(*items) {}
 
+  bool is_full() const {
+    return items_.size() >= 100 || bytes_ >= value_bytes_max;
+  }
+
   /// Null if the list is full.
   template <class Record>
   item* add(const std::string& name, const Record& record) {
-    if (items_.size() >= 100 || bytes_ >= value_bytes_max)
+    if (is_full())
       return nullptr;
     bytes_ += record.payload.size();
     auto* added = items_.Add();
@@ -40,11 +45,21 @@ private:
   std::size_t bytes_ = 0;
 };
 
+void list_items(queue_table& queues, queue& from, item_list& to) {
+  queues.each(from, [&](queue_item& item) {
+    queues.load(from, item);
+    if (auto* added = to.add(item.name, item); added && from.is_parked)
+      added->set_number(item.position.number);
+    return !to.is_full();
+  });
+}
+
 } // namespace
 
 bool host::is_query(const batch_item& item) {
   return item.kind == item_kind::control
-         && (item.type == scan_type || item.type == inspect_type);
+         && (item.type == scan_type || item.type == inspect_type
+             || item.type == read_pending_type);
 }
 
 outcome host::run_control(const batch_item& item) {
@@ -63,11 +78,20 @@ outcome host::run_control(const batch_item& item) {
     control_reply_ =
         page_of(data_, type_, {config_.partition, splitter_.modulus()}, scan)
             .SerializeAsString();
+  } else if (is(change_pending_type, scan)
+             || (is(read_pending_type, scan)
+                 && scan.pending().action()
+                        <= proto::PendingCommand::ACTION_COUNT)) {
+    return run_pending(scan);
   } else if (proto::ScrubReplies scrub; is(scrub_type, scrub)) {
     if (!splitter_.is_settled()) // it may have copies of erased entities
       return is_being_split;
-    data_.scrub_clients(now_.wall);
-    scrub.set_from(data_.recorded().scrub(scrub.from(), data_.states()));
+    // The cursors come first, and all their pages have the least key.
+    const std::string least(1, '\0');
+    scrub.set_from(scrub.from() <= least
+                           && data_.clients().scrub(now_.wall, data_.running)
+                       ? least
+                       : data_.recorded().scrub(scrub.from(), data_.states()));
     control_reply_ = scrub.SerializeAsString();
   } else if (item.type == import_type) {
     static constexpr method import{.request_type = import_type,
@@ -75,22 +99,83 @@ outcome host::run_control(const batch_item& item) {
                                    .handler = import_record};
     return executor_.call(item, &import);
   } else if (proto::RetryParked retry; is(retry_type, retry)) {
-    if (!retry.skip_id().empty())
-      return skip_job(item.key, retry.skip_id());
-    if (retry.skip() == 0 ? !data_.inbox_of(item.key)
-                          : !data_.erase_parked(item.key, retry.skip()))
-      return {errc::conflict, {}, "the entity has no such parked message"};
-    executor_.retry_now(item.key);
+    return retry.skip_id().empty() ? retry_parked(item.key, retry.skip())
+                                   : skip_job(item.key, retry.skip_id());
   } else if (item.type != claim_type) {
     return {errc::unknown_type, {}, "the owner's release lacks this command"};
   }
   return {errc::none, {}, control_reply_};
 }
 
+outcome host::run_pending(const proto::ScanEntities& request) {
+  using command = proto::PendingCommand;
+  auto action = request.pending().action();
+  auto& filter = request.pending().filter();
+  proto::EntityPage page;
+  if (request.modulus() > splitter_.modulus())
+    return is_being_split;
+  if (std::max(filter.key().size(), filter.type().size()) > key_bytes_max)
+    return {errc::key_too_long, {}, "the key or type is longer than 1 KiB"};
+  if (request.modulus() < splitter_.modulus()) { // [INV-SPLIT-7]
+    page.set_is_split(true);
+  } else if (action == command::ACTION_COUNT
+             || action == command::ACTION_DROP) {
+    page = pending_walk{context_, inboxes_, outbox_, request.pending()}.run(
+        request.from());
+  } else if (action == command::ACTION_PAUSE
+             || action == command::ACTION_RESUME) {
+    if (!data_.pages_queues())
+      return {errc::wrong_state,
+              {},
+              "pauses need map level 15: upgrade all nodes, then run troupectl "
+              "upgrade finish"};
+    auto next = data_.pauses();
+    if (action == command::ACTION_RESUME)
+      next.resume(filter);
+    else if ((!filter.has_key() || splitter_.owns(filter.key()))
+             && !next.pause(filter))
+      return {
+          errc::wrong_state,
+          {},
+          "a partition has 64 pauses already: resume some, or pause by type"};
+    data_.set_pauses(std::move(next));
+  } else if (auto& found = survey_.result()) {
+    *page.mutable_pending() = found->report;
+  }
+  *page.mutable_pending()->mutable_pauses() = data_.pauses().stored.filters();
+  control_reply_ = page.SerializeAsString();
+  return {errc::none, {}, control_reply_};
+}
+
+outcome host::retry_parked(std::string_view key, std::uint64_t skip) {
+  auto& queues = data_.queues();
+  auto inbox = queues.get({std::string{key}});
+  auto skipped = queues.item_at(inbox, {{}, skip});
+  if (queues.read(inbox, 1).empty() || (skip != 0 && !skipped))
+    return {errc::conflict, {}, "the entity has no such parked message"};
+  if (skipped)
+    inboxes_.discard(inbox, *skipped);
+  inbox.wait_in(line_name(line_kind::ready), context_.clock);
+  queues.save(inbox);
+  return {};
+}
+
 outcome host::skip_job(std::string_view key, std::string_view id) {
-  for (auto& [number, entry] : data_.outbox())
-    if (is_job_of(*entry, key) && id_of(source_, *entry) == id) {
-      data_.erase_outgoing(number);
+  for (auto& [number, entry] : data_.window().entries())
+    if (is_job_of(*entry, key) && id_of(source(), *entry) == id) {
+      outbox_.withdraw(number);
+      return {};
+    }
+  auto& queues = data_.queues();
+  for (auto& one :
+       queues.list(joined_fields(key, queue_kind::jobs), {}, SIZE_MAX))
+    if (!queues.named(one, id).empty()) {
+      queues.each(one, [&](const queue_item& item) {
+        if (item.name == id)
+          outbox_.discard(one, item);
+        return item.name != id;
+      });
+      queues.save(one);
       return {};
     }
   return {
@@ -119,20 +204,27 @@ std::string host::inspect(std::string_view key) {
     added.set_number(summary.size);
   }
   item_list effects{details.mutable_effects()};
-  for (auto& [number, entry] : data_.outbox())
-    if (is_job_of(*entry, key))
-      effects.add(id_of(source_, *entry), *entry);
-  if (auto* waiting = data_.inbox_of(key)) {
-    details.set_parked_count(waiting->messages.size());
-    item_list parked{details.mutable_parked()};
-    for (auto& [number, message] : waiting->messages)
-      if (auto* added = parked.add(message.timer_name, message))
-        added->set_number(number);
-    if (auto* retry = executor_.retries().find(key)) {
-      details.set_attempts(retry->attempts);
-      details.set_error(retry->error);
+  for (auto& [number, entry] : data_.window().entries())
+    if (is_job_of(*entry, key)) {
+      effects.add(id_of(source(), *entry), *entry);
+      details.set_effect_count(details.effect_count() + 1);
     }
-  }
+  auto& queues = data_.queues();
+  for (auto& one : queues.list(joined_fields(key), {}, SIZE_MAX))
+    if (one.is_parked) {
+      item_list parked{details.mutable_parked()};
+      list_items(queues, one, parked);
+      details.set_parked_count(one.count);
+      details.set_attempts(one.attempts);
+      details.set_error(one.error);
+    } else if (one.id.kind == queue_kind::inbox) {
+      details.set_waiting_count(one.count);
+    } else if (one.id.kind == queue_kind::unsent) {
+      details.set_unsent_count(details.unsent_count() + one.count);
+    } else if (one.id.kind == queue_kind::jobs) {
+      list_items(queues, one, effects);
+      details.set_effect_count(details.effect_count() + one.count);
+    }
   return details.SerializeAsString();
 }
 

@@ -58,7 +58,7 @@ public:
   }
 
   /// Returns true if the lane has to be started again.
-  bool succeeded(const std::string& lane) {
+  bool pop(const std::string& lane) {
     auto& jobs = lanes_.at(lane);
     jobs.pop_front();
     if (!jobs.empty())
@@ -69,8 +69,7 @@ public:
 
   /// Returns the pause before the lane has to be started again.
   time failed(const std::string& lane) {
-    return backoff(++lanes_.at(lane).front().failures,
-                   std::chrono::milliseconds{100}, std::chrono::minutes{1});
+    return job_backoff(++lanes_.at(lane).front().failures);
   }
 
   /// The destinations with a job that has been unfinished since `before`.

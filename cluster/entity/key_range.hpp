@@ -9,14 +9,18 @@
 
 namespace troupe::entities {
 
-/// The hash of the entity key that a paged record belongs to.
+/// The hash of the entity key that a paged record belongs to. Cursors of
+/// clients belong to none.
 inline std::uint64_t entity_hash(table in, std::string_view key) {
-  if (in == table::timers || in == table::expiries)
+  if (std::string_view line; in == table::lines)
+    read_fields(key, line);
+  if (in == table::timers || in == table::expiries || in == table::lines)
     key = key.substr(ordered_number_bytes); // after the time
-  if (in == table::recorded || in == table::expiries)
+  if (in == table::recorded || in == table::expiries
+      || in == table::reply_usage)
     return ordered_number<std::uint64_t>(key);
   auto entity = key;
-  if (in == table::timers || in == table::map_entries)
+  if (in != table::states && in != table::timer_names && in != table::maps)
     read_fields(key, entity);
   return hash_of(entity);
 }

@@ -16,14 +16,9 @@ inline constexpr std::size_t value_bytes_max = 1u << 20; // a state or message
 inline constexpr std::size_t timers_max = 64;            // per entity
 /// All messages, timers, effects and map entries of one handler.
 inline constexpr std::size_t output_bytes_max = 16u << 20;
-/// Above these sizes a partition refuses calls that would make it grow.
-inline constexpr std::size_t durable_bytes_max = 1u << 30;
-inline constexpr std::size_t memory_bytes_max = 256u << 20;
 inline constexpr std::size_t maps_max = 64; // per entity
 /// The keys in all maps of one entity, whose erasure must fit one log entry.
 inline constexpr std::size_t map_key_bytes_max = 64u << 20;
-/// Above this size an inbox, or the outbox for one destination, is congested.
-inline constexpr std::size_t congestion_bytes = 4u << 20;
 inline constexpr std::size_t batch_bytes_max = 256u << 10;
 /// Calls that wait on one node: for one partition, and for all.
 inline constexpr std::size_t channel_bytes_max = 32u << 20;
@@ -46,6 +41,33 @@ inline constexpr std::chrono::hours idempotency_lifetime{24};
 /// A scrub leaves younger replies in place, because their callers may retry.
 inline constexpr std::chrono::seconds scrub_age{3};
 
+/// The limits of one partition. Simulations make them small enough to reach.
+struct size_limits {
+  /// Above this size it refuses calls that would make it grow.
+  std::size_t partition_bytes = 1u << 30;
+  /// Backpressure begins at this size of one queue of one key...
+  std::size_t backlog_bytes = 16u << 20;
+  /// ...and of all inboxes, or of all queues for one target.
+  std::size_t pending_bytes = 256u << 20;
+  /// The outbox entries in memory: all, and one sender's for one destination.
+  std::size_t window_bytes = 16u << 20;
+  std::size_t flow_bytes = 256u << 10;
+  /// Beyond the window, for each target's destinations that have almost nothing
+  /// in it.
+  std::size_t window_reserve_bytes = 16u << 20;
+  /// A step runs no further handler after this much output.
+  std::size_t step_bytes = 1u << 20;
+  /// Background work takes this many records at a time.
+  std::size_t page_records = 64;
+  /// The congested receivers that it remembers, and the keys that feed them.
+  std::size_t pressure_marks = 1024;
+};
+
+inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,
+                                              .backlog_bytes = 4u << 20,
+                                              .pending_bytes = 64u << 20};
+inline constexpr std::size_t pauses_max = 64; // per partition
+
 inline failure limit_exceeded(errc code, std::string_view subject,
                               std::size_t bytes, std::size_t limit) {
   return {code,
@@ -60,6 +82,12 @@ inline std::chrono::nanoseconds backoff(unsigned failures,
                                         std::chrono::nanoseconds first,
                                         std::chrono::nanoseconds last) {
   return std::min(first * (1 << (std::clamp(failures, 1u, 20u) - 1)), last);
+}
+
+/// Of effects, and of messages to partition actors and outlets.
+inline std::chrono::nanoseconds job_backoff(unsigned failures) {
+  return backoff(failures, std::chrono::milliseconds{100},
+                 std::chrono::minutes{1});
 }
 
 } // namespace troupe::entities

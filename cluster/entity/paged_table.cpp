@@ -21,14 +21,42 @@ record_value paged_table::find(std::string_view key) try {
 }
 
 void paged_table::scan(std::string_view from, std::string_view until,
-                       const record_visitor& visit) try {
+                       const record_visitor& visit) {
+  constexpr std::size_t gap_records_min = 32;
+  std::size_t skipped = 0; // since `empty_from`
+  std::string next{from}, empty_from{from};
+  auto end_gap = [&](std::string_view key) {
+    if (std::exchange(skipped, 0) >= gap_records_min)
+      gaps_.add(empty_from, std::string{key});
+  };
+  auto watch = [&](std::string_view key, std::string_view value) {
+    end_gap(key);
+    empty_from.assign(key).push_back('\0');
+    return visit(key, value);
+  };
+  for (auto gap = gaps_.next(next);
+       gap && (until.empty() || gap->first < until); gap = gaps_.next(next)) {
+    if (next < gap->first
+        && !scan_range(next, gap->first, std::ref(watch), skipped))
+      return;
+    next = std::move(gap->second);
+    skipped += gap_records_min;
+  }
+  if (scan_range(next, until, std::ref(watch), skipped))
+    end_gap(until);
+}
+
+bool paged_table::scan_range(std::string_view from, std::string_view until,
+                             const record_visitor& visit,
+                             std::size_t& skipped) try {
   if (!until.empty() && until <= from)
-    return;
+    return true;
   auto& cached = cache_.ordered();
   auto next = cached.lower_bound(from);
   auto end = until.empty() ? cached.end() : cached.lower_bound(until);
   bool continues = true;
   auto visit_next = [&] {
+    skipped += next->is_absent;
     continues = next->is_absent || visit(next->first, next->second);
     ++next;
   };
@@ -44,29 +72,32 @@ void paged_table::scan(std::string_view from, std::string_view until,
     });
   while (continues && next != end)
     visit_next();
+  return continues;
 } catch (const storage_error&) {
   context_.read_error = std::current_exception();
   throw;
 }
 
-void paged_table::replace(std::string_view key, record_value before,
-                          record_value value) {
+void paged_table::replace_sized(std::string_view key,
+                                std::optional<std::size_t> before,
+                                record_value value) {
   if (!before && !value)
     return;
   if (context_.observer)
     context_.observer(letter_, key, value);
-  if (before)
-    context_.stored_bytes -= bytes_of(key, *before);
-  if (value) {
-    context_.stored_bytes += bytes_of(key, *value);
+  if (letter_ != table::clients)
+    context_.stored_bytes += (value ? bytes_of(key, *value) : 0)
+                             - (before ? bytes_of(key, {}) + *before : 0);
+  if (value)
     context_.writes.put_record(letter_, key, *value);
-  } else {
+  else
     context_.writes.erase(letter_, key);
-  }
   replay(key, value);
 }
 
 void paged_table::replay(std::string_view key, record_value value) {
+  if (value)
+    gaps_.fill(key);
   if (!value && !context_.source)
     cache_.erase(key);
   else

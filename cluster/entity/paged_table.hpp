@@ -4,6 +4,7 @@
 #include <exception>
 #include <string>
 
+#include <troupe/cluster/entity/empty_ranges.hpp>
 #include <troupe/cluster/entity/record_source.hpp>
 #include <troupe/cluster/entity/state_table.hpp>
 #include <troupe/cluster/entity/work_counts.hpp>
@@ -17,12 +18,14 @@ struct table_context {
   write_list writes{source != nullptr};
   std::uint64_t next_entry = 1;    // the log entry that gets the next changes
   std::uint64_t applied_entry = 0; // the source has the changes up to here
-  std::uint64_t stored_bytes = 0;  // of all paged records, cached or not
+  std::uint64_t stored_bytes = 0;  // of all paged records but clients' cursors
   /// A failed read is remembered, because a handler may catch the exception.
   std::exception_ptr read_error{};
   /// If set, sees each change of a paged record.
   std::function<void(table, std::string_view, record_value)> observer{};
   work_counts counts{};
+  /// The tables of `map_level_queues` may be written. Stored in `table::meta`.
+  bool has_queues = false;
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or
@@ -51,7 +54,13 @@ public:
     replace(key, find(key), value);
   }
   /// The same without a read, for a caller that knows the current value.
-  void replace(std::string_view key, record_value before, record_value value);
+  void replace(std::string_view key, record_value before, record_value value) {
+    replace_sized(key, before ? std::optional{before->size()} : std::nullopt,
+                  value);
+  }
+  /// The same for a caller that knows only the size of the current value.
+  void replace_sized(std::string_view key, std::optional<std::size_t> before,
+                     record_value value);
   /// Repeats a logged change.
   void replay(std::string_view key, record_value value);
 
@@ -67,6 +76,8 @@ public:
 private:
   using record = state_table::record;
 
+  bool scan_range(std::string_view from, std::string_view until,
+                  const record_visitor& visit, std::size_t& skipped);
   record& remember(std::string_view key, record_value value);
   void forget(record& cached);
   bool is_clean(const record& cached) const {
@@ -78,6 +89,7 @@ private:
   table_context& context_;
   state_table cache_;
   std::size_t absent_ = 0;
+  empty_ranges gaps_;
   std::string clock_hand_; // the key at which eviction continues
 };
 

@@ -30,9 +30,7 @@ public:
     };
     if (!request_.parked())
       return data_.states().scan(from, prefix_end(request_.prefix()), add);
-    auto next = data_.inboxes().lower_bound(from);
-    while (next != data_.inboxes().end() && add(next->first, {}))
-      ++next;
+    list_parked();
   }
 
   // Timers come last, so that an imported timer finds its entity complete.
@@ -49,6 +47,28 @@ public:
   proto::EntityPage page;
 
 private:
+  // The keys are ordered by length first.
+  void list_parked() {
+    auto& queues = data_.queues();
+    if (queues.total_of().parked_queues == 0)
+      return;
+    auto all = queues.list({}, joined_fields(request_.from()), page_keys_max);
+    for (auto& one : all) {
+      auto& key = one.id.key;
+      if (!one.is_parked || !key.starts_with(request_.prefix())
+          || !own_.has(key))
+        continue;
+      if (!has_room({}, key))
+        return;
+      bytes_ += page.add_keys()->assign(key).size();
+    }
+    if (all.size() < page_keys_max)
+      return;
+    for (auto& next :
+         queues.list({}, prefix_end(joined_fields(all.back().id.key)), 1))
+      page.set_next(next.id.key);
+  }
+
   bool has_room(std::string_view section, std::string_view key) {
     if (left_-- > 0 && bytes_ < value_bytes_max)
       return true;

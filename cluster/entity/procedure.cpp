@@ -78,7 +78,7 @@ public:
                              "key and timeout from the procedure's caller"};
     if (inner.kind == item_kind::call)
       inner.kind = item_kind::internal_call;
-    if (inner.type != scan_type)
+    if (request_.type != scan_type && inner.type != scan_type)
       ++calls_;
     send(std::move(inner));
     return errc::none;

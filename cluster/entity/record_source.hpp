@@ -41,6 +41,7 @@ class record_provider {
 public:
   virtual ~record_provider() = default;
   virtual std::unique_ptr<record_source> open(partition_key key) = 0;
+  virtual bool has_failed() const = 0;
   /// The store fails or lags, so partitions must not add to its backlog.
   virtual bool is_stalled(std::chrono::nanoseconds now) const = 0;
   /// A cache is full of changes that the store does not have yet.

@@ -4,10 +4,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 
 #include <troupe/cluster/entity/batch.hpp>
+#include <troupe/cluster/entity/write_format.hpp>
+#include <troupe/cluster/map/partitioning.hpp>
 
 /// The records that a partition of entities stores beside their states.
 namespace troupe::entities {
@@ -21,7 +24,7 @@ struct moment {
   std::chrono::nanoseconds steady{};
 };
 
-/// How long a partition has run, over all its owners, in whole seconds. It is
+/// How long a partition has run, over all its owners. It is
 /// measured on monotonic clocks, so no jump of the time advances it.
 using uptime = std::chrono::milliseconds;
 
@@ -30,27 +33,42 @@ struct timer {
   std::chrono::milliseconds period{}; // zero: it fires once
   std::string type{};
   std::string payload{};
+  /// An operator has discarded a firing. Until one succeeds, none is parked.
+  bool is_skipped = false;
 };
 
-struct parked_message {
-  std::string type{};
-  std::string payload{};
-  std::string timer_name{}; // empty unless a timer sent it
-  trace_context trace{};
+/// How far a backlog is over its limit.
+struct pressure {
+  /// Its size in multiples of the limit, less one for each key in between.
+  std::uint8_t level = 0;
+  bool is_wide = false; // it applies to the message's type, whatever the key
+  std::string cause{};  // names the backlog
 };
 
-/// The parked messages of one entity, by number. It is never empty.
-struct inbox {
-  std::map<std::uint64_t, parked_message> messages;
-  text_map<std::uint64_t> by_timer;
-  std::size_t bytes = 0;
+/// Orders the items of a queue.
+struct item_position {
+  uptime at{};              // when an effect may start; otherwise zero
+  std::uint64_t number = 0; // unique in the partition
+
+  item_position next() const { return {at, number + 1}; }
+  friend auto operator<=>(const item_position&, const item_position&) = default;
 };
 
-/// The unit of backpressure in an outbox.
+/// Destinations share the outbox window. The retries of an effect count as its
+/// `retry_partition`, so that they do not displace first attempts.
 struct destination {
   target_kind kind = target_kind::entity;
   partition_id partition = 0; // of a region, or the lane of an outlet
   std::string name{};         // a region, an outlet or an effect's request type
+
+  static constexpr partition_id retry_partition = 1;
+
+  std::string text() const { return joined_fields(kind, name, partition); }
+  static destination from(std::string_view text) {
+    destination to;
+    read_fields(text, to.kind, to.name, to.partition);
+    return to;
+  }
 
   friend auto operator<=>(const destination&, const destination&) = default;
 };
@@ -63,8 +81,18 @@ struct outgoing {
   std::string type{};
   std::string payload{};
   std::string sender{}; // its key; empty for a message to an entity
-  std::string id{};     // of an effect that began in another partition
+  std::string id{};     // of a job that had another number at first
   trace_context trace{};
+
+  // These are not stored.
+  std::uint32_t flow = 0; // a hash of the sender
+  unsigned failures = 0;
+  wall_time since{};
+  /// Of an effect that stays in its queue while it runs.
+  std::optional<item_position> queued_at{};
+
+  /// It only asks for the receiver's pressure, and counts as a duplicate there.
+  bool is_probe() const { return number == sequence{}; }
 
   /// It is for the `job_queue`, not for a `channel`.
   bool is_job() const {
@@ -77,6 +105,10 @@ struct outgoing {
 };
 
 using outgoing_ptr = std::shared_ptr<const outgoing>;
+
+inline std::uint32_t flow_of(std::string_view sender) {
+  return static_cast<std::uint32_t>(hash_of(sender) >> 32) | 1;
+}
 
 /// Names a partition as a source of messages.
 inline std::string source_name(std::string_view region, partition_id p) {
@@ -116,8 +148,8 @@ struct split_state {
 /// Deduplicates the calls of one client.
 struct client_cursor {
   std::uint64_t last = 0;
-  wall_time used{};      // by the later of the client's and the host's clocks
-  std::string replies{}; // unconfirmed: (counter, code, type, bytes) each
+  wall_time used{}; // by the later of the client's and the host's clocks
+  std::string_view replies{}; // unconfirmed: (counter, code, type, bytes) each
   uptime active_at{};
 };
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/pending_report.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {
@@ -109,7 +110,32 @@ private:
         || !(request_.from().empty() || cursor_.read(request_.from(), layout_)))
       return port_.finish(
           {errc::malformed_message, {}, "the scan's cursor is not valid"});
+    if (auto& filter = request_.pending().filter();
+        filter.has_key() && request_.from().empty() && !is_survey()) {
+      auto p = layout_.partition_for(filter.key());
+      cursor_ = {layout_.count, layout_.count, {{layout_.modulus_of(p), p}}};
+    }
     ask_partition();
+  }
+
+  bool is_survey() const {
+    return request_.pending().action()
+           == proto::PendingCommand::ACTION_UNSPECIFIED;
+  }
+
+  std::string_view type() const {
+    if (!request_.has_pending())
+      return scan_type;
+    return request_.pending().action() <= proto::PendingCommand::ACTION_COUNT
+               ? read_pending_type
+               : change_pending_type;
+  }
+
+  bool has_room() {
+    if (request_.has_pending())
+      return ++asked_ < (is_survey() ? partitions_per_page : commands_per_page);
+    return request_.limit() > 0 && bytes_ < value_bytes_max
+           && ++asked_ < partitions_per_page;
   }
 
   void ask_partition() {
@@ -123,7 +149,7 @@ private:
     request_.set_from(part.from);
     port_.start({.kind = item_kind::control,
                  .region = port_.region(),
-                 .type = scan_type,
+                 .type = type(),
                  .payload = request_.SerializeAsString(),
                  .partition = part.partition,
                  .done = [this](const outcome& result) { add(result); }});
@@ -140,6 +166,9 @@ private:
       cursor_.open.push_back({part.modulus, child, part.from});
       return ask_partition();
     }
+    if (reply.has_pending())
+      add_report(*page_.mutable_pending(), reply.pending());
+    reply.clear_pending();
     page_.MergeFrom(reply);
     bytes_ += result.bytes.size();
     std::uint32_t count = reply.keys_size() + reply.records_size();
@@ -147,14 +176,14 @@ private:
     part.from = reply.next();
     if (part.from.empty())
       cursor_.open.pop_back();
-    if (!cursor_.is_done() && request_.limit() > 0 && bytes_ < value_bytes_max
-        && ++asked_ < partitions_per_page)
+    if (!cursor_.is_done() && has_room())
       return ask_partition();
     page_.set_next(cursor_.is_done() ? "" : cursor_.text());
     port_.finish({errc::none, {}, page_.SerializeAsString()});
   }
 
   static constexpr unsigned partitions_per_page = 1024;
+  static constexpr unsigned commands_per_page = 16;
 
   procedure_port& port_;
   key_layout layout_;

@@ -12,7 +12,8 @@ namespace troupe::entities {
 namespace {
 
 // The types of transfers, which are stored.
-constexpr std::string_view begin_transfer = "begin";
+constexpr std::string_view begin_transfer =
+    "begin"; // not empty: with paged queues
 constexpr std::string_view records_transfer = "records"; // a list of writes
 constexpr std::string_view effect_transfer = "effect";
 constexpr std::string_view seal_transfer = "seal"; // the child's modulus
@@ -23,15 +24,13 @@ bool is_finished(const table_cursor& at) {
 
 } // namespace
 
-splitter::splitter(std::string_view region, partition_id partition, store& data,
-                   executor& runner, host_environment& environment,
-                   limits sizes)
-    : region_(region),
-      partition_(partition),
-      data_(data),
-      state_(data.split),
-      runner_(runner),
-      environment_(environment),
+splitter::splitter(host_context& context, outbox& sender, limits sizes)
+    : region_(context.type.name),
+      partition_(context.partition),
+      data_(context.data),
+      state_(data_.split),
+      outbox_(sender),
+      environment_(context.environment),
       limits_(sizes) {
 }
 
@@ -86,13 +85,23 @@ void splitter::set_modulus(std::uint32_t modulus) {
   state_.modulus = modulus;
   state_.child = 0;
   state_.copy = {};
-  runner_.keys_changed({partition_, modulus});
+  if (auto pauses = data_.pauses(); !pauses.empty()) {
+    pauses.erase_if(
+        [this](auto& one) { return one.has_key() && !owns(one.key()); });
+    data_.set_pauses(std::move(pauses));
+  }
 }
 
 // -- the parent ---------------------------------------------------------------
 
 bool splitter::moves(std::uint64_t hash) const {
   return key_range{growth_.child(), 2 * growth_.old_modulus()}.has_hash(hash);
+}
+
+// Both halves need all cursors. [INV-SPLIT-4]
+bool splitter::is_copied(table in, std::string_view key) const {
+  return in == table::clients ? data_.pages_queues()
+                              : moves(entity_hash(in, key));
 }
 
 destination splitter::to_child() const {
@@ -103,7 +112,7 @@ void splitter::watch_changes() {
   if (!is_copying())
     return data_.observe(nullptr);
   data_.observe([this](table in, std::string_view key, record_value value) {
-    if (moves(entity_hash(in, key)))
+    if (is_copied(in, key))
       add(in, key, value); // [INV-SPLIT-2]
   });
 }
@@ -118,7 +127,7 @@ void splitter::add(table in, std::string_view key, record_value value) {
 }
 
 sequence splitter::send(std::string_view type, std::string payload) {
-  return runner_.enqueue({.to = to_child(),
+  return outbox_.enqueue({.to = to_child(),
                           .type = std::string{type},
                           .payload = std::move(payload)});
 }
@@ -127,17 +136,22 @@ void splitter::flush() {
   if (collected_.size() == 0)
     return;
   send(records_transfer, collected_.take());
-  if (backlog() > limits_.backlog_bytes && is_copying()) {
-    state_.child = 0;
-    watch_changes();
-  }
+  if (backlog() > limits_.backlog_bytes)
+    restart_copy();
+}
+
+void splitter::restart_copy() {
+  if (!is_copying())
+    return;
+  state_.child = 0;
+  watch_changes();
 }
 
 void splitter::begin_copy() {
   state_.child = growth_.child();
   state_.attempt = growth_.attempt;
   state_.copy = {};
-  send(begin_transfer, {});
+  send(begin_transfer, data_.pages_queues() ? "1" : "");
   watch_changes();
 }
 
@@ -157,7 +171,10 @@ void splitter::visit_page(table_cursor& at, F visit) {
     return true;
   });
   at.key = next.value_or("");
-  if (!next && ++at.table == paged_tables.size())
+  if (!next
+      && ++at.table
+             == (data_.pages_queues() ? paged_tables.size()
+                                      : first_paged_tables))
     at.table = split_state::finished;
 }
 
@@ -181,7 +198,7 @@ void splitter::work() {
   if (is_finished(state_.copy))
     return seal();
   visit_page(state_.copy, [this](table in, auto key, auto value) {
-    if (moves(entity_hash(in, key)))
+    if (is_copied(in, key))
       add(in, key, value);
   });
   if (is_finished(state_.copy))
@@ -191,45 +208,45 @@ void splitter::work() {
 // Effects promise no order, and one may fail forever. Before the switch, a
 // stuck message delays only the split; after it, the child's outbox.
 bool splitter::is_ready() const {
-  bool is_copied = growth_.phase == split_phase::copying && is_copying()
-                   && is_finished(state_.copy)
-                   && backlog() < limits_.window_bytes;
-  if (!is_parent() || !(is_copied || is_sealed()))
+  bool is_complete = growth_.phase == split_phase::copying && is_copying()
+                     && is_finished(state_.copy)
+                     && backlog() < limits_.window_bytes;
+  if (!is_parent() || !(is_complete || is_sealed()))
     return false;
-  auto& outbox = data_.outbox();
-  return std::all_of(outbox.begin(), outbox.upper_bound(state_.mark),
+  auto& entries = data_.window().entries();
+  return std::all_of(entries.begin(), entries.upper_bound(state_.mark),
                      [](auto& one) { // [INV-SPLIT-5]
                        return one.second->to.kind == target_kind::effect;
                      });
 }
 
+// Paged inboxes are part of the copy instead.
 void splitter::move_parked() {
-  std::vector<std::pair<std::string, std::uint64_t>> moved;
-  for (auto& [key, waiting] : data_.inboxes())
-    if (moves(hash_of(key)))
-      for (auto& [number, message] : waiting.messages) {
-        write_list one{true};
-        one.put_parked(key, number, message);
-        each_write(one.take(), [this](auto... write) { add(write...); });
-        moved.emplace_back(key, number);
-      }
-  for (auto& [key, number] : moved)
-    data_.erase_parked(key, number);
+  data_.each_resident([this](queue& inbox, const queue_item& item) {
+    if (!moves(hash_of(inbox.id.key)))
+      return;
+    write_list one{true};
+    one.put_parked(inbox.id.key, item);
+    each_write(one.take(), [this](auto... write) { add(write...); });
+    data_.queues().remove(inbox, item);
+    data_.queues().save(inbox);
+  });
 }
 
 // An effect follows its entity, which gets the result. It keeps its id.
 void splitter::move_effects() {
   std::vector<outgoing_ptr> moved;
-  for (auto& [number, entry] : data_.outbox())
+  for (auto& [number, entry] : data_.window().entries())
     if (entry->to.kind == target_kind::effect && moves(hash_of(entry->key)))
       moved.push_back(entry);
   for (auto& entry : moved) {
-    send(effect_transfer,
-         joined_fields(entry->to.name, entry->key, entry->type, entry->payload,
-                       entry->sender,
-                       id_of(source_name(region_, partition_), *entry),
-                       entry->trace.packed()));
-    data_.erase_outgoing(entry->number);
+    if (!entry->queued_at) // otherwise the copy has it
+      send(effect_transfer,
+           joined_fields(entry->to.name, entry->key, entry->type,
+                         entry->payload, entry->sender,
+                         id_of(source_name(region_, partition_), *entry),
+                         entry->trace.packed()));
+    outbox_.withdraw(entry->number);
   }
 }
 
@@ -259,7 +276,8 @@ void splitter::purge_page() {
   std::vector<record> foreign;
   const key_range own{partition_, state_.modulus};
   visit_page(state_.purge, [&](table in, auto key, auto value) {
-    if (!own.has_hash(entity_hash(in, key)))
+    if (in == table::clients ? own.modulus == 0
+                             : !own.has_hash(entity_hash(in, key)))
       foreign.push_back({in, std::string{key}, std::string{value}});
   });
   for (auto& [in, key, value] : foreign)
@@ -276,8 +294,11 @@ bool splitter::receive(const batch_item& transfer) {
   if (transfer.type == begin_transfer) {
     data_.writes().touch();
     state_.child = 0;
+    if (!payload.empty())
+      data_.begin_paging();
+    bool has_cursors = data_.pages_queues() && !data_.clients().empty();
     // An earlier copy may have records that the parent has erased since.
-    if (data_.bytes() > 0 && is_finished(state_.purge))
+    if ((data_.bytes() > 0 || has_cursors) && is_finished(state_.purge))
       state_.purge = {};
     if (!is_finished(state_.purge))
       return false; // [INV-SPLIT-6]
@@ -293,7 +314,7 @@ bool splitter::receive(const batch_item& transfer) {
     read_fields(payload, effect.to.name, effect.key, effect.type,
                 effect.payload, effect.sender, effect.id);
     effect.trace = read_trace(payload);
-    runner_.enqueue(std::move(effect));
+    outbox_.enqueue(std::move(effect));
   } else {
     data_.inherit(payload);
   }

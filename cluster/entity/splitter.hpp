@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/executor.hpp>
+#include <troupe/cluster/entity/outbox.hpp>
 
 namespace troupe::entities {
 
@@ -38,12 +38,14 @@ public:
     std::size_t backlog_bytes = 32u << 20;
   };
 
-  splitter(std::string_view region, partition_id partition, store& data,
-           executor& runner, host_environment& environment, limits sizes);
+  splitter(host_context& context, outbox& sender, limits sizes);
 
   /// Takes the region's state from the map. It must be at least as new as the
   /// assignment of this owner, and never become older.
   void follow(const region_growth& growth);
+
+  /// A parent that is copying begins again.
+  void restart_copy();
 
   /// 0 while it must not serve.
   std::uint32_t modulus() const;
@@ -72,8 +74,9 @@ private:
   bool is_sealed() const;
   bool is_copying() const;
   bool moves(std::uint64_t hash) const;
+  bool is_copied(table in, std::string_view key) const;
   destination to_child() const;
-  std::size_t backlog() const { return data_.outbox_bytes(to_child()); }
+  std::size_t backlog() const { return data_.window().bytes_for(to_child()); }
   bool has_copy_work() const;
 
   void set_modulus(std::uint32_t modulus);
@@ -92,7 +95,7 @@ private:
   partition_id partition_;
   store& data_;
   split_state& state_;
-  executor& runner_;
+  outbox& outbox_;
   host_environment& environment_;
   limits limits_;
   region_growth growth_;

@@ -8,6 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/entity/client_table.hpp>
+#include <troupe/cluster/entity/outbox_window.hpp>
+#include <troupe/cluster/entity/pause_list.hpp>
+#include <troupe/cluster/entity/queue_table.hpp>
 #include <troupe/cluster/entity/reply_table.hpp>
 #include <troupe/cluster/entity/timer_table.hpp>
 #include <troupe/cluster/entity/watch_table.hpp>
@@ -21,7 +25,10 @@ namespace troupe::entities {
 class store {
 public:
   /// Without a source, all data stays in memory and no writes are collected.
-  explicit store(record_source* source) : context_{source} {}
+  explicit store(record_source* source)
+      : limits(source ? size_limits{} : limits_in_memory), context_{source} {}
+
+  size_limits limits;
 
   // -- persistence (store_format.cpp) -----------------------------------------
 
@@ -34,7 +41,10 @@ public:
   std::string snapshot();
   /// The size of the paged tables: on disk if they are durable, else in memory.
   std::size_t bytes() const;
-  std::size_t bytes_max() const;
+  std::size_t bytes_max() const { return limits.partition_bytes; }
+  std::size_t free_bytes() const {
+    return bytes_max() - std::min(bytes(), bytes_max());
+  }
   /// The size of the paged records, as counted when they were written.
   std::uint64_t stored_bytes() const { return context_.stored_bytes; }
 
@@ -65,8 +75,9 @@ public:
   }
   /// Applies and logs a list of another partition's writes.
   void inherit(std::string_view list);
-  /// The records that a child needs to deduplicate as this partition does.
-  void copy_cursors(write_list& to) const;
+  /// The records that a child needs to deduplicate and pause as this partition
+  /// does, unless the copy of the paged tables has them.
+  void copy_cursors(write_list& to);
   /// The inherited feed positions since the last call, as StreamPlaces.
   std::vector<std::string> take_feed_positions() {
     return std::exchange(feed_positions_, {});
@@ -83,29 +94,47 @@ public:
   paged_table& maps() { return maps_; }
   paged_table& map_entries() { return map_entries_; }
 
-  const text_map<inbox>& inboxes() const { return inboxes_; }
-  std::size_t parked_count() const { return parked_count_; }
-  const inbox* inbox_of(std::string_view key) const;
-  void park(std::string_view key, parked_message message);
-  bool erase_parked(std::string_view key, std::uint64_t number);
+  // -- pending work -----------------------------------------------------------
+
+  /// Before `map_level_queues`, the only queues are inboxes, which are
+  /// resident, and the outbox window has no limit.
+  bool pages_queues() const { return context_.has_queues; }
+  void begin_paging() { context_.has_queues = true; }
+  /// Resident inboxes are left. Until they have moved, `queues` is incomplete.
+  bool is_migrating() const { return pages_queues() && !resident_.empty(); }
+  void migrate_page(wall_time now);
+  /// Visits the resident inboxes, with their messages one by one.
+  void
+  each_resident(const std::function<void(queue&, const queue_item&)>& visit);
+
+  queue_table& queues() { return pages_queues() ? queues_ : resident_; }
+  std::uint64_t next_item_number() { return ++last_item_; }
+  /// The limit for one queue of one key.
+  std::size_t backlog_bytes_max() const {
+    return pages_queues()
+               ? limits.backlog_bytes
+               : std::min(limits.backlog_bytes, limits_in_memory.backlog_bytes);
+  }
+
+  /// Takes an entity out of its timers' lines, unless one of them still waits.
+  void forget_waiting_timers(std::string_view key);
+
+  const pause_list& pauses() const { return pauses_; }
+  void set_pauses(pause_list next);
+  /// Grows with each change.
+  std::uint64_t pauses_version() const {
+    return pauses_.stored.generation() * (pauses_max + 1)
+           + pauses_.stored.filters().size();
+  }
 
   // -- channels ---------------------------------------------------------------
 
-  const std::map<sequence, outgoing_ptr>& outbox() const { return outbox_; }
-  std::size_t outbox_bytes(const destination& to) const;
-  void put_outgoing(outgoing entry);
-  void erase_outgoing(sequence number);
+  outbox_window& window() { return window_; }
 
   sequence last_from(std::string_view source) const;
   void put_source(std::string_view source, sequence last);
 
-  const client_cursor* client(std::string_view id) const;
-  void put_client(std::string_view id, client_cursor cursor);
-  /// The latest use of any client cursor that has expired.
-  wall_time watermark() const { return watermark_; }
-
-  /// Removes the replies from cursors that are older than `scrub_age`.
-  void scrub_clients(wall_time now);
+  client_table& clients() { return clients_; }
 
   reply_table& recorded() { return recorded_; }
   const reply_table& recorded() const { return recorded_; }
@@ -113,17 +142,12 @@ public:
   // -- expiry -----------------------------------------------------------------
 
   uptime running{}; // stored in `table::meta`
-
-  /// No cursor becomes idle earlier.
-  uptime clients_expire() const { return clients_expire_; }
-  /// Removes the replies from idle cursors, and erases all but `count_max` of
-  /// these cursors.
-  void expire_clients(std::size_t count_max);
+  /// How far the clock of the queues is ahead of that. Stored likewise.
+  uptime retry_lead{};
 
 private:
-  void put_parked(std::string_view key, std::uint64_t number,
-                  parked_message message);
-  void drop_replies(std::string_view id, client_cursor& cursor);
+  void put_pauses(write_list& to) const;
+  void apply_parked(std::string_view key, record_value value);
   std::string meta() const;
   void apply_put(table in, std::string_view key, std::string_view value);
   void apply_erase(table in, std::string_view key);
@@ -131,9 +155,11 @@ private:
   table_context context_;
   paged_table states_{table::states, context_};
   timer_table timers_{context_};
-  reply_table recorded_{context_};
+  reply_table recorded_{context_, limits};
   paged_table maps_{table::maps, context_};
   paged_table map_entries_{table::map_entries, context_};
+  queue_table queues_{context_};
+  client_table clients_{context_};
   /// In the order of `paged_tables`.
   std::array<paged_table*, paged_tables.size()> paged_{
       &states_,
@@ -142,18 +168,20 @@ private:
       &recorded_.replies,
       &recorded_.expiries.records,
       &maps_,
-      &map_entries_};
+      &map_entries_,
+      &queues_.heads,
+      &queues_.items,
+      &queues_.turns,
+      &recorded_.usage,
+      &clients_.cursors};
   std::size_t unevictable_bytes_ = 0; // at the current `applied_entry`
   std::string logged_meta_;
-  text_map<inbox> inboxes_;
-  std::uint64_t last_parked_ = 0;
-  std::size_t parked_count_ = 0;
-  std::map<sequence, outgoing_ptr> outbox_;
-  std::map<destination, std::size_t> outbox_bytes_;
+  table_context in_memory_{nullptr};
+  queue_table resident_{in_memory_, &context_.writes};
+  std::uint64_t last_item_ = 0;
+  pause_list pauses_;
+  outbox_window window_{context_.writes, limits};
   text_map<sequence> sources_;
-  text_map<client_cursor> clients_;
-  uptime clients_expire_ = uptime::max();
-  wall_time watermark_{};
   std::vector<std::string> feed_positions_;
 };
 

@@ -6,6 +6,8 @@
 
 namespace troupe::entities {
 
+static constexpr std::string_view pauses_key = "pauses"; // in `table::meta`
+
 // -- encoding -----------------------------------------------------------------
 
 bool write_list::begin_write(table in, bool erases) {
@@ -52,10 +54,9 @@ void write_list::put_record(table in, std::string_view key,
     put_fields(bytes_, in, key, value);
 }
 
-void write_list::put_parked(std::string_view key, std::uint64_t number,
-                            const parked_message& x) {
-  put_traced(table::parked, joined_fields(key, number), x.trace, x.type,
-             x.payload, x.timer_name);
+void write_list::put_parked(std::string_view key, const queue_item& x) {
+  put_traced(table::parked, joined_fields(key, x.position.number), x.trace,
+             x.type, x.payload, x.name);
 }
 
 void write_list::put_outgoing(const outgoing& x) {
@@ -68,26 +69,35 @@ void write_list::put_source(std::string_view id, sequence last) {
   put(table::sources, id, last.epoch, last.counter);
 }
 
-void write_list::put_client(std::string_view id, const client_cursor& x) {
-  put(table::clients, id, x.last, x.used, x.replies, x.active_at);
+void store::put_pauses(write_list& to) const {
+  if (auto bytes = pauses_.stored.SerializeAsString(); !bytes.empty())
+    to.put_record(table::meta, pauses_key, bytes);
 }
 
 std::string store::meta() const {
-  return joined_fields(
-      watermark_, last_parked_, context_.stored_bytes, timers_.schedule.count,
-      recorded_.expiries.count, split.modulus, split.child, split.attempt,
-      split.mark.epoch, split.mark.counter, split.copy.table, split.copy.key,
-      split.purge.table, split.purge.key, running, timers_.latest_time);
+  auto bytes = joined_fields(
+      clients_.watermark, last_item_, context_.stored_bytes,
+      timers_.schedule.count, recorded_.expiries.count, split.modulus,
+      split.child, split.attempt, split.mark.epoch, split.mark.counter,
+      split.copy.table, split.copy.key, split.purge.table, split.purge.key,
+      running, timers_.latest_time);
+  if (pages_queues())
+    put_fields(bytes, retry_lead, queues_.encode_totals());
+  return bytes;
 }
 
-void store::copy_cursors(write_list& to) const {
-  to.put_record(
-      table::meta, {},
-      joined_fields(watermark_, last_parked_, running, timers_.latest_time));
+void store::copy_cursors(write_list& to) {
+  to.put_record(table::meta, {},
+                joined_fields(clients_.watermark, last_item_, running,
+                              timers_.latest_time, retry_lead));
   for (auto& [id, last] : sources_)
     to.put_source(id, last);
-  for (auto& [id, cursor] : clients_)
-    to.put_client(id, cursor);
+  put_pauses(to);
+  if (!pages_queues())
+    clients_.cursors.scan({}, {}, [&](auto id, auto cursor) {
+      to.put_record(table::clients, id, cursor);
+      return true;
+    });
 }
 
 std::string store::take_writes() {
@@ -107,15 +117,14 @@ std::string store::snapshot() {
       all.put_record(paged_tables[i], key, value);
       return true;
     });
-  for (auto& [key, waiting] : inboxes_)
-    for (auto& [number, message] : waiting.messages)
-      all.put_parked(key, number, message);
-  for (auto& [number, entry] : outbox_)
-    all.put_outgoing(*entry);
+  each_resident(
+      [&](auto& inbox, auto& item) { all.put_parked(inbox.id.key, item); });
+  for (auto& [number, entry] : window_.entries())
+    if (!entry->queued_at)
+      all.put_outgoing(*entry);
   for (auto& [id, last] : sources_)
     all.put_source(id, last);
-  for (auto& [id, cursor] : clients_)
-    all.put_client(id, cursor);
+  put_pauses(all);
   return all.take();
 }
 
@@ -140,25 +149,38 @@ void store::inherit(std::string_view list) {
     if (std::ranges::count(paged_tables, in) > 0)
       return replace_record(in, key, paged(in).find(key), value);
     auto rest = value.value_or("");
-    if (in == table::meta) {
-      read_fields(rest, watermark_, last_parked_);
-      return read_added_fields(rest, running, timers_.latest_time);
+    if (in == table::meta && key.empty()) {
+      clients_.expire_soon();
+      read_fields(rest, clients_.watermark, last_item_);
+      read_added_fields(rest, running, timers_.latest_time);
+      return read_added_fields(rest, retry_lead);
     }
-    if (in == table::places)
+    if (in == table::places || in == table::meta)
       writes().put_record(in, key, rest);
     apply_put(in, key, rest);
   });
 }
 
+// The message counts as parked, and is retried at once.
+void store::apply_parked(std::string_view key, record_value value) {
+  queue_id id;
+  queue_item item;
+  read_fields(key, id.key, item.position.number);
+  auto inbox = resident_.get(std::move(id));
+  if (auto before = resident_.item_at(inbox, item.position))
+    resident_.remove(inbox, *before);
+  if (value) {
+    read_fields(*value, item.type, item.payload, item.name);
+    item.trace = read_trace(*value);
+    resident_.add(inbox, std::move(item));
+  }
+  inbox.is_parked = true;
+  resident_.save(inbox);
+}
+
 void store::apply_put(table in, std::string_view key, std::string_view value) {
   if (in == table::parked) {
-    std::string_view entity;
-    std::uint64_t number = 0;
-    parked_message x;
-    read_fields(key, entity, number);
-    read_fields(value, x.type, x.payload, x.timer_name);
-    x.trace = read_trace(value);
-    put_parked(entity, number, std::move(x));
+    apply_parked(key, value);
   } else if (in == table::outbox) {
     outgoing x;
     read_fields(key, x.number.epoch, x.number.counter);
@@ -167,23 +189,25 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     if (x.to.kind > target_kind::child)
       throw malformed_data{};
     x.trace = read_trace(value);
-    put_outgoing(std::move(x));
+    window_.put(std::move(x));
   } else if (in == table::sources) {
     sequence last;
     read_fields(value, last.epoch, last.counter);
     put_source(key, last);
-  } else if (in == table::clients) {
-    client_cursor x;
-    read_fields(value, x.last, x.used, x.replies);
-    read_added_fields(value, x.active_at);
-    put_client(key, std::move(x));
+  } else if (in == table::meta && key == pauses_key) {
+    if (!pauses_.stored.ParseFromString(std::string{value}))
+      throw malformed_data{};
   } else if (in == table::meta) {
-    read_fields(value, watermark_, last_parked_, context_.stored_bytes,
+    read_fields(value, clients_.watermark, last_item_, context_.stored_bytes,
                 timers_.schedule.count, recorded_.expiries.count, split.modulus,
                 split.child, split.attempt, split.mark.epoch,
                 split.mark.counter, split.copy.table, split.copy.key,
                 split.purge.table, split.purge.key);
     read_added_fields(value, running, timers_.latest_time);
+    context_.has_queues = !value.empty();
+    std::string_view totals;
+    read_added_fields(value, retry_lead, totals);
+    queues_.decode_totals(totals);
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
   } else if (in == table::base && context_.source) {
@@ -200,14 +224,10 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
 void store::apply_erase(table in, std::string_view key) {
   sequence number;
   if (in == table::parked) {
-    std::string_view entity;
-    read_fields(key, entity, number.counter);
-    erase_parked(entity, number.counter);
+    apply_parked(key, std::nullopt);
   } else if (in == table::outbox) {
     read_fields(key, number.epoch, number.counter);
-    erase_outgoing(number);
-  } else if (in == table::clients) {
-    clients_.erase(std::string{key});
+    window_.take(number);
   } else {
     throw malformed_data{};
   }

@@ -5,6 +5,7 @@ namespace troupe::entities {
 static timer decode_timer(std::string_view bytes) {
   timer value;
   read_fields(bytes, value.due, value.period, value.type, value.payload);
+  read_added_fields(bytes, value.is_skipped);
   return value;
 }
 
@@ -35,9 +36,20 @@ void timer_table::put(std::string_view key, std::string_view name,
   unschedule(key, name, all);
   all.emplace(name, fires_at);
   write_names(key, all);
-  schedule.add(
-      fires_at, joined_fields(key, name),
-      joined_fields(value.due, value.period, value.type, value.payload));
+  auto bytes =
+      joined_fields(value.due, value.period, value.type, value.payload);
+  if (value.is_skipped)
+    put_fields(bytes, value.is_skipped);
+  schedule.add(fires_at, joined_fields(key, name), bytes);
+}
+
+void timer_table::mark_skipped(std::string_view key, std::string_view name) {
+  auto all = of(key);
+  if (auto found = all.find(name); found != all.end()) {
+    auto value = get(key, name, found->second);
+    value.is_skipped = true;
+    put(key, name, value, found->second);
+  }
 }
 
 void timer_table::erase(std::string_view key, std::string_view name) {
@@ -70,9 +82,21 @@ static named_timer timer_in(const time_index::item& item) {
   return found;
 }
 
-std::optional<named_timer> timer_table::first_due(wall_time now) {
+std::optional<named_timer> timer_table::first_due(wall_time now,
+                                                  key_range own) {
   auto items = schedule.due(now, 1);
-  return items.empty() ? std::nullopt : std::optional{timer_in(items[0])};
+  if (items.empty())
+    return std::nullopt;
+  auto first = timer_in(items[0]);
+  if (!own.has(first.key))
+    return first;
+  // Overdue timers of one entity fire in the order of their due times.
+  for (auto& [name, fires_at] : of(first.key))
+    if (fires_at == first.fires_at && name != first.name)
+      if (auto other = get(first.key, name, fires_at);
+          other.due < first.value.due)
+        first = {first.key, name, std::move(other), fires_at};
+  return first;
 }
 
 // -- when the time goes back --------------------------------------------------

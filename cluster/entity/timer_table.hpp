@@ -6,6 +6,9 @@
 
 namespace troupe::entities {
 
+/// The place in the schedule of timers that wait in a line.
+inline constexpr wall_time end_of_time{std::chrono::milliseconds{1LL << 62}};
+
 struct named_timer {
   std::string key; // of the entity
   std::string name;
@@ -24,12 +27,13 @@ public:
   text_map<wall_time> of(std::string_view key);
   static text_map<wall_time> decode_names(std::string_view rest);
   timer get(std::string_view key, std::string_view name, wall_time fires_at);
-  /// `fires_at` is later than the timer's `due` under backpressure, and
-  /// earlier after the time has gone back.
+  /// `fires_at` is later than the timer's `due` if that had passed or it waits,
+  /// and earlier after the time has gone back.
   void put(std::string_view key, std::string_view name, const timer& value,
            wall_time fires_at);
+  void mark_skipped(std::string_view key, std::string_view name);
   void erase(std::string_view key, std::string_view name);
-  std::optional<named_timer> first_due(wall_time now);
+  std::optional<named_timer> first_due(wall_time now, key_range own);
 
   /// Notices if the time has gone back. A pass over the schedule then brings
   /// repeating timers to at most one period ahead. [INV-ENTITY-12]

@@ -82,7 +82,7 @@ bool transaction::grows() const {
          || timer_count() > data_.timers().of(key).size();
 }
 
-void transaction::commit(sequence& last) {
+void transaction::commit() {
   if (edited)
     data_.states().replace(key, stored_, new_state);
   else if (erased_)
@@ -91,22 +91,28 @@ void transaction::commit(sequence& last) {
     data_.watches.changed(key);
   if (maps_)
     maps_->commit();
+  if (!timers_.empty())
+    commit_timers();
+}
+
+void transaction::commit_timers() {
+  auto& queues = data_.queues();
   for (auto& [name, change] : timers_) {
     // A timer that is replaced or cancelled must not fire from the inbox.
-    if (auto* waiting = data_.inbox_of(key))
-      if (auto found = waiting->by_timer.find(name);
-          found != waiting->by_timer.end())
-        data_.erase_parked(key, found->second);
+    if (auto inbox = queues.inbox_of(key); inbox && !name.empty())
+      for (auto& [same, number] : queues.named(*inbox, name)) {
+        if (queues.read(*inbox, 1).at(0).position.number == number)
+          inbox->unpark(data_.running + data_.retry_lead);
+        queues.remove(*inbox, queues.item_at(*inbox, {{}, number}).value());
+        queues.save(*inbox);
+      }
+    // A past time does not overtake the timers that wait. [INV-ENTITY-14]
     if (change)
-      data_.timers().put(key, name, *change, change->due);
+      data_.timers().put(key, name, *change, std::max(change->due, now));
     else
       data_.timers().erase(key, name);
   }
-  for (auto& entry : sends_) {
-    ++last.counter;
-    entry.number = last;
-    data_.put_outgoing(std::move(entry));
-  }
+  data_.forget_waiting_timers(key);
 }
 
 // -- the handler's side -------------------------------------------------------
@@ -164,8 +170,8 @@ void transaction::erase() {
   timers_.clear();
   for (auto& [name, one] : data_.timers().of(key))
     cancel_timer(name);
-  if (auto* waiting = data_.inbox_of(key))
-    for (auto& [name, number] : waiting->by_timer)
+  if (auto inbox = data_.queues().inbox_of(key))
+    for (auto& [name, number] : data_.queues().named(*inbox))
       cancel_timer(name);
 }
 

@@ -24,11 +24,16 @@ enum class table : std::uint8_t {
   expiries = 'X', // of `recorded`, by time
   maps = 'L',     // by entity
   map_entries = 'K',
+  clients = 'C',
+  // Paged, from `map_level_queues` on.
+  queues = 'H',
+  queue_items = 'U',
+  lines = 'W',
+  reply_usage = 'R', // by the hash of the entity
   // Resident: an owner loads all records.
-  parked = 'Q',
+  parked = 'Q', // the inboxes before `map_level_queues`
   outbox = 'O',
   sources = 'S',
-  clients = 'C',
   meta = 'M',
   /// Feed positions. The log has them beside the lists, unless they were
   /// inherited in a split.
@@ -37,11 +42,15 @@ enum class table : std::uint8_t {
   base = 'B',
 };
 
+/// The order is stored, in the cursors of splits.
 inline constexpr std::array paged_tables{
-    table::states,   table::timer_names, table::timers,     table::recorded,
-    table::expiries, table::maps,        table::map_entries};
-inline constexpr std::array resident_tables{
-    table::meta, table::parked, table::outbox, table::sources, table::clients};
+    table::states,      table::timer_names, table::timers,      table::recorded,
+    table::expiries,    table::maps,        table::map_entries, table::queues,
+    table::queue_items, table::lines,       table::reply_usage, table::clients};
+/// Before `map_level_queues`, a split passes over only so many of them.
+inline constexpr std::size_t first_paged_tables = 7;
+inline constexpr std::array resident_tables{table::meta, table::parked,
+                                            table::outbox, table::sources};
 
 inline constexpr std::string_view list_header = "TE\1";
 inline constexpr std::uint8_t deletion_bit = 'a' - 'A';

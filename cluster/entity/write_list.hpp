@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/records.hpp>
+#include <troupe/cluster/entity/queue.hpp>
 #include <troupe/cluster/entity/write_format.hpp>
 
 namespace troupe::entities {
@@ -16,11 +16,9 @@ public:
   explicit write_list(bool enabled) : enabled_(enabled) {}
 
   void put_record(table in, std::string_view key, std::string_view value);
-  void put_parked(std::string_view key, std::uint64_t number,
-                  const parked_message& x);
+  void put_parked(std::string_view key, const queue_item& x);
   void put_outgoing(const outgoing& x);
   void put_source(std::string_view id, sequence last);
-  void put_client(std::string_view id, const client_cursor& x);
   void erase(table in, std::string_view key);
   /// Forces a log entry, even if nothing has changed.
   void touch() { begin_write(table::meta, false); }

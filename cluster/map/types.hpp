@@ -49,7 +49,8 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// waits for no second disk. 12: a region can be deleted. 13: a keeper whose
 /// program lacks the region stays one. 14: crash reports, suspended partitions,
 /// the removal of nodes, feed commands, backups, and regions of entities.
-inline constexpr std::uint32_t map_level_newest = 14;
+/// 15: the pending work of entities is paged, and can be paused.
+inline constexpr std::uint32_t map_level_newest = 15;
 inline constexpr std::uint32_t map_level_durable = 3;
 inline constexpr std::uint32_t map_level_causes = 5;
 inline constexpr std::uint32_t map_level_wishes = 6;
@@ -64,6 +65,7 @@ inline constexpr std::uint32_t map_level_containment = 14;
 /// Backups, restores and compactions.
 inline constexpr std::uint32_t map_level_backups = 14;
 inline constexpr std::uint32_t map_level_entities = 14;
+inline constexpr std::uint32_t map_level_queues = 15;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

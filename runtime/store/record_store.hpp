@@ -43,6 +43,7 @@ public:
   void reopen();
 
   std::unique_ptr<entities::record_source> open(partition_key key) override;
+  bool has_failed() const override { return is_stalled(boot_time::min()); }
   bool is_stalled(boot_time now) const override {
     return now >= stalls_at.load();
   }

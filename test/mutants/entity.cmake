@@ -7,7 +7,7 @@ mutant(entity_cursor_is_not_logged sim_entity cluster/entity/store.cpp
 mutant(entity_timer_is_not_consumed_in_the_log sim_entity cluster/entity/paged_table.cpp
   "context_.writes.erase(" "if (letter_ != table::timers) context_.writes.erase(" ${random})
 # INV-ENTITY-2
-mutant(entity_message_leaves_before_its_commit sim_entity cluster/entity/host.cpp
+mutant(entity_message_leaves_before_its_commit sim_entity cluster/entity/outbox.cpp
   " && i->first <= committed" "" ${random})
 mutant(entity_partition_sends_at_once actor_entity actors/entity/entity_partition.cpp
   "when_kept([" "std::invoke([" "*run after the commit*")
@@ -20,7 +20,7 @@ mutant(entity_batch_overtakes_a_lost_one sim_entity cluster/entity/channel.cpp
   "  in_flight_ = 0;" "  std::rotate(items_.begin(), end, items_.end()); in_flight_ = 0;"
   ${random})
 # INV-ENTITY-5
-mutant(entity_sequence_has_no_epoch sim_entity cluster/entity/executor.cpp
+mutant(entity_sequence_has_no_epoch sim_entity cluster/entity/outbox.cpp
   "= owner_epoch.value;" "= 0;" ${random})
 # INV-ENTITY-6
 mutant(entity_refusal_is_not_kept sim_entity cluster/entity/host.cpp
@@ -32,9 +32,9 @@ mutant(entity_call_outlives_its_cursor sim_entity cluster/entity/host.cpp
   "session.is_expired()" "false" ${random})
 # INV-ENTITY-8
 mutant(entity_full_outbox_refuses_messages sim_entity cluster/entity/host.cpp
-  "    return {};
-  if (!writable_)" "    return {};
-  if (!writable_ || data_.outbox().size() >= 5)" "*two full outboxes*")
+  "    if (!writable_)
+      return disk_is_full;" "    if (!writable_ || data_.window().entries().size() >= 2)
+      return disk_is_full;" "*two full outboxes*")
 # INV-ENTITY-9
 mutant(entity_retry_ends_with_overloaded sim_entity cluster/entity/channel.cpp
   "(item->message || item->may_have_run)" "item->message" ${random})
@@ -53,8 +53,8 @@ mutant(entity_job_gets_a_new_id actor_entity actors/entity/job_runner.cpp
 # INV-SPLIT-1
 mutant(split_accepts_any_modulus sim_entity cluster/entity/host.cpp
   "header.modulus != splitter_.modulus()" "splitter_.modulus() == 0" "splits:*")
-mutant(split_parent_fires_moved_timers sim_entity cluster/entity/executor.cpp
-  "!own_.has(key)" "false" "splits:*")
+mutant(split_parent_fires_moved_timers sim_entity cluster/entity/timer_runner.cpp
+  "!context_.own().has(key)" "false" "splits:*")
 mutant(split_feed_names_no_modulus actor_entity actors/partition/feed_offsets.cpp
   "what.modulus > 0" "false" "*feed continues*")
 # INV-SPLIT-2
@@ -106,3 +106,29 @@ mutant(entity_job_starts_regardless actor_entity actors/entity/job_runner.cpp
 # INV-TIME-1
 mutant(time_follows_one_clock actor_entity cluster/node/cluster_clock.cpp
   "clocks[majority - 1]" "clocks[clocks.size() - majority]" "*one wrong clock*")
+# INV-ENTITY-14
+mutant(entity_past_timer_goes_first sim_entity cluster/entity/transaction.cpp
+  "std::max(change->due, now)" "change->due" "isolation:*")
+mutant(entity_calls_do_not_take_turns sim_entity cluster/entity/channel.cpp
+  "is_busy ? &key : nullptr" "is_busy && false ? &key : nullptr" "isolation:*")
+mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/scheduler.cpp
+  "void scheduler::run() {" "void scheduler::run() { party_ = woken_queues;" "isolation:*")
+mutant(entity_key_takes_all_threads sim_entity cluster/entity/effect_turns.hpp
+  "free_[i] > 0" "free_[0] > 0" test/sim/entity/world.cpp "isolation:*")
+# INV-ENTITY-15
+mutant(entity_window_has_no_limit sim_entity cluster/entity/outbox.cpp
+  "window_.has_room(entry.to, entry.flow)" "true" "isolation:*")
+mutant(entity_step_has_no_limit sim_entity cluster/entity/step_budget.hpp
+  "|| data_.writes().size() >= data_.limits.step_bytes" "" cluster/entity/*.cpp "isolation:*")
+# INV-ENTITY-16
+mutant(entity_pressure_hits_neighbours sim_entity cluster/entity/backpressure.cpp
+  "remote_key, to.name, key)" "remote_key, to.name, key.empty())" "*only calls that add*")
+mutant(entity_loop_is_not_slowed sim_entity cluster/entity/backpressure.cpp
+  "output.count > 1" "false" "*a loop slows down*")
+mutant(entity_cycle_waits_forever sim_entity cluster/entity/backpressure.cpp
+  "std::min(60.0," "std::max(6000.0," "*a loop slows down*")
+# INV-ENTITY-4, with queues
+mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/outbox.cpp
+  "enters && earlier.count == 0" "enters" ${random})
+mutant(entity_overtaken_call_keeps_its_number sim_entity cluster/entity/channel.cpp
+  "(*i)->number > highest_" "true" "*calls overtake*")

@@ -72,6 +72,8 @@ public:
                      + std::to_string(cut.marks_size()) + " partitions, "
                      + std::to_string(files.bytes() >> 20) + " MiB");
     }
+    if (auto level = cluster_.map().level(); level >= map_level_queues)
+      files.manifest.set_map_level(level);
     files.finish();
     record(cut.time_ms());
   }

@@ -84,6 +84,11 @@ private:
       throw failure{exit_code::refused,
                     "this cluster's epochs are not above those in the backup",
                     "start a new cluster, on machines with correct clocks"};
+    if (cluster_.map().level() < files_.manifest.map_level())
+      throw failure{exit_code::refused,
+                    "the backup needs map level "
+                        + std::to_string(files_.manifest.map_level()),
+                    "upgrade all nodes, then: troupectl upgrade finish"};
     for (auto& [id, node] : cluster_.map().nodes())
       if (node.is_member() && node.liveness != liveness::up)
         throw failure{exit_code::refused,

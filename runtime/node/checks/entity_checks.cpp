@@ -18,7 +18,7 @@ static void check_totals(const std::string& node, const std::string& region,
   };
   if (sum.parked_entities > 0)
     add<messages_parked>(found, node, region, sum.parked_entities);
-  else if (sum.oldest_message > overdue_after)
+  if (sum.oldest_message > overdue_after)
     name_key(add<messages_overdue>(found, node, region,
                                    seconds_of(sum.oldest_message)));
   if (sum.oldest_timer > overdue_after)

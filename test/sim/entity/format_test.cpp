@@ -24,19 +24,21 @@ const auto every_table = "TE\1"
                          "X\11\200\0\0\0\0\0\0\10i\0"
                          "L\1k\11\1m\0\1V\1\45\1e"
                          "K\5\1k\1me\3val"
+                         "C\1c\3\11\6\0"
                          "Q\3\1k\1\6\1N\1p\1t"
                          "O\2\7\1\14\0\1r\3\1k\1N\1p\0\0"
-                         "S\3r/0\2\7\4"
-                         "C\1c\3\11\6\0"s;
+                         "S\3r/0\2\7\4"s;
 
-/// The same with the uptimes and the latest time, which came later.
+/// The same with the uptimes, the latest time and a reply's size, which came
+/// later.
 std::string with_times(std::string list) {
   using boost::replace_first;
   replace_first(list, "M\0\17\0\1\131\1\1\4\6\1\7\2\1\1k\2\0"s,
-                "M\0\21\0\1\132\1\1\4\6\1\7\2\1\1k\2\0\12\13"s);
+                "M\0\21\0\1\135\1\1\4\6\1\7\2\1\1k\2\0\12\13"s);
   replace_first(list, "I\1i\11\10\3\0\1R\1p\1k"s,
                 "I\1i\12\10\3\0\1R\1p\1k\14"s);
   replace_first(list, "C\1c\3\11\6\0"s, "C\1c\4\11\6\0\7"s);
+  replace_first(list, "\10i\0"s, "\10i\3\12\0\14"s);
   return list;
 }
 
@@ -67,10 +69,15 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
   put_entry("val");
   data.timers().put("k", "t", {troupe::wall_time{5ms}, 2ms, "R", "p"},
                     troupe::wall_time{5ms});
-  data.park("k", {"N", "p", "t"});
-  data.put_outgoing({{7, 1}, {target_kind::entity, 3, "r"}, "k", "N", "p"});
+  queue inbox{{"k"}};
+  data.queues().add(inbox, {.type = "N",
+                            .payload = "p",
+                            .name = "t",
+                            .position = {{}, data.next_item_number()}});
+  data.queues().save(inbox);
+  data.window().put({{7, 1}, {target_kind::entity, 3, "r"}, "k", "N", "p"});
   data.put_source("r/0", {7, 4});
-  data.put_client("c", {9, troupe::wall_time{6ms}, {}, 7ms});
+  data.clients().put("c", {9, troupe::wall_time{6ms}, {}, 7ms});
   data.recorded().put("i",
                       {troupe::wall_time{8ms}, 3, {}, "R", "p", "k", 12ms});
   data.running = 10ms;
@@ -84,10 +91,11 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
   put_entry(std::nullopt);
   data.states().write("k", std::nullopt);
   data.timers().erase("k", "t");
-  data.erase_parked("k", 1);
-  data.erase_outgoing({7, 1});
-  data.recorded().expire(troupe::wall_time{2h}, data.running = 2h);
-  data.expire_clients(0);
+  data.queues().remove(inbox, data.queues().read(inbox, 1).at(0));
+  data.queues().save(inbox);
+  data.window().take({7, 1});
+  data.recorded().expire(troupe::wall_time{2h}, data.running = 2h, {});
+  data.clients().expire(data.running, 0, 1);
   data.running = 10ms;
   replica.apply(data.take_writes());
   CHECK(replica.snapshot()
@@ -97,14 +105,29 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
                     troupe::test::has_text("newer release"));
 }
 
+TEST_CASE("entity format: parked messages move to fixed paged records",
+          "[sim][entity]") {
+  store data{nullptr};
+  data.apply("TE\1Q\3\1k\1\6\1N\1p\1t");
+  data.begin_paging();
+  data.migrate_page(troupe::wall_time{5ms});
+  CHECK_FALSE(data.is_migrating());
+  auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
+  CHECK(data.snapshot().ends_with(
+      "\12\3\1\0\0\1\1\243\1\1\1"s // the totals, at the end of the meta record
+      + "H\6" + id + "\16\1\1\243\1\0\1\1r\0\1\0\0\0\0"s + "U\27" + id + 'i'
+      + zero + "\0\0\0\0\0\0\0\1\14\1N\0\1t\5\0\0\0\243\1\0"s + "U\10" + id
+      + "nt\3\1\1p" + "W\20\1r" + zero + id + '\0'));
+}
+
 TEST_CASE("entity format: records without uptimes are read", "[sim][entity]") {
   store data{nullptr};
   data.apply(with_times(every_table));
   data.apply(every_table); // an owner of the last release has taken over
   CHECK(data.running == 0ms);
   CHECK(data.split.modulus == 4);
-  CHECK(data.client("c")->last == 9);
-  CHECK(data.client("c")->active_at == 0ms);
+  CHECK(data.clients().find("c")->last == 9);
+  CHECK(data.clients().find("c")->active_at == 0ms);
   CHECK(data.recorded().find("i")->key == "k");
   CHECK(data.recorded().find("i")->held_until == 0ms);
 }
@@ -145,10 +168,11 @@ TEST_CASE("entity format: corrupt batches and replies end each call once",
   troupe::raft::random_engine random{1};
   for (int i = 0; i < 3000; ++i) {
     world w{1};
-    channel sender;
+    std::uint64_t last = 2;
+    channel sender{last, batch_bytes_max};
     for (std::uint64_t order : {1, 2}) {
       auto item = std::make_unique<queued_item>();
-      item->order = order;
+      item->number = item->order = order;
       item->request = {item_kind::call, "probe", "k0", name_of<Step>(),
                        "\10\1"};
       sender.push(std::move(item));
@@ -172,8 +196,9 @@ TEST_CASE("entity format: a trace context follows the fields of a message",
                  + "O\2\7\1\107\0\1r\3\1k\1N\1p\0\0\72"s + parent + "v=1";
   store data{nullptr};
   data.apply("TE\1" + records);
-  CHECK(data.outbox().at({7, 1})->trace.packed() == trace.packed());
-  CHECK(data.inbox_of("k")->messages.at(1).trace.packed() == trace.packed());
+  CHECK(data.window().entries().at({7, 1})->trace.packed() == trace.packed());
+  auto inbox = data.queues().get({"k"});
+  CHECK(data.queues().read(inbox, 1).at(0).trace.packed() == trace.packed());
   CHECK(data.snapshot().ends_with(records));
 }
 

@@ -6,6 +6,27 @@ namespace probe {
 
 using namespace std::chrono_literals;
 
+// Some runs have tiny limits, and some are upgraded halfway.
+static world_options options_for(std::uint64_t seed) {
+  world_options options{.pages_queues = seed % 3 > 0};
+  if (seed % 2 == 1)
+    options.split = {1, 1000, 2000};
+  if (seed % 4 >= 2) {
+    options.sizes = tiny_limits;
+    options.batch_bytes = 400;
+  }
+  return options;
+}
+
+static void run_until_done(world& w, const ledger& calls,
+                           const auto& run_a_second) {
+  w.service = [](auto&) { return effect_fate::succeeds; };
+  for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
+    REQUIRE(rounds < 400);
+    run_a_second();
+  }
+}
+
 // Either all idle cursors are erased, or the time also goes back.
 static void choose_time_faults(world& w) {
   if (w.random.below(3) > 0) {
@@ -23,8 +44,16 @@ static void disturb_time(world& w) {
 
 static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
   auto partition = static_cast<unsigned>(w.random.below(w.partitions()));
-  auto choice = w.random.below(40);
-  if (choice < 8)
+  auto choice = w.random.below(45);
+  if (choice == 44)
+    w.set_lagging(partition, true);
+  else if (choice == 43)
+    w.raise_level(partition % world::nodes);
+  else if (choice >= 40)
+    w.service = [choice](auto&) {
+      return static_cast<effect_fate>(choice - 40);
+    };
+  else if (choice < 8)
     w.restart(partition);
   else if (choice < 10)
     w.restart_node(partition % world::nodes);
@@ -103,10 +132,7 @@ static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
   w.shift_wall_clock(20 * 49h); // beyond all timers
   for (unsigned p = 0; p < w.partitions(); ++p)
     w.set_writable(p, true);
-  for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
-    REQUIRE(rounds < 200);
-    w.run_for(1s);
-  }
+  run_until_done(w, calls, [&] { w.run_for(1s); });
   std::map<std::string, Record> records;
   for (unsigned i = 0; i < ledger::keys; ++i)
     records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
@@ -118,7 +144,7 @@ TEST_CASE("entities: everything takes effect once under random faults",
           "[sim][entity]") {
   for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_ENTITY", 1500, 500)) {
     INFO("replay with TROUPE_SIM_ENTITY_SEED=" << seed);
-    world w{seed};
+    world w{seed, options_for(seed)};
     run_with_faults(w, 900, 0);
   }
 }
@@ -129,8 +155,7 @@ TEST_CASE("splits: each key has one owner, and everything takes effect once",
   std::size_t switches = 0;
   for (auto seed : seeds) {
     INFO("replay with TROUPE_SIM_SPLIT_SEED=" << seed);
-    using limits = troupe::entities::splitter::limits;
-    world w{seed, seed % 2 == 0 ? limits{} : limits{1, 1000, 2000}};
+    world w{seed, options_for(seed)};
     switches += run_with_faults(w, 1200, 25) - world::initial_partitions;
   }
   CHECK(switches + 1 >= seeds.size()); // under faults, not afterwards
@@ -142,7 +167,7 @@ TEST_CASE("clients: calls take effect once, and watchers see committed states",
   auto seeds = troupe::sim::seeds_of("TROUPE_SIM_CLIENT", 1500, 500);
   for (auto seed : seeds) {
     INFO("replay with TROUPE_SIM_CLIENT_SEED=" << seed);
-    world w{seed};
+    world w{seed, options_for(seed)};
     choose_time_faults(w);
     outside_client clients[]{{w, "alice"}, {w, "bob"}};
     watchers watching{w};
@@ -181,10 +206,7 @@ TEST_CASE("clients: calls take effect once, and watchers see committed states",
     w.shift_wall_clock(20 * 49h);
     for (unsigned p = 0; p < w.partitions(); ++p)
       w.set_writable(p, true);
-    for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
-      REQUIRE(rounds < 200);
-      run_for(1s);
-    }
+    run_until_done(w, calls, [&] { run_for(1s); });
     for (int i = 0; i < 16; ++i) // a lost poll takes 10 s
       run_for(1s);
     std::map<std::string, Record> records;

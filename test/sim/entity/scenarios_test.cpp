@@ -33,13 +33,6 @@ int accepted_until_overload(world& w, const std::string& from,
   return count;
 }
 
-void run_until_quiet(world& w) {
-  for (int rounds = 0; !w.is_quiet(); ++rounds) {
-    REQUIRE(rounds < 100);
-    w.run_for(1s);
-  }
-}
-
 } // namespace
 
 TEST_CASE("entities: two full outboxes do not wait for each other "
@@ -54,7 +47,7 @@ TEST_CASE("entities: two full outboxes do not wait for each other "
   auto back = accepted_until_overload(w, k1, {k0, k1});
   w.set_writable(0, true);
   run_until_quiet(w);
-  CHECK(there == 5);
+  CHECK(there == 6); // one in the window, and 4 MiB in its queue
   CHECK(w.record_of(k0).notes_size() == there + back);
   CHECK(w.record_of(k1).notes_size() == there + back);
 }
@@ -90,8 +83,8 @@ TEST_CASE(
   REQUIRE(w.call<old_recorder>(k0, step(2)).get());
   CHECK(w.call<recorder>(k0, Read{}).get().code() == errc::unknown_type);
   w.run_for(2s);
-  CHECK(w.host_of(k0).data().inbox_of(k0));
-  CHECK(w.host_of(k1).data().inbox_of(k1));
+  CHECK(w.host_of(k0).data().queues().inbox_of(k0));
+  CHECK(w.host_of(k1).data().queues().inbox_of(k1));
   w.deploy(typed_api<recorder>::type());
   run_until_quiet(w);
   auto record = w.record_of(k0);

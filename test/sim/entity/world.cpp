@@ -2,6 +2,7 @@
 
 #include <test/entity_store.hpp>
 #include <troupe/cluster/entity/audit.hpp>
+#include <troupe/cluster/entity/effect_turns.hpp>
 
 namespace probe {
 
@@ -30,17 +31,18 @@ public:
   void restart() {
     log_.resize(committed_ + world_.random.below(log_.size() - committed_ + 1));
     held_.clear();
-    effects_.clear();
+    effects_ = effect_queue{effect_threads};
+    running_.clear();
     for (auto& [ticket, done] : std::exchange(polls_, {}))
       world_.send_reply(done, errc::outcome_unknown, {});
     if (link_)
       link_->owner = nullptr;
     owner.emplace(*world_.type_,
                   host::config{number_, stored_.source.get(),
-                               world_.split_limits_, world_.idle_cursors},
+                               world_.options_.split, world_.idle_cursors},
                   static_cast<host_environment&>(*this));
-    for (auto& [epoch, writes] : log_)
-      owner->data().apply(writes);
+    owner->data().limits = world_.options_.sizes;
+    load();
     epoch_ = troupe::epoch{++world_.starts_};
     node = world_.random.below(nodes);
     link_ = std::make_shared<link>(*owner);
@@ -51,6 +53,8 @@ public:
   }
 
   void step(const std::function<void()>& work) {
+    step_began_ = handler_time;
+    auto entries = log_.size();
     owner->data().begin_entry({epoch_, log_.size() + 1});
     owner->begin_step({world_.now_.wall, world_.now_.steady + world_.stalled_});
     owner->splits().follow(growth());
@@ -59,13 +63,18 @@ public:
     owner->end_step();
     world_.check_single_owners();
     if (owner->data().writes().is_urgent()) {
-      REQUIRE(writable);
+      REQUIRE((writable && !lagging));
       log_.emplace_back(epoch_, owner->data().take_writes());
       each_write(log_.back().second, [&](table in, auto key, auto value) {
         if (in == table::states && value && own.modulus > 0 && !own.has(key))
           FAIL("a partition has changed an entity that it has given up");
       });
     }
+    if (world_.observer)
+      world_.observer(owner->data(),
+                      log_.size() > entries ? log_.back().second : "");
+    for (auto& probe : owner->limiter().take_probes())
+      world_.dispatchers_[node]->add_message(link_, probe);
     for (; applied_ < committed_ && world_.random.below(3) > 0; ++applied_)
       stored_.apply(log_[applied_].second,
                     {log_[applied_].first, applied_ + 1});
@@ -78,9 +87,9 @@ public:
       });
     owner->data().evict(world_.random.below(2) << 20);
     when_committed([this, last = owner->last_sent()] {
-      for (auto& entry : owner->release(last))
+      for (auto& entry : owner->sender().release(last))
         if (entry->to.kind == target_kind::effect)
-          effects_.insert(effects_.end(), 2, entry); // at least once
+          effects_.add({entry->key, entry->failures > 0, entry});
         else
           world_.dispatchers_[node]->add_message(link_, entry);
     });
@@ -108,10 +117,8 @@ public:
   void wake() {
     step([this] {
       owner->run_due();
-      if (writable)
-        for (auto& entry : std::exchange(effects_, {}))
-          owner->effect_finished(entry->number, name_of<Result>(),
-                                 entry->payload);
+      if (owner->can_write())
+        run_effects();
     });
     if (owner->splits().is_ready())
       world_.network_.push_back({[&in = world_, seen = growth(), at = epoch_] {
@@ -129,26 +136,83 @@ public:
   std::optional<host> owner;
   unsigned node = 0;
   bool writable = true;
+  bool lagging = false;
 
 private:
+  using effect_queue = effect_turns<outgoing_ptr>;
+  static constexpr std::size_t effect_threads = 4;
+
+  // From the whole log, or from the store and the rest of the log.
+  void load() {
+    auto first = world_.random.below(2) * applied_;
+    if (first > 0) {
+      write_list base{true};
+      for (auto in : resident_tables)
+        stored_.source->scan(in, {}, {}, [&](auto key, auto value) {
+          base.put_record(in, key, value);
+          return true;
+        });
+      base.put_record(table::base, {},
+                      joined_fields(log_[first - 1].first.value, first));
+      owner->data().apply(base.take());
+    }
+    for (; first < log_.size(); ++first)
+      owner->data().apply(log_[first].second);
+  }
+
+  void run_effects() {
+    while (effects_.can_start())
+      running_.push_back(effects_.start());
+    std::erase_if(running_, [&](auto& one) {
+      auto& entry = *one.task;
+      auto fate = world_.service(entry);
+      if (fate == effect_fate::hangs
+          || (fate == effect_fate::fails && !owner->data().pages_queues()))
+        return false;
+      if (fate == effect_fate::fails)
+        owner->sender().put_back(entry.number, true);
+      else
+        for (int i = 0; i < 2; ++i) // at least once
+          owner->effect_finished(
+              entry.number, entry.payload.empty() ? "cheap" : name_of<Result>(),
+              entry.payload);
+      effects_.finished(one);
+      return true;
+    });
+  }
+
   struct link : message_source {
     explicit link(host& of) : owner(&of), name(of.source()) {}
     std::string_view id() const override { return name; }
     bool is_open() const override { return owner != nullptr; }
-    void acknowledged(sequence number, std::uint8_t pressure) override {
+    void acknowledged(sequence number) override {
       if (owner)
-        owner->acknowledged(number, pressure);
+        owner->sender().withdraw(number);
+    }
+    void reported(const outgoing& entry, pressure found) override {
+      if (owner)
+        owner->limiter().reported(entry, std::move(found));
     }
     host* owner;
     std::string name;
   };
 
-  std::optional<troupe::partition_id> locate(target_kind, std::string_view,
+  std::optional<troupe::partition_id> locate(target_kind kind, std::string_view,
                                              std::string_view key) override {
-    return growth().layout.partition_for(key);
+    return kind == target_kind::effect ? 0 : growth().layout.partition_for(key);
   }
   bool is_writable() override { return writable; }
-  bool is_out_of_time() override { return world_.random.below(4) == 0; }
+  bool is_lagging() override { return lagging; }
+  bool may_page_queues() override {
+    return world_.options_.pages_queues || world_.node_maps_[node].pages_queues;
+  }
+  std::chrono::nanoseconds read_clock() override {
+    return world_.now_.steady + world_.stalled_ + handler_time - step_began_;
+  }
+  bool is_out_of_time() override {
+    return handler_time - step_began_ >= 5ms
+           || world_.random.below(world_.hurry) == 0;
+  }
   void handler_failed(std::string_view, std::string_view,
                       std::string_view) override {}
 
@@ -160,16 +224,18 @@ private:
   std::size_t applied_ = 0;
   std::size_t committed_ = 0;
   std::deque<std::pair<std::size_t, std::function<void()>>> held_;
-  std::vector<outgoing_ptr> effects_;
+  std::chrono::nanoseconds step_began_{};
+  effect_queue effects_{effect_threads};
+  std::vector<effect_queue::turn> running_;
   std::map<std::uint64_t, completion> polls_;
   std::uint64_t last_ticket_ = 0;
   std::shared_ptr<link> link_;
 };
 
-world::world(std::uint64_t seed, splitter::limits split_limits)
+world::world(std::uint64_t seed, world_options options)
     : random(seed),
       now_{troupe::wall_time{400'000h}, 1h},
-      split_limits_(split_limits),
+      options_(options),
       dispatchers_(nodes) {
   for (auto& one : node_maps_)
     one.growth = growth();
@@ -217,7 +283,8 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   troupe::failure refused;
   to.step([&] { refused = to.owner->run_batch(batch.bytes, reply); });
   if (refused) {
-    REQUIRE(refused.detail == is_being_split.bytes);
+    REQUIRE((refused.detail == is_being_split.bytes
+             || refused.detail == is_catching_up));
     return from->failed(now_, batch.id, refused.code, refused.detail);
   }
   to.when_committed([this, from, reply, id = batch.id] {
@@ -324,6 +391,17 @@ void world::run_for(std::chrono::milliseconds span) {
   } while (!network_.empty());
 }
 
+void world::run_round(std::chrono::milliseconds span) {
+  for (unsigned node = 0; node < nodes; ++node)
+    apply_map(node);
+  pass_time(span);
+  send_batches();
+  for (auto& next : std::exchange(network_, {}))
+    next.arrive();
+  for (auto& one : replicas_)
+    one->commit(1'000'000);
+}
+
 void world::begin_split() {
   if (growth().is_splitting())
     return;
@@ -382,8 +460,8 @@ void world::restart(unsigned partition) {
 void world::restart_node(unsigned node) {
   if (dispatchers_[node])
     complete(dispatchers_[node]->stop());
-  dispatchers_[node] =
-      std::make_shared<dispatcher>(std::to_string(++starts_), node_maps_[node]);
+  dispatchers_[node] = std::make_shared<dispatcher>(
+      std::to_string(++starts_), node_maps_[node], options_.batch_bytes);
   for (auto& one : replicas_)
     if (one->node == node)
       one->restart();
@@ -391,6 +469,11 @@ void world::restart_node(unsigned node) {
 
 void world::set_writable(unsigned partition, bool writable) {
   replicas_[partition]->writable = writable;
+  set_lagging(partition, false);
+}
+
+void world::set_lagging(unsigned partition, bool lagging) {
+  replicas_[partition]->lagging = lagging;
 }
 
 void world::deploy(const entity_type& type) {
@@ -403,8 +486,8 @@ bool world::is_quiet() const {
   return !growth().is_splitting()
          && std::all_of(replicas_.begin(), replicas_.end(), [](auto& one) {
               auto& data = one->owner->data();
-              return one->owner->splits().is_settled() && data.outbox().empty()
-                     && data.inboxes().empty()
+              return one->owner->splits().is_settled() && data.window().empty()
+                     && data.queues().empty() && !data.is_migrating()
                      && data.timers().schedule.count == 0;
             });
 }

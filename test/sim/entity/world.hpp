@@ -18,20 +18,49 @@ namespace probe {
 /// The key with this index among those of one initial partition.
 std::string key_in(unsigned partition, unsigned index = 0);
 
+/// The time that handlers have spent. A slow one adds to it.
+inline std::chrono::nanoseconds handler_time{};
+
+/// Limits that a few messages reach.
+inline constexpr troupe::entities::size_limits tiny_limits{
+    .partition_bytes = 1u << 20,
+    .backlog_bytes = 1000,
+    .pending_bytes = 3000,
+    .window_bytes = 3000,
+    .flow_bytes = 600,
+    .window_reserve_bytes = 2000,
+    .step_bytes = 1000,
+    .page_records = 2,
+    .pressure_marks = 2};
+
+struct world_options {
+  troupe::entities::splitter::limits split{};
+  troupe::entities::size_limits sizes{.backlog_bytes = 4u << 20};
+  std::size_t batch_bytes = troupe::entities::batch_bytes_max;
+  bool pages_queues = true; // otherwise not before `raise_level`
+};
+
+enum class effect_fate { succeeds, fails, hangs };
+
 class world : public troupe::entities::caller_access<world>,
               private troupe::entities::call_port {
 public:
   static constexpr unsigned initial_partitions = 3;
   static constexpr unsigned nodes = 2;
 
-  explicit world(std::uint64_t seed,
-                 troupe::entities::splitter::limits split_limits = {});
+  explicit world(std::uint64_t seed, world_options options = {});
   ~world() override;
 
   troupe::raft::random_engine random;
   unsigned calling_node = 0;
+  unsigned hurry = 4; // one in so many looks at the clock ends a step
   /// For owners that start from now on.
   std::size_t idle_cursors = troupe::entities::idle_cursors_max;
+  /// Decides on each running attempt, whenever time passes.
+  std::function<effect_fate(const troupe::entities::outgoing&)> service =
+      [](auto&) { return effect_fate::succeeds; };
+  /// Sees the store after each step, and its log entry, which may be empty.
+  std::function<void(troupe::entities::store&, std::string_view)> observer;
   troupe::entities::call_port& entity_port() { return *this; }
 
   // Single steps.
@@ -39,6 +68,8 @@ public:
   void deliver_any();
   void commit_one(unsigned partition);
   void pass_time(std::chrono::milliseconds span);
+  /// One background step of each partition, and one hop of each packet.
+  void run_round(std::chrono::milliseconds span);
   /// Runs without faults for that time.
   void run_for(std::chrono::milliseconds span);
 
@@ -63,6 +94,9 @@ public:
   /// The child of a copy starts empty, as after the loss of all its disks.
   void lose_copy();
 
+  /// The node learns of `map_level_queues`.
+  void raise_level(unsigned node) { node_maps_[node].pages_queues = true; }
+
   // Faults.
   void lose_any();
   /// The packet's sender gets an error, and the packet stays for
@@ -73,6 +107,7 @@ public:
   void restart(unsigned partition);
   void restart_node(unsigned node);
   void set_writable(unsigned partition, bool writable);
+  void set_lagging(unsigned partition, bool lagging);
   void shift_wall_clock(std::chrono::milliseconds by) { now_.wall += by; }
   /// Time passes for the partitions, while callers and the network stand still.
   void stall(std::chrono::milliseconds span);
@@ -90,6 +125,7 @@ private:
       return growth.layout;
     }
     std::size_t applied = 0;
+    bool pages_queues = false;
     troupe::region_growth growth;
   };
   struct packet {
@@ -111,7 +147,7 @@ private:
   const troupe::entities::entity_type* type_;
   troupe::entities::moment now_;
   std::chrono::nanoseconds stalled_{};
-  troupe::entities::splitter::limits split_limits_;
+  world_options options_;
   std::uint64_t starts_ = 0;
   std::vector<troupe::region_growth> map_{
       {{initial_partitions, initial_partitions}, initial_partitions}};
@@ -123,5 +159,12 @@ private:
   std::deque<std::pair<std::chrono::nanoseconds, troupe::entities::completion>>
       timeouts_;
 };
+
+inline void run_until_quiet(world& w, int seconds_max = 100) {
+  for (int rounds = 0; !w.is_quiet(); ++rounds) {
+    REQUIRE(rounds < seconds_max);
+    w.run_for(std::chrono::seconds{1});
+  }
+}
 
 } // namespace probe

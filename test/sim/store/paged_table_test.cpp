@@ -47,3 +47,30 @@ TEST_CASE("paged table: it equals a std::map while the store lags") {
   CHECK_THROWS_AS(data.states().find("uncached"), entities::storage_error);
   CHECK_THROWS_AS(data.take_writes(), entities::storage_error);
 }
+
+TEST_CASE("paged table: scans jump over erased ranges, and find new records in "
+          "them") {
+  std::minstd_rand random{1};
+  test::stored_partition stored;
+  entities::store data{stored.source.get()};
+  std::set<std::string> expected;
+  auto key_of = [](auto number) { return std::to_string(1000 + number); };
+  for (int step = 0; step < 1000; ++step) {
+    bool erases = random() % 2 == 0;
+    auto first = random() % 500,
+         end = first + 1 + random() % 2 * (random() % 100);
+    for (auto key = key_of(first); first < end; key = key_of(++first))
+      if (!erases)
+        data.states().write(*expected.insert(key).first, "");
+      else if (expected.erase(key) == 1)
+        data.states().write(key, std::nullopt);
+    auto from = key_of(random() % 300), until = key_of(300 + random() % 300);
+    std::vector<std::string> found;
+    data.states().scan(from, until, [&](auto name, auto) {
+      found.emplace_back(name);
+      return true;
+    });
+    REQUIRE(std::equal(found.begin(), found.end(), expected.lower_bound(from),
+                       expected.lower_bound(until)));
+  }
+}

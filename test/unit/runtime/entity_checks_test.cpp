@@ -23,7 +23,9 @@ TEST_CASE("entity checks: each cause is reported once", "[unit][runtime]") {
   CHECK(conditions() == "messages_overdue, timers_overdue, effects_overdue");
   sum.parked_entities = 1;
   backlog.effects = {"x.Work"};
-  CHECK(conditions() == "messages_parked, timers_overdue, effect_unfinished");
+  CHECK(conditions()
+        == "messages_parked, messages_overdue, timers_overdue, "
+           "effect_unfinished");
 
   backlog.effects.clear();
   sum = {};

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <troupe/cluster/entity/step_budget.hpp>
+
+namespace troupe::entities {
+
+/// What the parts of one `host` share.
+struct host_context {
+  const entity_type& type;
+  host_environment& environment;
+  store& data;
+  const partition_id partition;
+  /// Names this partition as a source of messages.
+  const std::string source = source_name(type.name, partition);
+  /// Differs for each ownership of each partition of the region.
+  std::string ownership{};
+
+  // Of the current step.
+  moment now{};
+  uptime clock{}; // of the queues; no jump of the time affects it
+  step_budget budget{data, environment};
+
+  key_range own() const { return {partition, data.split.modulus}; }
+};
+
+} // namespace troupe::entities

@@ -1,0 +1,48 @@
+#include <troupe/cluster/entity/pending_report.hpp>
+
+#include <algorithm>
+
+#include <troupe/cluster/entity/pause_list.hpp>
+
+namespace troupe::entities {
+
+static void
+add_matching(google::protobuf::RepeatedPtrField<proto::PendingGroup>& all,
+             const proto::PendingGroup& part) {
+  for (auto& sum : all)
+    if (sum.kind() == part.kind() && sum.type() == part.type()
+        && sum.key() == part.key()) {
+      sum.set_count(sum.count() + part.count());
+      sum.set_bytes(sum.bytes() + part.bytes());
+      return sum.set_oldest_ms(std::max(sum.oldest_ms(), part.oldest_ms()));
+    }
+  *all.Add() = part;
+}
+
+void add_group(proto::PendingReport& to, const proto::PendingGroup& part) {
+  add_matching(*to.mutable_groups(), part);
+}
+
+void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part) {
+  constexpr int count_max = 10;
+  auto& all = *to.mutable_largest();
+  add_matching(all, part);
+  for (auto i = all.size() - 1; i > 0; --i)
+    if (all[i].bytes() > all[i - 1].bytes())
+      all.SwapElements(i, i - 1);
+  if (all.size() > count_max)
+    all.RemoveLast();
+}
+
+void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
+  for (auto& one : part.groups())
+    add_group(to, one);
+  for (auto& one : part.largest())
+    add_backlog(to, one);
+  for (auto& one : part.pauses())
+    if (std::ranges::none_of(to.pauses(),
+                             [&](auto& x) { return is_same(x, one); }))
+      *to.add_pauses() = one;
+}
+
+} // namespace troupe::entities

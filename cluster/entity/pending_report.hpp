@@ -1,0 +1,25 @@
+#pragma once
+
+#include <troupe/cluster/entity/queue.hpp>
+#include <troupe/proto/entity.pb.h>
+
+namespace troupe::entities {
+
+inline proto::PendingGroup pending_group(queue_kind kind, std::uint64_t count,
+                                         std::uint64_t bytes,
+                                         std::chrono::milliseconds age) {
+  proto::PendingGroup out;
+  out.set_kind(static_cast<proto::PendingKind>(kind));
+  out.set_count(count);
+  out.set_bytes(bytes);
+  out.set_oldest_ms(std::max<std::int64_t>(age.count(), 0));
+  return out;
+}
+
+/// Adds to the group of the same kind and type.
+void add_group(proto::PendingReport& to, const proto::PendingGroup& part);
+/// Adds to the backlog of the same kind and key, and keeps the ten largest.
+void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part);
+void add_report(proto::PendingReport& to, const proto::PendingReport& part);
+
+} // namespace troupe::entities

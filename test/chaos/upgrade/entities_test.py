@@ -1,0 +1,91 @@
+"""Upgrades a cluster whose entities have parked messages, outboxes and effects.
+
+Usage: test/python test/chaos/upgrade/entities_test.py BUILD_DIR OLD_BUILD_DIR"""
+
+import sys
+import unittest
+from pathlib import Path
+from typing import Any
+
+from harness import BUILD as NEW, ClusterCase
+
+OLD = Path(sys.argv.pop(1)).resolve()
+REGION = "/v1/regions/probe"
+KEYS = [f"k{n}" for n in range(12)]
+HOPELESS = 1_000_000  # the id of an effect that always fails
+
+
+class Upgrade(ClusterCase):
+    rounds = 0
+
+    def use(self, build: Path, broken: bool = True) -> None:
+        self.program = [str(build / "test/entity/entity_node"),
+                        "--set", f"app.broken={str(broken).lower()}"]
+
+    def step(self, key: str, once: str, **fields: Any) -> None:
+        body = {"type": "probe.Step", "message": fields}
+        self.eventually(lambda: self.request(
+            f"{REGION}/send?key={key}", body, 1 + self.rounds % 3, once)[0] == 200)
+
+    def add_work(self) -> None:
+        """Each key gets a message, a timer and the result of an effect."""
+        self.rounds += 1
+        for key, to in zip(KEYS, reversed(KEYS)):
+            self.step(key, str(self.rounds), id=self.rounds, route=[to], timer_ms=50,
+                      work=True, note_bytes=50_000)
+
+    def entities(self) -> list[Any]:
+        return [self.get(f"{REGION}/entity?key={key}") for key in KEYS]
+
+    def await_partitions(self, count: int) -> None:
+        self.eventually(lambda: all(
+            self.request(REGION, via=i)[1].count('"running"') == count
+            for i in self.nodes))
+        self.eventually(lambda: all(
+            len(x["keepers"]) == 3 for x in self.get(REGION)["partitions"]))
+
+    def replace(self, i: int, build: Path, partitions: int, broken: bool = True) -> None:
+        self.add_work()
+        self.kill(i)
+        self.use(build, broken)
+        self.start(i)
+        self.await_partitions(partitions)
+
+    def await_parked(self) -> None:
+        self.eventually(lambda: all(
+            x["parked_count"] == 3 * self.rounds for x in self.entities()))
+
+    def test_pending_work_survives(self) -> None:
+        self.use(OLD)
+        self.found(3)
+        for key in KEYS:
+            self.step(key, "first", id=HOPELESS, work=True)
+        effects = [x["effects"] for x in self.entities()]
+        for i in 1, 2:
+            self.replace(i, NEW, 4)
+        self.ctl("region", "probe", "--partitions", 8)
+        self.await_partitions(8)
+        for i, build in (1, OLD), (2, OLD), (3, NEW), (1, NEW), (2, NEW):
+            self.replace(i, build, 8)
+        self.await_parked()
+        self.refuses("map level 15", "pending", "probe", "--pause")
+
+        self.ctl("upgrade", "finish")
+        self.add_work()
+        self.ctl("region", "probe", "--partitions", 12)
+        self.await_partitions(12)
+        self.await_parked()
+        for i in self.nodes:
+            self.replace(i, NEW, 12, broken=False)
+        ids = list(range(1, self.rounds + 1))
+        for field in "notes", "rings", "results":
+            self.eventually(lambda: all(
+                sorted(map(int, x["state"]["message"].get(field, []))) == ids
+                for x in self.entities()))
+        for x in self.entities():
+            self.assertEqual(list(map(int, x["state"]["message"]["notes"])), ids)
+        self.assertEqual([x["effects"] for x in self.entities()], effects)
+
+
+if __name__ == "__main__":
+    unittest.main()
