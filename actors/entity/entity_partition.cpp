@@ -12,6 +12,7 @@
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/host.hpp>
+#include <troupe/cluster/entity/step_pacer.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
@@ -20,7 +21,6 @@ namespace troupe::entities {
 
 namespace {
 
-constexpr std::chrono::milliseconds step_time_max{5};
 constexpr std::uint32_t lanes_per_outlet = 64;
 
 /// Each message is one step of the host, and the step's writes are one event.
@@ -153,6 +153,7 @@ private:
   void begin_step() {
     auto now = now_of(plane_);
     step_began_ = now.steady;
+    step_time_ = step_pacer::step_max;
     auto& data = host_.value().data();
     if (records_) {
       data.begin_entry({epoch(), journal().last().index + 1});
@@ -200,11 +201,8 @@ private:
       wait = std::min(wait.value_or(*again), *again);
     if (!data.window().empty() && link_->has_results())
       wait = std::chrono::milliseconds{host_->can_write() ? 1 : 20};
-    if (wait && step_began_ + *wait < wake_at_ - *wait / 8) {
-      wake_at_ = step_began_ + *wait;
-      delayed_send(this, *wait, caf::tick_atom::value,
-                   std::int64_t{wake_at_.count()});
-    }
+    if (wait)
+      wake_in(*wait);
     publish_findings();
     publish_size(data.bytes());
     report_.update(data);
@@ -213,6 +211,15 @@ private:
       partition_runtime::of(*this).own_feeds().set_modulus(modulus);
     if (growth_.is_splitting())
       report_split();
+  }
+
+  void wake_in(boot_time wait) {
+    auto at = std::max(step_began_ + wait, pacer_.next_background());
+    if (at >= wake_at_ - wait / 8)
+      return;
+    wake_at_ = at;
+    delayed_send(this, std::max(at - plane_.now(), boot_time{}),
+                 caf::tick_atom::value, std::int64_t{at.count()});
   }
 
   void send_outbox() {
@@ -338,6 +345,7 @@ private:
                              "the owner's release cannot read this batch",
                              {}};
     adopt_feed_positions();
+    pacer_.ran_batch(step_began_, plane_.now());
     set_backlogged(host_->is_backlogged());
     return why ? caf::make_message(make_error(why))
                : caf::make_message(std::move(reply));
@@ -387,6 +395,9 @@ private:
 
   // Either kind of work can fill a step, so they alternate in going first.
   caf::message run_due() {
+    if (step_began_ < pacer_.next_background())
+      return {};
+    step_time_ = pacer_.background_step(step_began_);
     results_go_first_ = !results_go_first_;
     if (results_go_first_)
       take_results();
@@ -395,6 +406,7 @@ private:
       take_results();
     if (host_->data().writes().size() > 0 && host_->can_write())
       write();
+    pacer_.ran_background(step_began_, plane_.now());
     return {};
   }
 
@@ -447,7 +459,7 @@ private:
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
 
   bool is_out_of_time() override {
-    return plane_.now() - step_began_ >= step_time_max;
+    return plane_.now() - step_began_ >= step_time_;
   }
 
   void handler_failed(std::string_view key, std::string_view type,
@@ -480,6 +492,8 @@ private:
   std::uint64_t pauses_version_ = 0;              // that the link has
   std::shared_ptr<const survey_result> findings_; // likewise
   bool results_go_first_ = false;
+  step_pacer pacer_;
+  boot_time step_time_{};
   boot_time step_began_{};
   boot_time wake_at_ = boot_time::max();
 };

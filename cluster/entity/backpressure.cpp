@@ -161,12 +161,6 @@ pressure backpressure::of_message(std::string_view key, std::string_view type) {
         2 * inbox->bytes * all.queues >= all.bytes)
       keep_higher(out, of_target({}, all.bytes, limit));
   }
-  if (auto found = feeders_.find(key); found != feeders_.end()) {
-    auto fed = of_backlog(found->second);
-    if (fed.level == 0)
-      feeders_.erase(found);
-    keep_higher(out, std::move(fed), 1);
-  }
   if (auto found = feeding_types_.find(type); found != feeding_types_.end()) {
     auto fed = of_backlog(found->second);
     fed.is_wide = true;
@@ -175,6 +169,14 @@ pressure backpressure::of_message(std::string_view key, std::string_view type) {
       feeding_types_.erase(found);
     else if (fed.level >= out.level + is_remote)
       keep_higher(out = {}, std::move(fed), is_remote);
+  }
+  if (out.is_wide)
+    return out;
+  if (auto found = feeders_.find(key); found != feeders_.end()) {
+    auto fed = of_backlog(found->second);
+    if (fed.level == 0)
+      feeders_.erase(found);
+    keep_higher(out, std::move(fed), 1);
   }
   return out;
 }

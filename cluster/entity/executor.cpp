@@ -25,7 +25,7 @@ std::string explain_unaccepted(const entity_type& type,
 }
 
 turn& executor::begin(std::string_view key) {
-  current_.now = context_.now.wall;
+  current_.earliest_firing = current_.now = context_.now.wall;
   current_.begin(key);
   return current_;
 }
@@ -149,6 +149,8 @@ auto executor::run_message(const batch_item& message, std::size_t inbox_bytes)
 }
 
 auto executor::run_timer(const timer& fired) -> verdict {
+  current_.earliest_firing +=
+      std::chrono::milliseconds{1}; // a loop leaves the step
   if (!run_one_way({.type = fired.type, .payload = fired.payload}))
     return {verdict::failed, current_.reply};
   auto excess = limiter_.check(current_.key, current_.sends(), true);

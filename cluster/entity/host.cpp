@@ -314,7 +314,7 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
   if (auto next = data_.timers().schedule.earliest(); next && has_keys)
     wake_at(*next, 1s);
   if (auto next = data_.recorded().expiries.earliest(); next && has_keys)
-    wake_at(*next + 1s, 1min); // late, to expire many records with one write
+    wake_at(*next + 200ms, 1min); // late, to expire many records with one write
   if (auto next = data_.clients().next_expiry();
       next < uptime::max() && has_keys)
     wake_in(std::min<uptime>(next - data_.running, 1min));

@@ -127,6 +127,8 @@ void paged_table::forget(record& cached) {
 }
 
 void paged_table::evict(std::size_t bytes) {
+  if (cache_bytes() <= unevictable_bytes_ + unevictable_bytes_ / 4)
+    return; // another pass would cost more than it frees
   auto target = cache_bytes() - std::min(bytes, cache_bytes());
   auto& cached = cache_.ordered();
   auto next = cached.lower_bound(clock_hand_);
@@ -139,15 +141,27 @@ void paged_table::evict(std::size_t bytes) {
       forget(candidate);
   }
   clock_hand_ = next == cached.end() ? "" : next->first;
+  if (cache_bytes() > target)
+    unevictable_bytes_ = cache_bytes();
+}
+
+void paged_table::applied() {
+  unevictable_bytes_ = 0;
+  if (!drop_from_ && 2 * absent_ > cache_.size())
+    drop_from_.emplace();
 }
 
 void paged_table::drop_absent() {
-  if (2 * absent_ <= cache_.size())
+  constexpr int page_records = 2048;
+  if (!drop_from_)
     return;
   auto& cached = cache_.ordered();
-  for (auto next = cached.begin(); next != cached.end();)
+  auto next = cached.lower_bound(*std::exchange(drop_from_, std::nullopt));
+  for (int left = page_records; left > 0 && next != cached.end(); --left)
     if (auto& candidate = *next++; candidate.is_absent && is_clean(candidate))
       forget(candidate);
+  if (next != cached.end())
+    drop_from_ = next->first;
 }
 
 } // namespace troupe::entities

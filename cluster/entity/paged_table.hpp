@@ -70,7 +70,10 @@ public:
   std::size_t cache_bytes() const;
   /// Frees up to this many bytes, sparing recently used records.
   void evict(std::size_t bytes);
-  /// Frees the markers of absent records if they outnumber the records.
+  /// The source has taken more changes.
+  void applied();
+  /// Frees some markers of absent records, if they outnumbered the records
+  /// then.
   void drop_absent();
 
 private:
@@ -90,6 +93,8 @@ private:
   state_table cache_;
   std::size_t absent_ = 0;
   empty_ranges gaps_;
+  std::size_t unevictable_bytes_ = 0; // at the current `applied_entry`
+  std::optional<std::string> drop_from_;
   std::string clock_hand_; // the key at which eviction continues
 };
 

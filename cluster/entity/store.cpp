@@ -15,14 +15,15 @@ std::size_t store::bytes() const {
 // Only an entry of this owner proves that the source has this owner's history.
 void store::begin_entry(replication::entry_id next) {
   context_.next_entry = next.index;
+  for (auto* one : paged_)
+    one->drop_absent();
   auto applied = context_.source->applied();
   if (applied.epoch != next.epoch || applied.index <= context_.applied_entry)
     return;
   context_.source->require(applied);
   context_.applied_entry = applied.index;
-  unevictable_bytes_ = 0;
   for (auto* one : paged_)
-    one->drop_absent();
+    one->applied();
 }
 
 std::size_t store::cache_bytes() const {
@@ -34,16 +35,13 @@ std::size_t store::cache_bytes() const {
 
 bool store::evict(std::size_t bytes) {
   auto before = cache_bytes();
-  if (before <= unevictable_bytes_ + unevictable_bytes_ / 4)
-    return false; // another pass would cost more than it frees
+  if (before == 0)
+    return false;
   auto fraction = static_cast<double>(bytes) / static_cast<double>(before);
   for (auto* one : paged_)
     one->evict(static_cast<std::size_t>(
         fraction * static_cast<double>(one->cache_bytes())));
-  if (before - cache_bytes() >= bytes / 2)
-    return true;
-  unevictable_bytes_ = cache_bytes();
-  return false;
+  return before - cache_bytes() >= bytes / 2;
 }
 
 // -- splits -------------------------------------------------------------------

@@ -174,7 +174,6 @@ private:
       &queues_.turns,
       &recorded_.usage,
       &clients_.cursors};
-  std::size_t unevictable_bytes_ = 0; // at the current `applied_entry`
   std::string logged_meta_;
   table_context in_memory_{nullptr};
   queue_table resident_{in_memory_, &context_.writes};

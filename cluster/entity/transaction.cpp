@@ -106,9 +106,9 @@ void transaction::commit_timers() {
         queues.remove(*inbox, queues.item_at(*inbox, {{}, number}).value());
         queues.save(*inbox);
       }
-    // A past time does not overtake the timers that wait. [INV-ENTITY-14]
     if (change)
-      data_.timers().put(key, name, *change, std::max(change->due, now));
+      data_.timers().put(key, name, *change,
+                         std::max(change->due, earliest_firing));
     else
       data_.timers().erase(key, name);
   }

@@ -26,6 +26,9 @@ public:
   void commit();
 
   std::vector<outgoing>& sends() { return sends_; }
+  /// A timer that is set for an earlier time fires at this one, so that it
+  /// overtakes no timer that waits. [INV-ENTITY-14]
+  wall_time earliest_firing{};
   /// The commit would make the partition larger.
   bool grows() const;
 

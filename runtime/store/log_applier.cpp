@@ -243,7 +243,7 @@ bool log_applier::align(partition_key key,
 
 void log_applier::apply_entries(partition_key key,
                                 const replication::partition_log& stored) {
-  constexpr std::uint64_t batch_bytes = 16u << 20;
+  constexpr std::uint64_t batch_bytes = 2u << 20;
   auto last = last_to_apply(stored.summary);
   for (auto from = records_->applied(key); from.index < last;
        from = records_->applied(key)) {

@@ -108,7 +108,7 @@ mutant(time_follows_one_clock actor_entity cluster/node/cluster_clock.cpp
   "clocks[majority - 1]" "clocks[clocks.size() - majority]" "*one wrong clock*")
 # INV-ENTITY-14
 mutant(entity_past_timer_goes_first sim_entity cluster/entity/transaction.cpp
-  "std::max(change->due, now)" "change->due" "isolation:*")
+  "std::max(change->due, earliest_firing)" "change->due" "isolation:*")
 mutant(entity_calls_do_not_take_turns sim_entity cluster/entity/channel.cpp
   "is_busy ? &key : nullptr" "is_busy && false ? &key : nullptr" "isolation:*")
 mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/scheduler.cpp

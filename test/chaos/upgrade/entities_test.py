@@ -19,8 +19,8 @@ class Upgrade(ClusterCase):
     rounds = 0
 
     def use(self, build: Path, broken: bool = True) -> None:
-        self.program = [str(build / "test/entity/entity_node"),
-                        "--set", f"app.broken={str(broken).lower()}"]
+        self.program = [str(build / "test/entity/entity_node")]
+        self.configure(broken=broken)
 
     def step(self, key: str, once: str, **fields: Any) -> None:
         body = {"type": "probe.Step", "message": fields}
@@ -57,7 +57,7 @@ class Upgrade(ClusterCase):
 
     def test_pending_work_survives(self) -> None:
         self.use(OLD)
-        self.found(3)
+        self.found(3, broken=True)
         for key in KEYS:
             self.step(key, "first", id=HOPELESS, work=True)
         effects = [x["effects"] for x in self.entities()]
@@ -75,7 +75,7 @@ class Upgrade(ClusterCase):
         self.ctl("region", "probe", "--partitions", 12)
         self.await_partitions(12)
         self.await_parked()
-        for i in self.nodes:
+        for i in 1, 2, 3:
             self.replace(i, NEW, 12, broken=False)
         ids = list(range(1, self.rounds + 1))
         for field in "notes", "rings", "results":
