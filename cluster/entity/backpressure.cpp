@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include <troupe/cluster/text.hpp>
-
 namespace troupe::entities {
 
 namespace {
@@ -57,6 +55,7 @@ bool backpressure::is_calm() {
   return marks_.empty() && bytes < data_.backlog_bytes_max();
 }
 
+// The cause omits the key, which a caller may have no right to see.
 pressure backpressure::of_queue(const queue& one) {
   pressure out{level_of(one.bytes, data_.backlog_bytes_max())};
   if (out.level == 0)
@@ -65,12 +64,13 @@ pressure backpressure::of_queue(const queue& one) {
   if (waits_for == line_kind::slowed)
     out.cause = of_backlog(one.line.substr(2)).cause;
   if (out.cause.empty())
-    out.cause = "key '" + for_people(one.id.key, 100) + "' of '"
-                + std::string{context_.type.name} + "' has too many "
+    out.cause = "an entity in partition " + context_.source + " has too many "
                 + describe_work(one.id)
                 + (waits_for == line_kind::paused ? ", which are paused"
                    : one.is_parked                ? ", which are parked"
-                                                  : "");
+                                                  : "")
+                + "; troupectl pending " + std::string{context_.type.name}
+                + " shows its key";
   return out;
 }
 

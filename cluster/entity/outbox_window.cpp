@@ -63,11 +63,22 @@ std::size_t outbox_window::memory_seen_by(const destination& to) const {
   return std::min(memory(), own + limits_.window_bytes / 2);
 }
 
+// More would only wait for a thread, and be logged again if they fail.
+bool outbox_window::has_enough_effects(const destination& to,
+                                       std::size_t flows) const {
+  if (to.kind != target_kind::effect)
+    return false;
+  auto used = usage_of(to);
+  return used.count >= 16 * flows
+         && used.memory() >= flows * limits_.flow_bytes;
+}
+
 // A destination takes no more than it leaves free.
 bool outbox_window::has_room(const destination& to) const {
   auto used = usage_of(to).memory(), reserve = limits_.window_reserve_bytes;
-  return memory_seen_by(to) + used
-         < limits_.window_bytes + (used <= reserve / 2048 ? reserve : 0);
+  return !has_enough_effects(to, 4)
+         && memory_seen_by(to) + used
+                < limits_.window_bytes + (used <= reserve / 2048 ? reserve : 0);
 }
 
 // Further entries of a sender leave room for the first entries of others.
@@ -77,7 +88,7 @@ bool outbox_window::has_room(const destination& to, std::uint32_t flow) const {
   auto own = flows_.find(flow_id(to, flow));
   if (own == flows_.end())
     return has_room(to);
-  return own->second.memory() < limits_.flow_bytes
+  return own->second.memory() < limits_.flow_bytes && !has_enough_effects(to, 2)
          && memory_seen_by(to) + 2 * usage_of(to).memory()
                 < limits_.window_bytes;
 }

@@ -47,6 +47,7 @@ private:
 
   usage usage_of(const destination& to) const;
   std::size_t memory_seen_by(const destination& to) const;
+  bool has_enough_effects(const destination& to, std::size_t flows) const;
   void count(const outgoing& entry, int sign);
 
   write_list& log_;

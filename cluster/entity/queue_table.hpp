@@ -78,6 +78,10 @@ public:
   total total_like(const queue_id& id) const;
   /// Without a kind, of all queues.
   total total_of(std::optional<queue_kind> kind = {}) const;
+  bool has_total_of(std::size_t bytes) const {
+    return std::ranges::any_of(
+        totals_, [&](auto& one) { return one.second.bytes >= bytes; });
+  }
   /// For `table::meta`.
   std::string encode_totals() const;
   void decode_totals(std::string_view bytes);

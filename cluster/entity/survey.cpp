@@ -91,7 +91,7 @@ void survey::publish(bool is_complete) {
   *current_.report.mutable_pauses() = data_.pauses().stored.filters();
   auto& queues = data_.queues();
   current_.backlog_bytes_max = data_.backlog_bytes_max();
-  current_.is_congested = queues.total_of().bytes >= data_.limits.pending_bytes;
+  current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
   current_.keys_over_quota =
       data_.recorded().keys_over_quota(context_.own(), data_.free_bytes());
   result_ =

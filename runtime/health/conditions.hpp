@@ -328,7 +328,7 @@ TROUPE_CONDITION(
     "one, restore a backup, or copy the data directory and give them up: "
     "troupectl move REGION N --to NODE --empty");
 TROUPE_CONDITION(store_stalled, urgent,
-                 "entities on {node} refuse changes: {error}",
+                 "entities on {node} refuse changes or delay them: {error}",
                  "check the disk of {directory}/entities; the store recovers "
                  "by itself once the cause has gone");
 TROUPE_CONDITION(

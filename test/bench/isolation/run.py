@@ -129,17 +129,25 @@ def memory(args: argparse.Namespace) -> None:
     print(f"ratio {used[1] / used[0]:.2f};", verdict(used[1] / used[0], 1.5))
 
 
-def expiry(args: argparse.Namespace) -> None:
-    load = (f"seconds: {args.seconds or 40} rate: {args.rate or 6000} keys: 10000 "
-            "has_idempotency_keys: true")
+def p99_of_second_load(load: str, expires: bool) -> float:
     with Cluster() as cluster:
         cluster.found_with_false_clocks()
         began = time.time()
-        before = cluster.load(f'name: "a" {load}')[0]
+        cluster.load(f'name: "a" {load}')
         # The cluster gets 10 s to follow, and then the first key expires.
-        cluster.set_clocks(round(began + DAY - 10 - time.time()))
-        cluster.eventually(lambda: cluster.call("a", "Get")["nowS"] >= began + DAY)
-        after = cluster.load(f'name: "b" {load}')[0]
+        goal = began + (DAY if expires else DAY / 2)
+        cluster.set_clocks(round(goal - 10 - time.time()))
+        cluster.eventually(lambda: cluster.call("a", "Get")["nowS"] >= goal)
+        return cluster.load(f'name: "b" {load}')[0]
+
+
+def expiry(args: argparse.Namespace) -> None:
+    """Both measured loads begin with a store of the same size."""
+    load = (f"seconds: {args.seconds or 25} rate: {args.rate or 3000} keys: 10000 "
+            "has_idempotency_keys: true")
+    before, after = map(median, zip(*(
+        (p99_of_second_load(load, False), p99_of_second_load(load, True))
+        for _ in range(args.rounds))))
     print(f"p99 {before:.1f} ms before, {after:.1f} while keys expire;",
           verdict(after, 1.5 * before))
 

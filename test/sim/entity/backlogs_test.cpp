@@ -64,9 +64,8 @@ TEST_CASE_METHOD(
   run(30);
   for (int i = 0; i < 100; ++i)
     REQUIRE(refusal_of("payer", fees)
-            == "key '" + fees
-                   + "' of 'probe' has too many incoming messages, which are "
-                     "parked");
+            == "an entity in partition probe/1 has too many incoming messages, "
+               "which are parked; troupectl pending probe shows its key");
   CHECK(refusal_of("payer", neighbour).empty());
   auto largest = trouble.command(PendingCommand::ACTION_UNSPECIFIED).largest(0);
   CHECK(largest.key() == fees);
@@ -281,7 +280,7 @@ TEST_CASE_METHOD(troubled_world,
   trouble.send("payer", "k", "poison", 1);
   CHECK(refusal_of("k", "", 70).empty());
   run(100);
-  CHECK_THAT(refusal_of("k", ""), has_text("key 'k' of 'probe'"));
+  CHECK_THAT(refusal_of("k", ""), has_text("too many incoming messages"));
   finish();
 }
 
