@@ -26,7 +26,7 @@ public:
 
   explicit effect_turns(std::size_t threads) {
     auto most = std::max<std::size_t>(threads * 3 / 4, 1);
-    free_ = {threads, most, most - 1};
+    free_ = {threads, most + 1, most - 1};
   }
 
   void add(turn next) {

@@ -95,7 +95,11 @@ void timer_runner::release(const std::string& key) {
 void timer_runner::reschedule(const std::string& key, wall_time from,
                               wall_time until) {
   auto now = context_.now.wall;
+  // The latest move first, so that stopping early keeps the order.
+  std::multimap<wall_time, std::string, std::greater<>> by_time;
   for (auto& [name, fires_at] : data_.timers().of(key))
+    by_time.emplace(fires_at, name);
+  for (auto& [fires_at, name] : by_time)
     if (fires_at >= from && fires_at < until) {
       auto value = data_.timers().get(key, name, fires_at);
       // The due time is in the future only if the time has gone back.

@@ -297,8 +297,9 @@ TEST_CASE_METHOD(troubled_world,
 TEST_CASE("backlogs: a key whose effects hang leaves threads for retries",
           "[sim][entity]") {
   effect_turns<int> turns{GENERATE(2U, 3U, 16U)};
+  bool are_retries = GENERATE(false, true);
   for (int i = 0; i < 100; ++i)
-    turns.add({"hangs", false, i});
+    turns.add({"hangs", are_retries, i});
   while (turns.can_start())
     turns.start();
   turns.add({"other", true, 0});
