@@ -18,9 +18,9 @@ T by_tier(T quick, T full) {
   return is_long_tier() ? full : quick;
 }
 
-/// A number of seeds or rounds: all in the long tier, otherwise a fortieth.
+/// A number of seeds or rounds: all in the long tier, otherwise a twentieth.
 inline unsigned scaled(unsigned full) {
-  return by_tier(std::min(full, std::max(2u, full / 40)), full);
+  return by_tier(std::min(full, std::max(2u, full / 20)), full);
 }
 
 } // namespace troupe::test

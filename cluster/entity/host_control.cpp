@@ -208,6 +208,8 @@ std::string host::inspect(std::string_view key) {
     if (is_job_of(*entry, key)) {
       effects.add(id_of(source(), *entry), *entry);
       details.set_effect_count(details.effect_count() + 1);
+    } else if (!entry->is_job() && entry->flow == flow_of(key)) {
+      details.set_unsent_count(details.unsent_count() + 1); // in transit
     }
   auto& queues = data_.queues();
   for (auto& one : queues.list(joined_fields(key), {}, SIZE_MAX))

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <unordered_map>
+#include <map>
 
 #include <troupe/cluster/entity/write_list.hpp>
 
@@ -56,7 +56,7 @@ private:
   usage total_;
   text_map<usage> targets_;
   std::map<destination, usage> destinations_;
-  std::unordered_map<std::uint64_t, usage> flows_;
+  std::map<std::uint64_t, usage> flows_;
   std::map<std::uint64_t, sequence> queued_;
 };
 

@@ -34,14 +34,26 @@ void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part) {
     all.RemoveLast();
 }
 
+static bool has_pause(const proto::PendingReport& in,
+                      const proto::PendingFilter& pause) {
+  return std::ranges::any_of(in.pauses(),
+                             [&](auto& x) { return is_same(x, pause); });
+}
+
+void mark_partial_pauses(proto::PendingReport& x, proto::PendingReport& y) {
+  for (auto* report : {&x, &y})
+    for (auto& one : *report->mutable_pauses())
+      if (!one.has_key() && !(has_pause(x, one) && has_pause(y, one)))
+        one.set_is_partial(true);
+}
+
 void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
   for (auto& one : part.groups())
     add_group(to, one);
   for (auto& one : part.largest())
     add_backlog(to, one);
   for (auto& one : part.pauses())
-    if (std::ranges::none_of(to.pauses(),
-                             [&](auto& x) { return is_same(x, one); }))
+    if (!has_pause(to, one))
       *to.add_pauses() = one;
 }
 

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/fields.hpp>
+#include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/user_code.hpp>
@@ -13,6 +14,11 @@
 namespace troupe::entities {
 
 namespace {
+
+// An operator's command goes on without a partition that does not answer.
+bool is_optional(const call& inner) {
+  return inner.type == read_pending_type || inner.type == change_pending_type;
+}
 
 /// Lives as long as one of its calls is open.
 class procedure_run final : public procedure_port,
@@ -111,6 +117,9 @@ private:
     auto copy = *inner;
     copy.timeout = std::chrono::ceil<std::chrono::milliseconds>(
         deadline_ - environment_.steady_now());
+    if (is_optional(copy))
+      copy.timeout = std::min<std::chrono::milliseconds>(
+          copy.timeout / 2, std::chrono::seconds{3});
     copy.done = [self = shared_from_this(), inner, number](auto& result) {
       self->completed(inner, number, result);
     };
@@ -121,7 +130,11 @@ private:
                  const outcome& result) {
     if (!request_.done)
       return;
-    if (result.code == errc::none || result.code == errc::rejected) {
+    bool is_missed = is_optional(*inner)
+                     && code_after(result.code) == errc::outcome_unknown
+                     && result.bytes != is_being_split.bytes;
+    if (result.code == errc::none || result.code == errc::rejected
+        || is_missed) {
       auto running = as_user_code();
       return inner->done(result);
     }

@@ -156,6 +156,11 @@ private:
   }
 
   void add(const outcome& result) {
+    if (result.code != errc::none) { // only for pending work
+      page_.mutable_pending()->add_missed(cursor_.open.back().partition);
+      cursor_.open.pop_back();
+      return finish();
+    }
     proto::EntityPage reply;
     if (!reply.ParseFromString(std::string{result.bytes}))
       return port_.finish({errc::malformed_message, {}, "a page is malformed"});
@@ -166,6 +171,8 @@ private:
       cursor_.open.push_back({part.modulus, child, part.from});
       return ask_partition();
     }
+    if (page_.has_pending())
+      mark_partial_pauses(*page_.mutable_pending(), *reply.mutable_pending());
     if (reply.has_pending())
       add_report(*page_.mutable_pending(), reply.pending());
     reply.clear_pending();
@@ -178,6 +185,10 @@ private:
       cursor_.open.pop_back();
     if (!cursor_.is_done() && has_room())
       return ask_partition();
+    finish();
+  }
+
+  void finish() {
     page_.set_next(cursor_.is_done() ? "" : cursor_.text());
     port_.finish({errc::none, {}, page_.SerializeAsString()});
   }

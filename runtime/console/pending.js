@@ -27,9 +27,9 @@ const totalsByKind = groups => [...new Set(groups.map(group => group.kind))].map
   })));
 
 /** @param {import('./types.js').PendingPause} pause */
-const pauseText = ({kind, type, key}) =>
+const pauseText = ({kind, type, key, partial}) =>
   `Paused: ${kind ?? 'all work'}${type ? ` of type ${type}` : ''}` +
-  (key == null ? '' : ` for key ${key}`);
+  (key == null ? '' : ` for key ${key}`) + (partial ? ' (only in some partitions)' : '');
 
 /** @param {import('./types.js').PendingPage[]} pages */
 function survey(pages) {
@@ -38,6 +38,8 @@ function survey(pages) {
   const pauses = format.distinct(pages.flatMap(page => page.pauses).map(pauseText));
   return h('div.stack', {},
     pauses.map(text => h('p.notice.warn', {}, text)),
+    pages.filter(page => page.missed != null).map(page =>
+      h('p.notice.warn', {}, `Partition ${page.missed} did not answer.`)),
     totals.length > 0 ? table(totals, COLUMNS) : empty('No work is waiting.'),
     largest.length > 0 && h('div.cards', {}, table(largest.slice(0, LARGEST_KEYS), [
       ['Largest backlogs', ({key}) => h('a', {href: hrefWith({key})}, key), 'text long'],

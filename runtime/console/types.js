@@ -62,9 +62,10 @@
  *   unmet?:string, parked?:boolean}} Partition
  * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number,
  *   oldest_ms:number}} PendingGroup
- * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[],
+ * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[], missed?:number,
  *   next:string|null}} PendingPage
- * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean}} PendingPause
+ * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean,
+ *   partial?:boolean}} PendingPause
  * @typedef {{partition:number, node:string, epoch:number|null, hops:number, path:string[]}} Ping
  * @typedef {{map_version:number, waiting_for:string|null, moves:Move[]}} Plan
  * @typedef {{urgent:boolean, what:string, step:string, remark:boolean, id?:string,

@@ -79,6 +79,7 @@ struct pending_pause {
   TROUPE_FIELD(std::string, type, .if_default = omit){};
   TROUPE_FIELD(std::optional<std::string>, key, .if_default = omit){};
   TROUPE_FIELD(bool, key_hidden, .if_default = omit){};
+  TROUPE_FIELD(bool, partial, .if_default = omit){}; // some partitions lack it
 };
 
 struct pending_page {
@@ -86,6 +87,8 @@ struct pending_page {
   TROUPE_FIELD(std::vector<pending_group>, groups){};
   TROUPE_FIELD(std::vector<pending_group>, largest){};
   TROUPE_FIELD(std::vector<pending_pause>, pauses){};
+  /// The partition that did not answer, which ends the page.
+  TROUPE_FIELD(std::optional<std::uint32_t>, missed, .if_default = omit){};
   TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
 };
 

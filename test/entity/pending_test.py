@@ -106,6 +106,12 @@ class Pending(ClusterCase):
         for flag in "", "--json":
             self.refuses("applied only in part", *flag.split(), "--timeout", 2,
                          "pending", "probe", "--pause")
+        self.eventually(lambda: self.metric("troupe_entity_paused_partitions") == 3)
+        self.refuses("[2] did not answer", "--timeout", 2, "pending", "probe")
+        self.ctl("resume", "probe", 2)
+        self.await_health()
+        self.assertIn("not confirmed by all", self.pending())
+        self.refuses("Nose", "pending", "probe", "--type", "Nose", "--pause")
         self.assertNotIn("in part", self.try_ctl("pending", "none", "--pause").stdout)
 
     def test_only_the_data_role_sees_the_key_of_a_full_backlog(self) -> None:

@@ -18,8 +18,8 @@ class Effects(ClusterCase):
     @quick
     def test_a_waiting_effect_runs_once_or_not_at_all(self) -> None:
         self.found(1, 'lease = "4s"')
-        for _ in range(THREADS):
-            self.perform("busy", "hang")
+        for n in range(THREADS):
+            self.perform(f"busy{n}", "hang")
         self.eventually(lambda: len(self.lines("hanging")) == THREADS)
         keys = [f"k{n}" for n in range(40)]
         for key in ["skipped", *keys]:

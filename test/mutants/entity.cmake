@@ -126,7 +126,8 @@ mutant(entity_pressure_hits_neighbours sim_entity cluster/entity/backpressure.cp
 mutant(entity_loop_is_not_slowed sim_entity cluster/entity/backpressure.cpp
   "output.count > 1" "false" "*a loop slows down*")
 mutant(entity_cycle_waits_forever sim_entity cluster/entity/backpressure.cpp
-  "std::min(60.0," "std::max(6000.0," "*a loop slows down*")
+  [==[std::min(
+      60.0,]==] "std::max(6000.0," "*a loop slows down*")
 # INV-ENTITY-4, with queues
 mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/outbox.cpp
   "enters && earlier.count == 0" "enters" ${random})

@@ -49,7 +49,28 @@ void add_group(json& groups, const json& group) {
       std::max(number_of(*same, "oldest_ms"), number_of(group, "oldest_ms"));
 }
 
-void add_page(json& report, const json& page) {
+bool has_pause(const json& all, json pause) {
+  pause.erase("partial");
+  return std::any_of(all.begin(), all.end(), [&](json x) {
+    x.erase("partial");
+    return x == pause;
+  });
+}
+
+// Equal pauses within a page differ in a hidden key.
+void add_pauses(json& all, const json& more, bool is_first) {
+  auto known = all;
+  for (auto& pause : more)
+    if (!has_pause(known, pause))
+      all.push_back(pause);
+  for (auto& pause : all)
+    if (!is_first && !pause.contains("key") && !pause.contains("key_hidden")
+        && (!has_pause(known, pause)
+            || std::find(more.begin(), more.end(), pause) == more.end()))
+      pause["partial"] = true;
+}
+
+void add_page(json& report, const json& page, bool is_first) {
   constexpr std::size_t largest_max = 10;
   for (auto& group : rows_of(page, "groups"))
     add_group(report["groups"], group);
@@ -59,10 +80,9 @@ void add_page(json& report, const json& page) {
   std::ranges::stable_sort(largest, std::greater{},
                            [](const json& x) { return number_of(x, "bytes"); });
   largest.resize(std::min(largest.size(), largest_max));
-  auto known = report["pauses"]; // equal ones in a page differ in a hidden key
-  for (auto& pause : rows_of(page, "pauses"))
-    if (std::find(known.begin(), known.end(), pause) == known.end())
-      report["pauses"].push_back(pause);
+  add_pauses(report["pauses"], page.value("pauses", json::array()), is_first);
+  if (page.contains("missed"))
+    report["missed"].push_back(page["missed"]);
 }
 
 std::string total_count(const json& report) {
@@ -91,7 +111,8 @@ bool is_refused_at_once(const failure& error) {
   auto code = body.is_object() ? text_of(body, "error") : "";
   return error.code == exit_code::usage || code == "malformed"
          || code == "unauthenticated" || code == "forbidden"
-         || code == "unknown_region" || code == "unknown_path";
+         || code == "unknown_region" || code == "unknown_path"
+         || code == "unknown_type";
 }
 
 /// Returns the sum of all pages.
@@ -105,7 +126,7 @@ json walk_pending(session& with, const std::string& target, effect changes) {
       auto next = target + http::percent_encode(cursor);
       auto page = with.parse(changes == effect::some ? with.post_text(next)
                                                      : with.get_text(next));
-      add_page(report, page);
+      add_page(report, page, cursor.empty());
       cursor = text_of(page, "next");
     } while (!cursor.empty());
   } catch (failure& error) {
@@ -141,11 +162,12 @@ std::string show_pause(const json& pause) {
     line += " for key '" + text_of(pause, "key") + "'";
   if (pause.contains("key_hidden"))
     line += " for one key (hidden without the role data)";
+  if (pause.contains("partial"))
+    line += " (not confirmed by all partitions)";
   return printable(line) + '\n';
 }
 
-void write_pending(session& with, const json& report,
-                   const std::string& title) {
+void write_report(session& with, const json& report, const std::string& title) {
   if (with.as_json)
     return with.write_line(report.dump());
   with.write(title + show_groups(report["groups"], with.colours()));
@@ -154,6 +176,16 @@ void write_pending(session& with, const json& report,
                + show_groups(report["largest"], with.colours()));
   for (auto& pause : report["pauses"])
     with.write(show_pause(pause));
+}
+
+void write_pending(session& with, const json& report,
+                   const std::string& title) {
+  write_report(with, report, title);
+  if (report.contains("missed"))
+    throw failure{exit_code::refused,
+                  "the command was applied only in part: the partitions "
+                      + report["missed"].dump() + " did not answer",
+                  "remove the cause (see troupectl health), then repeat it"};
 }
 
 void run_pending_command(session& with, const pending_arguments& args) {

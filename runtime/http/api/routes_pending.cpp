@@ -4,6 +4,7 @@
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/api/redaction.hpp>
 #include <troupe/runtime/http/api/route.hpp>
+#include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/management/entities.hpp>
 
 namespace troupe::http {
@@ -40,6 +41,10 @@ result<proto::PendingFilter> parse_filter(const api_call& call,
                        "the limit is " + std::to_string(entities::key_bytes_max)
                            + " bytes"};
   out.set_type(std::string{call.param("type", "")});
+  if (action == PendingCommand::ACTION_PAUSE && !out.type().empty())
+    if (auto error = check_protobuf(out.type(), {});
+        error && error->code == api_errc::unknown_type)
+      return *error;
   if (call.query.contains("key"))
     out.set_key(call.query.at("key"));
   return out;
@@ -64,7 +69,10 @@ pending_page pending_view(const send_reply& reply) {
   for (auto& x : page.pending().largest())
     out.largest.push_back(group_view(x, x.key()));
   for (auto& x : page.pending().pauses())
-    out.pauses.push_back({kind_name(x.kind()), x.type(), key_in(x)});
+    out.pauses.push_back(
+        {kind_name(x.kind()), x.type(), key_in(x), false, x.is_partial()});
+  for (auto partition : page.pending().missed())
+    out.missed = partition;
   return out;
 }
 
@@ -75,7 +83,9 @@ pending_page without_data(pending_page page,
       pause.key.reset();
       pause.key_hidden = true;
     }
-  return {.pauses = std::move(page.pauses), .next = std::move(page.next)};
+  return {.pauses = std::move(page.pauses),
+          .missed = page.missed,
+          .next = std::move(page.next)};
 }
 
 template <PendingCommand::Action Action>
