@@ -4,8 +4,9 @@ namespace troupe::entities {
 
 record_value paged_table::find(std::string_view key) try {
   auto* cached = cache_.find(key);
-  ++(cached || is_complete_ ? context_.counts.cache_hits
-                            : context_.counts.cache_misses);
+  if (letter_ != table::clients) // a cursor is no record of an entity
+    ++(cached || is_complete_ ? context_.counts.cache_hits
+                              : context_.counts.cache_misses);
   if (cached) {
     cached->is_used = true;
   } else if (!is_complete_) {

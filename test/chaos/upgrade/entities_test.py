@@ -44,7 +44,8 @@ class Upgrade(ClusterCase):
         self.eventually(lambda: all(
             len(x["keepers"]) == 3 for x in self.get(REGION)["partitions"]))
 
-    def replace(self, i: int, build: Path, partitions: int, broken: bool = True) -> None:
+    def replace(self, i: int, build: Path, partitions: int,
+                broken: bool = True) -> None:
         self.add_work()
         self.kill(i)
         self.use(build, broken)
