@@ -131,6 +131,7 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
     result.write(reply);
   }
   is_backlogged_ = items.has_next() && !is_lagging_;
+  switch_source({});
   session.close(); // in the same list as the calls' writes [INV-ENTITY-1]
   if (releases && writable_)
     data_.clients().drop_replies(header.client);
@@ -154,12 +155,21 @@ void host::receive_transfers(std::string_view items, std::string& reply) {
   }
 }
 
+void host::switch_source(std::string_view next) {
+  if (source_cursor_ > data_.last_from(source_))
+    data_.put_source(source_, source_cursor_);
+  source_ = next;
+  source_cursor_ = data_.last_from(next);
+}
+
 // Backlogs never refuse a message. [INV-ENTITY-8]
 item_result host::receive_message(const batch_item& item, bool others_wait) {
-  if (item.number > data_.last_from(item.source)) {
+  if (item.source != source_)
+    switch_source(item.source);
+  if (item.number > source_cursor_) {
     if (!writable_)
       return disk_is_full;
-    data_.put_source(item.source, item.number);
+    source_cursor_ = item.number;
     inboxes_.deliver(item, others_wait);
   }
   reported_ = limiter_.of_message(item.key, item.type);

@@ -86,6 +86,7 @@ public:
 private:
   void receive_transfers(std::string_view items, std::string& reply);
   item_result receive_message(const batch_item& item, bool others_wait);
+  void switch_source(std::string_view next);
   item_result receive_call(const batch_item& item, client_session& session);
   std::optional<recorded_reply> find_recorded(batch_item call);
   outcome run_once(const batch_item& item, const method* to);
@@ -123,6 +124,10 @@ private:
   bool writable_ = true;
   bool is_lagging_ = false;
   pressure reported_;
+  /// The source of the latest messages in a batch, and its cursor. One write
+  /// covers them all.
+  std::string_view source_;
+  sequence source_cursor_;
   std::string control_reply_;
   recorded_reply repeated_;
 };

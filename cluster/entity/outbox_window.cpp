@@ -26,6 +26,8 @@ outgoing_ptr outbox_window::take(sequence number) {
   else
     log_.erase(table::outbox, joined_fields(number.epoch, number.counter));
   count(*erased.mapped(), -1);
+  if (memory() < limits_.flow_bytes / 8 && memory() < limits_.window_bytes / 8)
+    flows_.clear();
   return std::move(erased.mapped());
 }
 
@@ -39,7 +41,8 @@ void outbox_window::count(const outgoing& entry, int sign) {
       all.erase(found);
   };
   add_in(destinations_, entry.to);
-  add_in(flows_, flow_id(entry.to, entry.flow));
+  if (!flows_.empty())
+    add_in(flows_, flow_id(entry.to, entry.flow));
   if (entry.to.kind == target_kind::child)
     return;
   add(total_);
@@ -82,9 +85,14 @@ bool outbox_window::has_room(const destination& to) const {
 }
 
 // Further entries of a sender leave room for the first entries of others.
-bool outbox_window::has_room(const destination& to, std::uint32_t flow) const {
+bool outbox_window::has_room(const destination& to, std::uint32_t flow) {
   if (memory() < std::min(limits_.flow_bytes, limits_.window_bytes / 3))
     return true;
+  if (flows_.empty())
+    for (auto& [number, entry] : entries_) {
+      auto& sum = flows_[flow_id(entry->to, entry->flow)];
+      sum = {sum.count + 1, sum.bytes + entry->bytes()};
+    }
   auto own = flows_.find(flow_id(to, flow));
   if (own == flows_.end())
     return has_room(to);

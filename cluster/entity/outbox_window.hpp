@@ -23,10 +23,11 @@ public:
 
   /// Identifies the entries of one sender for one destination.
   static std::uint64_t flow_id(const destination& to, std::uint32_t flow);
+  /// Valid after `has_room` has refused that sender.
   bool has_flow(std::uint64_t id) const { return flows_.contains(id); }
   /// For a sender that has no entry for this destination yet.
   bool has_room(const destination& to) const;
-  bool has_room(const destination& to, std::uint32_t flow) const;
+  bool has_room(const destination& to, std::uint32_t flow);
 
   std::size_t bytes_for(const destination& to) const {
     return usage_of(to).bytes;
@@ -56,6 +57,7 @@ private:
   usage total_;
   text_map<usage> targets_;
   std::map<destination, usage> destinations_;
+  /// Empty until the window is full enough for shares to matter.
   std::map<std::uint64_t, usage> flows_;
   std::map<std::uint64_t, sequence> queued_;
 };

@@ -145,9 +145,9 @@ def expiry(args: argparse.Namespace) -> None:
     """Both measured loads begin with a store of the same size."""
     load = (f"seconds: {args.seconds or 25} rate: {args.rate or 3000} keys: 10000 "
             "has_idempotency_keys: true")
-    before, after = map(median, zip(*(
-        (p99_of_second_load(load, False), p99_of_second_load(load, True))
-        for _ in range(args.rounds))))
+    runs = [(p99_of_second_load(load, False), p99_of_second_load(load, True))
+            for _ in range(args.rounds)]
+    before, after = (median(x[column] for x in runs) for column in (0, 1))
     print(f"p99 {before:.1f} ms before, {after:.1f} while keys expire;",
           verdict(after, 1.5 * before))
 
