@@ -33,7 +33,7 @@ mutant(entity_call_outlives_its_cursor sim_entity cluster/entity/host.cpp
 # INV-ENTITY-8
 mutant(entity_full_outbox_refuses_messages sim_entity cluster/entity/host.cpp
   "    if (!writable_)
-      return disk_is_full;" "    if (!writable_ || data_.window().entries().size() >= 2)
+      return disk_is_full;" "    if (!writable_ || !data_.queues().empty())
       return disk_is_full;" "*two full outboxes*")
 # INV-ENTITY-9
 mutant(entity_retry_ends_with_overloaded sim_entity cluster/entity/channel.cpp
@@ -119,7 +119,7 @@ mutant(entity_key_takes_all_threads sim_entity cluster/entity/effect_turns.hpp
 mutant(entity_window_has_no_limit sim_entity cluster/entity/outbox.cpp
   "window_.has_room(entry.to, entry.flow)" "true" "isolation:*")
 mutant(entity_step_has_no_limit sim_entity cluster/entity/step_budget.hpp
-  "|| data_.writes().size() >= data_.limits.step_bytes" "" cluster/entity/*.cpp "isolation:*")
+  "|| data_.writes().size() >= data_.limits.step_bytes" "" cluster/entity/*.cpp "*several log entries*")
 # INV-ENTITY-16
 mutant(entity_pressure_hits_neighbours sim_entity cluster/entity/backpressure.cpp
   "remote_key, to.name, key)" "remote_key, to.name, key.empty())" "*only calls that add*")

@@ -306,4 +306,17 @@ TEST_CASE("backlogs: a key whose effects hang leaves threads for retries",
   CHECK(turns.start().key == "other");
 }
 
+TEST_CASE(
+    "backlogs: a batch of fan-outs takes several log entries [INV-ENTITY-15]",
+    "[sim][entity]") {
+  world w{1, {.sizes = {.step_bytes = 4000}}};
+  troublemakers trouble{w};
+  w.observer = [](store&, auto entry) { REQUIRE(entry.size() < 12'000); };
+  for (int i = 0; i < 20; ++i)
+    trouble.send("star", "fan*", "cheap", 50);
+  w.run_for(1s);
+  run_until_quiet(w);
+  CHECK(trouble.missing() == 0);
+}
+
 } // namespace probe

@@ -44,7 +44,7 @@ errc on_loop(turn& current, std::string_view payload) {
 errc on_alarm(turn& current, std::string_view) {
   if (troublemakers::are_active)
     current.set_timer("alarm", {}, {}, "alarm", {});
-  return on_slow(current, "-");
+  return current.key.ends_with('0') ? on_slow(current, "-") : errc::none;
 }
 
 std::string receiver_number(const std::string& receiver, unsigned index) {

@@ -15,7 +15,7 @@ public:
   ///     cheap, slow  do nothing, at once or in 3 ms
   ///     poison       throws
   ///     loop         goes to both "loop0" and "loop1"
-  ///     alarm        is slow, and sets its timer for a past time
+  ///     alarm        sets its timer for a past time; slow if its key ends in 0
   explicit troublemakers(world& in);
 
   /// While false, all handlers are cheap and all effects succeed.
