@@ -45,8 +45,11 @@ troupe_bench(cluster_load cluster_load.cpp troupe_runtime CLI11::CLI11
              nlohmann_json::nlohmann_json)
 troupe_protobuf(TARGET bench_cluster_load ROOT ${PROJECT_SOURCE_DIR}/samples/counter)
 
-troupe_bench(isolation isolation/main.cpp troupe_entities troupe::client)
-troupe_protobuf(TARGET bench_isolation ROOT isolation)
+# Part of every build, because the linter needs the generated header.
+add_library(bench_isolation_protos STATIC)
+troupe_protobuf(TARGET bench_isolation_protos ROOT isolation)
+troupe_bench(isolation isolation/main.cpp bench_isolation_protos troupe_entities
+             troupe::client)
 add_dependencies(bench_isolation troupectl)
 
 add_subdirectory(compare)
