@@ -14,6 +14,8 @@ namespace {
 // that a new owner replays.
 constexpr std::chrono::seconds round_interval{5};
 constexpr std::uint64_t files_per_round = 2;
+// A round that nobody waits for is spread over many ticks, to spare the calls.
+constexpr std::chrono::milliseconds time_per_tick{5};
 
 constexpr std::chrono::milliseconds repair_interval{250};
 constexpr std::chrono::seconds salvage_interval{2};
@@ -63,15 +65,18 @@ void log_applier::work(bool is_disk_full) {
   bool is_urgent = is_disk_full || log_.is_damaged() || log_.is_purging();
   auto elapsed = deps_.now() - last_round_.time;
   auto backlog = log_.bytes_written() - last_round_.bytes_written;
-  bool is_due =
+  bool is_awaited =
       !error().empty() || deps_.regions() != regions_
       || ((is_urgent || !last_round_.is_complete) && elapsed >= repair_interval)
       || backlog >= files_per_round * log_.file_bytes()
-      || (backlog > 0
-          && (elapsed >= round_interval || records_->apply_requested));
-  if (!is_due)
+      || (records_->apply_requested && (backlog > 0 || !left_.empty()));
+  if (is_awaited || (left_.empty() && backlog > 0 && elapsed >= round_interval))
+    begin_round();
+  else if (left_.empty())
     return;
-  apply_all();
+  bool is_late = deps_.now() - last_round_.time >= round_interval;
+  if (!continue_round(is_awaited || is_late ? boot_time::max() : deps_.now() + time_per_tick))
+    return;
   if (!error().empty())
     store.flush(); // writes to its memory alone prove no recovery
   // A replica that returns within this tail needs no copy of the whole store.
@@ -168,21 +173,28 @@ void log_applier::found_damage(const std::string& reason) {
 
 // -- applying -----------------------------------------------------------------
 
-void log_applier::apply_all() {
+void log_applier::begin_round() {
   regions_ = deps_.regions();
   records_->apply_requested = false;
   last_round_ = {deps_.now(), log_.bytes_written(), true};
-  auto keys = lost();
-  std::ranges::copy(records_->partitions(), std::inserter(keys, keys.end()));
+  left_ = lost();
+  std::ranges::copy(records_->partitions(), std::inserter(left_, left_.end()));
   for (auto key : log_.partitions())
     if (regions_.contains(key.region))
-      keys.insert(key);
-  for (auto key : keys) {
+      left_.insert(key);
+}
+
+bool log_applier::continue_round(boot_time deadline) {
+  while (!left_.empty()) {
+    if (deps_.now() >= deadline)
+      return false;
     begin_step();
-    apply(key);
+    apply(*left_.begin());
+    left_.erase(left_.begin());
   }
   if (last_round_.is_complete && !regions_.empty() && damage().remains)
     finish_repair();
+  return true;
 }
 
 void log_applier::catch_up(partition_key key) {
@@ -266,7 +278,8 @@ void log_applier::apply_entries(partition_key key,
 void log_applier::checkpoint_all() {
   std::lock_guard writing{writing_};
   repair();
-  apply_all();
+  begin_round();
+  continue_round(boot_time::max());
   checkpoint(log_.newest_file(), true);
 }
 

@@ -49,7 +49,9 @@ public:
 
 private:
   void work(bool is_disk_full);
-  void apply_all();
+  void begin_round();
+  /// Returns whether the round has ended.
+  bool continue_round(boot_time deadline);
   void apply(partition_key key);
   bool align(partition_key key, const replication::partition_log& stored);
   void apply_entries(partition_key key,
@@ -79,6 +81,7 @@ private:
     std::uint64_t bytes_written = 0;
     bool is_complete = false;
   } last_round_;
+  std::set<partition_key> left_; // of that round
   std::uint64_t checkpointed_file_ = 0;
   boot_time next_reopen_{};
   boot_time next_salvage_{}; // the maximum: the store has no predecessor
