@@ -76,9 +76,8 @@ if(TROUPE_SANITIZE)
     add_compile_options(-U__SANITIZE_THREAD__ -D_GLIBCXX_TSAN=1)
   endif()
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
-  if(TROUPE_FUZZ) # CAF casts the heads of its queues, which clang reports
-    add_compile_options(-fno-sanitize=vptr)
-  endif()
+  # CAF casts the heads of its queues, and clang 14 cannot check coroutines.
+  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=vptr,function>")
   add_link_options(-fsanitize=${TROUPE_SANITIZE})
   # As shared libraries they have a log_path each, of which only one is obeyed.
   add_link_options($<$<CXX_COMPILER_ID:GNU>:-static-libasan>
