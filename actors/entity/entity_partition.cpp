@@ -6,6 +6,7 @@
 
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
+#include <troupe/actors/entity/outbox_driver.hpp>
 #include <troupe/actors/entity/work_report.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
@@ -90,16 +91,15 @@ public:
               step([&] { return run_due(); });
             },
             [this](caf::flush_atom) {
-              if (link_)
-                link_->is_woken = false;
+              if (outbox_)
+                outbox_->link().is_woken = false;
               step([&] { return run_due(); });
             }};
   }
 
   // Timers may keep the actor's object alive for a minute.
   void on_exit() override {
-    if (auto link = std::exchange(link_, nullptr))
-      link->close();
+    outbox_.reset();
     set_backlogged(false);
     polls_.clear();
     report_.withdraw();
@@ -113,20 +113,14 @@ private:
   }
 
   void start(troupe::epoch owner_epoch) {
-    if (link_)
-      link_->close();
-    link_ = std::make_shared<outbox_link>(type_, number(), owner_epoch,
-                                          host_->source(), ctrl());
-    link_->stored_bytes_max = host_->data().bytes_max();
-    link_->needs_lease = !partition_runtime::of(*this).region().keep_running;
-    runtime_.add_link(link_);
+    auto link = std::make_shared<outbox_link>(type_, number(), owner_epoch,
+                                              host_->source(), ctrl());
+    link->needs_lease = !partition_runtime::of(*this).region().keep_running;
+    outbox_.emplace(*host_, runtime_, std::move(link));
     growth_version_ = region_.growth_version();
     growth_ = region_.growth();
     host_->start(owner_epoch, growth_);
     measured_bytes_ = 0;
-    announced_ = {};
-    pauses_version_ = 0;
-    findings_ = nullptr;
     wake_at_ = boot_time::max();
     step([] { return caf::message{}; });
   }
@@ -162,19 +156,7 @@ private:
     }
     host_->begin_step(now);
     follow_map();
-    if (!data.window().empty() || host_->limiter().has_marks())
-      take_acknowledgements();
-  }
-
-  void take_acknowledgements() {
-    auto taken = link_->take_acknowledgements();
-    for (auto number : taken.numbers)
-      host_->sender().withdraw(number);
-    for (auto& [receiver, found] : taken.pressures) {
-      auto& [to, key, type] = receiver;
-      host_->limiter().reported({.to = to, .key = key, .type = type},
-                                std::move(found));
-    }
+    outbox_.value().take_acknowledgements();
   }
 
   void follow_map() {
@@ -195,15 +177,18 @@ private:
       write();
     if (!data.watches.is_idle())
       answer_polls();
-    send_outbox();
+    if (auto last = outbox_->end_step())
+      when_kept([this, last] { // [INV-ENTITY-2]
+        if (outbox_)
+          outbox_->release(*last);
+      });
     auto wait = host_->time_to_wake();
     if (auto again = cache_ ? trim_cache() : std::nullopt)
       wait = std::min(wait.value_or(*again), *again);
-    if (!data.window().empty() && link_->has_results())
+    if (outbox_->has_results())
       wait = std::chrono::milliseconds{host_->can_write() ? 1 : 20};
     if (wait)
       wake_in(*wait);
-    publish_findings();
     publish_size(data.bytes());
     report_.update(data);
     if (auto modulus = host_->splits().modulus();
@@ -220,36 +205,6 @@ private:
     wake_at_ = at;
     delayed_send(this, std::max(at - plane_.now(), boot_time{}),
                  caf::tick_atom::value, std::int64_t{at.count()});
-  }
-
-  void send_outbox() {
-    auto& data = host_->data();
-    link_->takes_failures.store(data.pages_queues(), std::memory_order_relaxed);
-    if (auto version = data.pauses_version();
-        std::exchange(pauses_version_, version) != version)
-      link_->set_pauses(data.pauses());
-    if (host_->limiter().has_marks())
-      runtime_.dispatch(link_, host_->limiter().take_probes());
-    if (data.window().empty())
-      return;
-    if (auto last = host_->last_sent(); std::exchange(announced_, last) != last)
-      when_kept([this, last] { // [INV-ENTITY-2]
-        if (host_)
-          runtime_.dispatch(link_, host_->sender().release(last));
-      });
-    auto& queues = data.queues();
-    if (queues.total_of(queue_kind::unsent).items
-            + queues.total_of(queue_kind::jobs).items
-        > 0)
-      link_->await_acknowledgement();
-  }
-
-  void publish_findings() {
-    link_->parked_entities.store(
-        host_->data().queues().total_of().parked_queues,
-        std::memory_order_relaxed);
-    if (auto& found = host_->findings().result(); found != findings_)
-      link_->set_findings(findings_ = found);
   }
 
   // The answers wait for the commit like any response. [INV-WATCH-1] A move
@@ -274,7 +229,6 @@ private:
   }
 
   void publish_size(std::size_t bytes) {
-    link_->stored_bytes.store(bytes, std::memory_order_relaxed);
     if (std::max(bytes, measured_bytes_) - std::min(bytes, measured_bytes_)
         > measured_bytes_ / 64)
       plane_.meter().set_stored_bytes(key(), measured_bytes_ = bytes);
@@ -284,7 +238,7 @@ private:
 
   void report_split() {
     if (host_->splits().is_waiting())
-      return link_->await_acknowledgement();
+      return outbox_->link().await_acknowledgement();
     if (step_began_ < report_split_at_ || !host_->splits().is_ready())
       return;
     report_split_at_ = step_began_ + splitter::report_interval;
@@ -367,6 +321,7 @@ private:
     std::string type{request->GetDescriptor()->full_name()};
     auto result =
         host_->run_single(key, type, request->SerializePartialAsString());
+    pacer_.ran_batch(step_began_, plane_.now());
     // A rejection is final. A feed would repeat an error until it succeeds.
     bool ends_here = place() && result.code == errc::rejected;
     if (ends_here
@@ -381,18 +336,6 @@ private:
     return ends_here ? caf::message{} : answer_for(result);
   }
 
-  void take_results() {
-    for (bool more = host_->can_write(); more; more = host_->count_work()) {
-      auto result = link_->take_result();
-      if (!result)
-        break;
-      if (result->is == result->succeeded)
-        host_->effect_finished(result->number, result->type, result->bytes);
-      else
-        host_->sender().put_back(result->number, result->is == result->failed);
-    }
-  }
-
   // Either kind of work can fill a step, so they alternate in going first.
   caf::message run_due() {
     if (step_began_ < pacer_.next_background())
@@ -400,10 +343,10 @@ private:
     step_time_ = pacer_.background_step(step_began_);
     results_go_first_ = !results_go_first_;
     if (results_go_first_)
-      take_results();
+      outbox_->take_results();
     host_->run_due();
     if (!results_go_first_)
-      take_results();
+      outbox_->take_results();
     if (host_->data().writes().size() > 0 && host_->can_write())
       write();
     pacer_.ran_background(step_began_, plane_.now());
@@ -439,18 +382,16 @@ private:
     return all;
   }
 
-  bool is_writable() override {
+  write_access writability() override {
+    if (!records_)
+      return write_access::open;
     auto* replication = plane_.replication();
-    return !records_
-           || !(replication->log().is_full()
-                || replication->has_full_replica(key())
-                || runtime_.records().has_failed());
-  }
-
-  bool is_lagging() override {
-    return records_
-           && (runtime_.records().is_stalled(step_began_)
-               || cache_->is_overdrawn());
+    if (replication->log().is_full() || replication->has_full_replica(key())
+        || runtime_.records().has_failed())
+      return write_access::failed;
+    return runtime_.records().is_stalled(step_began_) || cache_->is_overdrawn()
+               ? write_access::lagging
+               : write_access::open;
   }
 
   bool may_page_queues() override { return plane_.level() >= map_level_queues; }
@@ -483,14 +424,11 @@ private:
   std::uint32_t feed_modulus_ = 0;
   bool is_backlogged_ = false;
   std::size_t measured_bytes_ = 0;
-  std::optional<host> host_; // none after the actor has ended
-  outbox_link_ptr link_;     // of the current epoch
+  std::optional<host> host_;            // none after the actor has ended
+  std::optional<outbox_driver> outbox_; // of the current epoch
   std::map<std::uint64_t, caf::response_promise> polls_; // by ticket
   std::uint64_t last_poll_ = 0;
   proto::EntityWrites event_;
-  sequence announced_; // the last outbox entry that has a `when_kept`
-  std::uint64_t pauses_version_ = 0;              // that the link has
-  std::shared_ptr<const survey_result> findings_; // likewise
   bool results_go_first_ = false;
   step_pacer pacer_;
   boot_time step_time_{};

@@ -82,10 +82,9 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
 void host::begin_step(moment now) {
   context_.now = now;
   context_.budget.begin(now.steady);
-  writable_ = environment_.is_writable();
-  is_lagging_ = writable_ && environment_.is_lagging();
-  writable_ = writable_ && !is_lagging_;
-  if (!data_.pages_queues() && writable_ && environment_.may_page_queues()) {
+  writability_ = environment_.writability();
+  if (!data_.pages_queues() && is_writable()
+      && environment_.may_page_queues()) {
     data_.begin_paging();
     splitter_.restart_copy(); // it lacks the cursors
   }
@@ -126,19 +125,19 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
                       ? receive_message(item, !items.is_last())
                   : releases ? item_result{}
                              : receive_call(item, session);
-    if (result.state == item_result::status::not_run && is_lagging_)
+    if (result.state == item_result::status::not_run && is_lagging())
       break;
     result.write(reply);
   }
-  is_backlogged_ = items.has_next() && !is_lagging_;
+  is_backlogged_ = items.has_next() && !is_lagging();
   switch_source({});
   session.close(); // in the same list as the calls' writes [INV-ENTITY-1]
-  if (releases && writable_)
+  if (releases && is_writable())
     data_.clients().drop_replies(header.client);
   executor_.trim();
   std::string{}.swap(control_reply_);
   std::string{}.swap(repeated_.bytes);
-  if (reply.empty() && is_lagging_)
+  if (reply.empty() && is_lagging())
     return {errc::overloaded, std::string{is_catching_up}, {}};
   return {};
 }
@@ -149,7 +148,7 @@ void host::receive_transfers(std::string_view items, std::string& reply) {
       {errc::overloaded, {}, "the new partition cannot take its records yet"}};
   for (batch_item item; !context_.budget.is_spent() && item.read(items);
        context_.budget.count()) {
-    if (!writable_ || !splitter_.receive(item))
+    if (!is_writable() || !splitter_.receive(item))
       return is_not_ready.write(reply);
     item_result{}.write(reply);
   }
@@ -167,7 +166,7 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
   if (item.source != source_)
     switch_source(item.source);
   if (item.number > source_cursor_) {
-    if (!writable_)
+    if (!is_writable())
       return disk_is_full;
     source_cursor_ = item.number;
     inboxes_.deliver(item, others_wait);
@@ -187,7 +186,7 @@ item_result host::receive_call(const batch_item& item,
     return {.result = session.repeat(item.number.counter)};
   if (session.is_expired())
     return call_is_too_old;
-  if (!writable_)
+  if (!is_writable())
     return disk_is_full;
   auto result =
       item.idempotency_key.empty() ? run(item, to) : run_once(item, to);
@@ -252,7 +251,7 @@ outcome host::run_single(std::string_view key, std::string_view type,
                          std::string_view payload) {
   auto* to = executor_.handler_for(item_kind::call, type);
   if (!can_write() && to && !to->read_only)
-    return writable_ || is_lagging_
+    return writability_ != write_access::failed
                ? outcome{errc::overloaded, {}, is_catching_up}
                : disk_is_full.result;
   return executor_.call({.key = key, .type = type, .payload = payload}, to);
@@ -263,7 +262,8 @@ outcome host::run_single(std::string_view key, std::string_view type,
 // Each kind of background work gets at least one page per step.
 template <class F>
 void host::work_in_pages(F page) {
-  while (writable_ && page() && data_.writes().size() < data_.limits.step_bytes
+  while (is_writable() && page()
+         && data_.writes().size() < data_.limits.step_bytes
          && !environment_.is_out_of_time())
     continue;
 }
@@ -275,7 +275,7 @@ void host::run_due() {
       return data_.is_migrating();
     });
   if (splitter_.modulus() > 0) {
-    if (writable_)
+    if (is_writable())
       scheduler_.run();
     if (survey_.time_to_work() <= survey::time{})
       survey_.work();
@@ -295,7 +295,7 @@ void host::run_maintenance() {
       timers.rewind_page(now_.wall, {config_.partition, splitter_.modulus()});
       return timers.is_rewinding();
     });
-  if (writable_ && has_keys) {
+  if (is_writable() && has_keys) {
     work_in_pages([this] {
       return data_.recorded().expire(now_.wall, data_.running, context_.own());
     });
@@ -338,9 +338,9 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
     wake_in(100ms); // to collect acknowledgements and write the deletions
   if (wait == std::chrono::nanoseconds::max())
     return std::nullopt;
-  return std::max<std::chrono::nanoseconds>(wait, writable_     ? 1ms
-                                                  : is_lagging_ ? 20ms
-                                                                : 1000ms);
+  return std::max<std::chrono::nanoseconds>(wait, is_writable()  ? 1ms
+                                                  : is_lagging() ? 20ms
+                                                                 : 1000ms);
 }
 
 // -- sending ------------------------------------------------------------------

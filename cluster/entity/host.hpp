@@ -51,7 +51,7 @@ public:
 
   /// Begins a step at the given time. The following functions belong to one.
   void begin_step(moment now);
-  bool can_write() const { return writable_ && !data_.is_migrating(); }
+  bool can_write() const { return is_writable() && !data_.is_migrating(); }
   /// Completes the step's writes.
   void end_step() { splitter_.flush(); }
 
@@ -84,6 +84,8 @@ public:
                        std::string_view result);
 
 private:
+  bool is_writable() const { return writability_ == write_access::open; }
+  bool is_lagging() const { return writability_ == write_access::lagging; }
   void receive_transfers(std::string_view items, std::string& reply);
   item_result receive_message(const batch_item& item, bool others_wait);
   void switch_source(std::string_view next);
@@ -121,8 +123,7 @@ private:
   // Of the current step.
   const moment& now_ = context_.now;
   bool is_backlogged_ = false;
-  bool writable_ = true;
-  bool is_lagging_ = false;
+  write_access writability_ = write_access::open;
   pressure reported_;
   /// The source of the latest messages in a batch, and its cursor. One write
   /// covers them all.

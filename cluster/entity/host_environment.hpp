@@ -6,6 +6,12 @@
 
 namespace troupe::entities {
 
+enum class write_access {
+  open,
+  lagging, // writes wait until the store has caught up
+  failed   // a disk is full or failing
+};
+
 /// The services that a host needs from its node.
 class host_environment {
 public:
@@ -14,10 +20,7 @@ public:
   /// node knows no such target.
   virtual std::optional<partition_id>
   locate(target_kind kind, std::string_view target, std::string_view key) = 0;
-  /// False while the log takes no writes, because a disk is full or failing.
-  virtual bool is_writable() = 0;
-  /// Writes have to wait until the store has caught up.
-  virtual bool is_lagging() { return false; }
+  virtual write_access writability() { return write_access::open; }
   /// All nodes know `map_level_queues`.
   virtual bool may_page_queues() { return true; }
   /// A monotonic clock that also advances within a step.

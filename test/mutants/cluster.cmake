@@ -31,20 +31,11 @@ mutant(echo_joins_a_round_under_way unit_coordinator
   cluster/coordinator/lease.hpp
   "waiting_.push_back(e)" "(round_ ? covered_ : waiting_).push_back(e)"
   test/unit/coordinator/echoes_test.cpp "*one round at a time*")
-mutant(echo_needs_no_round sim_cluster cluster/node/leader_role.cpp
-  [==[  if (auto round = node_.raft.start_round())
-    echoes_.round_started(*round);]==]
-  [==[  echoes_.round_started(1);
-  for (auto& e : echoes_.confirmed(1)) {
-    proto::Echo reply;
-    reply.set_sent_ns(e.sent.count());
-    reply.set_last_index(e.last_index.value);
-    reply.set_incarnation(e.started.value);
-    if (e.to == node_.self())
-      on(boot_time{0}, reply);
-    else
-      node_.send(e.to, frame_kind::echo, reply);
-  }]==]
+mutant(echo_needs_no_round sim_cluster cluster/node/node_core.cpp
+  [==[    if (out.confirmed_round) {]==]
+  [==[    for (auto& echo : leader_.renew_leases(now, ~std::uint64_t{0}))
+      reporter_.on(now, echo);
+    if (out.confirmed_round) {]==]
   ${networks})
 mutant(new_leader_waits_for_no_old_lease sim_cluster
   cluster/coordinator/failure_detector.hpp

@@ -32,8 +32,8 @@ mutant(entity_call_outlives_its_cursor sim_entity cluster/entity/host.cpp
   "session.is_expired()" "false" ${random})
 # INV-ENTITY-8
 mutant(entity_full_outbox_refuses_messages sim_entity cluster/entity/host.cpp
-  "    if (!writable_)
-      return disk_is_full;" "    if (!writable_ || !data_.queues().empty())
+  "    if (!is_writable())
+      return disk_is_full;" "    if (!is_writable() || !data_.queues().empty())
       return disk_is_full;" "*two full outboxes*")
 # INV-ENTITY-9
 mutant(entity_retry_ends_with_overloaded sim_entity cluster/entity/channel.cpp

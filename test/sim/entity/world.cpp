@@ -201,8 +201,11 @@ private:
                                              std::string_view key) override {
     return kind == target_kind::effect ? 0 : growth().layout.partition_for(key);
   }
-  bool is_writable() override { return writable; }
-  bool is_lagging() override { return lagging; }
+  write_access writability() override {
+    if (!writable)
+      return write_access::failed;
+    return lagging ? write_access::lagging : write_access::open;
+  }
   bool may_page_queues() override {
     return world_.options_.pages_queues || world_.node_maps_[node].pages_queues;
   }

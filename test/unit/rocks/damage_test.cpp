@@ -44,7 +44,6 @@ struct cold_owner : entities::host_environment {
                                      std::string_view) override {
     return 0;
   }
-  bool is_writable() override { return true; }
   bool is_out_of_time() override { return false; }
   void handler_failed(std::string_view, std::string_view,
                       std::string_view) override {}
