@@ -40,6 +40,16 @@ public:
     return entries_.emplace_back(entry{key_of(random.below(keys)), request});
   }
 
+  /// For a copy: the steps that it has no result of may have run since, or not.
+  void add_unknown(const ledger& later) {
+    for (auto i = entries_.size(); i < later.entries_.size(); ++i)
+      entries_.push_back({later.entries_[i].key, later.entries_[i].request});
+    for (auto& one : entries_)
+      if (!one.result)
+        one.result.emplace(
+            troupe::call_error{troupe::errc::outcome_unknown, ""});
+  }
+
   bool is_answered() const {
     return std::all_of(entries_.begin(), entries_.end(),
                        [](auto& one) { return one.result.has_value(); });

@@ -86,7 +86,11 @@ caf::behavior coordinator_actor::make_behavior() {
         for (auto id : core_->findings().suspected)
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
+        if (auto* replication = plane_.replication())
+          replication->set_level(core_->map().level());
         core_->facts().loading = standbys_.loading();
+        std::ranges::copy(disk_.store().loading(),
+                          std::back_inserter(core_->facts().loading));
         ports_.measure_memory(*core_);
         report_load();
         replicas_.before_tick(now());

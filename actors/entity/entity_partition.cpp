@@ -186,7 +186,7 @@ private:
     if (auto again = cache_ ? trim_cache() : std::nullopt)
       wait = std::min(wait.value_or(*again), *again);
     if (outbox_->has_results())
-      wait = std::chrono::milliseconds{host_->can_write() ? 1 : 20};
+      wait = std::chrono::milliseconds{host_->takes_results() ? 1 : 20};
     if (wait)
       wake_in(*wait);
     publish_size(data.bytes());
@@ -255,7 +255,7 @@ private:
       return false;
     auto& key = content.get_as<std::string>(0);
     auto base = growth_.layout.base;
-    return !host_->splits().owns(key)
+    return (host_->splits().modulus() == 0 || !host_->splits().owns(key))
            && partition_of(key, base) == number() % base;
   }
 
@@ -359,7 +359,7 @@ private:
                                      std::string_view key) override {
     if (kind == target_kind::effect)
       return 0;
-    if (kind == target_kind::actor && runtime_.jobs().has_outlet(target))
+    if (kind == target_kind::actor && is_outlet(target))
       return partition_of(key, lanes_per_outlet);
     auto* found = plane_.find(target);
     if (!found)
@@ -369,6 +369,10 @@ private:
     return kind == target_kind::actor && layout.base > 0
                ? partition_of(key, layout.base)
                : layout.partition_for(key);
+  }
+
+  bool is_outlet(std::string_view target) override {
+    return runtime_.jobs().has_outlet(target);
   }
 
   text_map<std::string> feed_positions() override {

@@ -265,10 +265,11 @@ void job_runner::send_message(const job& next, const outgoing& entry,
     return;
   }
   // One stream for each lane, in case the receiving region has been resized.
-  auto stream = "entity/" + std::string{next.source->id()} + '/'
+  auto origin = message_origin::of(next.source->id(), entry);
+  auto stream = "entity/" + std::string{origin.source} + '/'
                 + std::to_string(entry.to.partition);
   plane_.sender().accept(
-      *region, stream_place{stream, entry.number.epoch, entry.number.counter},
+      *region, stream_place{stream, origin.number.epoch, origin.number.counter},
       std::move(request));
 }
 

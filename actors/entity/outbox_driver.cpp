@@ -7,7 +7,6 @@ namespace troupe::entities {
 outbox_driver::outbox_driver(host& of, entity_runtime& runtime,
                              outbox_link_ptr link)
     : host_(of), runtime_(runtime), link_(std::move(link)) {
-  link_->stored_bytes_max = host_.data().bytes_max();
   runtime_.add_link(link_);
 }
 
@@ -25,7 +24,7 @@ void outbox_driver::take_acknowledgements() {
 }
 
 void outbox_driver::take_results() {
-  for (bool more = host_.can_write(); more; more = host_.count_work()) {
+  for (bool more = host_.takes_results(); more; more = host_.count_work()) {
     auto result = link_->take_result();
     if (!result)
       break;
@@ -56,6 +55,7 @@ void outbox_driver::publish() {
   auto& data = host_.data();
   link_->takes_failures.store(data.pages_queues(), relaxed);
   link_->stored_bytes.store(data.bytes(), relaxed);
+  link_->stored_bytes_max.store(data.bytes_max(), relaxed);
   link_->parked_entities.store(data.queues().total_of().parked_queues, relaxed);
   if (auto version = data.pauses_version();
       std::exchange(pauses_version_, version) != version)

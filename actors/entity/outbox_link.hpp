@@ -124,7 +124,7 @@ public:
   // Published by the partition, for `health`.
   std::atomic<std::size_t> parked_entities{0};
   std::atomic<std::size_t> stored_bytes{0};
-  std::size_t stored_bytes_max = 0;
+  std::atomic<std::size_t> stored_bytes_max{SIZE_MAX};
   bool needs_lease = true;
   /// The partition schedules the retries of its effects.
   std::atomic<bool> takes_failures{false};

@@ -13,6 +13,11 @@ namespace troupe::replication {
 static constexpr boot_time announcement_interval =
     std::chrono::milliseconds{250};
 
+static void set_entry(proto::KeptRowName& to, entry_id from) {
+  to.set_epoch(from.epoch.value);
+  to.set_number(from.index);
+}
+
 repair_driver::repair_driver(dependencies deps, std::uint64_t serial)
     : deps_(std::move(deps)), scheduler_(serial, [this](partition_key key) {
         return deps_.store.seems_intact(key);
@@ -98,8 +103,7 @@ void repair_driver::advance() {
     out.set_serial(next->serial);
     out.set_region(next->need.key.region.value);
     out.set_partition(next->need.key.partition);
-    out.mutable_upto()->set_epoch(next->need.last.epoch.value);
-    out.mutable_upto()->set_number(next->need.last.index);
+    set_entry(*out.mutable_upto(), next->need.last);
     out.set_offset(next->offset);
     deps_.send(next->to, frame_kind::plea, out.SerializeAsString());
   }
@@ -108,36 +112,44 @@ void repair_driver::advance() {
   is_active_ = scheduler_.is_active() || !transfers_.empty();
 }
 
+std::optional<chunked_snapshot>
+repair_driver::next_piece(const repair_request& request) try {
+  auto& outgoing = transfers_[request.to];
+  if (request.offset == 0)
+    outgoing = {request.serial, deps_.store.export_snapshot(request.need)};
+  if (!outgoing.stream || outgoing.serial != request.serial
+      || outgoing.next_offset != request.offset)
+    return std::nullopt;
+  auto piece = outgoing.stream(piece_bytes);
+  outgoing.next_offset += piece.size();
+  outgoing.requested_at = deps_.now();
+  return piece;
+} catch (const std::runtime_error&) {
+  return std::nullopt; // the requester asks another node
+}
+
 void repair_driver::on_request(node_id to, const std::string& frame) {
-  constexpr std::size_t response_bytes = 1u << 20;
   proto::KeptPlea request;
   if (!request.ParseFromString(frame))
     return;
-  auto& outgoing = transfers_[to];
+  repair_need need{{region_id{request.region()}, request.partition()},
+                   {epoch{request.upto().epoch()}, request.upto().number()}};
+  auto piece = next_piece({to, request.serial(), need, request.offset()});
+  if (!piece || (request.offset() == 0 && piece->last() != need.last))
+    deps_.repair_refused(need.key, to);
   proto::KeptGift out;
-  if (request.offset() == 0) {
-    repair_need need{{region_id{request.region()}, request.partition()},
-                     {epoch{request.upto().epoch()}, request.upto().number()}};
-    outgoing = {request.serial(), {}};
-    outgoing.bytes = deps_.store.export_snapshot(need).value_or("");
-    if (outgoing.bytes.empty() || last_entry_of(outgoing.bytes) != need.last)
-      deps_.repair_refused(need.key, to);
-    if (outgoing.bytes.empty()) {
-      auto committed =
-          leftover_replica::of(deps_.log.summary_of(need.key)).committed;
-      out.mutable_kept()->set_epoch(committed.epoch.value);
-      out.mutable_kept()->set_number(committed.index);
-    }
-  }
-  outgoing.requested_at = deps_.now();
   out.set_serial(request.serial());
   out.set_offset(request.offset());
-  if (outgoing.serial == request.serial()
-      && request.offset() < outgoing.bytes.size()) {
-    out.set_total(outgoing.bytes.size());
-    out.set_piece(outgoing.bytes.substr(request.offset(), response_bytes));
+  if (piece) {
+    out.set_total(piece->total());
+    out.set_piece(*piece->bytes());
+    if (deps_.may_stream)
+      set_entry(*out.mutable_streamed(), piece->last());
+  } else {
+    set_entry(*out.mutable_kept(),
+              leftover_replica::of(deps_.log.summary_of(need.key)).committed);
   }
-  if (out.offset() + out.piece().size() >= outgoing.bytes.size())
+  if (!piece || piece->place().is_last)
     transfers_.erase(to);
   deps_.send(to, frame_kind::gift, out.SerializeAsString());
 }
@@ -149,11 +161,15 @@ void repair_driver::on_response(const std::string& frame) {
   repair_response response{message.serial(), message.offset(), message.total(),
                            message.piece()};
   response.committed = {epoch{message.kept().epoch()}, message.kept().number()};
-  if (auto snapshot = scheduler_.receive(deps_.now(), response)) {
-    auto last = last_entry_of(*snapshot->bytes());
-    if (last != snapshot->last()) // an entity store has only its newest state
-      deps_.learn_commit(snapshot->key(), last);
-    deps_.store.import_snapshot({snapshot->key(), last, snapshot->bytes()});
+  response.streamed = {epoch{message.streamed().epoch()},
+                       message.streamed().number()};
+  if (auto piece = scheduler_.receive(deps_.now(), response)) {
+    auto last =
+        piece->is_whole() ? last_entry_of(*piece->bytes()) : piece->last();
+    if (piece->place().offset == 0) // an entity store has only its newest state
+      deps_.learn_commit(piece->key(), last);
+    deps_.store.import_snapshot(
+        {piece->key(), last, piece->bytes(), false, piece->place()});
   }
   for (auto& [key, last] : scheduler_.take_commits())
     deps_.learn_commit(key, last);

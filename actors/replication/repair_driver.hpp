@@ -35,6 +35,7 @@ public:
     std::function<void(partition_key, node_id)> repair_refused;
     /// Another node knows that this entry is committed.
     std::function<void(partition_key, entry_id)> learn_commit;
+    const std::atomic<bool>& may_stream;
   };
   /// `serial`: as in `repair_scheduler`.
   repair_driver(dependencies deps, std::uint64_t serial);
@@ -53,12 +54,14 @@ public:
 private:
   struct transfer { // a snapshot that a peer is fetching
     std::uint64_t serial = 0;
-    std::string bytes;
+    state_stream stream;
+    std::uint64_t next_offset = 0;
     boot_time requested_at{0}; // the latest chunk
   };
 
   void announce_damage();
   void advance();
+  std::optional<chunked_snapshot> next_piece(const repair_request& request);
   void on_request(node_id to, const std::string& frame);
   void on_response(const std::string& frame);
 

@@ -28,7 +28,8 @@ replication_driver::replication_driver(dependencies deps)
                 },
                 [this](partition_key key, entry_id last) {
                   post([=, this] { core_.learn_commit(key, last); });
-                }},
+                },
+                may_stream_},
                deps_.config.started.value << 40),
       core_(deps_.config, deps_.log,
             [this](std::string_view records) {
@@ -48,6 +49,7 @@ void replication_driver::stop() {
   }
   core_ = replicator{deps_.config, deps_.log}; // frees the queued records
   barriers_.clear();
+  paced_.clear();
   owners_.clear();
   held_commits_.clear();
   standbys_.clear();
@@ -138,6 +140,7 @@ void replication_driver::apply_batch(log_client_ptr owner,
                                      const entry_batch& batch) {
   if (is_stopped_)
     return;
+  has_appended_ = true;
   auto result = core_.append(batch);
   if (result == replicator::append_result::accepted)
     owners_[batch.key] = std::move(owner);
@@ -212,6 +215,10 @@ replication_driver::tick(boot_time timeout, node_capacity capacity,
   if (!guard)
     guard = acquire();
   skipped_ticks_ = 0;
+  if (std::exchange(has_appended_, false))
+    pacer_.recorded_events(deps_.now());
+  while (!paced_.empty() && paced_.begin()->first <= deps_.now())
+    paced_.extract(paced_.begin()).mapped()();
   auto findings =
       core_.tick(deps_.now(), timeout, std::move(capacity), is_gone);
   is_congested_ = core_.is_congested();
@@ -263,19 +270,17 @@ bool replication_driver::has_uncommitted() {
 
 void replication_driver::hold_commits() {
   std::lock_guard guard{mutex_};
-  holds_commits_ = true;
+  ++holds_;
 }
 
 void replication_driver::release_commits() {
   auto guard = acquire();
-  holds_commits_ = false;
+  --holds_;
   perform(std::move(guard));
 }
 
-void replication_driver::install(partition_key key, entry_id last,
-                                 replicator::snapshot_bytes bytes) {
-  post(
-      [=, this, bytes = std::move(bytes)] { core_.install(key, last, bytes); });
+void replication_driver::install(chunked_snapshot piece) {
+  post([this, piece = std::move(piece)] { core_.install(piece); });
 }
 
 // -- input from the links -----------------------------------------------------
@@ -339,7 +344,7 @@ void replication_driver::perform(lock guard) {
         if (auto* owner = owners_.find(one.first))
           commits.emplace_back(*owner, one.second);
       });
-  if (holds_commits_)
+  if (holds_ > 0)
     commits.swap(held_commits_);
   guard.unlock();
 
@@ -348,7 +353,7 @@ void replication_driver::perform(lock guard) {
   if (out.write)
     deps_.log.append(std::move(*out.write), [this] { on_disk_free(); });
   for (auto& one : out.reads)
-    read(one);
+    read(std::move(one));
   if (!commits.empty()) {
     job_batch callers{*commits.front().first.actor->home_system, 0};
     each_warmed(
@@ -424,14 +429,23 @@ void replication_driver::send(node_id to, frame_kind kind,
                 "entries for node {} do not fit into a frame", to.value);
 }
 
-void replication_driver::read(const gap& missing) {
-  deps_.log.in_background([this, missing] {
-    auto data = deps_.log.read_missing(missing.key, missing.epoch_ends,
-                                       missing.last_index);
+void replication_driver::read(gap missing) {
+  deps_.log.in_background([this, missing = std::move(missing)]() mutable {
+    auto began = deps_.now();
+    auto data = deps_.log.read_missing(missing, may_stream_);
+    auto pause = missing.rest && !missing.blocks_commits
+                     ? pacer_.pause_after(began, deps_.now())
+                     : boot_time{};
     if (!data)
       request_snapshot(missing.key);
+    auto finish = [this, missing, data = std::move(data)]() mutable {
+      core_.read_done(missing, std::move(data));
+    };
     auto guard = acquire();
-    core_.read_done(missing, std::move(data));
+    if (pause > boot_time{} && !is_stopped_)
+      paced_.emplace(deps_.now() + pause, std::move(finish));
+    else
+      finish();
     perform(std::move(guard));
   });
 }

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <vector>
 
+#include <troupe/actors/replication/copy_pacer.hpp>
 #include <troupe/actors/replication/entry_buffer.hpp>
 #include <troupe/actors/replication/repair_driver.hpp>
 #include <troupe/actors/replication/standby_feeder.hpp>
@@ -70,6 +71,9 @@ public:
   std::vector<node_id> slow_disks() const override { return slow_disks_; }
   std::set<node_id> damaged_nodes() override;
 
+  void set_level(std::uint32_t level) {
+    may_stream_ = level >= map_level_streams;
+  }
   /// A null pointer removes the partition's standby.
   void set_standby(partition_key key, log_client_ptr standby);
   /// Runs the task once all earlier records are synced.
@@ -81,10 +85,11 @@ public:
   /// Partitions learn of no further commit, so their output waits. While all
   /// nodes hold, the ends of their logs are a consistent cut. [INV-STORE-4]
   void hold_commits();
+  /// Ends one hold.
   void release_commits();
   /// As `replicator::install`.
-  void install(partition_key key, entry_id last,
-               replicator::snapshot_bytes bytes);
+  void install(chunked_snapshot piece);
+  const copy_pacer& pacer() const { return pacer_; }
   void request_snapshot(partition_key key);
 
   // -- for the links ----------------------------------------------------------
@@ -115,9 +120,11 @@ private:
   void send_requests();
   void send(node_id to, frame_kind kind, std::string_view head,
             std::string_view rest = {});
-  void read(const gap& missing);
+  void read(gap missing);
 
   dependencies deps_;
+  std::atomic<bool> may_stream_{false};
+  copy_pacer pacer_;
   repair_driver repairs_;
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> is_disk_busy_{false}; // until `on_disk_free`
@@ -146,7 +153,9 @@ private:
   entry_buffer spare_entries_; // swapped with the inbox's, to reuse memory
   std::deque<task> barriers_;
   partition_map<log_client_ptr> owners_;
-  bool holds_commits_ = false;
+  bool has_appended_ = false;            // since the last tick
+  std::multimap<boot_time, task> paced_; // finished reads, at most one per node
+  int holds_ = 0;
   std::vector<std::pair<log_client_ptr, std::uint64_t>> held_commits_;
   standby_feeder standbys_;
   std::size_t mean_records_ = 0; // per write

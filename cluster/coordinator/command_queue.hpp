@@ -36,6 +36,9 @@ struct queued_command {
   std::optional<boot_time> since = {}; // of a move that waits for a replica
   region_id of = {};                   // as in CommandRequest
   std::size_t bytes = 0;               // computed when its turn comes
+
+  /// Its asker has the answer, and the move still waits for a replica.
+  bool is_accepted_move() const { return since && from.id == 0; }
 };
 
 /// The commands that wait for an entry, and the replies that wait to be sent.

@@ -60,7 +60,8 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
 }
 
 // A move that somebody asks for waits for a copy, too, but not for so long that
-// the asker gives up.
+// the asker gives up. For a large partition, the asker is answered, and the
+// move goes on waiting.
 bool coordinator::is_early(const entry_builder& b, queued_command& what) {
   constexpr boot_time patience = std::chrono::seconds{3};
   if (!what.command.has_pause())
@@ -68,9 +69,28 @@ bool coordinator::is_early(const entry_builder& b, queued_command& what) {
   auto& row = what.command.pause().rows(0);
   auto* a = b.map.find(key_of(row));
   what.since = what.since.value_or(b.now);
-  return a && a->stage == stage::running && a->epoch.value == row.epoch()
-         && b.now - *what.since < patience
-         && replicas_.awaits_replica(b, key_of(row), node_id{row.node()});
+  bool is_late = b.now - *what.since >= patience;
+  if (!a || a->stage != stage::running || a->epoch.value != row.epoch()
+      || (is_late && !replicas_.is_too_large_to_hand_over(b, key_of(row)))
+      || !replicas_.awaits_replica(b, key_of(row), node_id{row.node()}))
+    return false;
+  if (is_late && what.from.id != 0) {
+    commands_.answer(std::exchange(what.from, {}), errc::none, {}, {});
+    commands_.answers.back().reply.set_index(b.map.version().value);
+  }
+  return true;
+}
+
+// An accepted move must not block others while its target gets no replica.
+static bool is_hopeless(const entry_builder& b, const queued_command& what) {
+  if (!what.is_accepted_move())
+    return false;
+  auto& row = what.command.pause().rows(0);
+  auto* a = b.map.find(key_of(row));
+  auto* to = b.map.node(node_id{row.node()});
+  return !a || !a->replicas || !to || !to->available()
+         || (!a->replicas->has(to->id) && a->replicas->learner != to->id
+             && b.now - *what.since > std::chrono::minutes{1});
 }
 
 // Of two moves of one partition the first holds; a node that is about to leave
@@ -82,6 +102,8 @@ void coordinator::add_requests(entry_builder& b) {
     return x.has_node_down() || x.has_node_left();
   });
   for (auto& one : std::exchange(commands_.waiting, {})) {
+    if (is_hopeless(b, one))
+      continue;
     // A quarantined partition may have a state: who has it? It begins without
     // only if somebody says so.
     bool lost = false;

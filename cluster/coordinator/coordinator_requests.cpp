@@ -109,6 +109,8 @@ void coordinator::request(boot_time now, command_origin from,
       refused =
           level_lacks(map, map_level_deletions, "no region can be deleted");
       entry.command.mutable_delete_region()->set_cause(cause);
+    } else if (what.map().split().step() == proto::Split::ABORT) {
+      refused = level_lacks(map, map_level_aborts, "no split can be aborted");
     } else if (is_containment(what.map())) {
       refused = prepare_containment(entry.command, cause, map);
     } else if (what.map().has_restore() || what.map().has_backup_taken()) {
@@ -371,6 +373,11 @@ void coordinator::on_move(boot_time now, command_origin from,
           "'" + what.to() + "' has no link to '" + map.name_of(other)
               + "', and cannot run the partition without one",
           "choose another node, or check the logs of both nodes for the cause");
+  std::erase_if(commands_.waiting, [&](const queued_command& earlier) {
+    return earlier.is_accepted_move()
+           && key_of(earlier.command.pause().rows(0))
+                  == partition_key{region->id, what.partition()};
+  });
   queued_command one{from, {}};
   proto::PartitionRow* row;
   if (a.stage == stage::running) {

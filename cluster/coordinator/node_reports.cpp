@@ -159,7 +159,7 @@ node_id node_reports::connected_replica(const shard_map& map,
   });
   auto best = std::ranges::min_element(all, {}, [&](node_id id) {
     return std::tuple{placement.fit_of(id, key.partition), of(id).full,
-                      of(id).repairs, !holds(id)};
+                      of(id).is_filling_store(key), !holds(id)};
   });
   return best == all.end() ? node_id{} : *best;
 }

@@ -34,7 +34,7 @@ public:
     std::map<node_id, std::uint32_t> lingering; // slow stops, by move target
     std::set<partition_key> hanging;            // overdue starts and stops
     std::set<region_id> standbys;               // regions with standbys there
-    std::set<partition_key> loading;            // standbys that are not ready
+    std::set<partition_key> loading;            // standbys or copies
     std::map<partition_key, proto::Remnant> leftovers;
     outage_set outages;
     bool low_on_space = false; // too low for optional replicas
@@ -42,6 +42,10 @@ public:
     bool repairs = false;      // entity partitions would wait to start there
     memory_use memory;
 
+    /// An entity partition would wait for this node's store.
+    bool is_filling_store(partition_key key) const {
+      return repairs || loading.contains(key);
+    }
     /// Whether a standby is ready, provided that the node is a replica.
     bool has_standby(partition_key key) const {
       return standbys.contains(key.region) && !loading.contains(key);

@@ -293,7 +293,7 @@ std::uint32_t ownership_planner::add_assignments(
     auto to = a.target || region.settings.durable()
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
-    if (region.settings.entities && view_.reports.of(to).repairs)
+    if (region.settings.entities && view_.reports.of(to).is_filling_store(key))
       if (auto other = view_.reports.connected_replica(b.map, key);
           other && view_.reports.holder_of(key, a, other) == other)
         to = other;

@@ -37,7 +37,8 @@ node_id ownership_planner::restart_successor(
   });
   auto best = std::ranges::min_element(others, {}, [&](node_id id) {
     auto count = given.find(id);
-    return std::tuple{view_.reports.of(id).full, view_.reports.of(id).repairs,
+    return std::tuple{view_.reports.of(id).full,
+                      view_.reports.of(id).is_filling_store(key),
                       !view_.reports.of(id).has_standby(key),
                       count == given.end() ? 0 : count->second};
   });

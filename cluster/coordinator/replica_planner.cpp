@@ -71,6 +71,13 @@ void replica_planner::nodes_changed(const shard_map& map) {
   });
 }
 
+bool replica_planner::is_too_large_to_hand_over(const entry_builder& b,
+                                                partition_key key) const {
+  constexpr std::uint64_t bytes_max = 64u << 20;
+  return b.map.region(key.region)->settings.entities
+         && view_.load.of(b.now, key).bytes > bytes_max;
+}
+
 bool replica_planner::awaits_replica(const entry_builder& b, partition_key key,
                                      node_id to) {
   auto& a = *b.map.find(key);
@@ -80,7 +87,14 @@ bool replica_planner::awaits_replica(const entry_builder& b, partition_key key,
   auto& report = view_.reports.of(to);
   bool is_loading = report.loading.contains(key)
                     || report.told.seen() < a.replicas->changed_at;
-  return targets_.must_wait(b.now, key, to, *a.replicas, is_loading);
+  if (targets_.must_wait(b.now, key, to, *a.replicas, is_loading))
+    return true;
+  if ((a.replicas->has(to) && !is_loading)
+      || !is_too_large_to_hand_over(b, key))
+    return false;
+  if (!targets_.of(key))
+    targets_.forget(key); // it becomes a learner again
+  return true;
 }
 
 // -- one partition ------------------------------------------------------------

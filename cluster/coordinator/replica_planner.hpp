@@ -35,6 +35,10 @@ public:
   /// Whether the running partition's move should wait for a replica on `to`.
   /// The node gets one for as long as this is asked.
   bool awaits_replica(const entry_builder& b, partition_key key, node_id to);
+  /// It would pass through memory during its pause, so it moves only to a
+  /// replica.
+  bool is_too_large_to_hand_over(const entry_builder& b,
+                                 partition_key key) const;
   bool prepares_move(region_id region) const { return targets_.any(region); }
   bool is_scanning() const { return scan_.has_value(); }
 

@@ -59,6 +59,8 @@ struct call {
   bool sender_retries = false;
   /// The caller has more calls at hand, and will call `flush`.
   bool awaits_flush = false;
+  /// Its procedure goes on if the partition does not answer soon.
+  bool is_optional = false;
   trace_context trace{};
   rare<tracing::span> span{}; // ends with the call
 

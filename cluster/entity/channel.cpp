@@ -32,18 +32,20 @@ bool means_not_run(errc code) {
 }
 
 batch_item view_of(const queued_item& item) {
-  if (auto* x = item.message.get())
+  if (auto* x = item.message.get()) {
+    auto origin = message_origin::of(item.source->id(), *x);
     return {x->to.kind == target_kind::child ? item_kind::transfer
                                              : item_kind::message,
-            x->number,
+            origin.number,
             x->key,
             x->type,
             x->payload,
-            item.source->id(),
+            origin.source,
             {},
             0,
             x->trace.packed(),
             x->flow};
+  }
   auto& x = item.request;
   return {x.kind, {0, item.number},  x.key,         x.type,          x.payload,
           {},     x.idempotency_key, x.fingerprint, x.trace.packed()};

@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/executor.hpp>
 
+#include <troupe/cluster/entity/timer_firing.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {
@@ -27,11 +28,16 @@ std::string explain_unaccepted(const entity_type& type,
 turn& executor::begin(std::string_view key) {
   current_.earliest_firing = current_.now = context_.now.wall;
   current_.begin(key);
+  firing_.clear();
   return current_;
 }
 
 void executor::commit() {
-  current_.commit();
+  current_.commit(firing_.empty() ? ++context_.last_timer_seed
+                                  : seed_after(firing_));
+  if (!firing_.empty()
+      && data_.pages_queues()) // earlier releases store no seeds
+    name_jobs(type_.name, firing_, current_.sends());
   if (!current_.sends().empty())
     outbox_.send(current_.key, current_.sends());
 }

@@ -39,6 +39,8 @@ public:
 
   /// Begins a transaction for one of the following two.
   turn& begin(std::string_view key);
+  /// The transaction belongs to this firing of a timer.
+  void set_firing(std::string_view firing) { firing_ = firing; }
   verdict run_message(const batch_item& message, std::size_t inbox_bytes);
   verdict run_timer(const timer& fired);
   void commit();
@@ -58,6 +60,7 @@ private:
   outbox& outbox_;
   backpressure& limiter_;
   transaction current_;
+  std::string firing_; // empty unless a timer has caused the transaction
 };
 
 /// The error text for a message type that `type` has no public handler for.

@@ -72,6 +72,7 @@ host::host(const entity_type& type, config where, host_environment& environment)
 
 void host::start(epoch owner_epoch, const region_growth& growth) {
   context_.ownership = joined_fields(config_.partition, owner_epoch.value);
+  context_.last_timer_seed = hash_of(context_.ownership);
   data_.retry_lead += std::chrono::minutes{1}; // it may run a corrected program
   outbox_.start(owner_epoch);
   limiter_.forget_marks();
@@ -83,11 +84,13 @@ void host::begin_step(moment now) {
   context_.now = now;
   context_.budget.begin(now.steady);
   writability_ = environment_.writability();
-  if (!data_.pages_queues() && is_writable()
+  if (!data_.pages_queues() && !splitter_.is_switching() && is_writable()
       && environment_.may_page_queues()) {
     data_.begin_paging();
     splitter_.restart_copy(); // it lacks the cursors
   }
+  if (splitter_.is_settled())
+    split_pacer_.idled(data_.insertions());
   data_.timers().set_time(now.wall);
   auto since = counted_until_.value_or(now.steady);
   auto elapsed = std::chrono::floor<std::chrono::seconds>(now.steady - since);
@@ -111,6 +114,7 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
     return {is_being_split.code, std::string{is_being_split.bytes}, {}};
   if (data_.is_migrating())
     return {errc::overloaded, std::string{is_catching_up}, {}};
+  split_pacer_.served(now_.steady);
   client_session session{data_, header, now_.wall};
   reply.reserve(batch.size() / 4 + 32);
   batch_reader items{batch, data_.states().cache()};
@@ -221,7 +225,7 @@ outcome host::run_once(const batch_item& item, const method* to) {
     repeated_ = std::move(*known);
     return {repeated_.code, repeated_.type, repeated_.bytes};
   }
-  if (data_.recorded().is_over_quota(item.key, data_.free_bytes()))
+  if (data_.recorded().is_over_quota(item.key, data_.reply_quota()))
     return {
         errc::overloaded,
         {},
@@ -249,6 +253,7 @@ outcome host::run(const batch_item& item, const method* to) {
 
 outcome host::run_single(std::string_view key, std::string_view type,
                          std::string_view payload) {
+  split_pacer_.served(now_.steady);
   auto* to = executor_.handler_for(item_kind::call, type);
   if (!can_write() && to && !to->read_only)
     return writability_ != write_access::failed
@@ -283,12 +288,22 @@ void host::run_due() {
   run_maintenance();
 }
 
+std::chrono::nanoseconds host::time_to_split_page() const {
+  if (!splitter_.has_work())
+    return std::chrono::nanoseconds::max();
+  return splitter_.may_rest()
+             ? split_pacer_.next_page(data_.insertions()) - now_.steady
+             : std::chrono::nanoseconds{};
+}
+
 void host::run_maintenance() {
   bool has_keys = splitter_.modulus() > 0;
-  if (splitter_.has_work())
+  if (time_to_split_page().count() <= 0)
     work_in_pages([this] {
+      auto began = environment_.read_clock();
       splitter_.work();
-      return splitter_.has_work();
+      split_pacer_.worked(began, environment_.read_clock(), data_.insertions());
+      return time_to_split_page().count() <= 0;
     });
   if (auto& timers = data_.timers(); has_keys && timers.is_rewinding())
     work_in_pages([&] {
@@ -316,8 +331,8 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
     wake_in(std::clamp(time, now_.wall, now_.wall + wait_max) - now_.wall);
   };
   bool has_keys = splitter_.modulus() > 0;
-  if (data_.is_migrating() || splitter_.has_work()
-      || (has_keys && data_.timers().is_rewinding()))
+  wake_in(time_to_split_page());
+  if (data_.is_migrating() || (has_keys && data_.timers().is_rewinding()))
     wake_in(0ms);
   else if (splitter_.is_ready())
     wake_in(splitter::report_interval);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/scheduler.hpp>
+#include <troupe/cluster/entity/split_pacer.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/entity/survey.hpp>
 
@@ -52,6 +53,8 @@ public:
   /// Begins a step at the given time. The following functions belong to one.
   void begin_step(moment now);
   bool can_write() const { return is_writable() && !data_.is_migrating(); }
+  /// `effect_finished` may be called. No handler runs during a seal.
+  bool takes_results() const { return can_write() && splitter_.modulus() > 0; }
   /// Completes the step's writes.
   void end_step() { splitter_.flush(); }
 
@@ -94,6 +97,7 @@ private:
   outcome run_once(const batch_item& item, const method* to);
   outcome run(const batch_item& item, const method* to);
   void run_maintenance();
+  std::chrono::nanoseconds time_to_split_page() const;
   template <class F>
   void work_in_pages(F page);
 
@@ -118,6 +122,7 @@ private:
   scheduler scheduler_{context_, inboxes_, timers_, outbox_, limiter_};
   survey survey_{context_};
   splitter splitter_{context_, outbox_, config_.split_limits};
+  split_pacer split_pacer_{config_.split_limits.page_records};
   /// The monotonic time up to which the uptime has been counted.
   std::optional<std::chrono::nanoseconds> counted_until_;
   // Of the current step.

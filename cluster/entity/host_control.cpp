@@ -163,6 +163,11 @@ outcome host::retry_parked(std::string_view key, std::uint64_t skip) {
 outcome host::skip_job(std::string_view key, std::string_view id) {
   for (auto& [number, entry] : data_.window().entries())
     if (is_job_of(*entry, key) && id_of(source(), *entry) == id) {
+      if (context_.is_numbered(*entry) && number <= data_.split.last_shared)
+        return {errc::conflict,
+                {},
+                "a split has copied this message; remove all copies: troupectl "
+                "pending REGION --kind effects --key KEY --drop"};
       outbox_.withdraw(number);
       return {};
     }

@@ -20,6 +20,8 @@ public:
   /// node knows no such target.
   virtual std::optional<partition_id>
   locate(target_kind kind, std::string_view target, std::string_view key) = 0;
+  /// This target of `send_to` is no region.
+  virtual bool is_outlet(std::string_view) { return false; }
   virtual write_access writability() { return write_access::open; }
   /// All nodes know `map_level_queues`.
   virtual bool may_page_queues() { return true; }

@@ -72,6 +72,7 @@ bool inbox_runner::run_first(queue& inbox, queue_item& item) {
   }
   data_.queues().load(inbox, item);
   executor_.begin(key);
+  executor_.set_firing(item.firing);
   auto result = executor_.run_message({.type = item.type,
                                        .payload = item.payload,
                                        .trace = item.trace.packed()},

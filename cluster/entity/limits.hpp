@@ -43,7 +43,8 @@ inline constexpr std::chrono::seconds scrub_age{3};
 
 /// The limits of one partition. Simulations make them small enough to reach.
 struct size_limits {
-  /// Above this size it refuses calls that would make it grow.
+  /// Above this size it refuses calls that would make it grow; see
+  /// `store::bytes_max`.
   std::size_t partition_bytes = 1u << 30;
   /// Backpressure begins at this size of one queue of one key...
   std::size_t backlog_bytes = 16u << 20;

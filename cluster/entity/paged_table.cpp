@@ -89,6 +89,7 @@ void paged_table::replace_sized(std::string_view key,
   if (letter_ != table::clients)
     context_.stored_bytes += (value ? bytes_of(key, *value) : 0)
                              - (before ? bytes_of(key, {}) + *before : 0);
+  context_.insertions += !before && letter_ != table::clients;
   if (value)
     context_.writes.put_record(letter_, key, *value);
   else

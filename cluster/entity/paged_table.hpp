@@ -26,6 +26,7 @@ struct table_context {
   work_counts counts{};
   /// The tables of `map_level_queues` may be written. Stored in `table::meta`.
   bool has_queues = false;
+  std::uint64_t insertions = 0; // of paged records but clients' cursors
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or

@@ -35,6 +35,8 @@ public:
 
   // Timers come last, so that an imported timer finds its entity complete.
   void export_records(std::string_view state_type) {
+    if (request_.from().empty())
+      count_omitted();
     export_table("1", table::states, [&](auto key, auto state) {
       add_record(key, state_type, state);
     });
@@ -67,6 +69,21 @@ private:
     for (auto& next :
          queues.list({}, prefix_end(joined_fields(all.back().id.key)), 1))
       page.set_next(next.id.key);
+  }
+
+  void count_omitted() {
+    auto& queues = data_.queues();
+    auto messages = queues.total_of(queue_kind::inbox).items
+                    + queues.total_of(queue_kind::unsent).items;
+    auto effects = queues.total_of(queue_kind::jobs).items;
+    for (auto& [number, entry] : data_.window().entries()) {
+      if (!entry->origin.empty())
+        continue; // its first source counts it
+      messages += entry->to.kind == target_kind::entity;
+      effects += entry->is_job() && !entry->queued_at;
+    }
+    page.set_omitted_messages(messages);
+    page.set_omitted_effects(effects);
   }
 
   bool has_room(std::string_view section, std::string_view key) {

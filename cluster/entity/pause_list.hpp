@@ -7,6 +7,8 @@
 
 namespace troupe::entities {
 
+inline constexpr std::string_view pauses_key = "pauses"; // in `table::meta`
+
 inline bool selects(const proto::PendingFilter& filter, queue_kind kind) {
   return filter.kind() == proto::PENDING_KIND_UNSPECIFIED
          || filter.kind() == static_cast<int>(kind);
@@ -47,15 +49,22 @@ struct pause_list {
     return line_name(line_kind::paused, joined_fields(stored.generation()));
   }
 
+  bool has(const proto::PendingFilter& filter) const {
+    return std::ranges::any_of(stored.filters(),
+                               [&](auto& one) { return is_same(one, filter); });
+  }
+
+  /// Ignores the limit.
+  void add(const proto::PendingFilter& filter) {
+    if (!has(filter))
+      *stored.add_filters() = filter;
+  }
+
   /// False if the list is full.
   bool pause(const proto::PendingFilter& filter) {
-    if (std::ranges::any_of(stored.filters(),
-                            [&](auto& one) { return is_same(one, filter); }))
-      return true;
-    if (stored.filters().size() == pauses_max)
-      return false;
-    *stored.add_filters() = filter;
-    return true;
+    if (std::cmp_less(stored.filters().size(), pauses_max))
+      add(filter);
+    return has(filter);
   }
 
   void resume(const proto::PendingFilter& filter) {

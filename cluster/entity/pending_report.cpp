@@ -13,6 +13,7 @@ add_matching(google::protobuf::RepeatedPtrField<proto::PendingGroup>& all,
     if (sum.kind() == part.kind() && sum.type() == part.type()
         && sum.key() == part.key()) {
       sum.set_count(sum.count() + part.count());
+      sum.set_not_due(sum.not_due() + part.not_due());
       sum.set_bytes(sum.bytes() + part.bytes());
       return sum.set_oldest_ms(std::max(sum.oldest_ms(), part.oldest_ms()));
     }

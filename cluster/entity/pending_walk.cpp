@@ -43,6 +43,7 @@ bool pending_walk::take(queue_kind kind, std::string_view key,
       pending_group(kind, 1, bytes,
                     now - (since == wall_time{} ? now : std::min(since, now)));
   group.set_type(type);
+  group.set_not_due(kind == queue_kind::timers && since > now);
   add_group(*page_.mutable_pending(), group);
   return drops_;
 }
@@ -51,7 +52,13 @@ void pending_walk::walk_window() {
   std::vector<sequence> dropped;
   for (auto& [number, x] : data_.window().entries())
     if (x->is_job() && !x->queued_at
-        && take(queue_kind::jobs, x->sender, x->type, x->bytes(), x->since))
+        && (context_.own().has(
+                x->sender) // otherwise the other half of a split counts it
+                ? take(queue_kind::jobs, x->sender, x->type, x->bytes(),
+                       x->since)
+                : drops_
+                      && selects(filter_, queue_kind::jobs, x->sender,
+                                 x->type)))
       dropped.push_back(number);
   for (auto number : dropped)
     outbox_.withdraw(number);

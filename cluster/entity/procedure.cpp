@@ -15,11 +15,6 @@ namespace troupe::entities {
 
 namespace {
 
-// An operator's command goes on without a partition that does not answer.
-bool is_optional(const call& inner) {
-  return inner.type == read_pending_type || inner.type == change_pending_type;
-}
-
 /// Lives as long as one of its calls is open.
 class procedure_run final : public procedure_port,
                             public std::enable_shared_from_this<procedure_run> {
@@ -117,7 +112,7 @@ private:
     auto copy = *inner;
     copy.timeout = std::chrono::ceil<std::chrono::milliseconds>(
         deadline_ - environment_.steady_now());
-    if (is_optional(copy))
+    if (copy.is_optional)
       copy.timeout = std::min<std::chrono::milliseconds>(
           copy.timeout / 2, std::chrono::seconds{3});
     copy.done = [self = shared_from_this(), inner, number](auto& result) {
@@ -130,7 +125,7 @@ private:
                  const outcome& result) {
     if (!request_.done)
       return;
-    bool is_missed = is_optional(*inner)
+    bool is_missed = inner->is_optional
                      && code_after(result.code) == errc::outcome_unknown
                      && result.bytes != is_being_split.bytes;
     if (result.code == errc::none || result.code == errc::rejected

@@ -58,6 +58,7 @@ struct queue_item {
   unsigned failures = 0;
   item_position position{};
   std::uint64_t bytes = 0; // its share of the backlog
+  std::string firing{};    // of a timer
 };
 
 /// Each queue stands in one line, which says what it waits for. A line's name

@@ -45,13 +45,13 @@ queue decode_queue(std::string_view key, std::string_view value) {
 std::string encode_item(const queue_item& x) {
   return joined_fields(x.type, x.name.empty() ? x.payload : std::string_view{},
                        x.name, x.since, x.receiver, x.partition, x.failures,
-                       x.bytes, x.trace.packed());
+                       x.bytes, x.firing, x.trace.packed());
 }
 
 queue_item decode_item(std::string_view key, std::string_view value) {
   queue_item x;
   read_fields(value, x.type, x.payload, x.name, x.since, x.receiver,
-              x.partition, x.failures, x.bytes);
+              x.partition, x.failures, x.bytes, x.firing);
   x.trace = read_trace(value);
   key = key.substr(key.size() - 2 * ordered_number_bytes);
   x.position = {

@@ -35,6 +35,8 @@ struct timer {
   std::string payload{};
   /// An operator has discarded a firing. Until one succeeds, none is parked.
   bool is_skipped = false;
+  /// Differs each time that the timer is set; see timer_firing.hpp.
+  std::uint64_t seed = 0;
 };
 
 /// How far a backlog is over its limit.
@@ -81,8 +83,10 @@ struct outgoing {
   std::string type{};
   std::string payload{};
   std::string sender{}; // its key; empty for a message to an entity
-  std::string id{};     // of a job that had another number at first
+  std::string
+      id{}; // of a job that had another number at first, or of a timer's
   trace_context trace{};
+  std::string origin{}; // the `message_origin`, if a split has copied it
 
   // These are not stored.
   std::uint32_t flow = 0; // a hash of the sender
@@ -123,6 +127,22 @@ inline std::string id_of(std::string_view source, const outgoing& entry) {
                    + '/' + std::to_string(entry.number.counter);
 }
 
+/// Receivers deduplicate a message by its first source and its number there.
+struct message_origin {
+  std::string_view source;
+  sequence number;
+
+  static message_origin of(std::string_view source, const outgoing& message) {
+    message_origin first{source, message.number};
+    if (std::string_view text = message.origin; !text.empty())
+      read_fields(text, first.source, first.number.epoch, first.number.counter);
+    return first;
+  }
+  std::string text() const {
+    return joined_fields(source, number.epoch, number.counter);
+  }
+};
+
 /// A position in a pass over all paged tables.
 struct table_cursor {
   std::uint8_t table = 0; // an index of `paged_tables`, or their end
@@ -141,6 +161,8 @@ struct split_state {
   /// In a parent, the transfer that completes its phase. In a child, the last
   /// transfer that it has applied.
   sequence mark{};
+  /// Up to here, the other half of a split may have copies of its messages.
+  sequence last_shared{};
   table_cursor copy{};
   table_cursor purge{finished}; // erases the records of other partitions
 };

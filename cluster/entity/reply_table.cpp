@@ -107,16 +107,15 @@ void reply_table::add_usage(std::string_view id, std::int64_t change) {
     heavy_.erase(ordered_number<std::uint64_t>(key));
 }
 
-bool reply_table::is_over_quota(std::string_view key,
-                                std::size_t free_bytes) const {
+bool reply_table::is_over_quota(std::string_view key, std::size_t quota) const {
   auto found = heavy_.find(hash_of(key));
-  return found != heavy_.end() && found->second > free_bytes;
+  return found != heavy_.end() && found->second > quota;
 }
 
 std::size_t reply_table::keys_over_quota(key_range own,
-                                         std::size_t free_bytes) const {
+                                         std::size_t quota) const {
   return std::ranges::count_if(heavy_, [&](auto& one) {
-    return own.has_hash(one.first) && one.second > free_bytes;
+    return own.has_hash(one.first) && one.second > quota;
   });
 }
 

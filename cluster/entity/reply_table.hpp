@@ -32,9 +32,8 @@ public:
   /// Works on one page, and returns the start of the next; empty at the end.
   std::string scrub(std::string_view from, paged_table& states);
 
-  /// A key may use as much as its partition has free, so it never fills it.
-  bool is_over_quota(std::string_view key, std::size_t free_bytes) const;
-  std::size_t keys_over_quota(key_range own, std::size_t free_bytes) const;
+  bool is_over_quota(std::string_view key, std::size_t quota) const;
+  std::size_t keys_over_quota(key_range own, std::size_t quota) const;
 
   paged_table replies;
   time_index expiries;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/pause_list.hpp>
 #include <troupe/cluster/entity/pending_report.hpp>
 #include <troupe/proto/entity.pb.h>
 
@@ -112,8 +113,13 @@ private:
           {errc::malformed_message, {}, "the scan's cursor is not valid"});
     if (auto& filter = request_.pending().filter();
         filter.has_key() && request_.from().empty() && !is_survey()) {
-      auto p = layout_.partition_for(filter.key());
-      cursor_ = {layout_.count, layout_.count, {{layout_.modulus_of(p), p}}};
+      // Splits copy the messages to partition actors that are on their way.
+      bool has_copies =
+          request_.pending().action() == proto::PendingCommand::ACTION_DROP
+          && selects(filter, queue_kind::jobs);
+      auto keys = has_copies ? key_layout{layout_.base, layout_.base} : layout_;
+      auto p = keys.partition_for(filter.key());
+      cursor_ = {layout_.count, layout_.count, {{keys.modulus_of(p), p}}};
     }
     ask_partition();
   }
@@ -152,11 +158,13 @@ private:
                  .type = type(),
                  .payload = request_.SerializeAsString(),
                  .partition = part.partition,
-                 .done = [this](const outcome& result) { add(result); }});
+                 .done = [this](const outcome& result) { add(result); },
+                 .is_optional =
+                     request_.has_pending() || request_.skips_unavailable()});
   }
 
   void add(const outcome& result) {
-    if (result.code != errc::none) { // only for pending work
+    if (result.code != errc::none) { // the call was optional
       page_.mutable_pending()->add_missed(cursor_.open.back().partition);
       cursor_.open.pop_back();
       return finish();
@@ -176,6 +184,10 @@ private:
     if (reply.has_pending())
       add_report(*page_.mutable_pending(), reply.pending());
     reply.clear_pending();
+    reply.set_omitted_messages(page_.omitted_messages()
+                               + reply.omitted_messages());
+    reply.set_omitted_effects(page_.omitted_effects()
+                              + reply.omitted_effects());
     page_.MergeFrom(reply);
     bytes_ += result.bytes.size();
     std::uint32_t count = reply.keys_size() + reply.records_size();

@@ -15,12 +15,25 @@ namespace {
 constexpr std::string_view begin_transfer =
     "begin"; // not empty: with paged queues
 constexpr std::string_view records_transfer = "records"; // a list of writes
-constexpr std::string_view effect_transfer = "effect";
+constexpr std::string_view window_transfer =
+    "effect";                                      // any entry of the window
 constexpr std::string_view seal_transfer = "seal"; // the child's modulus
 
 bool is_finished(const table_cursor& at) {
   return at.table == split_state::finished;
 }
+
+struct page_budget {
+  std::size_t records;
+  std::size_t bytes = 0;
+
+  bool has_room() const { return records > 0 && bytes < batch_bytes_max; }
+  bool spend(std::size_t record_bytes) {
+    --records;
+    bytes += record_bytes;
+    return has_room();
+  }
+};
 
 } // namespace
 
@@ -30,7 +43,7 @@ splitter::splitter(host_context& context, outbox& sender, limits sizes)
       data_(context.data),
       state_(data_.split),
       outbox_(sender),
-      environment_(context.environment),
+      context_(context),
       limits_(sizes) {
 }
 
@@ -56,9 +69,7 @@ bool splitter::is_copying() const {
 // A parent that has lost its state cannot know whether the child serves
 // already.
 std::uint32_t splitter::modulus() const {
-  bool is_paused =
-      growth_.phase == split_phase::switching && is_parent() && !is_sealed();
-  return is_paused ? 0 : state_.modulus;
+  return is_switching() && !is_sealed() ? 0 : state_.modulus;
 }
 
 bool splitter::owns(std::string_view key) const {
@@ -85,6 +96,7 @@ void splitter::set_modulus(std::uint32_t modulus) {
   state_.modulus = modulus;
   state_.child = 0;
   state_.copy = {};
+  sealed_ = {};
   if (auto pauses = data_.pauses(); !pauses.empty()) {
     pauses.erase_if(
         [this](auto& one) { return one.has_key() && !owns(one.key()); });
@@ -136,7 +148,7 @@ void splitter::flush() {
   if (collected_.size() == 0)
     return;
   send(records_transfer, collected_.take());
-  if (backlog() > limits_.backlog_bytes)
+  if (backlog() > limits_.backlog_bytes && !is_switching())
     restart_copy();
 }
 
@@ -151,6 +163,7 @@ void splitter::begin_copy() {
   state_.child = growth_.child();
   state_.attempt = growth_.attempt;
   state_.copy = {};
+  sealed_ = {};
   send(begin_transfer, data_.pages_queues() ? "1" : "");
   watch_changes();
 }
@@ -158,15 +171,14 @@ void splitter::begin_copy() {
 template <class F>
 void splitter::visit_page(table_cursor& at, F visit) {
   auto in = paged_tables.at(at.table);
-  auto left = limits_.page_records;
-  std::size_t bytes = 0;
+  page_budget page{limits_.page_records};
   std::optional<std::string> next;
   data_.paged(in).scan(at.key, {}, [&](auto key, auto value) {
-    if (left-- == 0 || bytes >= batch_bytes_max) {
+    if (!page.has_room()) {
       next = key;
       return false;
     }
-    bytes += key.size() + value.size();
+    page.spend(key.size() + value.size());
     visit(in, key, value);
     return true;
   });
@@ -182,7 +194,7 @@ bool splitter::has_copy_work() const {
   if (!is_parent() || is_sealed())
     return false;
   if (is_copying() && is_finished(state_.copy))
-    return growth_.phase == split_phase::switching;
+    return is_switching() && backlog() < limits_.backlog_bytes;
   return backlog() < limits_.window_bytes;
 }
 
@@ -205,8 +217,8 @@ void splitter::work() {
     state_.mark = send(records_transfer, collected_.take());
 }
 
-// Effects promise no order, and one may fail forever. Before the switch, a
-// stuck message delays only the split; after it, the child's outbox.
+// Effects promise no order. Before `map_level_queues` the child gets no other
+// entries of the window, so it must wait for their delivery.
 bool splitter::is_ready() const {
   bool is_complete = growth_.phase == split_phase::copying && is_copying()
                      && is_finished(state_.copy)
@@ -215,50 +227,90 @@ bool splitter::is_ready() const {
     return false;
   auto& entries = data_.window().entries();
   return std::all_of(entries.begin(), entries.upper_bound(state_.mark),
-                     [](auto& one) { // [INV-SPLIT-5]
-                       return one.second->to.kind == target_kind::effect;
+                     [this](auto& one) { // [INV-SPLIT-5]
+                       auto kind = one.second->to.kind;
+                       return data_.pages_queues()
+                                  ? kind != target_kind::child
+                                  : kind == target_kind::effect;
                      });
 }
 
+// -- the seal: each of these three returns whether it has finished
+// --------------
+
 // Paged inboxes are part of the copy instead.
-void splitter::move_parked() {
-  data_.each_resident([this](queue& inbox, const queue_item& item) {
+bool splitter::move_parked() {
+  page_budget page{limits_.page_records};
+  data_.each_resident(sealed_.inbox, [&](queue& inbox, const queue_item& item) {
+    sealed_.inbox = inbox.id.text();
     if (!moves(hash_of(inbox.id.key)))
-      return;
+      return true;
     write_list one{true};
     one.put_parked(inbox.id.key, item);
     each_write(one.take(), [this](auto... write) { add(write...); });
     data_.queues().remove(inbox, item);
     data_.queues().save(inbox);
+    return page.spend(item.bytes);
   });
+  return page.has_room();
 }
 
-// An effect follows its entity, which gets the result. It keeps its id.
-void splitter::move_effects() {
-  std::vector<outgoing_ptr> moved;
-  for (auto& [number, entry] : data_.window().entries())
-    if (entry->to.kind == target_kind::effect && moves(hash_of(entry->key)))
-      moved.push_back(entry);
-  for (auto& entry : moved) {
+// Effects and outlet messages follow their entities, and keep their ids. Both
+// halves send all other messages, under their first numbers, so the child's
+// later ones overtake none. [INV-SPLIT-5]
+bool splitter::pass_on_window() {
+  page_budget page{limits_.page_records};
+  auto& source = context_.source;
+  auto& entries = data_.window().entries();
+  for (auto next = entries.upper_bound(sealed_.window);
+       next != entries.end() && page.has_room();) {
+    auto entry = (next++)->second;
+    sealed_.window = entry->number;
+    auto kind = entry->to.kind;
+    bool is_shared = context_.is_numbered(*entry);
+    if (kind == target_kind::child
+        || (kind != target_kind::effect && !data_.pages_queues())
+        || (!is_shared && !moves(hash_of(entry->sender))))
+      continue;
     if (!entry->queued_at) // otherwise the copy has it
-      send(effect_transfer,
-           joined_fields(entry->to.name, entry->key, entry->type,
-                         entry->payload, entry->sender,
-                         id_of(source_name(region_, partition_), *entry),
-                         entry->trace.packed()));
-    outbox_.withdraw(entry->number);
+      send(window_transfer,
+           joined_fields(
+               entry->to.name, entry->key, entry->type, entry->payload,
+               entry->sender, entry->is_job() ? id_of(source, *entry) : "",
+               entry->trace.packed(), kind,
+               kind == target_kind::effect ? 0 : entry->to.partition,
+               is_shared ? message_origin::of(source, *entry).text() : ""));
+    if (is_shared)
+      state_.last_shared = entry->number;
+    else
+      outbox_.withdraw(entry->number);
+    page.spend(entry->bytes());
   }
+  return page.has_room();
 }
 
-// All of this is one log entry. [INV-SPLIT-3]
+// Paged cursors are part of the copy instead. [INV-SPLIT-4]
+bool splitter::copy_client_cursors() {
+  page_budget page{limits_.page_records};
+  if (!data_.pages_queues())
+    data_.clients().cursors.scan(std::string{sealed_.client}, {},
+                                 [&](auto id, auto cursor) {
+                                   add(table::clients, id, cursor);
+                                   sealed_.client.assign(id).push_back('\0');
+                                   return page.spend(cursor.size());
+                                 });
+  return page.has_room();
+}
+
+// Nothing runs between its pages. The last gives up the keys. [INV-SPLIT-9]
 void splitter::seal() {
   TROUPE_ASSERT(growth_.phase == split_phase::switching,
                 "[INV-SPLIT-3] keys are given up before the map has switched");
-  move_parked();
-  move_effects();
+  if (!move_parked() || !pass_on_window() || !copy_client_cursors())
+    return;
   write_list cursors{true};
   data_.copy_cursors(cursors); // [INV-SPLIT-4]
-  for (auto& [stream, position] : environment_.feed_positions())
+  for (auto& [stream, position] : context_.environment.feed_positions())
     cursors.put_record(table::places, stream, position);
   each_write(cursors.take(), [this](auto... write) { add(write...); });
   send(records_transfer, collected_.take());
@@ -309,12 +361,14 @@ bool splitter::receive(const batch_item& transfer) {
     set_modulus(modulus);
   } else if (state_.child != partition_ || payload.empty()) {
     // Without the beginning, which it has lost, the records are incomplete.
-  } else if (transfer.type == effect_transfer) {
-    outgoing effect{.to = {target_kind::effect}};
-    read_fields(payload, effect.to.name, effect.key, effect.type,
-                effect.payload, effect.sender, effect.id);
-    effect.trace = read_trace(payload);
-    outbox_.enqueue(std::move(effect));
+  } else if (transfer.type == window_transfer) {
+    outgoing entry{.to = {target_kind::effect}};
+    read_fields(payload, entry.to.name, entry.key, entry.type, entry.payload,
+                entry.sender, entry.id);
+    entry.trace = read_trace(payload);
+    if (!payload.empty())
+      read_fields(payload, entry.to.kind, entry.to.partition, entry.origin);
+    state_.last_shared = outbox_.enqueue(std::move(entry));
   } else {
     data_.inherit(payload);
   }

@@ -20,10 +20,10 @@ inline constexpr outcome is_being_split{
 /// The parent sends the child's records, and each later change to them, through
 /// its outbox. These transfers are therefore committed with the changes, and
 /// arrive once and in order, whichever node crashes. When the map switches, the
-/// parent gives up the keys and sends its cursors, all in one log entry. The
+/// parent gives up the keys and sends its window and cursors, page by page. The
 /// child serves once it has that last transfer.
 ///
-/// Invariants: [INV-SPLIT-1..7] in README.md.
+/// Invariants: [INV-SPLIT-1..9] in README.md.
 /// Threads:    none of its own; used inside one actor.
 class splitter {
 public:
@@ -31,7 +31,7 @@ public:
   static constexpr std::chrono::milliseconds report_interval{250};
 
   struct limits {
-    std::size_t page_records = 1000;
+    std::size_t page_records = 256;
     /// The copy waits while more than this is unacknowledged.
     std::size_t window_bytes = 1u << 20;
     /// Above this the child is presumed absent, and the copy starts again.
@@ -50,6 +50,12 @@ public:
   /// 0 while it must not serve.
   std::uint32_t modulus() const;
   bool owns(std::string_view key) const;
+  /// The parent must not change its format, because the seal depends on it.
+  bool is_switching() const {
+    return is_parent() && growth_.phase == split_phase::switching;
+  }
+  /// No call waits for its `work`.
+  bool may_rest() const { return modulus() > 0; }
   /// The parent may still have earlier messages of the same entities.
   bool holds_outbox() const { return is_child(); }
   /// The partition stores only its own records.
@@ -85,8 +91,9 @@ private:
   void add(table in, std::string_view key, record_value value);
   sequence send(std::string_view type, std::string payload);
   void seal();
-  void move_parked();
-  void move_effects();
+  bool move_parked();
+  bool pass_on_window();
+  bool copy_client_cursors();
   void purge_page();
   template <class F>
   void visit_page(table_cursor& at, F visit);
@@ -96,10 +103,16 @@ private:
   store& data_;
   split_state& state_;
   outbox& outbox_;
-  host_environment& environment_;
+  host_context& context_;
   limits limits_;
   region_growth growth_;
   write_list collected_{true};
+  /// The next owner begins these passes again.
+  struct seal_progress {
+    std::string inbox{};
+    sequence window{};
+    std::string client{};
+  } sealed_;
 };
 
 } // namespace troupe::entities

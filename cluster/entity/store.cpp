@@ -83,13 +83,19 @@ void store::migrate_page(wall_time now) {
 }
 
 void store::each_resident(
-    const std::function<void(queue&, const queue_item&)>& visit) {
-  for (auto& inbox : resident_.list({}, {}, SIZE_MAX))
+    std::string from,
+    const std::function<bool(queue&, const queue_item&)>& visit) {
+  for (bool continues = true; continues;) {
+    auto found = resident_.list({}, from, 1);
+    if (found.empty())
+      return;
+    auto& inbox = found[0];
+    from = inbox.id.text() + '\0';
     resident_.each(inbox, [&](queue_item& item) {
       resident_.load(inbox, item);
-      visit(inbox, item);
-      return true;
+      return continues = visit(inbox, item);
     });
+  }
 }
 
 void store::forget_waiting_timers(std::string_view key) {

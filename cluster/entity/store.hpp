@@ -41,12 +41,20 @@ public:
   std::string snapshot();
   /// The size of the paged tables: on disk if they are durable, else in memory.
   std::size_t bytes() const;
-  std::size_t bytes_max() const { return limits.partition_bytes; }
-  std::size_t free_bytes() const {
-    return bytes_max() - std::min(bytes(), bytes_max());
+  /// Below map level 15, copies of a durable partition pass through memory.
+  std::size_t bytes_max() const {
+    return has_size_limit() ? limits.partition_bytes : SIZE_MAX;
+  }
+  /// One key's recorded replies never fill the partition.
+  std::size_t reply_quota() const {
+    return has_size_limit() ? bytes_max() - std::min(bytes(), bytes_max())
+                            : limits.partition_bytes / 2;
   }
   /// The size of the paged records, as counted when they were written.
   std::uint64_t stored_bytes() const { return context_.stored_bytes; }
+
+  /// The paged records that this owner has added.
+  std::uint64_t insertions() const { return context_.insertions; }
 
   // -- the cache --------------------------------------------------------------
 
@@ -76,7 +84,7 @@ public:
   /// Applies and logs a list of another partition's writes.
   void inherit(std::string_view list);
   /// The records that a child needs to deduplicate and pause as this partition
-  /// does, unless the copy of the paged tables has them.
+  /// does, except for the clients' cursors.
   void copy_cursors(write_list& to);
   /// The inherited feed positions since the last call, as StreamPlaces.
   std::vector<std::string> take_feed_positions() {
@@ -103,9 +111,11 @@ public:
   /// Resident inboxes are left. Until they have moved, `queues` is incomplete.
   bool is_migrating() const { return pages_queues() && !resident_.empty(); }
   void migrate_page(wall_time now);
-  /// Visits the resident inboxes, with their messages one by one.
+  /// Visits the messages of the resident inboxes, from this inbox on, until it
+  /// gets false.
   void
-  each_resident(const std::function<void(queue&, const queue_item&)>& visit);
+  each_resident(std::string from,
+                const std::function<bool(queue&, const queue_item&)>& visit);
 
   queue_table& queues() { return pages_queues() ? queues_ : resident_; }
   std::uint64_t next_item_number() { return ++last_item_; }
@@ -123,7 +133,7 @@ public:
   void set_pauses(pause_list next);
   /// Grows with each change.
   std::uint64_t pauses_version() const {
-    return pauses_.stored.generation() * (pauses_max + 1)
+    return pauses_.stored.generation() * 2 * pauses_max
            + pauses_.stored.filters().size();
   }
 
@@ -146,7 +156,9 @@ public:
   uptime retry_lead{};
 
 private:
+  bool has_size_limit() const { return !context_.source || !pages_queues(); }
   void put_pauses(write_list& to) const;
+  void inherit_pauses(std::string_view bytes);
   void apply_parked(std::string_view key, record_value value);
   std::string meta() const;
   void apply_put(table in, std::string_view key, std::string_view value);

@@ -6,8 +6,6 @@
 
 namespace troupe::entities {
 
-static constexpr std::string_view pauses_key = "pauses"; // in `table::meta`
-
 // -- encoding -----------------------------------------------------------------
 
 bool write_list::begin_write(table in, bool erases) {
@@ -60,9 +58,13 @@ void write_list::put_parked(std::string_view key, const queue_item& x) {
 }
 
 void write_list::put_outgoing(const outgoing& x) {
-  put_traced(table::outbox, joined_fields(x.number.epoch, x.number.counter),
-             x.trace, x.to.kind, x.to.name, x.to.partition, x.key, x.type,
-             x.payload, x.sender, x.id);
+  auto key = joined_fields(x.number.epoch, x.number.counter);
+  if (x.origin.empty())
+    put_traced(table::outbox, key, x.trace, x.to.kind, x.to.name,
+               x.to.partition, x.key, x.type, x.payload, x.sender, x.id);
+  else
+    put(table::outbox, key, x.to.kind, x.to.name, x.to.partition, x.key, x.type,
+        x.payload, x.sender, x.id, x.trace.packed(), x.origin);
 }
 
 void write_list::put_source(std::string_view id, sequence last) {
@@ -82,7 +84,8 @@ std::string store::meta() const {
       split.copy.table, split.copy.key, split.purge.table, split.purge.key,
       running, timers_.latest_time);
   if (pages_queues())
-    put_fields(bytes, retry_lead, queues_.encode_totals());
+    put_fields(bytes, retry_lead, queues_.encode_totals(),
+               split.last_shared.epoch, split.last_shared.counter);
   return bytes;
 }
 
@@ -93,11 +96,6 @@ void store::copy_cursors(write_list& to) {
   for (auto& [id, last] : sources_)
     to.put_source(id, last);
   put_pauses(to);
-  if (!pages_queues())
-    clients_.cursors.scan({}, {}, [&](auto id, auto cursor) {
-      to.put_record(table::clients, id, cursor);
-      return true;
-    });
 }
 
 std::string store::take_writes() {
@@ -117,8 +115,10 @@ std::string store::snapshot() {
       all.put_record(paged_tables[i], key, value);
       return true;
     });
-  each_resident(
-      [&](auto& inbox, auto& item) { all.put_parked(inbox.id.key, item); });
+  each_resident({}, [&](auto& inbox, auto& item) {
+    all.put_parked(inbox.id.key, item);
+    return true;
+  });
   for (auto& [number, entry] : window_.entries())
     if (!entry->queued_at)
       all.put_outgoing(*entry);
@@ -155,10 +155,21 @@ void store::inherit(std::string_view list) {
       read_added_fields(rest, running, timers_.latest_time);
       return read_added_fields(rest, retry_lead);
     }
-    if (in == table::places || in == table::meta)
+    if (in == table::meta)
+      return inherit_pauses(rest);
+    if (in == table::places)
       writes().put_record(in, key, rest);
     apply_put(in, key, rest);
   });
+}
+
+// The child of a restored split may have pauses of its own.
+void store::inherit_pauses(std::string_view bytes) {
+  auto own = pauses_.stored;
+  apply_put(table::meta, pauses_key, bytes);
+  for (auto& filter : own.filters())
+    pauses_.add(filter);
+  put_pauses(writes());
 }
 
 // The message counts as parked, and is retried at once.
@@ -189,6 +200,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     if (x.to.kind > target_kind::child)
       throw malformed_data{};
     x.trace = read_trace(value);
+    read_added_fields(value, x.origin);
     window_.put(std::move(x));
   } else if (in == table::sources) {
     sequence last;
@@ -206,7 +218,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     read_added_fields(value, running, timers_.latest_time);
     context_.has_queues = !value.empty();
     std::string_view totals;
-    read_added_fields(value, retry_lead, totals);
+    read_added_fields(value, retry_lead, totals, split.last_shared.epoch,
+                      split.last_shared.counter);
     queues_.decode_totals(totals);
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);

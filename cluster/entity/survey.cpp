@@ -9,7 +9,8 @@ bool survey::has_subject() {
   return !data_.queues().empty() || !data_.window().empty()
          || !data_.pauses().empty()
          || (next_timer && *next_timer < context_.now.wall - timer_late_after)
-         || data_.recorded().keys_over_quota(context_.own(), data_.free_bytes())
+         || data_.recorded().keys_over_quota(context_.own(),
+                                             data_.reply_quota())
                 > 0;
 }
 
@@ -93,7 +94,7 @@ void survey::publish(bool is_complete) {
   current_.backlog_bytes_max = data_.backlog_bytes_max();
   current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
   current_.keys_over_quota =
-      data_.recorded().keys_over_quota(context_.own(), data_.free_bytes());
+      data_.recorded().keys_over_quota(context_.own(), data_.reply_quota());
   result_ =
       has_subject() ? std::make_shared<const survey_result>(current_) : nullptr;
 }

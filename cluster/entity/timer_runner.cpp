@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/entity/timer_firing.hpp>
+
 namespace troupe::entities {
 
 // The time went back and has leapt forward again, to where the timer's own due
@@ -36,7 +38,9 @@ bool timer_runner::fire_next() {
 void timer_runner::fire(const named_timer& due) {
   auto now = context_.now.wall;
   auto& [key, name, stored, fires_at] = due;
+  auto firing = firing_of(key, name, stored);
   auto next = stored;
+  next.seed = seed_after(firing);
   bool repeats = next.period.count() > 0;
   if (repeats) // periods that were missed are skipped
     next.due += next.period * ((now - next.due) / next.period + 1);
@@ -46,6 +50,7 @@ void timer_runner::fire(const named_timer& due) {
   if (runs) {
     // The timer is consumed in the handler's transaction. [INV-ENTITY-1]
     auto& current = executor_.begin(key);
+    executor_.set_firing(firing);
     if (repeats)
       current.set_timer(name, next.due, next.period, next.type, next.payload);
     else
@@ -63,7 +68,8 @@ void timer_runner::fire(const named_timer& due) {
                  {.type = stored.type,
                   .payload = stored.payload,
                   .name = name,
-                  .failures = stored.is_skipped},
+                  .failures = stored.is_skipped,
+                  .firing = firing},
                  result);
   if (repeats)
     data_.timers().put(key, name, next, next.due);

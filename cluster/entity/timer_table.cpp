@@ -5,7 +5,7 @@ namespace troupe::entities {
 static timer decode_timer(std::string_view bytes) {
   timer value;
   read_fields(bytes, value.due, value.period, value.type, value.payload);
-  read_added_fields(bytes, value.is_skipped);
+  read_added_fields(bytes, value.is_skipped, value.seed);
   return value;
 }
 
@@ -38,8 +38,8 @@ void timer_table::put(std::string_view key, std::string_view name,
   write_names(key, all);
   auto bytes =
       joined_fields(value.due, value.period, value.type, value.payload);
-  if (value.is_skipped)
-    put_fields(bytes, value.is_skipped);
+  if (value.is_skipped || value.seed != 0)
+    put_fields(bytes, value.is_skipped, value.seed);
   schedule.add(fires_at, joined_fields(key, name), bytes);
 }
 

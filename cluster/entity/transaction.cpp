@@ -82,7 +82,7 @@ bool transaction::grows() const {
          || timer_count() > data_.timers().of(key).size();
 }
 
-void transaction::commit() {
+void transaction::commit(std::uint64_t timer_seed) {
   if (edited)
     data_.states().replace(key, stored_, new_state);
   else if (erased_)
@@ -92,10 +92,10 @@ void transaction::commit() {
   if (maps_)
     maps_->commit();
   if (!timers_.empty())
-    commit_timers();
+    commit_timers(timer_seed);
 }
 
-void transaction::commit_timers() {
+void transaction::commit_timers(std::uint64_t seed) {
   auto& queues = data_.queues();
   for (auto& [name, change] : timers_) {
     // A timer that is replaced or cancelled must not fire from the inbox.
@@ -106,11 +106,13 @@ void transaction::commit_timers() {
         queues.remove(*inbox, queues.item_at(*inbox, {{}, number}).value());
         queues.save(*inbox);
       }
-    if (change)
+    if (change) {
+      change->seed = seed;
       data_.timers().put(key, name, *change,
                          std::max(change->due, earliest_firing));
-    else
+    } else {
       data_.timers().erase(key, name);
+    }
   }
   data_.forget_waiting_timers(key);
 }

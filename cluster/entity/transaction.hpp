@@ -23,7 +23,7 @@ public:
   /// text of the error.
   errc run(const method& to, std::string_view request);
   /// Stores all changes but the `sends`.
-  void commit();
+  void commit(std::uint64_t timer_seed);
 
   std::vector<outgoing>& sends() { return sends_; }
   /// A timer that is set for an earlier time fires at this one, so that it
@@ -43,7 +43,7 @@ public:
 
 private:
   void add_output(std::string_view name, std::string_view payload);
-  void commit_timers();
+  void commit_timers(std::uint64_t seed);
   void check_timer_count() const;
   std::size_t timer_count() const;
 

@@ -50,6 +50,12 @@ public:
   /// have.
   std::vector<std::pair<member_id, log_index>> take_silent(boot_time now);
 
+  /// The time of the member's last acknowledgement; zero without a transfer.
+  boot_time heard_at(member_id from) const {
+    auto found = transfers_.find(from);
+    return found == transfers_.end() ? boot_time{0} : found->second.heard_at;
+  }
+
   void drop(member_id to) { transfers_.erase(to); }
   void clear() { transfers_.clear(); }
   bool empty() const { return transfers_.empty(); }

@@ -27,6 +27,8 @@ struct replica_set {
   std::vector<node_id> nodes;
   node_id learner; // is to become one; none: nobody
   log_index changed_at;
+  /// The partition began empty, and has released no output yet. [INV-KEEP-18]
+  bool is_provisional = false;
 
   /// Those that have a copy, or get one.
   std::size_t places() const { return nodes.size() + (learner ? 1 : 0); }

@@ -188,6 +188,7 @@ void to_proto(const replica_set& from, proto::Keepers& to) {
     to.add_nodes(node.value);
   to.set_learner(from.learner.value);
   to.set_changed_at(from.changed_at.value);
+  to.set_is_provisional(from.is_provisional);
 }
 
 replica_set from_proto(const proto::Keepers& from) {
@@ -196,6 +197,7 @@ replica_set from_proto(const proto::Keepers& from) {
     to.nodes.push_back(node_id{node});
   to.learner = node_id{from.learner()};
   to.changed_at = log_index{from.changed_at()};
+  to.is_provisional = from.is_provisional();
   return to;
 }
 

@@ -163,6 +163,13 @@ private:
   void begin_split(apply_context&, region_record& region);
   void set_growth(apply_context&, region_record& region, region_growth next);
   void note_lost_copy(apply_context&, const proto::PartitionRow& start);
+  command_result abort_split(apply_context&, const std::string& region_name);
+  void restart_copy(apply_context&, region_record& region, const char* reason);
+  bool is_child_ready(const region_record& region) const;
+  void start_again_if_lost(apply_context&, region_record& region,
+                           partition_id p);
+  static void start_again(apply_context&, region_record& region,
+                          partition_id p);
   failure check_restore(const proto::Restore& cmd) const;
   void suspend_for_restore(apply_context&, const region_record& region);
   void start_restored(apply_context&, const proto::Restore& cmd);

@@ -61,6 +61,7 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
                              bool keep_restarting) {
   for (auto& [id, region] : regions_) {
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
+      start_again_if_lost(ctx, region, p);
       auto& now = region.partitions[p];
       if (now.owner != owner || (keep_restarting && now.awaits_restart()))
         continue;
@@ -72,6 +73,7 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
       a.version = ctx.at;
       a.stage_time_us = ctx.time_us;
       ctx.out.partitions.push_back({id, p});
+      start_again_if_lost(ctx, region, p);
     }
   }
 }
@@ -146,6 +148,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Pause& cmd) {
     if (a->stage != stage::pausing)
       a->move_time_us = ctx.time_us;
     a->stage = stage::pausing;
+    if (a->replicas) // it must answer its last requests
+      a->replicas->is_provisional = false;
     a->target = target;
     touch(ctx, row, *a);
   }
@@ -215,8 +219,13 @@ command_result shard_map::on(apply_context& ctx, const proto::Started& cmd) {
     emit(ctx, proto::EVENT_KIND_PARTITION_STARTED, row, *a)
         .set_move_us(since(ctx, a->move_time_us));
     a->stage = stage::running;
-    if (region(region_id{row.region()})->settings.durable() && !a->replicas)
-      a->replicas = replica_set{{a->owner}, {}, ctx.at};
+    if (auto& in = *region(region_id{row.region()});
+        in.settings.durable() && !a->replicas)
+      a->replicas = replica_set{{a->owner},
+                                {},
+                                ctx.at,
+                                level_ >= map_level_aborts && !a->source
+                                    && replicas_min(in) > 1};
     a->source = {};
     a->source_epoch = {};
     a->failures = 0;
@@ -249,6 +258,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
       emit(ctx, proto::EVENT_KIND_QUARANTINED, row, *a).set_cause(row.text());
     }
     touch(ctx, row, *a);
+    start_again_if_lost(ctx, regions_.at(region.id), row.partition());
   }
   return {};
 }
@@ -277,6 +287,8 @@ command_result shard_map::on(apply_context& ctx, const proto::Keep& cmd) {
       continue;
     auto& a = region.partitions.change(key.partition);
     next.changed_at = ctx.at;
+    next.is_provisional = a.replicas->is_provisional && !row.serves()
+                          && next.nodes.size() < replicas_min(region);
     a.replicas = std::move(next);
     a.version = ctx.at;
     ctx.out.partitions.push_back(key);

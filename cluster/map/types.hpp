@@ -66,6 +66,10 @@ inline constexpr std::uint32_t map_level_containment = 14;
 inline constexpr std::uint32_t map_level_backups = 14;
 inline constexpr std::uint32_t map_level_entities = 14;
 inline constexpr std::uint32_t map_level_queues = 15;
+/// Snapshots of unknown size, and backup chains.
+inline constexpr std::uint32_t map_level_streams = 15;
+/// Provisional replica sets, and splits that can be aborted.
+inline constexpr std::uint32_t map_level_aborts = 15;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

@@ -1,2 +1,2 @@
 troupe_library(troupe_cluster troupe_coordinator troupe_bootstrap troupe_cluster_link
-  troupe_replication troupe_load)
+  troupe_replication troupe_load troupe_group_core)

@@ -1,4 +1,5 @@
 #include <troupe/cluster/node/map_snapshots.hpp>
+#include <troupe/cluster/raft/codec.hpp>
 
 namespace troupe {
 
@@ -34,34 +35,49 @@ void map_snapshots::snapshot_failed() {
   snapshot_at_ = std::max(snapshot_at_, saving_meta_.index);
 }
 
-void map_snapshots::send_chunk(boot_time now, node_id to) {
-  if (auto chunk = sender_.chunk(to, node_.leadership.term, now))
-    node_.send(to, frame_kind::snapshot_chunk, *chunk);
+void map_snapshots::send_chunks(boot_time now) {
+  constexpr std::size_t chunk_bytes = 256u << 10;
+  for (auto& [to, meta, offset] : sender_.due(now)) {
+    auto& bytes = *being_sent_.at(meta.index);
+    sender_.sending(to, meta.index, bytes.size());
+    proto::SnapshotChunk chunk;
+    raft::to_proto(meta, *chunk.mutable_meta());
+    chunk.set_term(node_.leadership.term.value);
+    chunk.set_offset(offset);
+    chunk.set_total(bytes.size());
+    chunk.set_data(bytes.substr(offset, chunk_bytes));
+    node_.send(to, frame_kind::snapshot_chunk, chunk);
+  }
 }
 
 void map_snapshots::begin_sending(boot_time now, node_id to,
                                   log_index at_least) {
   if (!saving_bytes_ || saving_meta_.index < at_least || saving_)
     take_snapshot();
-  sender_.begin(to, saving_meta_, saving_bytes_);
-  send_chunk(now, to);
+  being_sent_.try_emplace(saving_meta_.index, saving_bytes_);
+  sender_.offer(saving_meta_);
+  sender_.want(to, saving_meta_.index, now);
+  send_chunks(now);
 }
 
 void map_snapshots::on(boot_time now, node_id from,
                        const proto::SnapshotTaken& m) {
-  auto whole = sender_.taken(from, log_index{m.index()}, m.next_offset());
+  auto whole = sender_.taken(from, log_index{m.index()}, m.next_offset(), now);
   if (!whole)
-    return send_chunk(now, from);
+    return send_chunks(now);
   if (auto offer = node_.raft.offer_snapshot(from, *whole))
     node_.send_raft(*offer);
   node_.raft.snapshot_sent(from, true, whole->index);
 }
 
 void map_snapshots::tick(boot_time now) {
-  for (auto to : sender_.late(now))
-    send_chunk(now, to);
-  for (auto& [to, at] : sender_.give_up(now))
+  send_chunks(now);
+  for (auto& [to, at] : sender_.take_silent(now))
     node_.raft.snapshot_sent(to, false, at);
+  auto oldest = sender_.oldest();
+  being_sent_.erase(being_sent_.begin(), oldest
+                                             ? being_sent_.find(oldest->index)
+                                             : being_sent_.end());
 }
 
 void map_snapshots::on(boot_time now, node_id from,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/group/snapshot_stream.hpp>
 #include <troupe/cluster/node/node_context.hpp>
 #include <troupe/cluster/node/snapshot_transfer.hpp>
 
@@ -27,7 +28,7 @@ public:
   void on(boot_time now, node_id from, const proto::SnapshotTaken& m);
   void tick(boot_time now);
   void stop_sending() { sender_.clear(); }
-  auto progress_at(node_id to) const { return sender_.moved_at(to); }
+  auto progress_at(node_id to) const { return sender_.heard_at(to); }
 
   void on(boot_time now, node_id from, const proto::SnapshotChunk& m);
   void snapshot_stored(log_index at);
@@ -38,10 +39,11 @@ public:
 private:
   bool is_snapshot_due() const;
   void take_snapshot();
-  void send_chunk(boot_time now, node_id to);
+  void send_chunks(boot_time now);
 
   node_context& node_;
-  snapshot_sender sender_;
+  raft::snapshot_stream sender_;
+  std::map<log_index, std::shared_ptr<const std::string>> being_sent_;
   snapshot_receiver receiver_;
   log_index snapshot_at_;   // newest snapshot of our own, durable or failed
   std::size_t changes_ = 0; // of partitions, since one was begun

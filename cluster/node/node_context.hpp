@@ -38,8 +38,9 @@ struct node_facts {
   named_keys::fingerprints keys;
   std::set<region_id> standbys; // its replicas of these regions have standbys
   // Moves to this node wait for these two.
-  std::vector<partition_key> loading; // standbys
-  bool is_copying = false;            // a replica
+  std::vector<partition_key>
+      loading;                // standbys, and copies for the entity store
+  bool is_copying = false;    // a replica
   bool is_repairing = false;  // its entity store, so other nodes are preferred
   bool is_disk_tight = false; // it takes only replicas that are needed
   boot_time disk_full_until{0};

@@ -33,6 +33,20 @@ std::optional<replica_set> propose_replicas(const shard_map& map,
   return next;
 }
 
+static constexpr int rows_per_command =
+    1024; // a command must fit into one entry
+
+static proto::KeepRow& add_keep_row(proto::CommandRequest& request,
+                                    partition_key key, epoch at,
+                                    const replica_set& replicas) {
+  auto& row = *request.mutable_map()->mutable_keep()->add_rows();
+  row.set_region(key.region.value);
+  row.set_partition(key.partition);
+  row.set_epoch(at.value);
+  to_proto(replicas, *row.mutable_keepers());
+  return row;
+}
+
 node_id replica_supervisor::self() const {
   return core_.config().self;
 }
@@ -93,13 +107,36 @@ void replica_supervisor::confirm_if_replicated(partition_key key) {
       || (assigned->stage != stage::running
           && assigned->stage != stage::pausing))
     return;
-  auto& region = *map.region(key.region);
   if (assigned->stage == stage::running && assigned->replicas
-      && replica_placement{map.nodes(), region}.must_grow(
-          *assigned->replicas, map.replicas_min(region)))
+      && (assigned->replicas->is_provisional || must_grow(key)))
     unconfirmed_.insert(key);
   else
     actors_.confirm_owner(key, assigned->epoch);
+}
+
+bool replica_supervisor::must_grow(partition_key key) const {
+  auto& map = core_.map();
+  auto& region = *map.region(key.region);
+  return replica_placement{map.nodes(), region}.must_grow(
+      *map.find(key)->replicas, map.replicas_min(region));
+}
+
+// The map must know that a partition serves with too few replicas, or it would
+// start it empty after their loss. [INV-KEEP-18]
+void replica_supervisor::ask_to_serve(boot_time now) {
+  if (unconfirmed_.empty() || now < next_request_to_serve_)
+    return;
+  next_request_to_serve_ = now + std::chrono::milliseconds{100};
+  proto::CommandRequest request;
+  for (auto key : unconfirmed_)
+    if (auto* assigned = core_.map().find(key);
+        assigned && assigned->replicas && assigned->replicas->is_provisional
+        && request.map().keep().rows_size() < rows_per_command
+        && !must_grow(key))
+      add_keep_row(request, key, assigned->epoch, *assigned->replicas)
+          .set_serves(true);
+  if (request.has_map())
+    core_.ask(now, std::move(request));
 }
 
 void replica_supervisor::confirm_waiting() {
@@ -120,6 +157,7 @@ void replica_supervisor::before_tick(boot_time now) {
 
 void replica_supervisor::after_tick(boot_time now) {
   propose_changes(now);
+  ask_to_serve(now);
   report_leftovers(now);
   if (!core_.joined())
     return;
@@ -175,17 +213,12 @@ std::optional<replica_set> replica_supervisor::decide(boot_time now,
 }
 
 void replica_supervisor::propose_changes(boot_time now) {
-  constexpr int rows_per_command = 1024; // a command must fit into one entry
   proto::CommandRequest request;
   for (auto& found : collect_findings()) {
     auto next = decide(now, found);
     if (!next)
       continue;
-    auto& row = *request.mutable_map()->mutable_keep()->add_rows();
-    row.set_region(found.key.region.value);
-    row.set_partition(found.key.partition);
-    row.set_epoch(core_.map().find(found.key)->epoch.value);
-    to_proto(*next, *row.mutable_keepers());
+    add_keep_row(request, found.key, core_.map().find(found.key)->epoch, *next);
     if (request.map().keep().rows_size() == rows_per_command)
       core_.ask(now, std::exchange(request, {}));
   }

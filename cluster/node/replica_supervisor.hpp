@@ -81,6 +81,8 @@ private:
   std::vector<finding> collect_findings();
   std::optional<replica_set> decide(boot_time now, finding& found);
   void propose_changes(boot_time now);
+  bool must_grow(partition_key key) const;
+  void ask_to_serve(boot_time now);
   void report_leftovers(boot_time now);
   void end_quarantines(boot_time now);
   void clean_up(boot_time now);
@@ -93,6 +95,7 @@ private:
   std::map<region_id, std::size_t> minimums_; // as the replicator knows them
   bool has_opened_ = false;
   boot_time next_leftover_report_{0};
+  boot_time next_request_to_serve_{0};
   boot_time next_cleanup_{0};
 };
 

@@ -96,28 +96,26 @@ auto state_receiver::add(node_id from, proto::State& piece)
                   partition_key{region_id{piece.region()}, piece.partition()}};
   if (piece.offset() == 0)
     arrivals_.erase(where);
-  auto whole = [&](std::string& bytes) {
+  if (piece.total() == 0) {
     partition_state out;
     out.present = piece.present();
     if (out.present)
-      out.bytes = std::make_shared<const std::string>(std::move(bytes));
+      out.bytes =
+          std::make_shared<const std::string>(std::move(*piece.mutable_data()));
     return progress{0, std::move(out)};
-  };
-  if (piece.total() == 0)
-    return whole(*piece.mutable_data());
+  }
   epoch at{piece.epoch()};
   auto i = arrivals_.find(where);
   if (piece.offset() == 0)
     i = arrivals_.emplace(where, arrival{at, {}}).first;
   if (i == arrivals_.end() || i->second.epoch != at
-      || i->second.bytes.size() != piece.offset())
+      || !i->second.bytes.add(piece.offset(), piece.total(), piece.data()))
     return std::nullopt;
   auto& bytes = i->second.bytes;
   bytes.reserve(piece.total());
-  bytes += piece.data();
-  if (bytes.size() < piece.total())
-    return progress{bytes.size(), {}};
-  auto out = whole(bytes);
+  if (!bytes.is_complete())
+    return progress{bytes.next_offset(), {}};
+  progress out{0, partition_state{true, bytes.take()}};
   arrivals_.erase(i);
   return out;
 }

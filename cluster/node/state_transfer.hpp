@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/chunk_assembler.hpp>
 #include <troupe/cluster/handoff/partition_host.hpp>
 #include <troupe/cluster/map/types.hpp>
 #include <troupe/proto/control.pb.h>
@@ -84,7 +85,7 @@ public:
 private:
   struct arrival {
     troupe::epoch epoch;
-    std::string bytes; // so far
+    chunk_assembler bytes;
   };
   // Two nodes may send the same state: one that does not know yet that the
   // other was asked for it.

@@ -10,10 +10,14 @@ namespace troupe::replication {
 std::string checkpoint_at(entry_id last) {
   std::string state;
   put_number_field(state, proto::KeptState::kCheckpointFieldNumber, last.index);
+  put_last_entry(state, last);
+  return state;
+}
+
+void put_last_entry(std::string& state, entry_id last) {
   put_number_field(state, proto::KeptState::kNumberFieldNumber, last.index);
   put_number_field(state, proto::KeptState::kEpochFieldNumber,
                    last.epoch.value);
-  return state;
 }
 
 std::uint64_t checkpoint_base(std::string_view state) {

@@ -19,6 +19,7 @@ std::string checkpoint_at(entry_id last);
 /// The first bytes of the state are enough.
 std::uint64_t checkpoint_base(std::string_view state);
 entry_id last_entry_of(std::string_view state);
+void put_last_entry(std::string& state, entry_id last);
 
 /// The log has all entries after the last one that the store has `applied`.
 inline bool continues(const log_summary& log, entry_id applied) {

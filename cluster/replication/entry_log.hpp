@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <troupe/cluster/replication/gap.hpp>
 #include <troupe/cluster/replication/log_summary.hpp>
 
 namespace troupe::replication {
@@ -50,11 +51,10 @@ public:
   virtual void gather(std::size_t, std::function<void()> done) {
     append({}, std::move(done));
   }
-  /// Reads the records up to `last_index` for a replica whose epochs end at
-  /// `ends`. Blocks, and returns nothing if they are unreadable.
+  /// Reads a gap's records. If it `may_stream`, it can leave a `rest`. Blocks,
+  /// and returns nothing if they are unreadable.
   virtual std::optional<std::vector<std::string>>
-  read_missing(partition_key key, const std::vector<entry_id>& ends,
-               std::uint64_t last_index) const = 0;
+  read_missing(gap& missing, bool may_stream) const = 0;
   /// Runs blocking tasks one at a time, concurrently with appends.
   virtual void in_background(std::function<void()> task) { task(); }
 };

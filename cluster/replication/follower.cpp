@@ -129,13 +129,22 @@ auto follower::accept_one(node_id from, const log_record& record,
     if (record.index <= replica.log.committed()) // the owner lacks commits
       return verdict::stale;
     replica.log.truncate(record.index);
-  } else if (record.offset > 0
-             && (replica.incoming != id
-                 || replica.incoming_bytes != record.offset)) {
+  } else {
+    return accept_chunk(record, replica);
+  }
+  return verdict::write;
+}
+
+auto follower::accept_chunk(const log_record& record, replica_state& replica)
+    -> verdict {
+  entry_id id{record.epoch, record.index};
+  if (record.offset > 0
+      && (replica.incoming != id || replica.incoming_bytes != record.offset)) {
     // The first chunks went only to other nodes, or were discarded.
     return record.type == log_record::kind::reset ? verdict::reject
                                                   : verdict::skip;
-  } else if (record.offset + record.body.size() < record.total) {
+  }
+  if (record.offset + record.body.size() < record.total) {
     replica.incoming = id;
     replica.is_stalled = false;
     replica.incoming_bytes = record.offset + record.body.size();

@@ -52,6 +52,10 @@ public:
   bool needs_reset(node_id self, partition_key key, entry_id last);
   /// As `append_local`, for an actor's initial snapshot.
   bool start_from(partition_key key, entry_id last);
+  /// Adds a chunk of a restored snapshot. Returns false unless it is the next.
+  bool install(const log_record& chunk) {
+    return accept_chunk(chunk, find(chunk.key)) == verdict::write;
+  }
   /// Returns false if the commit is already known or the entry is absent.
   bool commit(partition_key key, entry_id last);
   /// The local replica is about to be deleted.
@@ -92,6 +96,7 @@ private:
   enum class verdict : std::uint8_t { write, skip, reject, stale };
 
   replica_state& find(partition_key key);
+  static verdict accept_chunk(const log_record& record, replica_state& replica);
   static verdict accept_one(node_id from, const log_record& record,
                             replica_state& replica);
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -51,7 +52,7 @@ struct log_record {
   troupe::epoch previous_epoch = {}; // entry: zero for the first
   std::uint64_t committed = 0;       // entry: the commit index at the time
   std::uint64_t offset = 0;          // snapshot, reset: of this chunk
-  std::uint64_t total = 0;           // snapshot, reset: bytes of all chunks
+  std::uint64_t total = 0; // snapshot, reset: as for `chunk_assembler`
   std::string_view body = {};
 
   bool has_only_id() const {
@@ -101,28 +102,42 @@ inline constexpr std::size_t events_bytes_max = 224u << 20;
 /// Snapshots are written in chunks of this size, to bound the delay of entries.
 inline constexpr std::size_t chunk_bytes = 256u << 10;
 
+/// The place of some bytes in a snapshot that is streamed.
+struct piece_place {
+  std::uint64_t offset = 0;
+  bool is_last = true;
+};
+
 /// Splits a KeptState that covers the entries up to `last` into log records.
+/// From `map_level_streams` on, the bytes may be one piece of it.
 class chunked_snapshot {
 public:
   chunked_snapshot(partition_key key, entry_id last,
                    std::shared_ptr<const std::string> bytes,
-                   bool replaces_all = false)
+                   bool replaces_all = false, piece_place place = {})
       : key_(key),
         last_(last),
         bytes_(std::move(bytes)),
-        replaces_all_(replaces_all) {}
+        replaces_all_(replaces_all),
+        place_(place) {}
 
   partition_key key() const { return key_; }
   entry_id last() const { return last_; }
   std::size_t size() const { return bytes_->size(); }
   const std::shared_ptr<const std::string>& bytes() const { return bytes_; }
+  piece_place place() const { return place_; }
+  bool is_whole() const { return place_.offset == 0 && place_.is_last; }
+  /// The total of a transfer that has sent this piece.
+  std::uint64_t total() const {
+    return place_.offset + size() + !place_.is_last;
+  }
   /// The next chunk, which points into `bytes`. An empty snapshot has one.
   log_record take() {
     log_record out{replaces_all_ ? log_record::kind::reset
                                  : log_record::kind::snapshot,
                    key_, last_.epoch, last_.index};
-    out.offset = taken_;
-    out.total = bytes_->size();
+    out.offset = place_.offset + taken_;
+    out.total = total();
     out.body = std::string_view{*bytes_}.substr(taken_, chunk_bytes);
     taken_ += out.body.size();
     return out;
@@ -135,7 +150,15 @@ private:
   entry_id last_;
   std::shared_ptr<const std::string> bytes_;
   bool replaces_all_;
+  piece_place place_;
   std::size_t taken_ = 0;
 };
+
+/// Returns the next piece of a KeptState, of at most so many bytes. It blocks,
+/// and throws `std::runtime_error` if the data is unreadable.
+using state_stream = std::function<chunked_snapshot(std::size_t)>;
+
+inline constexpr std::size_t piece_bytes = 1u << 20;
+inline constexpr std::size_t whole_state = ~std::size_t{0};
 
 } // namespace troupe::replication

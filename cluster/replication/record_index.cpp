@@ -78,11 +78,11 @@ void record_index::add_chunk(indexed_partition& to, const log_record& record,
   entry_id last{record.epoch, record.index};
   if (record.offset == 0) {
     release(partial.snapshot);
-    partial = {last, record.total, {}};
-  } else if (partial.last != last || partial.total != record.total
-             || partial.snapshot.bytes != record.offset) {
+    partial = {last, record.total, {}, record.type};
+  } else if (!partial.continues_with(record)) {
     return;
   }
+  partial.total = record.total;
   partial.snapshot.chunks.push_back(location);
   partial.snapshot.bytes += location.bytes;
   live_bytes_ += location.bytes;

@@ -78,6 +78,15 @@ private:
     entry_id last;
     std::uint64_t total = 0;
     partition_log::stored_snapshot snapshot;
+    log_record::kind type{};
+
+    /// The total of a streamed snapshot grows with each piece.
+    bool continues_with(const log_record& chunk) const {
+      return last == entry_id{chunk.epoch, chunk.index}
+             && snapshot.bytes == chunk.offset
+             && (total == chunk.total
+                 || (total == chunk.offset + 1 && type == chunk.type));
+    }
   };
   struct indexed_partition {
     replication::partition_log stored;

@@ -20,7 +20,7 @@ void repair_scheduler::select_node(std::size_t node) {
   node_index_ = node;
   ++serial_;
   requested_at_.reset();
-  bytes_ = std::string{};
+  bytes_ = {};
 }
 
 // A node that timed out may need longer to read a large snapshot.
@@ -49,13 +49,14 @@ std::optional<repair_request> repair_scheduler::next(boot_time now) {
   }
   while (is_active()) {
     auto& first = needs_.front();
-    if (bytes_.empty() && is_intact_(first.key)) {
+    if (bytes_.next_offset() == 0 && is_intact_(first.key)) {
       finish_partition(now);
       continue;
     }
     if (node_index_ < nodes_.size()) {
       requested_at_ = now;
-      return repair_request{nodes_[node_index_], serial_, first, bytes_.size()};
+      return repair_request{nodes_[node_index_], serial_, first,
+                            bytes_.next_offset()};
     }
     failed_.push_back(first.key);
     any_failed_ = true;
@@ -67,21 +68,25 @@ std::optional<repair_request> repair_scheduler::next(boot_time now) {
 std::optional<chunked_snapshot>
 repair_scheduler::receive(boot_time now, const repair_response& response) {
   if (!requested_at_ || response.serial != serial_
-      || response.offset != bytes_.size())
+      || response.offset != bytes_.next_offset())
     return std::nullopt;
   requested_at_.reset();
   if (response.chunk.empty()
-      || response.offset + response.chunk.size() > response.total) {
+      || !bytes_.add(response.offset, response.total, response.chunk)) {
     if (response.committed > needs_.front().last)
       commits_.push_back({needs_.front().key, response.committed});
     select_node(node_index_ + 1);
     return std::nullopt;
   }
-  bytes_ += response.chunk;
-  if (bytes_.size() < response.total)
+  bool is_streamed = response.streamed.index > 0;
+  piece_place place{bytes_.buffer_offset(), bytes_.is_complete()};
+  if (!place.is_last && !is_streamed)
     return std::nullopt;
-  chunked_snapshot out{needs_.front().key, needs_.front().last,
-                       std::make_shared<const std::string>(std::move(bytes_))};
+  chunked_snapshot out{needs_.front().key,
+                       is_streamed ? response.streamed : needs_.front().last,
+                       bytes_.take(), false, place};
+  if (!place.is_last)
+    return out;
   received_.insert(out.key());
   std::swap(nodes_.front(), nodes_[node_index_]);
   finish_partition(now);

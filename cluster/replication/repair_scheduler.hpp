@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/chunk_assembler.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
 
@@ -30,6 +31,8 @@ struct repair_response {
   std::uint64_t total = 0; // 0: the node has no such snapshot
   std::string_view chunk = {};
   entry_id committed = {}; // in that case, its last committed entry
+  entry_id streamed =
+      {}; // the snapshot's last entry, if it may be written in pieces
 };
 
 /// Chooses the nodes to ask for unreadable partitions: one partition and one
@@ -37,7 +40,7 @@ struct repair_response {
 /// node that has them will do. Rounds that leave unreadable data back off.
 ///
 /// In:         unreadable partitions; repair responses.
-/// Out:        repair requests; complete snapshots; failed repairs.
+/// Out:        repair requests; snapshots; failed repairs.
 /// Invariants: [INV-KEEP-15] in cluster/README.md.
 /// Threads:    none of its own.
 class repair_scheduler {
@@ -58,7 +61,8 @@ public:
 
   /// Returns nothing while a response is pending, or after the round.
   std::optional<repair_request> next(boot_time now);
-  /// Returns the snapshot after its last chunk.
+  /// Returns the snapshot after its last chunk, or each piece if it is
+  /// streamed.
   std::optional<chunked_snapshot> receive(boot_time now,
                                           const repair_response& response);
   std::vector<partition_key> take_failed() {
@@ -83,7 +87,7 @@ private:
   std::size_t node_index_ = 0;
   std::uint64_t serial_;
   std::optional<boot_time> requested_at_; // of the pending chunk
-  std::string bytes_;
+  chunk_assembler bytes_;
   std::vector<partition_key> failed_;
   std::vector<repair_need> commits_;
   std::set<partition_key> received_; // in the last round

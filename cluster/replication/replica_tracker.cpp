@@ -29,6 +29,7 @@ void replica_tracker::stop_replicating(boot_time now, progress& replica,
   if (replica.state == progress::stage::replicating)
     replica.lagging_since = now;
   replica.state = next;
+  replica.is_receiving = false;
   replica.buffered.reset();
 }
 

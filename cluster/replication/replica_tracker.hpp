@@ -16,6 +16,7 @@
 #include <troupe/cluster/map/partition_map.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
+#include <troupe/cluster/replication/gap.hpp>
 #include <troupe/cluster/replication/log_summary.hpp>
 #include <troupe/cluster/replication/replica_proposal.hpp>
 #include <troupe/cluster/replication/slow_disk_detector.hpp>
@@ -35,15 +36,6 @@ struct rejected_append {
   std::vector<entry_id> epoch_ends; // empty if its log is empty
   bool is_stale = false; // it knows a later owner, or has committed more
   bool is_ahead = false; // not sent; set from `follower::is_ahead`
-};
-
-/// The entries up to `last_index` that a follower is missing.
-struct gap {
-  partition_key key;
-  node_id node;
-  std::vector<entry_id> epoch_ends;
-  std::uint64_t last_index = 0;
-  std::uint64_t sequence = 0; // of the rejected request
 };
 
 /// The number of replicas that a partition should have.
@@ -135,6 +127,7 @@ public:
   const std::set<partition_key>& out_of_space() const { return out_of_space_; }
   /// Supplies a gap's records in parts, or nothing if they are unreadable. A
   /// large gap is sent at the follower's pace, to let other partitions pass.
+  /// If it has a `rest`, `take_gaps` returns it again.
   void fill(const gap& missing,
             std::optional<std::vector<std::string>> records);
 
@@ -177,8 +170,9 @@ private:
     };
     node_id node;
     stage state = stage::replicating;
-    bool is_required = false; // commits wait for it
-    bool is_ahead = false;    // the reason why it refuses
+    bool is_required = false;  // commits wait for it
+    bool is_ahead = false;     // the reason why it refuses
+    bool is_receiving = false; // a part of its gap has been read
     std::uint64_t matched = 0;
     std::uint64_t first_sequence = 0; // earlier responses are obsolete
     boot_time lagging_since{0};       // when it stopped `replicating`
@@ -243,6 +237,7 @@ private:
   static bool can_send_catch_up(const peer& to);
   progress* replica_with(const gap& missing);
   void send_catch_up(peer& to);
+  void continue_gap(peer& to, gap missing);
   void finish_catch_up(catch_up& from, partition_info& part, progress& replica);
   bool is_backlogged(const peer& to) const;
   void throttle(boot_time now, partition_key key, partition_info& part);

@@ -35,7 +35,7 @@ std::vector<gap> replica_tracker::take_gaps() {
       auto next = to.gaps.begin() + waiting;
       if (auto* replica = replica_with(*next)) {
         auto& part = *partitions_.find(next->key);
-        if (!replica->buffered) {
+        if (!replica->buffered && !next->rest) {
           next->last_index = part.last.index;
           if (waiting == 0 || part.synced >= next->last_index)
             replica->buffered.own();
@@ -45,6 +45,7 @@ std::vector<gap> replica_tracker::take_gaps() {
           continue;
         }
         to.is_reading = true;
+        next->blocks_commits = replica->is_required || part.too_few;
         out.push_back(std::move(*next));
       }
       to.gaps.erase(next);
@@ -70,10 +71,29 @@ void replica_tracker::fill(const gap& missing,
     }
     return;
   }
+  if (auto* replica = replica_with(missing)) {
+    replica->is_receiving = true;
+    if (missing.rest) {
+      for (auto& part : *records)
+        enqueue(missing.node, missing.key, 0, part);
+      return continue_gap(to, missing);
+    }
+  }
   auto& all = to.catch_ups.emplace_back(catch_up{missing, std::move(*records)});
   for (auto& part : all.parts)
     all.bytes += part.size();
   send_catch_up(to);
+}
+
+// A long copy yields only to new gaps that block commits, so few are open.
+void replica_tracker::continue_gap(peer& to, gap missing) {
+  to.gaps.push_front(std::move(missing));
+  std::stable_partition(to.gaps.begin(), to.gaps.end(), [&](const gap& one) {
+    auto* replica = replica_with(one);
+    return !replica
+           || (!one.rest
+               && (replica->is_required || partitions_.find(one.key)->too_few));
+  });
 }
 
 bool replica_tracker::can_send_catch_up(const peer& to) {

@@ -97,7 +97,7 @@ void replica_tracker::throttle(boot_time now, partition_key key,
     } else if (replica.state != progress::stage::unavailable
                && is_backlogged(to)) {
       // Throttling would restart a large snapshot. A probe finds the rest.
-      if (!to.catch_ups.empty() && to.catch_ups.front().missing.key == key)
+      if (replica.state == progress::stage::catching_up && replica.is_receiving)
         replica.buffered.reset();
       else
         stop_replicating(now, replica, progress::stage::throttled);

@@ -114,14 +114,11 @@ void replicator::drop(partition_key key) {
   erase(key);
 }
 
-void replicator::install(partition_key key, entry_id last,
-                         snapshot_bytes bytes) {
-  snapshots_.cancel(key);
-  log_tail_.erase(key);
-  log_tail_.start_from(key, last);
-  for (chunked_snapshot chunks{key, last, std::move(bytes), true};
-       !chunks.done();)
-    next_write().put(chunks.take());
+void replicator::install(chunked_snapshot piece) {
+  snapshots_.cancel(piece.key());
+  while (!piece.done())
+    if (auto chunk = piece.take(); log_tail_.install(chunk))
+      next_write().put(chunk);
 }
 
 void replicator::erase(partition_key key) {

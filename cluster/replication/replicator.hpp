@@ -79,8 +79,8 @@ public:
   void open(boot_time now, std::span<const partition_key> spare);
   /// The partition's region was deleted.
   void drop(partition_key key);
-  /// Replaces the data of a partition that has no owner.
-  void install(partition_key key, entry_id last, snapshot_bytes bytes);
+  /// Replaces the data of a partition that has no owner, piece by piece.
+  void install(chunked_snapshot piece);
 
   // -- other nodes ------------------------------------------------------------
 

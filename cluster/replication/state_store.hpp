@@ -31,11 +31,10 @@ public:
   /// the thread that completes them.
   virtual void discard_partial_snapshot(partition_key) {}
 
-  /// Returns nothing if the requested entry is absent or unreadable.
-  virtual std::optional<std::string> export_snapshot(const repair_need&) const {
-    return std::nullopt;
-  }
-  /// Queues another node's snapshot to replace unreadable data.
+  /// Null if the requested entry is absent or unreadable.
+  virtual state_stream export_snapshot(const repair_need&) const { return {}; }
+  /// Queues another node's snapshot, or its next piece, to replace unreadable
+  /// data.
   virtual void import_snapshot(chunked_snapshot) {}
   virtual std::size_t queued_import_bytes() const { return 0; }
 
@@ -45,6 +44,8 @@ public:
   virtual bool has_lost(partition_key) const { return false; }
   /// The entity store is being rebuilt.
   virtual bool is_repairing() const { return false; }
+  /// The large partitions whose copies have not reached the entity store yet.
+  virtual std::vector<partition_key> loading() const { return {}; }
   virtual bool has_unreadable() const { return false; }
   virtual std::vector<repair_need> unreadable() const { return {}; }
 };

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <troupe/cluster/varint.hpp>
 
@@ -29,6 +30,26 @@ inline bool take_field(std::string_view& message, wire_field& field) {
   message = rest;
   return true;
 }
+
+/// Turns arbitrary pieces of a message into runs of whole fields.
+class field_buffer {
+public:
+  std::string add(std::string_view piece) {
+    std::string_view rest = bytes_ += piece;
+    for (wire_field field; take_field(rest, field);)
+      continue;
+    auto whole_bytes = bytes_.size() - rest.size();
+    if (whole_bytes == 0)
+      return {};
+    auto fields = std::exchange(bytes_, std::string{rest});
+    fields.resize(whole_bytes);
+    return fields;
+  }
+  bool empty() const { return bytes_.empty(); }
+
+private:
+  std::string bytes_;
+};
 
 inline void put_number_field(std::string& to, std::uint64_t id,
                              std::uint64_t number) {

@@ -7,9 +7,8 @@ namespace troupe::backup {
 using step_sender = std::function<std::future<proto::StorageReply>(
     node_id, proto::StorageRequest)>;
 
-/// One attempt at the barrier: all nodes hold their output, and only then are
-/// they released. Returns the map, and the node that has each partition's
-/// image.
+/// Runs a `cut_coordinator`. Returns the map, and the node that has each
+/// partition's image.
 proto::StorageReply cut_cluster(const local_node& node,
                                 proto::StorageRequest request,
                                 const step_sender& send);

@@ -1,15 +1,16 @@
 #include <troupe/runtime/backup/installer.hpp>
 
+#include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/cluster/replication/wire_fields.hpp>
-#include <troupe/proto/keep.pb.h>
 
 namespace troupe::backup {
 
-static bool holds_data(std::string_view state) {
+static bool holds_data(const replication::chunked_snapshot& first) {
+  std::string_view state = *first.bytes();
   for (replication::wire_field field; take_field(state, field);)
     if (!field.bytes.empty() && field.bytes != entities::list_header)
       return true;
-  return false;
+  return !first.is_whole();
 }
 
 void check_empty(const local_node& node, const proto::StorageRequest& request) {
@@ -22,22 +23,30 @@ void check_empty(const local_node& node, const proto::StorageRequest& request) {
     if (!row || last.index == 0
         || (row->awaits_restore() && last.epoch > row->epoch))
       continue; // the latter is from an interrupted restore
-    if (holds_data(node.log.image_of(key).state()))
+    if (holds_data(node.log.image_of(key).stream()(replication::piece_bytes)))
       throw std::runtime_error{view.name_of(key) + " already holds data"};
   }
 }
 
+bool is_loading(const local_node& node) {
+  if (auto* applier = node.log.applier(); applier && !applier->error().empty())
+    throw std::runtime_error{applier->error()};
+  return !node.log.loading().empty();
+}
+
 void installer::add(const local_node& node, const proto::StatePiece& piece) {
   auto key = partition_in(piece);
-  if (piece.offset() == 0)
-    *this = {};
-  else if (key != key_ || piece.offset() != state_.size())
+  if (piece.offset() == 0) {
+    key_ = key;
+    pieces_ = {};
+  }
+  if (key != key_ || !pieces_.add(piece.offset(), piece.total(), piece.bytes()))
     throw std::runtime_error{"a piece of the partition is missing"};
-  key_ = key;
-  state_ += piece.bytes();
-  if (state_.size() < piece.total())
+  replication::piece_place place{pieces_.buffer_offset(),
+                                 pieces_.is_complete()};
+  if (!place.is_last && node.actors.plane().level() < map_level_streams)
     return;
-  auto state = std::exchange(state_, {});
+  auto state = *pieces_.take();
   if (!node.wait_until(std::chrono::seconds{10}, [&] {
         auto view = node.view();
         auto* row = view.map.find(key);
@@ -53,13 +62,15 @@ void installer::add(const local_node& node, const proto::StatePiece& piece) {
   // Replicas accept only entries beyond those that they know as committed. The
   // epoch exceeds the numbers of an empty partition and of earlier attempts.
   replication::entry_id last{epoch{piece.epoch()}, piece.epoch()};
-  replication::put_number_field(state, proto::KeptState::kNumberFieldNumber,
-                                last.index);
-  replication::put_number_field(state, proto::KeptState::kEpochFieldNumber,
-                                last.epoch.value);
+  if (place.is_last)
+    put_last_entry(state, last);
   node.replication().install(
-      key, last, std::make_shared<const std::string>(std::move(state)));
+      {key, last, std::make_shared<const std::string>(std::move(state)), true,
+       place});
   node.sync();
+  if (place.is_last && node.log.last(key) != last)
+    throw std::runtime_error{
+        "the pieces of the partition have come too slowly"};
 }
 
 } // namespace troupe::backup

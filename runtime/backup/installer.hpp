@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/chunk_assembler.hpp>
 #include <troupe/runtime/backup/local_node.hpp>
 
 namespace troupe::backup {
@@ -7,15 +8,19 @@ namespace troupe::backup {
 /// Throws if this node has data of any of the request's partitions.
 void check_empty(const local_node& node, const proto::StorageRequest& request);
 
-/// Collects the pieces of one restored partition after another, and writes each
-/// partition to this node's log.
+/// Whether the entity store has yet to load a large partition. Throws if it
+/// cannot.
+bool is_loading(const local_node& node);
+
+/// Writes the pieces of one restored partition after another to this node's
+/// log.
 class installer {
 public:
   void add(const local_node& node, const proto::StatePiece& piece);
 
 private:
   partition_key key_;
-  std::string state_;
+  chunk_assembler pieces_;
 };
 
 } // namespace troupe::backup

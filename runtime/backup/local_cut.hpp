@@ -17,15 +17,32 @@ public:
   proto::StorageReply summary() const;
   /// Ends the hold. Throws unless it and the ownerships have lasted until now.
   proto::StorageReply release();
-  proto::StatePiece read(const proto::StatePiece& wanted);
+  /// The pieces of a partition must be read in order.
+  proto::StorageReply read(const proto::StatePiece& wanted);
+  /// As `log_applier::retain_files`, for the entries after this cut.
+  void retain_later_entries(bool is_saved) const;
+
+  /// The log files that have been added since the cut.
+  std::uint64_t files_since() const {
+    return node_.log.events().newest_file() - newest_file_;
+  }
+
+  boot_time used_at{};
 
 private:
   const local_node& node_;
   const node_view view_;
-  std::future<bool> has_lasted_;
+  const std::uint64_t newest_file_;
+  cut_participant participant_;
+  std::future<void> releasing_;
   std::optional<std::promise<void>> hold_; // its destruction ends the hold
   std::map<partition_key, storage::partition_image> images_;
-  std::optional<std::pair<partition_key, std::string>> being_read_;
+  struct reading {
+    partition_key key;
+    storage::image_stream stream;
+    std::uint64_t offset = 0;
+  };
+  std::optional<reading> reading_;
 };
 
 } // namespace troupe::backup

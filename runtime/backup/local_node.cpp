@@ -42,6 +42,15 @@ local_node::command(const proto::MapCommand& command) const {
   return await(reply->get_future(), 30s, "the leader");
 }
 
+proto::StorageReply local_node::state_types(const shard_map& map) const {
+  proto::StorageReply reply;
+  if (auto* service = actors.entities())
+    for (auto& [id, region] : map.regions())
+      if (auto* type = service->find_type(region.settings.name))
+        (*reply.mutable_state_types())[region.settings.name] = type->state_type;
+  return reply;
+}
+
 void local_node::sync() const {
   auto synced = std::make_shared<std::promise<void>>();
   replication().after_sync([synced] { synced->set_value(); });

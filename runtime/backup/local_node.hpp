@@ -4,6 +4,7 @@
 #include <future>
 
 #include <troupe/actors/member/member.hpp>
+#include <troupe/cluster/backup/cut_participant.hpp>
 #include <troupe/proto/backup.pb.h>
 #include <troupe/runtime/store/replica_storage.hpp>
 
@@ -24,8 +25,7 @@ partition_key partition_in(const Message& x) {
 struct node_view {
   shard_map map;
   bool has_lease = false;
-  /// The durable partitions that run here, with their epochs.
-  std::map<partition_key, epoch> owned{};
+  ownerships owned{};
 
   std::string name_of(partition_key key) const;
 };
@@ -45,6 +45,8 @@ struct local_node {
   }
   node_view view() const;
   proto::CommandReply command(const proto::MapCommand& command) const;
+  /// A reply that names the state types of this node's entities.
+  proto::StorageReply state_types(const shard_map& map) const;
   /// Waits until all earlier log records are on disk.
   void sync() const;
 

@@ -16,22 +16,22 @@ proto::StorageReply step_runner::run(const proto::StorageRequest& request) {
   case step::COMMAND:
     return command(request.command());
   case step::HOLD:
-    cut_session_ = request.session();
-    cut_.emplace(node_,
-                 std::chrono::milliseconds{std::min(request.hold_ms(), 5000u)});
-    return cut_of(request).summary();
+    return hold(request);
   case step::RELEASE:
     return cut_of(request).release();
   case step::READ:
     if (auto& cut = cut_of(request); request.has_piece())
-      *reply.mutable_piece() = cut.read(request.piece());
+      return cut.read(request.piece());
     return reply;
   case step::FINISH:
-    if (cut_session_ == request.session())
-      cut_.reset();
+    if (auto cut = cuts_.extract(request.session()); cut && request.follows())
+      cut.mapped().retain_later_entries(true);
     return reply;
   case step::CHECK_EMPTY:
     check_empty(node_, request);
+    return node_.state_types(node_.view().map);
+  case step::AWAIT_STORE:
+    reply.set_is_done(!is_loading(node_));
     return reply;
   case step::INSTALL:
     installer_.add(node_, request.piece());
@@ -67,17 +67,38 @@ step_runner::command(const proto::MapCommand& command) const {
   return reply;
 }
 
+proto::StorageReply step_runner::hold(const proto::StorageRequest& request) {
+  constexpr std::size_t cuts_max = 4;
+  if (cuts_.size() == cuts_max)
+    cuts_.erase(std::ranges::min_element(
+        cuts_, {}, [](auto& one) { return one.second.used_at; }));
+  cuts_.try_emplace(
+      request.session(), node_,
+      std::chrono::milliseconds{std::min(request.hold_ms(), 5000u)});
+  auto& cut = cut_of(request);
+  if (request.follows())
+    cut.retain_later_entries(false);
+  return cut.summary();
+}
+
 local_cut& step_runner::cut_of(const proto::StorageRequest& request) {
-  if (!cut_ || cut_session_ != request.session())
-    throw std::runtime_error{"the backup's cut is gone: the node has "
-                             "restarted, or another backup has begun"};
-  cut_used_ = boot_now();
-  return *cut_;
+  auto found = cuts_.find(request.session());
+  if (found == cuts_.end())
+    throw std::runtime_error{
+        "the backup's cut is gone: the node has "
+        "restarted, its disk is full, or too many backups are running"};
+  found->second.used_at = boot_now();
+  return found->second;
 }
 
 void step_runner::expire() {
-  if (boot_now() - cut_used_ > 3min)
-    cut_.reset();
+  std::erase_if(cuts_, [&](auto& one) {
+    auto idle = boot_now() - one.second.used_at;
+    auto files = one.second.files_since();
+    return idle > 3min
+           || (idle > 1min && files > storage::log_applier::followed_files_max)
+           || (node_.log.is_full() && files > 2);
+  });
 }
 
 proto::StorageReply step_runner::compact(const proto::StorageRequest& request) {

@@ -5,9 +5,9 @@
 
 namespace troupe::backup {
 
-/// Runs the steps that are addressed to this node. A node takes part in one
-/// backup, one restore and one compaction at a time; a new backup or restore
-/// makes the previous one fail.
+/// Runs the steps that are addressed to this node. A node takes part in a few
+/// backups, one restore and one compaction at a time; a further backup or
+/// restore makes the least recent one fail.
 ///
 /// Threads: one.
 class step_runner {
@@ -22,13 +22,12 @@ public:
 private:
   proto::StorageReply describe() const;
   proto::StorageReply command(const proto::MapCommand& command) const;
+  proto::StorageReply hold(const proto::StorageRequest& request);
   local_cut& cut_of(const proto::StorageRequest& request);
   proto::StorageReply compact(const proto::StorageRequest& request);
 
   const local_node& node_;
-  std::optional<local_cut> cut_;
-  std::uint64_t cut_session_ = 0;
-  boot_time cut_used_{};
+  std::map<std::uint64_t, local_cut> cuts_; // by session
   installer installer_;
   std::shared_future<proto::StorageReply> compaction_;
   std::pair<std::uint64_t, int> compaction_step_;

@@ -3,6 +3,7 @@
 #include <troupe/cluster/node/frame_order.hpp>
 #include <troupe/runtime/backup/cluster_cut.hpp>
 #include <troupe/runtime/backup/step_runner.hpp>
+#include <troupe/runtime/support/boot_clock.hpp>
 #include <troupe/runtime/support/work_queue.hpp>
 
 namespace troupe {
@@ -39,13 +40,21 @@ public:
     is_stopping_ = true;
     if (auto* applier = node_.log.applier())
       applier->records().store().cancel_compaction();
+    callers_.stop();
+    give_up("the node is stopping", [](auto&) { return true; });
   }
 
   void request(std::string bytes, std::function<void(std::string)> done) {
     callers_.give([this, bytes = std::move(bytes), done = std::move(done)] {
-      done(reply_or_error([&] {
-             return route(parse_storage_request(bytes));
-           }).SerializeAsString());
+      auto answer = [done](const proto::StorageReply& reply) {
+        done(reply.SerializeAsString());
+      };
+      auto refusal = reply_or_error([&] {
+        route(parse_storage_request(bytes), answer);
+        return proto::StorageReply{};
+      });
+      if (!refusal.error().empty())
+        answer(refusal);
     });
   }
 
@@ -62,52 +71,95 @@ public:
   }
 
   void disconnected(node_id peer) {
-    proto::StorageReply lost;
-    lost.set_error("the connection to the node was lost");
-    lost.set_may_retry(true);
-    std::lock_guard guard{mutex_};
-    for (auto& [id, waiting] : std::exchange(pending_[peer], {}))
-      waiting.set_value(lost);
+    give_up("the connection to the node was lost",
+            [peer](auto& one) { return one.to == peer; });
   }
 
   void tick() {
     steps_.give([this] { runner_.expire(); });
+    callers_.give([this] {
+      reply_or_error([this] {
+        give_up_absent();
+        return proto::StorageReply{};
+      });
+    });
   }
 
 private:
-  proto::StorageReply route(const proto::StorageRequest& request) {
-    auto view = node_.view();
+  using completion = std::function<void(proto::StorageReply)>;
+  struct pending_step {
+    node_id to;
+    incarnation process;
+    boot_time deadline;
+    completion done;
+  };
 
-    if (view.map.level() < map_level_backups)
+  // Each piece of a backup is a request, and the map may be large.
+  const shard_map& recent_map(boot_time age_max) {
+    if (boot_now() - map_read_at_ >= age_max) {
+      map_ = node_.view().map;
+      map_read_at_ = boot_now();
+    }
+    return map_;
+  }
+
+  void route(const proto::StorageRequest& request, completion done) {
+    auto& map =
+        recent_map(std::chrono::milliseconds{request.has_piece() ? 250 : 0});
+    if (map.level() < map_level_backups)
       throw std::runtime_error{
-          "the cluster's map is at level " + std::to_string(view.map.level())
+          "the cluster's map is at level " + std::to_string(map.level())
           + "; upgrade all nodes, then: troupectl upgrade finish"};
     if (request.step() == proto::StorageRequest::CUT)
-      return cut_cluster(node_, request, std::bind_front(&workers::ask, this));
+      return done(
+          cut_cluster(node_, request, std::bind_front(&workers::ask, this)));
     auto to = request.node() == 0 ? node_.id() : node_id{request.node()};
-    auto is_gone = [&](const shard_map& now) {
-      return !now.is_up(to)
-             || now.node(to)->incarnation != view.map.node(to)->incarnation;
-    };
-    if (is_gone(view.map))
+    if (!map.is_up(to))
       throw backup::temporary_error{"the node is not up"};
-    auto reply = ask(to, request);
-    node_.wait_until(std::chrono::seconds{100}, [&] {
-      return reply.wait_for(std::chrono::milliseconds{250})
-                 == std::future_status::ready
-             || is_gone(node_.view().map);
-    });
-    return node_.await(std::move(reply), {}, "the node");
+    start(to, request, std::move(done));
+  }
+
+  void start(node_id to, proto::StorageRequest request, completion done) {
+    auto* record = map_.node(to);
+    std::unique_lock guard{mutex_};
+    request.set_id(++last_id_);
+    pending_[last_id_] = {to, record ? record->incarnation : incarnation{},
+                          boot_now() + std::chrono::seconds{100},
+                          std::move(done)};
+    guard.unlock();
+    send(to, frame_kind::storage_request, request.SerializeAsString());
   }
 
   std::future<proto::StorageReply> ask(node_id to,
                                        proto::StorageRequest request) {
-    std::unique_lock guard{mutex_};
-    request.set_id(++last_id_);
-    auto reply = pending_[to][last_id_].get_future();
-    guard.unlock();
-    send(to, frame_kind::storage_request, request.SerializeAsString());
-    return reply;
+    auto reply = std::make_shared<std::promise<proto::StorageReply>>();
+    start(to, std::move(request),
+          [reply](auto answer) { reply->set_value(std::move(answer)); });
+    return reply->get_future();
+  }
+
+  void give_up(const char* reason,
+               const std::function<bool(const pending_step&)>& is_lost) {
+    proto::StorageReply lost;
+    lost.set_error(reason);
+    lost.set_may_retry(true);
+    std::lock_guard guard{mutex_};
+    std::erase_if(pending_, [&](auto& one) {
+      if (!is_lost(one.second))
+        return false;
+      one.second.done(lost);
+      return true;
+    });
+  }
+
+  void give_up_absent() {
+    if (std::lock_guard guard{mutex_}; pending_.empty())
+      return;
+    auto& map = recent_map({});
+    give_up("the node has not answered", [&](auto& one) {
+      return one.deadline < boot_now() || !map.is_up(one.to)
+             || map.node(one.to)->incarnation != one.process;
+    });
   }
 
   void complete(node_id from, const std::string& bytes) {
@@ -115,8 +167,9 @@ private:
     if (!reply.ParseFromString(bytes))
       return;
     std::lock_guard guard{mutex_};
-    if (auto waiting = pending_[from].extract(reply.id()))
-      waiting.mapped().set_value(std::move(reply));
+    if (auto found = pending_.find(reply.id());
+        found != pending_.end() && found->second.to == from)
+      pending_.extract(found).mapped().done(std::move(reply));
   }
 
   void send(node_id to, frame_kind kind, std::string bytes) {
@@ -133,10 +186,11 @@ private:
   backup::step_runner runner_{node_};
   std::mutex mutex_; // guards the next two
   std::uint64_t last_id_;
-  std::map<node_id, std::map<std::uint64_t, std::promise<proto::StorageReply>>>
-      pending_;
+  std::map<std::uint64_t, pending_step> pending_;
+  shard_map map_{0}; // for `callers_`, as is the next
+  boot_time map_read_at_{};
   work_queue steps_;
-  work_queue callers_; // waits for steps, here and on other nodes
+  work_queue callers_; // routes requests, and waits for cuts
 };
 
 storage_service::storage_service() = default;

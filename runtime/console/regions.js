@@ -31,9 +31,11 @@ function ownership({region, settings}) {
 }
 
 /** @param {Region} region */
-function runningCount({running, settings}) {
+function runningCount({running, settings, growing}) {
   const text = `${format.count(running)} of ${format.count(settings.partitions)}`;
-  return running < settings.partitions ? badge(text, 'warn') : text;
+  return h('span', {},
+    running < (growing ?? settings).partitions ? badge(text, 'warn') : text,
+    growing ? muted(`, growing to ${format.count(growing.target)}`) : null);
 }
 
 /** @param {Region[]} regions @param {string} scope That of the charts, to share their request. */

@@ -60,8 +60,8 @@
  *   weight?:number, quarantined?:boolean, suspended?:string, blocked?:string, failure?:string,
  *   state_on?:string, keepers?:string[], keepers_left?:string[], learner?:string, wants?:string,
  *   unmet?:string, parked?:boolean}} Partition
- * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number,
- *   oldest_ms:number}} PendingGroup
+ * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number, oldest_ms:number,
+ *   not_due?:number}} PendingGroup
  * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[], missed?:number,
  *   next:string|null}} PendingPage
  * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean,
@@ -91,7 +91,7 @@
  *   roles:string[], keep_running:boolean, overrun:string, durability:string,
  *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings
  * @typedef {{region:string, settings:RegionSettings, unassigned:number, starting:number,
- *   running:number, pausing:number, parked:number}} RegionSummary
+ *   running:number, pausing:number, parked:number, growing?:Growth}} RegionSummary
  * @typedef {{node:string, taken:string[], waiting:string[]}} Reloaded
  * @typedef {{type:string|null, message:unknown, node:string|null, partition:number,
  *   epoch:number|null, path:string[], detail?:string}} SendReply

@@ -90,6 +90,12 @@ segment_log_settings event_log::settings_of(const identity& who,
 }
 
 result<void> event_log::append(std::string_view records) {
+  if (replacing_) // another snapshot takes the place of its pieces
+    replication::for_each_record(records, [&](const log_record& one, auto) {
+      if (replacing_ && one.key == replacing_->key && one.is_snapshot()
+          && one.offset == 0)
+        abandon_replacement();
+    });
   auto written = write(records);
   if (written) {
     last_append_file_ = log_.newest().segment;
@@ -141,6 +147,8 @@ result<void> event_log::index_records(std::string_view records,
                         static_cast<std::uint32_t>(where.at + at),
                         static_cast<std::uint32_t>(record.body.size()),
                         crc32c(0, record.body)});
+    if (record.total > file_bytes_)
+      large_.insert(record.key);
     if (record.type == log_record::kind::erase)
       deleted += before - index_.live_bytes();
   };
@@ -250,25 +258,11 @@ event_log::checkpoint_base(partition_key key,
   return replication::checkpoint_base(*first);
 }
 
-std::optional<std::string>
-event_log::export_snapshot(const replication::repair_need& need) const {
-  using found = std::optional<std::string>;
-  return read_consistent(need.key, [&](const partition_log& stored) -> found {
-    auto [last_epoch, index] = need.last;
-    if (!last_epoch || stored.summary.epoch_of(index) != last_epoch)
-      return std::nullopt;
-    snapshot_builder all{need.key, stored, index, true};
-    auto budget = ~std::uint64_t{0};
-    return build(all, budget) ? found{std::move(all.bytes)} : std::nullopt;
-  });
-}
-
-// Reads as much as the budget allows. Returns true when the state is complete.
 result<bool> event_log::build(snapshot_builder& builder,
                               std::uint64_t& budget) const {
   auto& stored = builder.source;
   auto& out = builder.bytes;
-  if (builder.next == 0)
+  if (builder.next == 0 && !builder.is_streamed)
     out.reserve(stored.snapshot.bytes + stored.entry_bytes
                 + 8 * stored.entries.size() + 32);
   location_reader in{fs_, directory_};

@@ -82,6 +82,21 @@ public:
 
   // -- for the entity store and for backups; any thread -----------------------
 
+  /// A KeptState of the entries up to `last_index`, read incrementally.
+  struct snapshot_builder {
+    partition_key key;
+    partition_log source;
+    std::uint64_t last_index = 0;
+    bool is_copy = false; // it will be written to a log
+    std::size_t next = 0; // counts the chunks, then the entries
+    std::string bytes{};
+    bool is_streamed = false; // the caller takes the bytes after each step
+  };
+
+  /// Reads as much as the budget allows. Returns true when the state is
+  /// complete.
+  result<bool> build(snapshot_builder& builder, std::uint64_t& budget) const;
+
   partition_log locate(partition_key key) const;
   /// As `read_state` and `missing_records`. They fail if the files are gone.
   result<std::string> state_of(partition_key key, partition_log from,
@@ -99,10 +114,16 @@ public:
     auto base = checkpoint_base(key, locate(key));
     return base && *base > 0;
   }
-  /// No file is deleted while the result exists. It may outlive the log.
-  std::shared_ptr<const void> pin_files() const { return pins_; }
+  /// No file with data that is live from now on is deleted while the result
+  /// exists. It may outlive the log.
+  std::shared_ptr<const void> pin_files() const;
   /// While set, `compact` waits for a checkpoint and does not copy the entries.
   void set_checkpointed(partition_key key, bool is_checkpointed);
+  /// In these regions, `compact` copies no snapshot that is larger than a file.
+  /// It waits until the store has loaded it, and a checkpoint replaces it.
+  void set_stored_regions(std::set<region_id> regions);
+  /// The partitions with such a snapshot, and whether it is complete.
+  std::map<partition_key, bool> large_snapshots();
   /// As `repair`, even if the partition is readable.
   void replace(chunked_snapshot snapshot);
   /// Makes `compact` delete all current files, without recycling them.
@@ -127,9 +148,6 @@ public:
   bool is_damaged() const { return is_damaged_; }
   bool has_unreadable() const { return has_unreadable_; }
   std::vector<replication::repair_need> unreadable() const;
-  /// A KeptState of the entries up to `need.last`, for another node's repair.
-  std::optional<std::string>
-  export_snapshot(const replication::repair_need& need) const;
   /// Queues another node's snapshot. `compact` writes it over unreadable data.
   void repair(chunked_snapshot snapshot);
   /// The bytes that `repair` and `replace` have queued.
@@ -146,16 +164,6 @@ public:
 private:
   friend class salvaged_log;
 
-  /// A KeptState of the entries up to `last_index`, read incrementally.
-  struct snapshot_builder {
-    partition_key key;
-    partition_log source;
-    std::uint64_t last_index = 0;
-    bool is_copy = false; // it will be written to a log
-    std::size_t next = 0; // counts the chunks, then the entries
-    std::string bytes{};
-  };
-
   event_log(file_system& fs, std::string directory,
             const segment_log_settings& settings);
 
@@ -167,7 +175,6 @@ private:
                              const segment_log::location& where);
   template <class F>
   auto read_consistent(partition_key key, F read) const;
-  result<bool> build(snapshot_builder& builder, std::uint64_t& budget) const;
 
   // event_log_damage.cpp
   result<std::string_view> read(location_reader& in, partition_key key,
@@ -175,6 +182,8 @@ private:
   void note_damage(std::uint64_t file, const refusal& reason) const;
   bool is_unreadable(partition_key key) const;
   void prune_unreadable() const;
+  bool accept_piece(const chunked_snapshot& piece, bool only_if_unreadable);
+  void abandon_replacement();
   void begin_replacement(std::uint64_t free);
 
   // event_log_compaction.cpp
@@ -207,13 +216,17 @@ private:
   std::deque<partition_key> to_copy_;        // out of the oldest file
   std::optional<snapshot_builder> building_; // the copy being read
   std::optional<chunked_snapshot> writing_;  // being written
-  std::deque<std::uint64_t> live_history_;   // live bytes at each file's start
+  struct open_replacement {
+    partition_key key;
+    bool only_if_unreadable;
+  };
+  std::optional<open_replacement> replacing_; // it arrives in pieces
+  std::deque<std::uint64_t> live_history_;    // live bytes at each file's start
   std::uint64_t largest_ = 0; // partition size at the last file's start
   std::uint64_t last_append_file_ = 0; // later files have only copies
   std::atomic<std::uint64_t> written_{0};
   static constexpr auto purge_requested = ~std::uint64_t{0};
   std::atomic<std::uint64_t> purge_through_{0}; // a file; 0: no purge
-  const std::shared_ptr<const void> pins_ = std::make_shared<char>();
   std::uint64_t write_cost_ = 0;  // of the last write, as in `copy_cost`
   std::uint64_t append_cost_ = 0; // of the last append, until the next step
   std::uint64_t next_check_ = 0;  // a value of `written_`
@@ -232,6 +245,12 @@ private:
   };
   std::deque<replacement> replacements_;
   std::set<partition_key> checkpointed_;
+  std::set<region_id> stored_regions_;
+  std::shared_ptr<const void> pins_ = std::make_shared<char>();
+  /// Only these pins hold the files up to `dead_through_`.
+  std::weak_ptr<const void> earlier_pins_;
+  std::uint32_t dead_through_ = 0;
+  std::set<partition_key> large_; // may be obsolete
   std::size_t replacement_bytes_ = 0;
   bool must_recheck_ = false; // overrides `next_check_`
 };

@@ -48,8 +48,11 @@ bool event_log::is_worth_copying(const std::vector<partition_key>& keys) const {
 bool event_log::can_copy(partition_key key) const {
   auto* stored = index_.find(key);
   if (std::lock_guard guard{mutex_};
-      stored && checkpointed_.contains(key)
-      && stored->summary.committed() > stored->summary.snapshot_index())
+      stored
+      && ((checkpointed_.contains(key)
+           && stored->summary.committed() > stored->summary.snapshot_index())
+          || (stored_regions_.contains(key.region)
+              && stored->snapshot.bytes > file_bytes_)))
     return false;
   return stored && index_.partial_snapshot_index(key) == 0
          && (has_committed_to_copy(*stored)
@@ -124,8 +127,14 @@ result<void> event_log::copy_some(std::string& to, std::uint64_t budget,
     begin_replacement(free);
     if (writing_) {
       replication::write(writing_->take(), to);
-      if (writing_->done())
-        writing_.reset();
+      if (!writing_->done())
+        continue;
+      auto piece = *std::exchange(writing_, std::nullopt);
+      if (piece.is_whole())
+        continue;
+      if (piece.place().is_last)
+        replacing_.reset();
+      break; // the index must have this piece before the next one is examined
     } else if (budget == 0 || (!building_ && to_copy_.empty())) {
       break;
     } else if (auto read =
@@ -185,6 +194,31 @@ void event_log::set_checkpointed(partition_key key, bool is_checkpointed) {
     checkpointed_.erase(key);
 }
 
+void event_log::set_stored_regions(std::set<region_id> regions) {
+  std::lock_guard guard{mutex_};
+  stored_regions_ = std::move(regions);
+}
+
+std::map<partition_key, bool> event_log::large_snapshots() {
+  std::map<partition_key, bool> found;
+  std::lock_guard guard{mutex_};
+  std::erase_if(large_, [&](partition_key key) {
+    auto* stored = index_.find(key);
+    bool is_complete = index_.partial_snapshot_index(key) == 0;
+    if (is_complete && (!stored || stored->snapshot.bytes <= file_bytes_))
+      return true;
+    if (stored_regions_.contains(key.region))
+      found[key] = is_complete;
+    return false;
+  });
+  return found;
+}
+
+std::shared_ptr<const void> event_log::pin_files() const {
+  std::lock_guard guard{mutex_};
+  return pins_;
+}
+
 void event_log::purge() {
   std::lock_guard guard{mutex_};
   if (!ends_.empty())
@@ -194,13 +228,23 @@ void event_log::purge() {
 result<bool> event_log::drop_oldest() {
   std::unique_lock guard{mutex_};
   auto oldest = static_cast<std::uint32_t>(log_.oldest());
-  if (pins_.use_count() > 1)
+  if (!earlier_pins_.expired())
     return false;
   if (auto keys = index_.in_files_through(oldest); !keys.empty()) {
     if (checkpointed_.contains(keys.front()))
       next_check_ = written_ + file_bytes_ / 4;
     return false; // try again later
   }
+  // Pins that overlap in time must not keep a file for ever.
+  if (oldest > dead_through_ && pins_.use_count() > 1) {
+    earlier_pins_ = std::exchange(pins_, std::make_shared<char>());
+    for (dead_through_ = oldest;
+         dead_through_ + 1 < log_.newest().segment
+         && index_.in_files_through(dead_through_ + 1).empty();)
+      ++dead_through_;
+  }
+  if (!earlier_pins_.expired())
+    return false;
   ends_.erase(oldest);
   bool is_damaged = damaged_.has(oldest);
   guard.unlock();
@@ -265,6 +309,9 @@ result<bool> event_log::plan_compaction(bool needs_space, bool urgent,
 result<bool> event_log::compact(bool needs_space, std::uint64_t free) {
   if (needs_space)
     log_.give_room();
+  if (replacing_ && replacing_->only_if_unreadable
+      && seems_intact(replacing_->key))
+    abandon_replacement();
   // A copy may be as large as all live data, and a restart may waste one.
   bool urgent =
       needs_space

@@ -141,6 +141,34 @@ std::size_t event_log::queued_snapshot_bytes() const {
   return replacement_bytes_;
 }
 
+void event_log::abandon_replacement() {
+  auto key = std::exchange(replacing_, std::nullopt)->key;
+  if (writing_ && writing_->key() == key)
+    writing_.reset();
+  discard_partial_snapshot(key);
+}
+
+// One snapshot at a time arrives in pieces. The index ignores a piece that does
+// not continue it.
+bool event_log::accept_piece(const chunked_snapshot& piece,
+                             bool only_if_unreadable) {
+  auto key = piece.key();
+  bool is_open = replacing_ && replacing_->key == key;
+  if (piece.place().offset > 0)
+    return is_open && index_.partial_snapshot_index(key) > 0;
+  if (is_open && replacing_->only_if_unreadable && !only_if_unreadable
+      && piece.is_whole())
+    return false; // a checkpoint must not end the repair
+  if (is_open || (replacing_ && !piece.is_whole()))
+    abandon_replacement();
+  if (std::lock_guard guard{mutex_}; (only_if_unreadable && !is_unreadable(key))
+                                     || !may_replace(key, piece.last()))
+    return false;
+  if (!piece.is_whole())
+    replacing_ = {key, only_if_unreadable};
+  return true;
+}
+
 // The snapshot is written like a compaction's copy of local data. [INV-KEEP-15]
 void event_log::begin_replacement(std::uint64_t free) {
   std::unique_lock guard{mutex_};
@@ -148,13 +176,15 @@ void event_log::begin_replacement(std::uint64_t free) {
     auto [next, only_if_unreadable] = std::move(replacements_.front());
     replacements_.pop_front();
     replacement_bytes_ -= next.size();
-    auto key = next.key();
-    if ((only_if_unreadable && !is_unreadable(key))
-        || !may_replace(key, next.last()))
-      continue;
     guard.unlock();
-    if (next.size() <= file_bytes_ || next.size() + file_bytes_ <= free)
-      writing_ = std::move(next);
+    bool fits =
+        next.total() <= file_bytes_ || next.size() + file_bytes_ <= free;
+    if (accept_piece(next, only_if_unreadable)) {
+      if (fits)
+        writing_ = std::move(next);
+      else if (!next.is_whole())
+        abandon_replacement();
+    }
     guard.lock();
   }
 }

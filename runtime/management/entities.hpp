@@ -69,6 +69,7 @@ struct pending_group {
   TROUPE_FIELD(std::uint64_t, count){};
   TROUPE_FIELD(std::uint64_t, bytes){};
   TROUPE_FIELD(std::uint64_t, oldest_ms){};
+  TROUPE_FIELD(std::uint64_t, not_due, .if_default = omit){}; // timers
 };
 
 /// An omitted field matches everything, except for a hidden key.
@@ -96,6 +97,9 @@ struct pending_page {
 struct export_header {
   TROUPE_MESSAGE(export_header, "ExportHeader");
   TROUPE_FIELD(std::string, next, .if_default = null){};
+  TROUPE_FIELD(std::uint64_t, omitted_messages, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, omitted_effects, .if_default = omit){};
+  TROUPE_FIELD(std::optional<std::uint32_t>, missed, .if_default = omit){};
 };
 
 struct records_imported {

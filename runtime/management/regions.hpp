@@ -32,6 +32,12 @@ struct settings_view {
   bool is_durable() const { return durability != "none"; }
 };
 
+struct growth_view {
+  TROUPE_MESSAGE(growth_view, "Growth");
+  TROUPE_FIELD(std::uint32_t, partitions){}; // that have their keys
+  TROUPE_FIELD(std::uint32_t, target){};
+};
+
 struct region_row {
   TROUPE_MESSAGE(region_row, "RegionSummary");
   TROUPE_FIELD(std::string, region){};
@@ -44,6 +50,7 @@ struct region_row {
   std::uint32_t unmet = 0;               // no node matches their affinity
   bool other_keys = false;  // the hosts disagree about the named keys
   bool has_crashes = false; // or suspended partitions
+  TROUPE_FIELD(growth_view, growing, .if_default = omit){};
 };
 
 struct region_rows {
@@ -79,12 +86,6 @@ struct partition_row {
   bool awaits_restart() const {
     return stage == partition_stage::pausing && next == owner;
   }
-};
-
-struct growth_view {
-  TROUPE_MESSAGE(growth_view, "Growth");
-  TROUPE_FIELD(std::uint32_t, partitions){}; // that have their keys
-  TROUPE_FIELD(std::uint32_t, target){};
 };
 
 struct region_view {

@@ -60,7 +60,7 @@ private:
   handler_failures failures_{node_.metrics};
   metrics::gauge& loading_ = node_.metrics.level(
       "troupe_standbys_loading",
-      "Standbys of large durable partitions that are still loading.");
+      "Standbys or copies of large durable partitions that are still loading.");
   metrics::histogram& late_ = node_.metrics.distribution(
       "troupe_coordinator_late_seconds",
       "Delay of coordinator ticks; high values indicate a busy machine.",

@@ -1,10 +1,10 @@
 #include <troupe/runtime/store/log_applier.hpp>
 
 #include <algorithm>
+#include <thread>
 
 #include <troupe/cluster/replication/checkpoint.hpp>
-#include <troupe/runtime/store/partition_image.hpp>
-#include <troupe/runtime/store/state_writer.hpp>
+#include <troupe/runtime/store/image_stream.hpp>
 
 namespace troupe::storage {
 
@@ -24,7 +24,9 @@ constexpr std::chrono::seconds reopen_interval{5};
 constexpr std::chrono::seconds relapse_interval{20};
 constexpr std::chrono::seconds step_timeout{5};
 constexpr std::uint64_t files_per_checkpoint = 4;
-constexpr std::chrono::minutes retention{1};
+// Entries stay for so long after a piece of their partition's copy.
+constexpr boot_time long_retention = std::chrono::minutes{1};
+constexpr boot_time short_retention = std::chrono::seconds{3};
 
 } // namespace
 
@@ -62,6 +64,7 @@ void log_applier::work(bool is_disk_full) {
   auto& store = records_->store();
   repair();
   store.maintain(is_disk_full);
+  continue_loads();
   bool is_urgent = is_disk_full || log_.is_damaged() || log_.is_purging();
   auto elapsed = deps_.now() - last_round_.time;
   auto backlog = log_.bytes_written() - last_round_.bytes_written;
@@ -75,31 +78,23 @@ void log_applier::work(bool is_disk_full) {
   else if (left_.empty())
     return;
   bool is_late = deps_.now() - last_round_.time >= round_interval;
-  if (!continue_round(is_awaited || is_late ? boot_time::max() : deps_.now() + time_per_tick))
+  if (!continue_round(is_awaited || is_late ? boot_time::max()
+                                            : deps_.now() + time_per_tick))
     return;
   if (!error().empty())
     store.flush(); // writes to its memory alone prove no recovery
-  // A replica that returns within this tail needs no copy of the whole store.
-  auto tail = std::clamp<std::uint64_t>(
-      store.statistics().disk_bytes / 4 / log_.file_bytes(), 2, 16);
   auto newest = log_.newest_file();
+  auto tail = tail_files(newest);
   if (is_urgent)
-    checkpoint(log_.is_damaged() || newest == 0 ? newest : newest - 1, true);
+    checkpoint(log_.is_damaged() || newest == 0 ? newest : newest - 1,
+               is_disk_full ? boot_time{} : short_retention);
   else if (newest >= checkpointed_file_ + tail + files_per_checkpoint)
-    checkpoint(newest - tail, false);
+    checkpoint(newest - tail, long_retention);
 }
 
 void log_applier::begin_step() {
   records_->stalls_at =
       error().empty() ? deps_.now() + step_timeout : boot_time::min();
-}
-
-void log_applier::write(partition_key key, std::string_view state) {
-  write_state(*records_, key, state, [this] { begin_step(); });
-}
-
-void log_applier::erase(partition_key key) {
-  records_->erase(key, [this] { begin_step(); });
 }
 
 // -- repair -------------------------------------------------------------------
@@ -109,6 +104,7 @@ void log_applier::reopen() try {
   if (deps_.now() < next_reopen_ || !records_->store().damage().empty())
     return;
   next_reopen_ = deps_.now() + reopen_interval;
+  loads_.clear(); // [INV-STORE-8]
   records_->reopen();
   next_reopen_ = deps_.now() + relapse_interval;
 } catch (const storage_error&) {
@@ -120,6 +116,7 @@ void log_applier::repair() {
     if (std::lock_guard guard{mutex_}; damage_.found == 0)
       damage_.remains = false; // this is not the damage of an earlier run
     found_damage(reason);
+    loads_.clear();
     records_->reset();
     next_salvage_ = {};
   }
@@ -142,17 +139,22 @@ void log_applier::salvage() {
     for (auto& from : sources)
       if ((records_->applied(key).index == 0 || has_lost(key))
           && log_.has_checkpoint(key))
-        salvage(key, *from);
+        salvage(key, from);
   next_salvage_ = deps_.now() + salvage_interval + 10 * (deps_.now() - began);
   records_->store().flush();
 }
 
-void log_applier::salvage(partition_key key, const ordered_view& from) try {
-  if (record_store::applied_in(from, key) <= records_->applied(key))
+void log_applier::salvage(partition_key key,
+                          const std::shared_ptr<const ordered_view>& from) try {
+  if (record_store::applied_in(*from, key) <= records_->applied(key))
     return;
-  auto state = stored_snapshot(from, key, true);
-  erase(key);
-  write(key, state);
+  auto stream = image_stream{key}.add_records(from);
+  each_piece(stream,
+             [this](auto&) { begin_step(); }); // finds damage before any write
+  loads_.erase(key);
+  for (partition_loader loader{*records_, key, stream, piece_bytes()};
+       !loader.step([this] { begin_step(); });)
+    continue;
   log_.set_checkpointed(key, true);
 } catch (const storage_error&) {
   set_lost(key, true); // until another pass or another node supplies it
@@ -175,6 +177,11 @@ void log_applier::found_damage(const std::string& reason) {
 
 void log_applier::begin_round() {
   regions_ = deps_.regions();
+  auto loadable = regions_;
+  for (auto& [key, last] : foreign_)
+    if (log_.last(key) == last)
+      loadable.erase(key.region);
+  log_.set_stored_regions(std::move(loadable));
   records_->apply_requested = false;
   last_round_ = {deps_.now(), log_.bytes_written(), true};
   left_ = lost();
@@ -189,21 +196,32 @@ bool log_applier::continue_round(boot_time deadline) {
     if (deps_.now() >= deadline)
       return false;
     begin_step();
-    apply(*left_.begin());
+    if (!loads_.contains(*left_.begin()))
+      apply(*left_.begin());
     left_.erase(left_.begin());
   }
-  if (last_round_.is_complete && !regions_.empty() && damage().remains)
+  if (last_round_.is_complete && loads_.empty() && !regions_.empty()
+      && damage().remains)
     finish_repair();
   return true;
 }
 
+bool log_applier::has_entities(partition_key key) const {
+  return records_->applied(key).index > 0
+         || deps_.regions().contains(key.region);
+}
+
 void log_applier::catch_up(partition_key key) {
-  if (!deps_.regions().contains(key.region)
-      && records_->applied(key).index == 0)
+  if (!has_entities(key))
     return;
-  std::lock_guard writing{writing_};
-  repair();
-  apply(key);
+  for (;; std::this_thread::sleep_for(
+           std::chrono::milliseconds{1})) { // lets `tick` in
+    std::lock_guard writing{writing_};
+    repair();
+    apply(key);
+    if (!loads_.contains(key))
+      return;
+  }
 }
 
 void log_applier::apply(partition_key key) {
@@ -211,8 +229,9 @@ void log_applier::apply(partition_key key) {
   auto applied = records_->applied(key);
   if (continues(summary, applied) && applied.index >= last_to_apply(summary))
     return set_lost(key, false);
-  if (auto known = foreign_.find(key);
-      known != foreign_.end() && known->second == summary.last())
+  if (auto known = foreign_.find(key); known != foreign_.end()
+                                       && !loads_.contains(key)
+                                       && known->second == summary.last())
     return;
   auto files = log_.pin_files();
   auto stored = log_.locate(key);
@@ -221,7 +240,7 @@ void log_applier::apply(partition_key key) {
       set_lost(key, false);
       log_.set_checkpointed(key, stored.summary.last().index > 0);
       apply_entries(key, stored);
-    } else {
+    } else if (!loads_.contains(key)) {
       last_round_.is_complete = false;
     }
   } catch (const entities::malformed_data&) {
@@ -233,12 +252,17 @@ void log_applier::apply(partition_key key) {
 // Brings the store to the start of the log's entries, if possible.
 bool log_applier::align(partition_key key,
                         const replication::partition_log& stored) {
-  auto first = stored.summary.snapshot_index();
-  auto state = log_.state_of(key, stored, first);
+  auto base = log_.checkpoint_base(key, stored);
+  if (base && *base == 0)
+    return load(key, stored);
+  loads_.erase(key);
+  auto state = base
+                   ? log_.state_of(key, stored, stored.summary.snapshot_index())
+                   : base.error();
   if (!state)
     return false; // the log repairs itself
-  auto action = next_store_action(stored.summary, records_->applied(key),
-                                  replication::checkpoint_base(*state));
+  auto action =
+      next_store_action(stored.summary, records_->applied(key), *base);
   if (action == replication::store_action::repair) {
     found_damage("the entity store lacks data that it had written: files "
                  "were deleted, truncated or replaced");
@@ -246,11 +270,57 @@ bool log_applier::align(partition_key key,
     log_.set_checkpointed(key, false);
     return false;
   }
-  if (action == replication::store_action::rebuild)
-    erase(key);
-  if (first > 0)
-    write(key, *state);
+  write_entries(*records_, key, *state);
   return true;
+}
+
+// Rebuilds the partition from the log's snapshot. A large one takes many calls.
+bool log_applier::load(partition_key key,
+                       const replication::partition_log& stored) {
+  auto& chunks = stored.snapshot.chunks;
+  auto first_chunk =
+      chunks.empty() ? replication::record_location{} : chunks.front();
+  auto work = loads_.extract(key); // an error ends it
+  bool is_long = work && work.mapped().first_chunk == first_chunk;
+  if (!is_long) {
+    replication::state_stream source;
+    if (auto index = stored.summary.snapshot_index(); index > 0)
+      source = image_stream{key}.add_log(log_, stored, index);
+    work = loads_.extract(
+        loads_
+            .emplace(key, unfinished_load{first_chunk,
+                                          {*records_, key, std::move(source),
+                                           piece_bytes()}})
+            .first);
+  }
+  try {
+    if (!work.mapped().loader.step([this] { begin_step(); })) {
+      loads_.insert(std::move(work));
+      return false;
+    }
+  } catch (const storage_error&) {
+    if (chunks.empty() || log_.seems_intact(key))
+      throw;
+    return false; // the log repairs itself
+  }
+  if (is_long) { // the next round frees the snapshot's files
+    checkpointed_file_ = 0;
+    last_round_.is_complete = false;
+  }
+  return true;
+}
+
+// Loads take a third of the time while the node logs other data.
+void log_applier::continue_loads() {
+  auto written = log_.bytes_written();
+  bool is_busy = std::exchange(written_before_tick_, written) != written;
+  auto deadline = deps_.now() + std::chrono::milliseconds{is_busy ? 50 : 500};
+  for (bool has_time = true; has_time && !loads_.empty();
+       has_time = deps_.now() < deadline) {
+    auto next = loads_.upper_bound(last_loaded_);
+    last_loaded_ = (next == loads_.end() ? loads_.begin() : next)->first;
+    apply(last_loaded_);
+  }
 }
 
 void log_applier::apply_entries(partition_key key,
@@ -269,7 +339,8 @@ void log_applier::apply_entries(partition_key key,
       last_round_.is_complete = false;
       return;
     }
-    write(key, *entries);
+    begin_step();
+    write_entries(*records_, key, *entries);
   }
 }
 
@@ -280,15 +351,17 @@ void log_applier::checkpoint_all() {
   repair();
   begin_round();
   continue_round(boot_time::max());
-  checkpoint(log_.newest_file(), true);
+  while (!loads_.empty())
+    continue_loads();
+  checkpoint(log_.newest_file(), {});
 }
 
-void log_applier::checkpoint(std::uint64_t file, bool is_urgent) {
+void log_applier::checkpoint(std::uint64_t file, boot_time retention) {
   std::unique_lock guard{mutex_};
-  std::erase_if(retained_until_, [&](auto& one) {
-    return is_urgent || one.second < deps_.now();
+  std::erase_if(retained_at_, [&](auto& one) {
+    return one.second + retention <= deps_.now();
   });
-  auto retained = retained_until_;
+  auto retained = retained_at_;
   guard.unlock();
   std::map<partition_key, entry_id> due;
   for (auto key : records_->partitions())
@@ -307,7 +380,25 @@ void log_applier::checkpoint(std::uint64_t file, bool is_urgent) {
 
 void log_applier::retain(partition_key key) {
   std::lock_guard guard{mutex_};
-  retained_until_[key] = deps_.now() + retention;
+  retained_at_[key] = deps_.now();
+}
+
+void log_applier::retain_files(std::uint64_t first, bool has_earlier) {
+  std::lock_guard guard{mutex_};
+  if (has_earlier || !followed_from_)
+    followed_from_ = first;
+}
+
+// A replica that returns within this tail needs no copy of the whole store.
+std::uint64_t log_applier::tail_files(std::uint64_t newest) {
+  auto tail = std::clamp<std::uint64_t>(
+      records_->store().statistics().disk_bytes / 4 / log_.file_bytes(), 2, 16);
+  std::lock_guard guard{mutex_};
+  if (followed_from_ && newest > *followed_from_ + followed_files_max)
+    followed_from_.reset();
+  // This node may have logged an entry before its owner did.
+  return std::max(
+      tail, newest - std::min(newest, followed_from_.value_or(newest)) + 2);
 }
 
 // -- status -------------------------------------------------------------------

@@ -7,6 +7,7 @@
 
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/store/record_store.hpp>
+#include <troupe/runtime/store/state_writer.hpp>
 
 namespace troupe::storage {
 
@@ -31,12 +32,20 @@ public:
 
   /// Does the work that is due. Call it several times a second.
   void tick(bool is_disk_full);
+  bool has_entities(partition_key key) const;
   /// Applies one partition now, if it has entities. Throws `storage_error`.
   void catch_up(partition_key key);
   /// Applies and checkpoints everything. Throws `storage_error`.
   void checkpoint_all();
   /// A replica is being filled, and will soon need the following entries.
   void retain(partition_key key);
+  /// A backup follower needs the entries in this file and later ones. They stay
+  /// until they fill `followed_files_max`, or the disk. Unless the follower
+  /// `has_earlier` entries, an earlier request remains.
+  void retain_files(std::uint64_t first, bool has_earlier);
+  static constexpr std::uint64_t followed_files_max = 64;
+  /// Of a copy. Simulations have small files, and so small pieces.
+  std::size_t piece_bytes() const { return log_.file_bytes() / 16; }
 
   /// The partitions whose checkpoints refer to data that the store has lost.
   std::set<partition_key> lost() const;
@@ -54,19 +63,21 @@ private:
   bool continue_round(boot_time deadline);
   void apply(partition_key key);
   bool align(partition_key key, const replication::partition_log& stored);
+  bool load(partition_key key, const replication::partition_log& stored);
+  void continue_loads();
+  std::uint64_t tail_files(std::uint64_t newest);
   void apply_entries(partition_key key,
                      const replication::partition_log& stored);
-  void checkpoint(std::uint64_t file, bool is_urgent);
+  void checkpoint(std::uint64_t file, boot_time retention);
   void set_lost(partition_key key, bool is_lost);
   void begin_step();
   void reopen();
   void repair();
   void salvage();
-  void salvage(partition_key key, const ordered_view& from);
+  void salvage(partition_key key,
+               const std::shared_ptr<const ordered_view>& from);
   void finish_repair();
   void found_damage(const std::string& reason);
-  void erase(partition_key key);
-  void write(partition_key key, std::string_view state);
 
   disk::event_log& log_;
   const std::shared_ptr<record_store> records_;
@@ -82,13 +93,21 @@ private:
     bool is_complete = false;
   } last_round_;
   std::set<partition_key> left_; // of that round
+  struct unfinished_load {
+    replication::record_location first_chunk; // identifies the snapshot
+    partition_loader loader;
+  };
+  std::map<partition_key, unfinished_load> loads_;
+  partition_key last_loaded_; // they take turns
+  std::uint64_t written_before_tick_ = 0;
   std::uint64_t checkpointed_file_ = 0;
   boot_time next_reopen_{};
   boot_time next_salvage_{}; // the maximum: the store has no predecessor
 
   mutable std::mutex mutex_; // guards this group
   std::set<partition_key> lost_;
-  std::map<partition_key, boot_time> retained_until_;
+  std::map<partition_key, boot_time> retained_at_;
+  std::optional<std::uint64_t> followed_from_; // a file
   std::string error_;
   disk::damage_report damage_;
 };

@@ -1,7 +1,6 @@
 #pragma once
 
-#include <troupe/runtime/log/event_log.hpp>
-#include <troupe/runtime/store/record_store.hpp>
+#include <troupe/runtime/store/image_stream.hpp>
 
 namespace troupe::storage {
 
@@ -19,42 +18,34 @@ public:
   const replication::log_summary& summary() const { return stored_.summary; }
   bool is_in_store() const { return view_ != nullptr; }
 
-  /// A KeptState of the entries up to this index, which `summary` must have.
-  std::string state(std::uint64_t last_index) const {
-    return read(last_index, true);
+  /// The last entry that its snapshot includes.
+  std::uint64_t snapshot_index() const {
+    return is_in_store() ? applied_.index : summary().snapshot_index();
   }
-  std::string state() const { return state(summary().last().index); }
+
+  /// A KeptState of the entries up to this index, which is not before the
+  /// snapshot. The image must outlive the streams that include entries.
+  image_stream stream(std::uint64_t last_index,
+                      bool replaces_all = false) const;
+  image_stream stream() const { return stream(summary().last().index); }
+  /// The fields that extend an earlier state to this one. None if the log lacks
+  /// that state's last entry.
+  std::optional<image_stream> stream_after(entry_id earlier) const;
+  /// A state up to this entry, or a later one, because a store cannot go back.
+  /// Null if the image lacks the entry. The result may outlive the image.
+  replication::state_stream repair_stream(entry_id last) const;
+  std::string state() const { return stream().read_all(); }
   /// For an owner on this node, which reads the paged tables from the store.
-  std::string resident_state() const {
-    return read(summary().last().index, false);
-  }
-  /// The log records that replace whatever another replica has.
-  std::vector<std::string> records(std::uint64_t last_index) const;
+  std::string resident_state() const;
 
 private:
-  std::string read(std::uint64_t last_index, bool with_paged) const;
-  entry_id first() const {
-    return {summary().epoch_of(summary().snapshot_index()),
-            summary().snapshot_index()};
-  }
-
   const disk::event_log& log_;
   partition_key key_;
   std::shared_ptr<const void> files_;
   std::shared_ptr<const ordered_view> view_;
+  entry_id applied_;
   replication::partition_log stored_;
 };
-
-/// The KeptState of a partition at its position in the store.
-std::string stored_snapshot(const ordered_view& view, partition_key partition,
-                            bool with_paged);
-
-/// As `event_log::missing_records`. Uses the `image` if the replica needs a
-/// snapshot.
-std::vector<std::string>
-missing_records(const disk::event_log& log, partition_key key,
-                const std::vector<entry_id>& ends, std::uint64_t last_index,
-                const std::function<partition_image()>& image);
 
 inline constexpr const char* not_in_store_text =
     "this node's entity store lacks the partition: it was damaged or deleted, "

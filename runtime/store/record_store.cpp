@@ -158,7 +158,7 @@ void record_store::write(partition_key key, std::vector<change> changes,
   auto bytes = entities::joined_fields(position.epoch.value, position.index);
   changes.push_back({position_key(key), bytes});
   store_->write(changes);
-  if (position.index > 0) // `erase` gives its own hint
+  if (position.index > 0) // `erase_page` gives its own hint
     report_purges(*store_, changes);
   std::lock_guard guard{mutex_};
   partitions_[key].exists = true;
@@ -172,30 +172,31 @@ void record_store::invalidate(partition_key key) {
 }
 
 // Position 0 marks the partition as incomplete until its last record is gone.
-void record_store::erase(partition_key key,
-                         const std::function<void()>& before_batch) {
+bool record_store::erase_page(partition_key key, erasure& progress) {
   constexpr std::size_t batch_records = 4096;
   if (!status_of(key).exists)
-    return;
+    return true;
   invalidate(key);
   auto from = prefix_of(key), until = entities::prefix_end(from);
   std::vector<change> batch;
-  std::uint64_t bytes = 0;
-  store_->snapshot()->scan(from, until, [&](auto name, auto value) {
-    batch.push_back({std::string{name}, {}});
-    bytes += name.size() + value.size();
-    if (batch.size() == batch_records) {
-      before_batch();
-      write(key, std::exchange(batch, {}), {});
-    }
-    return true;
-  });
+  store_->snapshot()->scan(std::max(from, progress.next_key), until,
+                           [&](auto name, auto value) {
+                             batch.push_back({std::string{name}, {}});
+                             progress.bytes += name.size() + value.size();
+                             return batch.size() < batch_records;
+                           });
+  if (batch.size() == batch_records) {
+    progress.next_key = batch.back().key;
+    write(key, std::move(batch), {});
+    return false;
+  }
   batch.push_back({position_key(key), {}});
   store_->write(batch);
-  if (bytes > 0)
-    store_->erased(from, until, bytes);
+  if (progress.bytes > 0)
+    store_->erased(from, until, progress.bytes);
   std::lock_guard guard{mutex_};
   partitions_[key].exists = false;
+  return true;
 }
 
 void record_store::invalidate_all() {

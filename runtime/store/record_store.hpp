@@ -35,7 +35,12 @@ public:
 
   /// Writes the changes and the position atomically. [INV-STORE-1]
   void write(partition_key key, std::vector<change> changes, entry_id position);
-  void erase(partition_key key, const std::function<void()>& before_batch);
+  struct erasure {
+    std::string next_key;
+    std::uint64_t bytes;
+  };
+  /// Erases some records of the partition, and returns whether it is gone.
+  bool erase_page(partition_key key, erasure& progress);
   /// Replaces a damaged store by an empty one.
   void reset();
   /// As `ordered_store::reopen`. Positions go back, and reads that need a later

@@ -1,6 +1,7 @@
 #include <troupe/runtime/store/replica_storage.hpp>
 
 #include <troupe/cluster/replication/checkpoint.hpp>
+#include <troupe/runtime/store/gap_reader.hpp>
 #include <utility>
 
 namespace troupe {
@@ -22,20 +23,25 @@ std::uint64_t replica_storage::bytes(partition_key key) const {
 }
 
 std::optional<std::vector<std::string>>
-replica_storage::read_missing(partition_key key,
-                              const std::vector<replication::entry_id>& ends,
-                              std::uint64_t last_index) const {
+replica_storage::read_missing(replication::gap& missing, bool may_stream) const
+    try {
   if (!events_)
     return std::vector<std::string>{};
-  try {
-    return storage::missing_records(*events_, key, ends, last_index, [&] {
-      if (applier())
-        applier()->retain(key);
-      return image_of(key);
-    });
-  } catch (const storage::storage_error&) {
-    return std::nullopt;
-  }
+  // An actor's next snapshot would overtake a copy in pieces.
+  bool is_stored =
+      applier() && applier()->records().applied(missing.key).index > 0;
+  auto bytes = may_stream && is_stored ? 2 * applier()->piece_bytes()
+                                       : replication::whole_state;
+  auto parts = storage::read_gap(*events_, missing, bytes, [&] {
+    if (applier())
+      applier()->retain(missing.key);
+    return image_of(missing.key);
+  });
+  if (missing.rest && applier())
+    applier()->retain(missing.key);
+  return parts;
+} catch (const storage::storage_error&) {
+  return std::nullopt;
 }
 
 void replica_storage::discard_partial_snapshot(partition_key key) {
@@ -67,11 +73,30 @@ storage::partition_image replica_storage::image_of(partition_key key) const {
   if (!applier())
     return {*events_, nullptr, key};
   auto& records = applier()->records();
-  if (auto summary = summary_of(key);
-      summary.snapshot_index() > 0 && !continues(summary, records.applied(key)))
+  if (!continues(summary_of(key), records.applied(key))
+      && applier()->has_entities(key) && events_->has_checkpoint(key))
     applier()->catch_up(key);
   return {*events_, records.applied(key).index > 0 ? &records.store() : nullptr,
           key};
+}
+
+storage::partition_image
+replica_storage::loaded_image_of(partition_key key) const {
+  if (auto summary = summary_of(key);
+      applier() && summary.snapshot_index() > 0
+      && !continues(summary, applier()->records().applied(key)))
+    applier()->catch_up(key);
+  return image_of(key);
+}
+
+std::vector<partition_key> replica_storage::loading() const {
+  std::vector<partition_key> keys;
+  if (applier())
+    for (auto [key, is_complete] : events_->large_snapshots())
+      if (!is_complete
+          || !continues(summary_of(key), applier()->records().applied(key)))
+        keys.push_back(key);
+  return keys;
 }
 
 // -- loading ------------------------------------------------------------------
@@ -87,13 +112,24 @@ static state_on_disk read_state(replication::entry_id last, F read) try {
 }
 
 state_on_disk replica_storage::load(partition_key key) const {
-  return read_state(last(key), [&] { return image_of(key).state(); });
+  return read_state(last(key), [&] {
+    constexpr std::uint64_t handed_over_bytes_max = 1u << 30;
+    auto image = image_of(key);
+    if (applier() && applier()->has_entities(key))
+      each_piece(image.stream(), [](auto& piece) {
+        if (piece.total() > handed_over_bytes_max)
+          throw storage::storage_error{
+              "the partition has over 1 GiB, so it can start only on a node "
+              "that has a replica"};
+      });
+    return image.state();
+  });
 }
 
 // A program may host its entities, and so attach the store, after the start.
 state_on_disk replica_storage::reference(partition_key key) const {
   return read_state(last(key), [&] {
-    auto image = image_of(key);
+    auto image = loaded_image_of(key);
     return image.is_in_store() || (!applier() && events_->has_checkpoint(key))
                ? checkpoint_at(image.summary().last())
                : image.state();
@@ -101,7 +137,8 @@ state_on_disk replica_storage::reference(partition_key key) const {
 }
 
 state_on_disk replica_storage::resolve(partition_key key) const {
-  return read_state(last(key), [&] { return image_of(key).resident_state(); });
+  return read_state(last(key),
+                    [&] { return loaded_image_of(key).resident_state(); });
 }
 
 // -- repair -------------------------------------------------------------------
@@ -134,24 +171,12 @@ std::vector<replication::repair_need> replica_storage::unreadable() const {
   return all;
 }
 
-// The store cannot go back, so the snapshot may be newer than requested.
-std::optional<std::string>
+replication::state_stream
 replica_storage::export_snapshot(const replication::repair_need& need) const
     try {
-  if (!events_ || !need.last.epoch)
-    return std::nullopt;
-  auto image = image_of(need.key);
-  if (!image.is_in_store()) {
-    auto state = events_->export_snapshot(need);
-    return state && replication::checkpoint_base(*state) == 0 ? std::move(state)
-                                                              : std::nullopt;
-  }
-  auto first = image.summary().snapshot_index();
-  if (need.last.index >= first && !continues(image.summary(), need.last))
-    return std::nullopt;
-  return image.state(std::max(first, need.last.index));
+  return events_ ? image_of(need.key).repair_stream(need.last) : nullptr;
 } catch (const storage::storage_error&) {
-  return std::nullopt;
+  return nullptr;
 }
 
 void replica_storage::import_snapshot(replication::chunked_snapshot snapshot) {

@@ -23,9 +23,7 @@ public:
   replication::log_summary summary_of(partition_key key) const override;
   std::uint64_t bytes(partition_key key) const override;
   std::optional<std::vector<std::string>>
-  read_missing(partition_key key,
-               const std::vector<replication::entry_id>& ends,
-               std::uint64_t last_index) const override;
+  read_missing(replication::gap& missing, bool may_stream) const override;
   state_on_disk load(partition_key key) const override;
   state_on_disk reference(partition_key key) const override;
   state_on_disk resolve(partition_key key) const override;
@@ -35,9 +33,10 @@ public:
   bool is_repairing() const override {
     return applier() && applier()->damage().remains;
   }
+  std::vector<partition_key> loading() const override;
   bool has_unreadable() const override;
   std::vector<replication::repair_need> unreadable() const override;
-  std::optional<std::string>
+  replication::state_stream
   export_snapshot(const replication::repair_need& need) const override;
   void import_snapshot(replication::chunked_snapshot snapshot) override;
   std::size_t queued_import_bytes() const override;
@@ -68,6 +67,7 @@ protected:
   std::unique_ptr<disk::event_log> events_; // null until a log exists
 
 private:
+  storage::partition_image loaded_image_of(partition_key key) const;
   bool store_has_lost(partition_key key) const {
     return applier() && applier()->has_lost(key);
   }

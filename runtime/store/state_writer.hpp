@@ -1,15 +1,38 @@
 #pragma once
 
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/runtime/store/record_store.hpp>
 
 namespace troupe::storage {
 
-/// Writes a KeptState of entities to the store. Of several writes to a record,
-/// only the last reaches the store. If the state has a snapshot, the partition
-/// must be empty.
+/// Writes the entries of a KeptState and its position, atomically. Throws
+/// `storage_error` or `malformed_data`.
+void write_entries(record_store& to, partition_key key, std::string_view state);
+
+/// Replaces a partition in the store, in short steps. The partition has no
+/// position until the last one. [INV-STORE-8]
 ///
-/// Errors: `storage_error`; `malformed_data` if it is not a state of entities.
-void write_state(record_store& to, partition_key key, std::string_view state,
-                 const std::function<void()>& before_batch);
+/// Errors: as above. After one, or if the store loses writes, begin again.
+class partition_loader {
+public:
+  /// Without a source, it only erases the partition.
+  partition_loader(record_store& to, partition_key key,
+                   replication::state_stream source, std::size_t piece_bytes)
+      : to_(to),
+        key_(key),
+        source_(std::move(source)),
+        piece_bytes_(piece_bytes) {}
+
+  /// Returns whether it has finished.
+  bool step(const std::function<void()>& before_batch);
+
+private:
+  record_store& to_;
+  partition_key key_;
+  replication::state_stream source_;
+  std::size_t piece_bytes_;
+  std::optional<record_store::erasure> erasure_{std::in_place};
+  replication::field_buffer fields_;
+};
 
 } // namespace troupe::storage

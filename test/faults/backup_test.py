@@ -1,6 +1,7 @@
 """Backups of running clusters, and their restore."""
 
 import itertools
+import json
 import random
 import shutil
 import subprocess
@@ -35,14 +36,6 @@ class Totals(ClusterCase):
             source, target = random.sample(ACCOUNTS, 2)
             self.send(source, "Transfer", to=target, cents=random.randint(1, 99))
 
-    def restart_n5_if_a_split_needs_it(self) -> None:
-        """A new partition has one replica at first, and waits for that node."""
-        def partitions() -> Any:
-            return self.get(f"/v1/regions/{self.sample}")["partitions"]
-        self.eventually(lambda: all(x["owner"] != "n5" for x in partitions()))
-        if self.sample == "wallet" and partitions()[-1].get("keepers") == ["n5"]:
-            self.start(5)
-
     def back_up_under_faults(self) -> list[str]:
         stop, complete = threading.Event(), []
         with ThreadPoolExecutor(10) as pool:
@@ -54,24 +47,75 @@ class Totals(ClusterCase):
                 backup = pool.submit(self.try_ctl, "backup", "create", "kill", via=[1])
                 self.eventually((self.folder / "kill").exists)
                 self.kill(5)
-                restart = pool.submit(self.restart_n5_if_a_split_needs_it)
                 if backup.result().returncode == 0:
                     complete.append("kill")
                 else:
                     self.assertIn("no backup was made", backup.result().stdout)
                     self.refuses("manifest.json is missing", "backup", "verify", "kill")
                 self.ctl("backup", "create", "failover", via=[1, 2, 3, 4])
-                restart.result()
             finally:
                 stop.set()
         return ["moves", "failover", *complete]
 
-    def check_totals(self, sample: str, *arguments: str) -> None:
+    def follow_under_faults(self) -> list[Any]:
+        def follow() -> Any:
+            return self.spawn_ctl("follow", "backup", "follow", "chain", "--every=1s")
+
+        def await_cuts(more: int) -> None:
+            goal = len(list(self.folder.glob("chain/*.cut"))) + more
+            self.eventually(lambda: len(list(self.folder.glob("chain/*.cut"))) >= goal)
+
+        stop, follower = threading.Event(), follow()
+        with ThreadPoolExecutor(8) as pool:
+            try:
+                for _ in range(8):
+                    pool.submit(self.transfer_until, stop)
+                await_cuts(2)
+                self.ctl("backup", "create", "beside")
+                self.kill(5)
+                await_cuts(2)
+                follower.kill()
+                follower.wait()
+                self.start(5)
+                self.ctl("drain", "n4")
+                follower = follow()
+                await_cuts(3)
+                follower.kill()
+                follower.wait()
+            finally:
+                stop.set()
+        listed = self.ctl("--json", "backup", "list", "chain", "--all")
+        return json.loads(listed)["cuts"]
+
+    def open_accounts(self, sample: str, *arguments: str) -> None:
         self.sample, self.ids = sample, itertools.count()
         self.program = [str(BUILD / "samples" / sample), *arguments]
         self.found(5)
         for key in ACCOUNTS:
             self.assertEqual(self.send(key, "Deposit", cents=10_000), 200)
+
+    def check_chain(self, sample: str, *arguments: str) -> None:
+        self.open_accounts(sample, *arguments)
+        cuts, seen = self.follow_under_faults(), set()
+        self.assertEqual([cut["first"] for cut in cuts if cut["full"]], [1])
+        if sample == "wallet":
+            self.assertIn("split_finished", self.events())
+        for cut in cuts:
+            self.destroy()
+            self.found(1)
+            self.ctl("backup", "restore", "chain", "--at", cut["from"])
+            self.eventually(lambda: sum(self.balances()) == 480_000)
+            seen.add(tuple(self.balances()))
+        self.assertGreater(len(seen), len(cuts) / 2)
+
+    def test_every_cut_of_a_wallet_chain(self) -> None:
+        self.check_chain("wallet")
+
+    def test_every_cut_of_a_bank_chain(self) -> None:
+        self.check_chain("bank", "node")
+
+    def check_totals(self, sample: str, *arguments: str) -> None:
+        self.open_accounts(sample, *arguments)
         for backup, nodes in zip(self.back_up_under_faults(), (1, 3, 1)):
             self.destroy()
             self.found(nodes)
@@ -158,8 +202,7 @@ class Procedures(ClusterCase):
         self.ctl("backup", "create", "backup")
         self.destroy()
         self.found(1, partitions=300)
-        restore = self.spawn("restore", str(BUILD / "runtime/ctl/troupectl"), "--addr",
-                             f"{self.host}:8101", "backup", "restore", "backup")
+        restore = self.spawn_ctl("restore", "backup", "restore", "backup")
         self.eventually(lambda: self.files_with("faults.Order"))
         restore.kill()
         self.kill(1)

@@ -105,14 +105,14 @@ class ClusterCase(unittest.TestCase):
         for data in self.folder.glob("n[0-9]"):
             shutil.rmtree(data)
 
-    def restore(self, backup: str, count: int, **app: Any) -> str:
+    def restore(self, backup: str, count: int, *flags: str, **app: Any) -> str:
         """The manual's procedure. Returns the output of the restore."""
         self.destroy()
         self.launch(count, "await_restore = true", **app)
         self.eventually(lambda: "awaits the restore" in self.health() and all(
             self.request("/readyz", via=i)[0] == 200 for i in self.nodes))
         self.eventually(lambda: "does not have these regions" not in self.health())
-        return self.ctl("backup", "restore", backup)
+        return self.ctl("backup", "restore", backup, *flags)
 
     def files_with(self, text: str) -> list[str]:
         return subprocess.run(
@@ -142,6 +142,11 @@ class ClusterCase(unittest.TestCase):
         return subprocess.run(
             [BUILD / "runtime/ctl/troupectl", "--addr", addresses, *map(str, words)],
             cwd=self.folder, stdout=subprocess.PIPE, stderr=stderr, text=True)
+
+    def spawn_ctl(self, name: str, *words: str) -> subprocess.Popen[bytes]:
+        addresses = ",".join(f"{self.host}:810{i}" for i in self.nodes)
+        return self.spawn(name, str(BUILD / "runtime/ctl/troupectl"),
+                          "--addr", addresses, *words)
 
     def ctl(self, *words: Any, via: Iterable[int] = ()) -> str:
         result = self.try_ctl(*words, via=via)

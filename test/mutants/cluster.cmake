@@ -470,11 +470,11 @@ mutant(session_ended_is_not_told_to_the_host unit_node
   "  node_.host.session_ended(with);" ";" "*sent again when the session*")
 mutant(first_piece_is_taken_for_the_state sim_cluster
   cluster/node/state_transfer.cpp
-  "if (bytes.size() < piece.total())" "if (false)"
+  "if (!bytes.is_complete())" "if (false)"
   ${strict})
 mutant(piece_of_a_state_follows_any_other unit_node
   cluster/node/state_transfer.cpp
-  "i->second.bytes.size() != piece.offset()" "false"
+  "add(piece.offset()," "add(i->second.bytes.next_offset(),"
   "*follow nothing*")
 mutant(state_that_is_sent_again_goes_on unit_node
   cluster/node/state_transfer.cpp
@@ -486,7 +486,7 @@ mutant(answer_to_an_earlier_piece_counts unit_node
   "answer.next_offset() <= x.taken || answer.next_offset() > x.sent" "false"
   "*earlier pieces*")
 mutant(states_that_nobody_waits_for_are_kept unit_node
-  cluster/node/node_core.cpp [==[forget_transfers();]==] ";"
+  cluster/node/node_core.cpp [==[states_.forget_transfers();]==] ";"
   "*until nobody waits*")
 
 # What does not come to an end by itself.
@@ -1007,7 +1007,7 @@ mutant(damaged_file_stays unit_events runtime/log/event_log_compaction.cpp
 mutant(check_believes_a_beginning unit_events runtime/log/segment_log.cpp
   "whole >= upto.at" "whole > 0" "*whatever happens to its files*")
 mutant(any_state_mends unit_events runtime/log/event_log_damage.cpp
-  " || !may_replace(key, next.last())" "" "*only rows that are kept*")
+  "|| !may_replace(key, piece.last())" "" "*only rows that are kept*")
 mutant(unreadable_is_read_again unit_events runtime/log/event_log_compaction.cpp
   "guard{mutex_}; is_unreadable(key))" "guard{mutex_}; false)" "*is not read again*")
 mutant(deleted_spare_file_is_fatal unit_events runtime/log/segment_supply.cpp

@@ -1,4 +1,4 @@
-# Entities: at least one planted bug for each invariant of cluster/entity/README.md.
+# Entities: planted bugs for the invariants of cluster/entity/README.md.
 set(random "*under random faults*")
 
 # INV-ENTITY-1
@@ -45,7 +45,7 @@ mutant(entity_procedure_has_no_keys actor_entity cluster/entity/procedure.cpp
   "if (!request_.idempotency_key.empty())" "if (calls_ == 0)" "*repeats no call*")
 # INV-ENTITY-11
 mutant(entity_job_gets_a_new_id actor_entity actors/entity/job_runner.cpp
-  "stream, entry.number.epoch," "stream, plane_.cfg().wall_ms(),"
+  "stream, origin.number.epoch," "stream, plane_.cfg().wall_ms(),"
   "*durable partition actors*")
 
 # -- splits ---------------------------------------------------------------------
@@ -133,3 +133,17 @@ mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/outbox.cpp
   "enters && earlier.count == 0" "enters" ${random})
 mutant(entity_overtaken_call_keeps_its_number sim_entity cluster/entity/channel.cpp
   "(*i)->number > highest_" "true" "*calls overtake*")
+# INV-SPLIT-5, from map level 15 on
+mutant(split_renumbers_shared_messages sim_entity cluster/entity/splitter.cpp
+  "entry.to.partition, entry.origin);" "entry.to.partition);" "*undeliverable messages*")
+# INV-SPLIT-9
+mutant(split_seals_in_one_entry sim_entity cluster/entity/splitter.cpp
+  "records > 0 && bytes < batch_bytes_max" "true" "*many small entries*")
+# INV-ENTITY-17
+mutant(timer_firings_share_ids sim_entity cluster/entity/timer_firing.cpp
+  "fired.due, fired.seed" "fired.due" "*keep their ids*")
+# INV-KEEP-18
+mutant(provisional_partition_serves actor_entity cluster/node/replica_supervisor.cpp
+  "assigned->replicas->is_provisional || " "" "*served on one disk*")
+mutant(new_partition_waits_for_its_node actor_entity cluster/map/shard_map_splits.cpp
+  "is_child || a.replicas->is_provisional" "is_child" "*loss of its first node*")

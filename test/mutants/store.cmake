@@ -17,10 +17,24 @@ mutant(store_cache_forgets_erasures sim_store cluster/entity/paged_table.cpp
   "!value && !context_.source" "!value" "*store lags*")
 # INV-STORE-4
 mutant(backup_holds_no_output actor_entity actors/replication/replication_driver.cpp
-  "holds_commits_ = true;" "" "*its cut and its release*")
+  "++holds_;" "" "*its cut and its release*")
 # INV-STORE-5
 mutant(store_scan_ignores_errors unit_rocks runtime/store/rocks/rocks_database.cpp
   "check(next->status());" "" "*after any damage*")
 # INV-STORE-6
 mutant(store_salvage_is_not_resumed sim_store runtime/store/log_applier.cpp
   "if (deps_.now() >= next_salvage_)" "if (damage().remains)" "*interrupted salvage*")
+# INV-STORE-7
+mutant(copy_reads_all_entries sim_store runtime/store/gap_reader.cpp
+  "sum < bytes" "true" "*each read is small*")
+# INV-STORE-8
+mutant(load_has_a_position_too_early sim_store runtime/store/state_writer.cpp
+  "if (is_last)" "if (true)" "*whole history*")
+mutant(load_continues_after_lost_writes sim_store runtime/store/log_applier.cpp
+  "loads_.clear();
+    records_->reset();" "records_->reset();" "*whole history*")
+# INV-STORE-4, in the state machines
+mutant(cut_ignores_a_broken_hold sim_entity cluster/backup/cut_coordinator.cpp
+  "!answer.error.empty()" "false" "*every cut*")
+mutant(cut_ignores_splits sim_entity cluster/backup/cut_coordinator.cpp
+  "now->second != before" "false" "*every cut*")

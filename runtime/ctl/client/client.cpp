@@ -143,6 +143,11 @@ void client::ask_in_turn(milliseconds timeout, effect changes, Ask ask) {
 }
 
 void client::connect(clock::time_point until) {
+  // A node or a proxy may have closed an idle connection.
+  if (auto now = clock::now();
+      now - std::exchange(used_at_, now) > std::chrono::seconds{10}
+      && connected_)
+    disconnect();
   if (connected_)
     return;
   auto unreachable = [&](const std::string& why) {

@@ -99,6 +99,7 @@ private:
   const SSL* session_ = nullptr;
   wire wire_;
   boost::beast::flat_buffer buffer_;
+  clock::time_point used_at_;
   bool connected_ = false;
   bool answered_ = false; // on this connection
 };

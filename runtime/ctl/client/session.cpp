@@ -33,6 +33,17 @@ client& session::node() {
   return *client_;
 }
 
+session session::fork() {
+  session other;
+  other.addr = addr;
+  other.as_json = as_json;
+  other.timeout = timeout;
+  for (auto left = parse_addresses(addr).size();
+       left > 0 && other.node().where() != node().where(); --left)
+    other.node().pass_over();
+  return other;
+}
+
 std::vector<address> session::ways_to(const std::string& advertised) const {
   auto given = parse_addresses(addr);
   auto direct = parse_address(advertised);

@@ -30,6 +30,10 @@ public:
 
   client& node();
 
+  /// A session with the same options and its own connection, for another
+  /// thread.
+  session fork();
+
   /// The addresses to try for a node that advertises this one. Without TLS, a
   /// token goes only to addresses that the user has given.
   std::vector<address> ways_to(const std::string& advertised) const;

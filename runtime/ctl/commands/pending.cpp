@@ -45,6 +45,8 @@ void add_group(json& groups, const json& group) {
     return groups.push_back(group);
   for (auto* name : {"count", "bytes"})
     (*same)[name] = number_of(*same, name) + number_of(group, name);
+  if (auto later = number_of(*same, "not_due") + number_of(group, "not_due"))
+    (*same)["not_due"] = later;
   (*same)["oldest_ms"] =
       std::max(number_of(*same, "oldest_ms"), number_of(group, "oldest_ms"));
 }

@@ -108,7 +108,9 @@ std::string show_region(const json& x) {
          + line("version", text_of(x, "version"))
          + line("partitions", text_of(settings, "partitions"))
          + (x.contains("growing")
-                ? line("growing to", text_of(x["growing"], "target"))
+                ? line("growing to", text_of(x["growing"], "target") + " ("
+                                         + text_of(x["growing"], "partitions")
+                                         + " serve)")
                 : "")
          + (settings.contains("grows_to")
                 ? line("growth limit", text_of(settings, "grows_to"))
@@ -171,6 +173,22 @@ void region(session& with, const region_options& options) {
                      + " has the requested options, from map version "
                      + text_of(x, "map_version"))
            + '\n';
+  });
+}
+
+void add_abort_split(CLI::App& app, session& with) {
+  auto name = std::make_shared<std::string>();
+  auto* x = add_command(app, "abort-split",
+                        "Start the current split again, on another node",
+                        "troupectl abort-split wallet");
+  x->add_option("REGION", *name, "The region's name")->required();
+  x->callback([&with, name] {
+    with.record(with.post_text("/v1/regions/" + http::percent_encode(*name)
+                               + "/abort-split"),
+                [&](const json&) {
+                  return printable("the split of " + *name + " starts again")
+                         + '\n';
+                });
   });
 }
 
@@ -256,6 +274,7 @@ void add_region_commands(CLI::App& app, session& with) {
   x->add_flag("--wait", options->wait, "Wait until all splits have finished")
       ->excludes("--dry-run");
   x->callback([&with, options] { region(with, *options); });
+  add_abort_split(app, with);
   add_delete(app, with);
 }
 

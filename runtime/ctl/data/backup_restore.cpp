@@ -1,8 +1,11 @@
+#include <thread>
+
 #include <troupe/cluster/coordinator/replica_placement.hpp>
+#include <troupe/cluster/replication/log_record.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
+#include <troupe/runtime/ctl/data/held_work.hpp>
 #include <troupe/runtime/ctl/data/restored_feed.hpp>
 #include <troupe/runtime/ctl/data/storage_client.hpp>
-#include <troupe/runtime/ctl/data/throttled_progress.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 
 namespace troupe::ctl {
@@ -17,9 +20,10 @@ class restore_run {
 public:
   using step = proto::StorageRequest;
 
-  restore_run(session& with, const backup_files& files)
+  restore_run(session& with, const saved_cut& files, restore_options options)
       : with_(with),
         files_(files),
+        options_(options),
         cluster_(with, "check troupectl health, then run the restore again") {}
 
   std::vector<std::string> run() {
@@ -27,14 +31,15 @@ public:
     check_cluster();
     check_feeds();
     check_empty();
+    if (!options_.is_forced)
+      check_state_types();
     suspend();
     if (cluster_.map().restore_began() > plan_.epoch())
       throw failure{exit_code::refused, "another restore has begun"};
     resize();
     plan_.set_epoch(cluster_.map().version().value);
-    for (int region = 0; region < plan_.targets_size(); ++region)
-      install_region(region);
-    restore_options();
+    install_all();
+    configure_regions();
     send(proto::Restore::FINISH);
     await_start();
     return notices_;
@@ -42,6 +47,11 @@ public:
 
 private:
   void await_start() try {
+    // Replicas are copied at several megabytes per second.
+    with_.timeout =
+        std::chrono::duration<double>{
+            with_.wait_timeout() + std::chrono::seconds{files_.bytes() >> 21}}
+            .count();
     wait_for_all(
         "the partitions and their replicas", [&](auto& region, auto& row) {
           replica_placement places{cluster_.map().nodes(), region};
@@ -50,8 +60,14 @@ private:
                      && !places.must_grow(*row.replicas,
                                           cluster_.map().replicas_min(region)));
         });
-    notices_.emplace_back("any effects, outlet messages and timers that were "
-                          "pending at the backup run again");
+    notices_.emplace_back(
+        options_.holds ? "any outlet messages that were on their way at the "
+                         "backup are sent again"
+                       : "any effects, outlet messages and timers that were "
+                         "pending at the backup run again");
+    for (auto& saved : files_.manifest.regions())
+      if (options_.holds && saved.has_growth())
+        notices_.push_back(held_work_notice(with_, saved.name()));
     for (auto& one : feeds_)
       notices_.push_back(one.notice(with_));
   } catch (failure& error) {
@@ -84,10 +100,11 @@ private:
       throw failure{exit_code::refused,
                     "this cluster's epochs are not above those in the backup",
                     "start a new cluster, on machines with correct clocks"};
-    if (cluster_.map().level() < files_.manifest.map_level())
+    if (auto level = std::max(files_.manifest.map_level(),
+                              options_.holds ? map_level_queues : 0);
+        cluster_.map().level() < level)
       throw failure{exit_code::refused,
-                    "the backup needs map level "
-                        + std::to_string(files_.manifest.map_level()),
+                    "the backup needs map level " + std::to_string(level),
                     "upgrade all nodes, then: troupectl upgrade finish"};
     for (auto& [id, node] : cluster_.map().nodes())
       if (node.is_member() && node.liveness != liveness::up)
@@ -130,10 +147,29 @@ private:
       }
     }
     for (auto node : cluster_.running_nodes())
-      cluster_.ask(step::CHECK_EMPTY, node, request);
+      state_types_[node] =
+          cluster_.ask(step::CHECK_EMPTY, node, request).state_types();
   } catch (failure& error) {
     error.hint = use_new_cluster;
     throw;
+  }
+
+  void check_state_types() {
+    for (auto& saved : files_.manifest.regions())
+      if (saved.has_growth() && saved.state_type().empty())
+        notices_.push_back("the backup does not record the state type of "
+                           + saved.name() + ", so it was not checked");
+    for (auto& saved : files_.manifest.regions())
+      for (auto& [node, types] : state_types_)
+        if (auto& type = types[saved.name()]; !type.empty()
+                                              && !saved.state_type().empty()
+                                              && type != saved.state_type())
+          throw failure{exit_code::refused,
+                        "region " + saved.name() + " has the state type "
+                            + saved.state_type() + " in the backup, but " + type
+                            + " on " + cluster_.map().name_of(node),
+                        "start the program that the backup was taken from; if "
+                        "the type was only renamed, add --force"};
   }
 
   // Data may arrive until the partitions have stopped.
@@ -194,36 +230,68 @@ private:
     return hosts[p % hosts.size()];
   }
 
-  void install_region(int index) {
-    auto& region = region_at(index);
-    for (partition_id p = 0; p < region.partitions.size(); ++p) {
-      auto state = files_.read(index, static_cast<int>(p));
-      if (auto reader = feed::reader_region::from(region.settings.name))
-        feeds_.emplace_back(*reader, state);
-      auto node = node_for(region, p);
-      install({region.id, p}, node, state);
-      plan_.mutable_targets(index)->add_nodes(node.value);
-      progress_.show("copied " + std::to_string(++installed_) + " of "
-                     + std::to_string(files_.partitions()) + " partitions");
-    }
+  void install_all() {
+    std::set<node_id> nodes;
+    for (int i = 0; i < plan_.targets_size(); ++i)
+      for (partition_id p = 0; p < region_at(i).partitions.size(); ++p)
+        plan_.mutable_targets(i)->add_nodes(
+            nodes.insert(node_for(region_at(i), p)).first->value);
+    cluster_.for_each_node(
+        nodes, std::bind_front(&restore_run::install_on, this), [this] {
+          with_.progress(
+              sent_bytes_ >= files_.bytes()
+                  ? "the nodes are loading the data"
+                  : "copied " + std::to_string(sent_bytes_ >> 20) + " of "
+                        + std::to_string(files_.bytes() >> 20) + " MiB");
+        });
   }
 
-  void install(partition_key key, node_id node, const std::string& state) {
-    constexpr std::size_t piece_bytes = 4u << 20;
+  void install_on(storage_client& lane, node_id node) {
+    for (int i = 0; i < plan_.targets_size(); ++i)
+      for (int p = 0; p < plan_.targets(i).nodes_size(); ++p)
+        if (plan_.targets(i).nodes(p) == node.value)
+          install(lane, node, i, p);
+    while (lane.map().level() >= map_level_streams
+           && !lane.ask(step::AWAIT_STORE, node).is_done())
+      std::this_thread::sleep_for(std::chrono::milliseconds{200});
+  }
+
+  // The last piece leaves only after the file's checksum has been confirmed.
+  void install(storage_client& lane, node_id node, int region, int partition) {
     step request;
     auto& piece = *request.mutable_piece();
-    piece.set_region(key.region.value);
-    piece.set_partition(key.partition);
+    piece.set_region(plan_.targets(region).region());
+    piece.set_partition(partition);
     piece.set_epoch(plan_.epoch());
-    piece.set_total(state.size());
-    for (std::size_t offset = 0; offset < state.size(); offset += piece_bytes) {
-      piece.set_offset(offset);
-      piece.set_bytes(state.substr(offset, piece_bytes));
-      cluster_.ask(step::INSTALL, node, request);
-    }
+    auto& unsent = *piece.mutable_bytes();
+    auto send = [&](bool is_last) {
+      piece.set_total(piece.offset() + unsent.size() + !is_last);
+      lane.ask(step::INSTALL, node, request);
+      piece.set_offset(piece.offset() + unsent.size());
+      unsent.clear();
+    };
+    auto& saved = files_.manifest.regions(region);
+    auto reader = feed::reader_region::from(saved.name());
+    std::optional<work_hold> hold;
+    if (options_.holds && saved.has_growth())
+      hold.emplace();
+    files_.read(region, partition, [&](std::string_view bytes) {
+      if (!reader && !unsent.empty()
+          && unsent.size() + bytes.size() > replication::piece_bytes)
+        send(false);
+      unsent += bytes;
+      sent_bytes_ += bytes.size();
+      if (hold)
+        hold->read(bytes);
+    });
+    if (hold)
+      unsent += hold->entry();
+    if (std::lock_guard guard{feeds_mutex_}; reader)
+      feeds_.emplace_back(*reader, unsent);
+    send(true);
   }
 
-  void restore_options() {
+  void configure_regions() {
     for (auto& saved : files_.manifest.regions())
       try {
         proto::MapCommand command;
@@ -238,20 +306,23 @@ private:
   }
 
   session& with_;
-  const backup_files& files_;
+  const saved_cut& files_;
+  const restore_options options_;
   storage_client cluster_;
-  throttled_progress progress_{with_};
   proto::Restore plan_; // its targets are in the manifest's order
-  std::uint64_t installed_ = 0;
+  std::map<node_id, google::protobuf::Map<std::string, std::string>>
+      state_types_;
+  std::atomic<std::uint64_t> sent_bytes_{0};
+  std::mutex feeds_mutex_;
   std::vector<restored_feed> feeds_;
   std::vector<std::string> notices_;
 };
 
 } // namespace
 
-std::vector<std::string> restore_backup(session& with,
-                                        const backup_files& files) {
-  return restore_run{with, files}.run();
+std::vector<std::string> restore_backup(session& with, const saved_cut& files,
+                                        restore_options options) {
+  return restore_run{with, files, options}.run();
 }
 
 } // namespace troupe::ctl

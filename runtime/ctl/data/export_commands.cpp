@@ -4,6 +4,7 @@
 #include <random>
 #include <thread>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 #include <troupe/runtime/ctl/data/throttled_progress.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
@@ -26,18 +27,50 @@ struct transfer_arguments {
   }
 };
 
+// Partitions are skipped only once a page has failed.
+std::string export_page(session& with, const std::string& target,
+                        bool skips) try {
+  return with.node().get(target + (skips ? "&skip_unavailable=true" : ""),
+                         page_timeout);
+} catch (const failure& error) {
+  if (skips || error.code == exit_code::usage)
+    throw;
+  try {
+    return export_page(with, target, true);
+  } catch (const failure&) {
+    throw error;
+  }
+}
+
 void export_region(session& with, const transfer_arguments& args) {
+  std::uint64_t messages = 0, effects = 0;
+  std::vector<std::string> missed;
   for (json cursor = ""; cursor.is_string();) {
-    auto page = with.node().get(
-        args.path("/export?cursor=") + cursor.get<std::string>(), page_timeout);
+    auto page = export_page(
+        with, args.path("/export?cursor=") + cursor.get<std::string>(),
+        !missed.empty());
     auto records = page.find('\n') + 1;
-    cursor = with.parse(page.substr(0, records)).value("next", json{});
+    auto header = with.parse(page.substr(0, records));
+    cursor = header.value("next", json{});
+    messages += number_of(header, "omitted_messages");
+    effects += number_of(header, "omitted_effects");
+    if (header.contains("missed"))
+      missed.push_back(text_of(header, "missed"));
     with.write(std::string_view{page}.substr(records));
     if (std::ferror(stdout) != 0)
       throw failure{exit_code::refused,
                     std::string{"the export is incomplete: "}
                         + std::strerror(errno)};
   }
+  if (messages + effects > 0)
+    std::cerr << "warning: the export omits " << messages
+              << " pending messages and " << effects
+              << " unfinished effects; a backup would include them\n";
+  if (!missed.empty())
+    throw failure{exit_code::refused,
+                  "the export is incomplete: these partitions did not answer: "
+                      + list_of(missed),
+                  "all other partitions were exported; see troupectl health"};
 }
 
 /// Sends lines in batches. A batch can be repeated, because records overwrite.

@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/data/storage_client.hpp>
 
+#include <future>
 #include <random>
 #include <thread>
 
@@ -11,6 +12,8 @@ storage_client::storage_client(session& with, std::string hint)
 
 proto::StorageReply storage_client::ask(step::Step next, node_id node,
                                         proto::StorageRequest request) {
+  if (is_cancelled_ && *is_cancelled_)
+    throw failure{exit_code::refused, "another step has failed"};
   if (next == step::CUT)
     ++session_; // late steps of an earlier attempt must not count
   request.set_step(next);
@@ -56,6 +59,35 @@ void storage_client::wait_for(const std::string& subject,
       throw failure{exit_code::deadline, "timed out waiting for " + subject,
                     "check troupectl health"};
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
+  }
+}
+
+void storage_client::for_each_node(
+    const std::set<node_id>& nodes,
+    const std::function<void(storage_client&, node_id)>& work,
+    const std::function<void()>& report) {
+  std::atomic<bool> has_failed{false};
+  std::vector<std::future<void>> running;
+  running.reserve(nodes.size());
+  for (auto node : nodes)
+    running.push_back(
+        std::async(std::launch::async,
+                   [&, node, own = with_.fork(), map = map_]() mutable {
+                     storage_client lane{own, hint_};
+                     lane.session_ = session_;
+                     lane.map_ = std::move(map);
+                     lane.is_cancelled_ = &has_failed;
+                     try {
+                       work(lane, node);
+                     } catch (...) {
+                       if (!has_failed.exchange(true))
+                         throw;
+                     }
+                   }));
+  for (auto& one : running) {
+    while (one.wait_for(std::chrono::seconds{1}) == std::future_status::timeout)
+      report();
+    one.get();
   }
 }
 

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <atomic>
+#include <set>
+
 #include <troupe/cluster/map/shard_map.hpp>
 #include <troupe/proto/backup.pb.h>
 #include <troupe/runtime/ctl/client/session.hpp>
@@ -26,6 +29,12 @@ public:
   /// Reads the map until the condition holds.
   void wait_for(const std::string& subject, const std::function<bool()>& holds);
 
+  /// Runs `work` for all these nodes at once, each with its own connection, and
+  /// calls `report` every second. After a failure, all further steps fail.
+  void for_each_node(const std::set<node_id>& nodes,
+                     const std::function<void(storage_client&, node_id)>& work,
+                     const std::function<void()>& report);
+
   /// From the last reply that had one.
   const shard_map& map() const { return map_; }
   std::vector<node_id> running_nodes() const;
@@ -35,6 +44,7 @@ private:
   std::string hint_;
   std::uint64_t session_;
   shard_map map_{0};
+  const std::atomic<bool>* is_cancelled_ = nullptr;
 };
 
 } // namespace troupe::ctl

@@ -4,31 +4,53 @@
 
 #include <troupe/cluster/entity/audit.hpp>
 #include <troupe/cluster/replication/checkpoint.hpp>
-#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/ctl/disk/disk_refusals.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
 #include <troupe/runtime/store/rocks/rocks_store.hpp>
+#include <troupe/runtime/store/state_format.hpp>
 
 namespace troupe::ctl {
 
-// Only the snapshot of a KeptState comes from a store.
-static std::string audit_state(std::string_view state,
-                               partition_id partition) try {
-  for (replication::wire_field field; take_field(state, field);)
-    if (field.id == proto::KeptState::kSavedFieldNumber)
-      return entities::audit(field.bytes, partition);
-  return {};
-} catch (const entities::malformed_data&) {
-  return "is malformed";
+// Only the snapshot of a KeptState comes from a store. It ends at the first
+// number.
+static std::string
+audit_state(partition_id partition,
+            const std::function<void(const piece_sink&)>& read) {
+  using fields = proto::KeptState;
+  enum { before, inside, after, malformed } at = before;
+  entities::snapshot_audit audit{partition};
+  replication::field_buffer buffer;
+  auto add = [&](const replication::wire_field& field) {
+    if (at == before)
+      at = field.id == fields::kSavedFieldNumber ? inside : after;
+    if (field.id == fields::kNumberFieldNumber)
+      at = after;
+    if (at == inside)
+      storage::each_write_in(field,
+                             [&](auto... write) { audit.add(write...); });
+  };
+  read([&](std::string_view piece) {
+    try {
+      if (at < after)
+        storage::each_field(buffer.add(piece), add);
+    } catch (const entities::malformed_data&) {
+      at = malformed; // a checksum may still name the cause
+    }
+  });
+  return at == malformed ? "is malformed" : audit.result();
 }
 
-std::vector<std::string> audit_backup(const backup_files& files) {
+std::vector<std::string> audit_backup(const saved_cut& files) {
   std::vector<std::string> found;
   for (int number = 0; number < files.manifest.regions_size(); ++number) {
     auto& region = files.manifest.regions(number);
-    for (int p = 0; region.has_growth() && p < region.files_size(); ++p)
-      if (auto flaw = audit_state(files.read(number, p), p); !flaw.empty())
+    for (int p = 0; p < region.files_size(); ++p)
+      if (!region.has_growth())
+        files.read(number, p, [](auto) {});
+      else if (auto flaw = audit_state(
+                   p, [&](auto& sink) { files.read(number, p, sink); });
+               !flaw.empty())
         found.push_back("partition " + std::to_string(p) + " of region "
                         + region.name() + ' ' + flaw);
   }
@@ -63,8 +85,12 @@ std::size_t verify_store(const disk::event_log& log,
   check_checkpoints(log, &records, path);
   for (auto key : records.partitions())
     if (records.applied(key).index > 0)
-      if (auto flaw =
-              audit_state(stored_snapshot(*store, key, true), key.partition);
+      if (auto flaw = audit_state(
+              key.partition,
+              [&](auto& sink) {
+                each_piece(storage::image_stream{key}.add_records(store),
+                           [&](auto& piece) { sink(*piece.bytes()); });
+              });
           !flaw.empty())
         throw failure{exit_code::refused,
                       "partition " + std::to_string(key.partition)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/runtime/ctl/disk/backup_files.hpp>
+#include <troupe/runtime/ctl/disk/saved_cut.hpp>
 #include <troupe/runtime/log/event_log.hpp>
 
 /// Offline checks that entity data is complete.
@@ -10,8 +10,9 @@ inline constexpr auto incomplete_copy_hint =
     "an earlier release has copied it from a damaged store; see \"Check for "
     "incomplete copies\" in the upgrade guide";
 
-/// Returns a sentence for each partition that lacks records.
-std::vector<std::string> audit_backup(const backup_files& files);
+/// Reads all of the cut. Returns a sentence for each partition that lacks
+/// records.
+std::vector<std::string> audit_backup(const saved_cut& files);
 
 /// Reads the whole entity store of a data directory, and returns the number of
 /// its partitions. Throws `failure`.

@@ -11,16 +11,18 @@
 namespace troupe::ctl {
 
 static void copy_to_log(disk::event_log& log, const storage::record_store& from,
-                        partition_key key) {
-  replication::chunked_snapshot pieces{
-      key, from.applied(key),
-      std::make_shared<const std::string>(
-          stored_snapshot(from.store(), key, true))};
-  while (!pieces.done()) {
-    std::string record;
-    replication::write(pieces.take(), record);
-    check(log.append(record));
-  }
+                        partition_key key, const shard_map& map) {
+  auto write = [&](replication::chunked_snapshot& piece) {
+    while (!piece.done()) {
+      std::string record;
+      replication::write(piece.take(), record);
+      check(log.append(record));
+    }
+  };
+  each_piece(storage::image_stream{key}.add_records(from.store().snapshot()),
+             write,
+             map.level() >= map_level_streams ? replication::piece_bytes
+                                              : replication::whole_state);
 }
 
 void check_store(const disk::event_log& log, const std::string& directory) try {
@@ -59,7 +61,7 @@ void merge_stores(disk::event_log& log,
                                     && take(log.checkpoint_base(key, chain)) > 0
                               : records.applied(key) > chain.summary.last();
         if (is_needed && !map.is_deleted(key.region))
-          copy_to_log(log, records, key);
+          copy_to_log(log, records, key, map);
       }
     } catch (const storage::storage_error& error) {
       std::cout << error.what() << ". It is not used.\n";

@@ -11,32 +11,46 @@
 
 namespace troupe::ctl {
 
+new_file::new_file(std::string path, mode_t mode) : path_(std::move(path)) {
+  ::unlink(part_.c_str()); // of a run that was killed
+  fd_ = ::open(part_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  check(fd_ >= 0);
+}
+
+new_file::~new_file() {
+  ::close(fd_);
+  ::unlink(part_.c_str());
+}
+
+void new_file::append(std::string_view bytes) {
+  constexpr std::size_t large_bytes = 256u << 10;
+  bool is_large = bytes.size() >= large_bytes;
+  while (!bytes.empty())
+    if (auto n = ::write(fd_, bytes.data(), bytes.size()); n >= 0)
+      bytes.remove_prefix(static_cast<std::size_t>(n));
+    else
+      check(errno == EINTR);
+  if (is_large) // one large sync would delay a node that shares the disk
+    ::sync_file_range(fd_, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
+void new_file::commit() {
+  check(::fsync(fd_) == 0 && std::rename(part_.c_str(), path_.c_str()) == 0);
+}
+
+void new_file::check(bool has_worked) const {
+  if (auto error = errno; !has_worked)
+    throw failure{
+        exit_code::refused,
+        "cannot write " + path_ + ": " + std::strerror(error),
+        "free disk space there, or name a directory that you may write to"};
+}
+
 void write_new_file(const std::string& path, std::string_view bytes,
                     mode_t mode) {
-  auto part = path + ".new";
-  ::unlink(part.c_str()); // of a run that was killed
-  int fd = ::open(part.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  int error = fd < 0 ? errno : 0;
-  while (error == 0 && !bytes.empty()) {
-    auto n = ::write(fd, bytes.data(), bytes.size());
-    if (n >= 0)
-      bytes.remove_prefix(static_cast<std::size_t>(n));
-    else if (errno != EINTR)
-      error = errno;
-  }
-  if (error == 0 && ::fsync(fd) != 0)
-    error = errno;
-  if (fd >= 0)
-    ::close(fd);
-  if (error == 0 && std::rename(part.c_str(), path.c_str()) != 0)
-    error = errno;
-  if (error == 0)
-    return;
-  if (fd >= 0)
-    ::unlink(part.c_str());
-  throw failure{
-      exit_code::refused, "cannot write " + path + ": " + std::strerror(error),
-      "free disk space there, or name a directory that you may write to"};
+  new_file file{path, mode};
+  file.append(bytes);
+  file.commit();
 }
 
 } // namespace troupe::ctl

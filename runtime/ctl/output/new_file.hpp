@@ -13,4 +13,24 @@ namespace troupe::ctl {
 void write_new_file(const std::string& path, std::string_view bytes,
                     mode_t mode);
 
+/// The same for a file that is written in pieces. Without `commit`, it leaves
+/// nothing behind.
+class new_file {
+public:
+  new_file(std::string path, mode_t mode);
+  new_file(const new_file&) = delete;
+  new_file& operator=(const new_file&) = delete;
+  ~new_file();
+
+  void append(std::string_view bytes);
+  void commit();
+
+private:
+  void check(bool has_worked) const;
+
+  const std::string path_;
+  const std::string part_ = path_ + ".new";
+  int fd_ = -1;
+};
+
 } // namespace troupe::ctl

@@ -15,4 +15,11 @@ inline std::string utc_text(std::uint64_t ms) {
   return text;
 }
 
+/// With milliseconds.
+inline std::string exact_utc_text(std::uint64_t ms) {
+  auto text = utc_text(ms);
+  return text.substr(0, text.size() - 1) + '.'
+         + std::to_string(1000 + ms % 1000).substr(1) + 'Z';
+}
+
 } // namespace troupe::ctl

@@ -119,6 +119,13 @@ pending post_suspend(api_call& call, callback<region_reply> done) {
   return submit_for_region(call, command, std::move(done));
 }
 
+pending post_abort_split(api_call& call, callback<region_reply> done) {
+  proto::MapCommand command;
+  command.mutable_split()->set_step(proto::Split::ABORT);
+  command.mutable_split()->set_region_name(call.args[0]);
+  return submit_for_region(call, command, std::move(done));
+}
+
 result<options_reloaded> post_reload(api_call& call) {
   return call.backend.reload(call.args[0]);
 }
@@ -155,6 +162,11 @@ std::vector<route> admin_routes() {
       route("POST /v1/regions/{region}/partitions/{partition}/resume",
             role::operate, "resumePartition", post_suspend<true>,
             "Restarts a suspended partition, and unblocks its messages.", 202),
+      route("POST /v1/regions/{region}/abort-split", role::operate,
+            "abortSplit", post_abort_split,
+            "Discards the copy of the current split, which starts again on "
+            "another node.",
+            202),
       route("POST /v1/nodes/{name}/drain", role::operate, "drainNode",
             post_node<node_command::drain>,
             "Moves all partitions and replicas off a node.", 202),

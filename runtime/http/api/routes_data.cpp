@@ -15,7 +15,12 @@ using std::chrono::milliseconds;
 using numbered_records = std::map<std::uint64_t, proto::EntityRecord>;
 
 pending get_export(api_call& call, callback<api_answer> done) {
+  auto skips =
+      parse_flag("skip_unavailable", call.param("skip_unavailable", "false"));
+  if (!skips)
+    return skips.error();
   proto::ScanEntities request;
+  request.set_skips_unavailable(*skips);
   request.set_from(call.query["cursor"]);
   request.set_limit(entities::page_keys_max);
   request.set_records(true);
@@ -25,7 +30,11 @@ pending get_export(api_call& call, callback<api_answer> done) {
       converting(done, [](const send_reply& reply) {
         proto::EntityPage page;
         std::ignore = page.ParseFromString(reply.payload);
-        auto lines = to_line(export_header{page.next()});
+        export_header header{page.next(), page.omitted_messages(),
+                             page.omitted_effects()};
+        for (auto partition : page.pending().missed())
+          header.missed = partition;
+        auto lines = to_line(header);
         for (auto& record : page.records())
           lines += line_of(record);
         return api_answer{200, std::move(lines), "application/x-ndjson"};
@@ -135,10 +144,11 @@ pending post_storage(api_call& call, callback<api_answer> done) {
 
 std::vector<route> data_routes() {
   return {
-      route("GET /v1/regions/{region}/export?cursor", role::data,
-            "exportEntities", get_export,
+      route("GET /v1/regions/{region}/export?cursor&skip_unavailable",
+            role::data, "exportEntities", get_export,
             "JSON Lines: the `next` cursor, then one page of an entity "
-            "region's records.")
+            "region's records. The first line also counts the omitted pending "
+            "work, and names a partition that was skipped.")
           .returns({"application/x-ndjson"}),
       route("POST /v1/regions/{region}/import?first_line", role::admin,
             "importEntities", post_import,

@@ -56,8 +56,8 @@ std::optional<std::string> key_in(const proto::PendingFilter& filter) {
 
 pending_group group_view(const proto::PendingGroup& x,
                          std::optional<std::string> key = {}) {
-  return {kind_name(x.kind()), x.type(),  std::move(key),
-          x.count(),           x.bytes(), x.oldest_ms()};
+  return {kind_name(x.kind()), x.type(),      std::move(key), x.count(),
+          x.bytes(),           x.oldest_ms(), x.not_due()};
 }
 
 pending_page pending_view(const send_reply& reply) {

@@ -160,6 +160,12 @@ std::vector<management::node_row> node_view::nodes() {
   return out;
 }
 
+static management::growth_view growth_of(const region_record& region) {
+  if (!region.settings.entities || !region.growth.is_growing())
+    return {};
+  return {region.growth.child(), region.growth.target};
+}
+
 std::vector<management::region_row> node_view::regions() {
   std::vector<management::region_row> out;
   auto nodes = node.map.nodes();
@@ -169,6 +175,7 @@ std::vector<management::region_row> node_view::regions() {
     row.other_keys = other_keys.contains(one.id);
     row.region = one.settings.name;
     row.settings = to_api(one.settings);
+    row.growing = growth_of(one);
     for (auto& a : one.partitions) {
       row.unassigned += a.stage == stage::unassigned;
       row.starting += a.stage == stage::starting;
@@ -260,8 +267,7 @@ node_view::region(std::string_view name) {
   out.region = found->settings.name;
   out.version = found->version.value;
   out.settings = to_api(found->settings);
-  if (found->settings.entities && found->growth.is_growing())
-    out.growing = {found->growth.child(), found->growth.target};
+  out.growing = growth_of(*found);
   for (auto host : found->hosts)
     if (auto record = node.map.node(host); record && record->is_member())
       out.hosts.push_back(record->name);

@@ -144,6 +144,10 @@ std::optional<log_line> line_of(const proto::Event& x) {
   case proto::EVENT_KIND_PARTITION_RESUMED:
     return log_line{level_enum::info,
                     partition_in(x) + " is resumed" + more(x.cause())};
+  case proto::EVENT_KIND_SPLIT_ABORTED:
+    return log_line{level_enum::warn,
+                    partition_in(x)
+                        + " starts its split again: " + for_people(x.text())};
   case proto::EVENT_KIND_SPLIT_FINISHED:
     return log_line{level_enum::info,
                     partition_in(x) + " has split " + for_people(x.text())};

@@ -70,9 +70,8 @@ struct noting_disk final : test::no_rows {
     };
   }
   std::optional<std::vector<std::string>>
-  read_missing(partition_key of, const std::vector<entry_id>&,
-               std::uint64_t) const override {
-    read_at.push_back(book.last(of));
+  read_missing(replication::gap& missing, bool) const override {
+    read_at.push_back(book.last(missing.key));
     return std::nullopt;
   }
   void discard_partial_snapshot(partition_key of) override {

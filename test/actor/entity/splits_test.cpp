@@ -66,6 +66,38 @@ TEST_CASE(
   CHECK(used.size() == 5);
 }
 
+TEST_CASE("split: messages to partition actors arrive once and in order",
+          "[actor][entity]") {
+  bool is_absent = GENERATE(false, true);
+  probed_cluster c{{.partitions = 1}};
+  std::map<std::string, ids> sent, received;
+  troupe::region_options options{.partitions = 1};
+  if (is_absent)
+    options.roles = {"absent"};
+  auto actors = c.spawn_region(
+      "actors",
+      [&](troupe::stateful_partition<Record>*) -> caf::behavior {
+        return {[&](const std::string& key, const Note& note) {
+          received[key].push_back(note.id());
+        }};
+      },
+      options);
+  c.run_for(1s);
+  c.probes.grow_to(4);
+  for (int id = 1; c.probes.is_growing(); ++id) {
+    REQUIRE(id < 3000);
+    auto request = step(id);
+    request.set_target("actors");
+    sent[numbered_key(id % 16)].push_back(id);
+    c.tell<recorder>(numbered_key(id % 16), request);
+    c.run_for(is_absent ? 20ms : 2ms);
+  }
+  actors.set_roles({});
+  c.run_until([&] { return received == sent; });
+  c.run_for(20s);
+  CHECK(received == sent);
+}
+
 TEST_CASE("split: a scan returns each key once [INV-SPLIT-7]",
           "[actor][entity]") {
   constexpr int keys = 4500;

@@ -37,6 +37,8 @@ struct subject : troupe::entity<subject, State> {
 
   void on(const Work& work) {
     edit().set_handled(state().handled() + 1);
+    if (work.state_bytes() > 0)
+      edit().mutable_ballast()->resize(work.state_bytes());
     misbehave(work);
     auto& out = work.send();
     for (unsigned n = 0; n < out.count(); ++n)

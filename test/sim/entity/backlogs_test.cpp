@@ -207,15 +207,15 @@ TEST_CASE_METHOD(troubled_world,
         .idempotency_key(std::to_string(id))
         .get();
   };
-  for (int i = 0; i < 10; ++i)
+  for (int i = 0; i < 11; ++i) // just over half of the limit
     REQUIRE(read(0, i));
-  CHECK_THAT(read(0, 10).why(), has_text("quota"));
+  CHECK_THAT(read(0, 11).why(), has_text("quota"));
   CHECK(read(1, 10));
   REQUIRE(w.call<recorder>(key_in(0), large).get());
   CHECK(read(0, 0)->steps_size() == 1);
   run(1, 25h);
   CHECK(w.host_of(key_in(0)).data().bytes() < 50'100);
-  CHECK(read(0, 10));
+  CHECK(read(0, 11));
 }
 
 TEST_CASE_METHOD(troubled_world, "backlogs: a store that lags delays calls",

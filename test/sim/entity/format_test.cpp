@@ -64,7 +64,7 @@ TEST_CASE("entity format: the stored bytes are fixed", "[sim][entity]") {
     maps.put({"m", key_kind::text, "V"}, "e", std::move(value));
     maps.commit();
   };
-  data.split = {4, 6, 1, {7, 2}, {1, "k"}, {2}};
+  data.split = {4, 6, 1, {7, 2}, {}, {1, "k"}, {2}};
   data.states().write("k", "s");
   put_entry("val");
   data.timers().put("k", "t", {troupe::wall_time{5ms}, 2ms, "R", "p"},
@@ -114,9 +114,10 @@ TEST_CASE("entity format: parked messages move to fixed paged records",
   CHECK_FALSE(data.is_migrating());
   auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
   CHECK(data.snapshot().ends_with(
-      "\12\3\1\0\0\1\1\243\1\1\1"s // the totals, at the end of the meta record
+      "\12\3\1\0\0\1\1\243\1\1\1\0\0"s // the totals, at the end of the meta
+                                       // record
       + "H\6" + id + "\16\1\1\243\1\0\1\1r\0\1\0\0\0\0"s + "U\27" + id + 'i'
-      + zero + "\0\0\0\0\0\0\0\1\14\1N\0\1t\5\0\0\0\243\1\0"s + "U\10" + id
+      + zero + "\0\0\0\0\0\0\0\1\15\1N\0\1t\5\0\0\0\243\1\0\0"s + "U\10" + id
       + "nt\3\1\1p" + "W\20\1r" + zero + id + '\0'));
 }
 

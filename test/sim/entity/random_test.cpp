@@ -1,5 +1,6 @@
 #include <test/sim/seeds.hpp>
 
+#include "backups.hpp"
 #include "outsiders.hpp"
 
 namespace probe {
@@ -94,19 +95,36 @@ static void step_split(world& w) {
   if (choice < 3)
     w.begin_split();
   else if (choice < 4)
-    w.lose_copy();
+    w.random.below(2) == 0 ? w.lose_copy() : w.abort_copy();
   else if (choice < 20)
     w.apply_map(choice % world::nodes);
   else
     w.pass_time(5ms);
 }
 
+static void finish_and_audit(world& w, const ledger& calls) {
+  w.deliver_late();
+  w.shift_wall_clock(20 * 49h); // beyond all timers
+  for (unsigned p = 0; p < w.partitions(); ++p)
+    w.set_writable(p, true);
+  run_until_done(w, calls, [&] { w.run_for(1s); });
+  std::map<std::string, Record> records;
+  for (unsigned i = 0; i < ledger::keys; ++i)
+    records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
+  calls.audit(records);
+}
+
 /// Returns the final number of partitions.
-static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
+static unsigned
+run_with_faults(world& w, int steps, unsigned split_share,
+                std::vector<backup_taker::cut>* cuts = nullptr) {
   choose_time_faults(w);
   ledger calls;
   std::optional<broken_handlers> broken;
+  std::optional<backup_taker> backups{std::in_place, w, calls};
   for (int i = 0; i < steps; ++i) {
+    if (cuts)
+      backups->step();
     auto choice = w.random.below(100 + split_share);
     if (choice >= 100)
       step_split(w);
@@ -128,15 +146,10 @@ static unsigned run_with_faults(world& w, int steps, unsigned split_share) {
   }
   auto reached = w.growth().layout.count;
   broken.reset();
-  w.deliver_late();
-  w.shift_wall_clock(20 * 49h); // beyond all timers
-  for (unsigned p = 0; p < w.partitions(); ++p)
-    w.set_writable(p, true);
-  run_until_done(w, calls, [&] { w.run_for(1s); });
-  std::map<std::string, Record> records;
-  for (unsigned i = 0; i < ledger::keys; ++i)
-    records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
-  calls.audit(records);
+  if (cuts)
+    *cuts = std::move(backups->cuts);
+  backups.reset();
+  finish_and_audit(w, calls);
   return reached;
 }
 
@@ -159,6 +172,24 @@ TEST_CASE("splits: each key has one owner, and everything takes effect once",
     switches += run_with_faults(w, 1200, 25) - world::initial_partitions;
   }
   CHECK(switches + 1 >= seeds.size()); // under faults, not afterwards
+}
+
+TEST_CASE("backups: every cut restores whole [INV-STORE-4]", "[sim][entity]") {
+  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_BACKUP", 700, 100);
+  std::size_t during_splits = 0;
+  for (auto seed : seeds) {
+    INFO("replay with TROUPE_SIM_BACKUP_SEED=" << seed);
+    std::vector<backup_taker::cut> cuts;
+    world w{seed, options_for(seed)};
+    run_with_faults(w, 800, 25, &cuts);
+    for (auto& cut : cuts) {
+      world restored{seed};
+      restored.restore(cut.growth, cut.logs);
+      finish_and_audit(restored, cut.calls);
+      during_splits += cut.growth.is_splitting();
+    }
+  }
+  CHECK(2 * during_splits + 1 >= seeds.size());
 }
 
 TEST_CASE("clients: calls take effect once, and watchers see committed states",

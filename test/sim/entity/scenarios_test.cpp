@@ -109,7 +109,7 @@ TEST_CASE("entities: a node refuses calls beyond its queue's limit",
 
 TEST_CASE("entities: a full partition refuses growth, and nothing else",
           "[sim][entity]") {
-  world w{1};
+  world w{1, {.pages_queues = false}};
   auto large = step(1);
   large.set_ballast_bytes(1000);
   REQUIRE(w.call<recorder>(k0, large).get());
@@ -128,12 +128,20 @@ TEST_CASE("entities: a full partition refuses growth, and nothing else",
   CHECK(w.call<recorder>(k0, step(2)).get());
   CHECK(w.erase<recorder>(k3).get());
   CHECK(w.call<recorder>(k0, large).get());
+  large.set_ballast_bytes(20'000);
+  REQUIRE(w.call<recorder>(k0, large).get());
+  REQUIRE(!w.call<recorder>(k0, large).get());
+  for (unsigned node = 0; node < world::nodes; ++node)
+    w.raise_level(node); // which ends the limit
+  CHECK(w.call<recorder>(k0, large).get());
 }
 
 TEST_CASE("splits: the child's messages do not overtake the parent's "
           "[INV-SPLIT-5]",
           "[sim][entity]") {
-  world w{GENERATE(range(1U, 17U))}; // in some, the two are on different nodes
+  // With some seeds, the two are on different nodes.
+  bool pages_queues = GENERATE(false, true);
+  world w{GENERATE(range(1U, 17U)), {.pages_queues = pages_queues}};
   constexpr unsigned child = world::initial_partitions;
   std::string moving = "a";
   while (troupe::partition_of(moving, 2 * child) != child)
@@ -149,7 +157,9 @@ TEST_CASE("splits: the child's messages do not overtake the parent's "
   REQUIRE(w.call<recorder>(moving, step(1, {k1})).get());
   w.set_writable(child, true);
   run();
-  REQUIRE(w.growth().phase == troupe::split_phase::switching);
+  REQUIRE(w.growth().phase
+          == (pages_queues ? troupe::split_phase::none
+                           : troupe::split_phase::switching));
   REQUIRE(w.call<recorder>(moving, step(2, {k1})).get());
   w.set_writable(1, true);
   run();

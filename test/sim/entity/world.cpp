@@ -44,6 +44,8 @@ public:
     owner->data().limits = world_.options_.sizes;
     load();
     epoch_ = troupe::epoch{++world_.starts_};
+    log_.emplace_back(epoch_,
+                      list_header); // each owner begins with an empty entry
     node = world_.random.below(nodes);
     link_ = std::make_shared<link>(*owner);
     while (world_.node_maps_[node].applied + 1 < world_.map_.size())
@@ -109,7 +111,8 @@ public:
 
   void commit(std::size_t count) {
     committed_ = std::min(committed_ + count, log_.size());
-    for (; !held_.empty() && held_.front().first <= committed_;
+    for (; !held_.empty() && held_.front().first <= committed_
+           && !world_.holds(node);
          held_.pop_front())
       held_.front().second();
   }
@@ -117,7 +120,7 @@ public:
   void wake() {
     step([this] {
       owner->run_due();
-      if (owner->can_write())
+      if (owner->takes_results())
         run_effects();
     });
     if (owner->splits().is_ready())
@@ -131,6 +134,11 @@ public:
     return world_.node_maps_[node].growth;
   }
   troupe::epoch epoch() const { return epoch_; }
+  const partition_log& log() const { return log_; }
+  void install(const partition_log& saved) {
+    log_ = saved;
+    committed_ = log_.size();
+  }
   void close() { link_->owner = nullptr; }
 
   std::optional<host> owner;
@@ -222,7 +230,7 @@ private:
   world& world_;
   unsigned number_;
   troupe::epoch epoch_;
-  std::vector<std::pair<troupe::epoch, std::string>> log_;
+  partition_log log_;
   troupe::test::stored_partition stored_;
   std::size_t applied_ = 0;
   std::size_t committed_ = 0;
@@ -444,6 +452,41 @@ void world::lose_copy() {
   replicas_.back()->close();
   replicas_.back() = std::make_unique<replica>(*this, next.child());
   replicas_.back()->restart();
+}
+
+void world::abort_copy() {
+  if (auto next = growth(); next.phase == troupe::split_phase::copying) {
+    ++next.attempt;
+    map_.push_back(next);
+  }
+}
+
+void world::post(std::function<void()> arrive) {
+  network_.push_back({std::move(arrive), [](errc) {}, true});
+}
+
+troupe::backup::ownerships world::owned_by(unsigned node) const {
+  troupe::backup::ownerships owned;
+  for (unsigned p = 0; p < replicas_.size(); ++p)
+    if (replicas_[p]->node == node)
+      owned[{region, p}] = replicas_[p]->epoch();
+  return owned;
+}
+
+auto world::log_of(unsigned partition) const -> const partition_log& {
+  return replicas_[partition]->log();
+}
+
+void world::restore(troupe::region_growth saved,
+                    const std::vector<partition_log>& logs) {
+  starts_ += 1'000'000; // above the epochs in the logs
+  map_.push_back(saved);
+  replicas_.clear();
+  for (auto& log : logs) {
+    replicas_.push_back(std::make_unique<replica>(*this, replicas_.size()));
+    replicas_.back()->install(log);
+    replicas_.back()->restart();
+  }
 }
 
 void world::check_single_owners() const {

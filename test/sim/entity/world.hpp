@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <test/entity_ledger.hpp>
+#include <troupe/cluster/backup/cut_participant.hpp>
 #include <troupe/cluster/entity/dispatcher.hpp>
 #include <troupe/cluster/entity/host.hpp>
 
@@ -93,6 +94,26 @@ public:
   void apply_map(unsigned node);
   /// The child of a copy starts empty, as after the loss of all its disks.
   void lose_copy();
+
+  /// The operator aborts a copy.
+  void abort_copy();
+
+  // Backups.
+  using partition_log = std::vector<std::pair<troupe::epoch, std::string>>;
+  static constexpr troupe::region_id region{1};
+  /// Whether a node's partitions must not release their output.
+  std::function<bool(unsigned node)> holds = [](unsigned) { return false; };
+  /// Puts a packet on the network.
+  void post(std::function<void()> arrive);
+  troupe::backup::ownerships owned_by(unsigned node) const;
+  /// With its uncommitted tail.
+  const partition_log& log_of(unsigned partition) const;
+  const troupe::region_growth& growth_on(unsigned node) const {
+    return node_maps_[node].growth;
+  }
+  /// Replaces the partitions of a new world.
+  void restore(troupe::region_growth saved,
+               const std::vector<partition_log>& logs);
 
   /// The node learns of `map_level_queues`.
   void raise_level(unsigned node) { node_maps_[node].pages_queues = true; }

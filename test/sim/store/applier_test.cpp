@@ -9,8 +9,8 @@
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/overlay_file_system.hpp>
+#include <troupe/runtime/store/gap_reader.hpp>
 #include <troupe/runtime/store/log_applier.hpp>
-#include <troupe/runtime/store/partition_image.hpp>
 
 namespace {
 
@@ -31,10 +31,10 @@ struct replica {
     log = std::move(*disk::event_log::open(*files, "/events", settings));
     for (int i = 0; i < 100 && *log->compact(); ++i) // before the program hosts
       continue;
-    applier.emplace(
-        *log, std::make_shared<storage::record_store>(store),
-        storage::log_applier::dependencies{
-            [this] { return now; }, [] { return std::set{key.region}; }});
+    applier.emplace(*log, std::make_shared<storage::record_store>(store),
+                    storage::log_applier::dependencies{
+                        [this] { return now += clock_step; },
+                        [] { return std::set{key.region}; }});
   }
 
   void append() {
@@ -69,6 +69,22 @@ struct replica {
     append();
   }
 
+  /// Replaces the log's content by an image, as an owner does for a learner.
+  void receive_copy() {
+    check();
+    append(); // so that the store cannot continue from its position
+    committed = history.size();
+    each_piece(
+        storage::partition_image{*log, store.get(), key}.stream(committed,
+                                                                true),
+        [&](auto& piece) {
+          std::string record;
+          replication::write(piece.take(), record);
+          REQUIRE(log->append(record));
+        },
+        1 + random() % 9000);
+  }
+
   void work() {
     now += 1s * static_cast<int>(random() % 4);
     applier->tick(random() % 50 == 0);
@@ -77,7 +93,7 @@ struct replica {
   }
 
   void check() {
-    now += 2s; // a salvage that has failed waits so long
+    now += 1h; // a salvage that has failed waits
     applier->catch_up(key);
     REQUIRE(!applier->has_lost(key));
     REQUIRE(applier->records().applied(key).index <= committed);
@@ -97,6 +113,7 @@ struct replica {
 
   std::minstd_rand random;
   boot_time now{};
+  boot_time clock_step{}; // passes with each look at the clock
   epoch owner{1};
   std::vector<std::string> history;
   std::uint64_t committed = 0;
@@ -113,7 +130,10 @@ TEST_CASE("applier: store and log together always hold the whole history") {
   for (auto seed : sim::seeds_of("TROUPE_SIM_STORE", 40, 10)) {
     INFO("replay with TROUPE_SIM_STORE_SEED=" << seed);
     replica node{seed};
+    node.clock_step = 40ms * (seed % 2); // rounds and loads take many ticks
     for (int step = 0; step < 800; ++step) {
+      if (step % 70 == 69)
+        node.receive_copy();
       node.random() % 20 == 0 ? node.change_owner() : node.append();
       node.store->refuses_writes = step % 200 > 170;
       if (node.random() % 40 == 0) { // a block of another partition
@@ -150,7 +170,10 @@ TEST_CASE("applier: a store behind its checkpoint counts as damaged") {
   CHECK(node.applier->has_lost(node.key));
   storage::partition_image image{*node.log, node.store.get(), node.key};
   CHECK_THROWS_AS(image.state(), storage::storage_error);
-  CHECK_THROWS_AS(image.records(20), storage::storage_error);
+  replication::gap missing{node.key, {}, {}, 20};
+  CHECK_THROWS_AS(
+      storage::read_gap(*node.log, missing, 4096, [&] { return image; }),
+      storage::storage_error);
 }
 
 TEST_CASE("applier: an interrupted salvage continues [INV-STORE-6]") {
@@ -185,4 +208,51 @@ TEST_CASE("applier: a failed store is reopened, and the log is replayed") {
   }
   CHECK(node.applier->error().empty());
   node.check();
+}
+
+TEST_CASE("applier: a backup follower holds a bounded number of files") {
+  replica node{1};
+  node.append();
+  auto saved = node.log->last(node.key);
+  node.applier->retain_files(node.log->newest_file(), true);
+  auto can_follow_after = [&](std::uint64_t files) {
+    while (node.log->newest_file() < files) {
+      node.append();
+      node.applier->tick(false);
+      while (*node.log->compact())
+        continue;
+    }
+    return storage::partition_image{*node.log, node.store.get(), node.key}
+        .stream_after(saved)
+        .has_value();
+  };
+  CHECK(can_follow_after(storage::log_applier::followed_files_max));
+  CHECK(!can_follow_after(storage::log_applier::followed_files_max + 10));
+  CHECK(node.log->files() < 25);
+}
+
+TEST_CASE(
+    "gaps: each read is small, whatever the partition's size [INV-STORE-7]") {
+  replica owner{1}, learner{2};
+  for (int i = 0; i < 300; ++i) {
+    owner.append();
+    if (i == 200) {
+      owner.applier->checkpoint_all();
+      REQUIRE(owner.log->compact());
+    }
+  }
+  replication::gap missing{owner.key, {}, {}, owner.history.size()};
+  auto image = [&] {
+    return storage::partition_image{*owner.log, owner.store.get(), owner.key};
+  };
+  do {
+    std::string records;
+    for (auto& part : storage::read_gap(*owner.log, missing, 4000, image))
+      records += part;
+    REQUIRE(records.size() < 17'000);
+    REQUIRE(learner.log->append(records));
+  } while (missing.rest);
+  learner.history = owner.history;
+  learner.committed = owner.committed;
+  learner.check();
 }

@@ -43,7 +43,9 @@ TEST_CASE("paged table: it equals a std::map while the store lags") {
     REQUIRE(std::equal(found.begin(), found.end(), expected.lower_bound(key),
                        expected.end()));
   }
-  stored.records.erase(stored.key, [] {});
+  for (troupe::storage::record_store::erasure progress{};
+       !stored.records.erase_page(stored.key, progress);)
+    continue;
   CHECK_THROWS_AS(data.states().find("uncached"), entities::storage_error);
   CHECK_THROWS_AS(data.take_writes(), entities::storage_error);
 }

@@ -298,11 +298,27 @@ TEST_CASE("coordinator: [R-17] a strategy that throws is skipped with an "
   CHECK(l.idle());
 }
 
+// Each partition serves with its owner as its only replica.
+static void serve_alone(lab& l) {
+  l.run();
+  proto::MapEntry entry;
+  auto& keep = *entry.add_commands()->mutable_keep();
+  for (partition_id p = 0; p < l.rows().size(); ++p) {
+    auto& row = *keep.add_rows();
+    row.set_region(1);
+    row.set_partition(p);
+    row.set_epoch(l.row(p).epoch.value);
+    row.set_serves(true);
+    to_proto(*l.row(p).replicas, *row.mutable_keepers());
+  }
+  l.apply(entry);
+}
+
 TEST_CASE("coordinator: a name is not given anew while its node has copies "
           "that are waited for",
           "[unit][coordinator]") {
   lab l{3, 3, {}, {}, "balanced", {}, durability::replicated};
-  l.run(); // each is kept by its owner alone
+  serve_alone(l);
   proto::CommandRequest what;
   what.mutable_map()->mutable_admit_node()->set_name("n3");
   what.mutable_map()->mutable_admit_node()->set_uuid("empty");
@@ -322,7 +338,7 @@ TEST_CASE("coordinator: a name is not given anew while its node has copies "
 TEST_CASE("coordinator: nor while that node has left, until it is forgotten",
           "[unit][coordinator]") {
   lab l{3, 3, {}, {}, "balanced", {}, durability::replicated};
-  l.run();
+  serve_alone(l);
   proto::MapEntry leaves;
   auto& left = *leaves.add_commands()->mutable_node_left();
   left.set_node(3);

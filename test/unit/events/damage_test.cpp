@@ -8,6 +8,7 @@
 #include <test/tier.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/event_log.hpp>
+#include <troupe/runtime/store/partition_image.hpp>
 
 using namespace troupe;
 using namespace troupe::disk;
@@ -15,6 +16,16 @@ using namespace troupe::test;
 using replication::log_record;
 
 namespace {
+
+std::optional<std::string> exported(const disk::event_log& log,
+                                    const replication::repair_need& need) try {
+  auto stream =
+      storage::partition_image{log, nullptr, need.key}.repair_stream(need.last);
+  return stream ? std::optional{*stream(replication::whole_state).bytes()}
+                : std::nullopt;
+} catch (const storage::storage_error&) {
+  return std::nullopt;
+}
 
 constexpr partition_id partitions = 4;
 constexpr const char* first_file = "/events/0000000001.log";
@@ -93,7 +104,7 @@ public:
   }
 
   void give(const replication::repair_need& what) const {
-    auto state = whole.log->export_snapshot(what);
+    auto state = exported(*whole.log, what);
     REQUIRE(state);
     hurt.log->repair({what.key, what.last,
                       std::make_shared<const std::string>(state.value_or(""))});
@@ -231,9 +242,9 @@ TEST_CASE("damage: only rows that are kept, and the same, are replaced "
     both.flip("first");
     both.hurt.look();
     replication::entry_id other{epoch{4}, 1};
-    CHECK(!both.whole.log->export_snapshot({key(0), other}));
-    CHECK(!both.whole.log->export_snapshot({key(0), {epoch{3}, 3}}));
-    CHECK(!log.export_snapshot({key(0), {epoch{3}, 1}}));
+    CHECK(!exported(*both.whole.log, {key(0), other}));
+    CHECK(!exported(*both.whole.log, {key(0), {epoch{3}, 3}}));
+    CHECK(!exported(log, {key(0), {epoch{3}, 1}}));
     log.repair({key(0), other, std::make_shared<const std::string>("other")});
     both.hurt.look();
     CHECK(log.last(key(0)) == replication::entry_id{epoch{3}, 2});
@@ -327,8 +338,7 @@ TEST_CASE("damage: a state mends it though many files come between its pieces",
   twins both{1};
   both.write(0, "rotten");
   both.flip("rotten");
-  auto state =
-      both.whole.log->export_snapshot({key(0), {epoch{3}, 1}}).value_or("");
+  auto state = exported(*both.whole.log, {key(0), {epoch{3}, 1}}).value_or("");
   auto put = [&](std::size_t offset, std::size_t bytes) {
     log_record piece{log_record::kind::snapshot, key(0), epoch{3}, 1};
     piece.offset = offset;

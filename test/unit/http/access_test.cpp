@@ -79,6 +79,7 @@ const std::map<std::string, std::string> needed = {
     {"POST /v1/feeds/{region}/{stream}/pause", "operate"},
     {"POST /v1/feeds/{region}/{stream}/resume", "operate"},
     {"POST /v1/feeds/{region}/{stream}/seek", "admin"},
+    {"POST /v1/regions/{region}/abort-split", "operate"},
     {"POST /v1/regions/{region}/partitions/{partition}/suspend", "operate"},
     {"POST /v1/regions/{region}/partitions/{partition}/resume", "operate"},
     {"POST /v1/nodes/{name}/remove", "admin"},

@@ -81,7 +81,9 @@ record_map use_all(const small_store& files, const store_ptr& store) {
     for (partition_id p = 0; p < files.partitions; ++p) {
       auto name = std::to_string(p);
       run("copy or backup " + name, [&] {
-        return stored_snapshot(*store->snapshot(), files.key_of(p), true);
+        return storage::image_stream{files.key_of(p)}
+            .add_records(store->snapshot())
+            .read_all();
       });
       run("export " + name, [&] { return cold_owner{records, p}.exported(); });
       run("split " + name, [&] { return cold_owner{records, p}.split(); });
@@ -239,7 +241,9 @@ TEST_CASE("store: erasing a partition frees its space") {
         {epoch{1}, 1});
   store.compact();
   REQUIRE(store.statistics().disk_bytes > 2'000'000);
-  records.erase(key, [] {});
+  for (troupe::storage::record_store::erasure progress{};
+       !records.erase_page(key, progress);)
+    continue;
   CHECK(scan_all(store) == files.records);
   store.maintain(GENERATE(false, true));
   auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};

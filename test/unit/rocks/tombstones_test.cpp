@@ -81,7 +81,9 @@ TEST_CASE("store: only long runs of deleted states or map entries are purges") {
   purge_queue(records, table::expiries);
   write_queue(records, table::states, 0, queue_size, "state");
   write_queue(records, table::states, 0, 100, std::nullopt);
-  records.erase(queue_key, [] {});
+  for (troupe::storage::record_store::erasure progress{};
+       !records.erase_page(queue_key, progress);)
+    continue;
   CHECK(store->purges == 0);
   purge_queue(records, table::states);
   purge_queue(records, table::map_entries);

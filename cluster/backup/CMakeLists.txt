@@ -1,0 +1,1 @@
+troupe_library(troupe_backup_cut troupe_map)

@@ -1,0 +1,125 @@
+"""Measures copies, splits and backups of much data on real nodes.
+
+    ninja -C BUILD_DIR bench_isolation
+    test/python test/bench/isolation/size.py BUILD_DIR PART [options]
+
+memory     peak memory while one partition is copied, backed up and restored
+splits     p99 before and during splits
+backup     the rate of a full backup, idle and beside calls
+increment  the size of an increment, and the bytes logged
+"""
+
+import argparse
+import json
+import shutil
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+
+from run import Cluster, verdict
+
+SETTINGS = f"entity_memory = {128 << 20}"
+
+
+def fill(cluster: Cluster, args: argparse.Namespace) -> None:
+    step = min(20_000, (32 << 20) // args.state_bytes)
+    for n in range(-(-(args.mib << 20) // (args.state_bytes * step))):
+        cluster.call(f"feeder{n}", "Work", send=dict(
+            prefix=f"{n:04}-", keys=step, count=step,
+            work={"state_bytes": args.state_bytes}))
+        cluster.eventually(
+            lambda: int(cluster.call(f"{n:04}-{step - 1}", "Get").get("handled", 0)))
+    time.sleep(6)  # for the applier's round
+
+
+def calls(cluster: Cluster, args: argparse.Namespace) -> float:
+    return cluster.load(f"seconds: {args.seconds} rate: {args.rate} keys: 10000")[0]
+
+
+def memory(cluster: Cluster, args: argparse.Namespace) -> None:
+    @contextmanager
+    def measured(name: str) -> Iterator[None]:
+        for node in cluster.nodes.values():
+            Path(f"/proc/{node.pid}/clear_refs").write_text("5")  # resets the peak
+        began = time.monotonic()
+        yield
+        peak = cluster.largest_mib("VmHWM")
+        print(f"{name}: {time.monotonic() - began:.0f} s, peak {peak:.0f} MiB;",
+              verdict(peak, 1.5 * before), flush=True)
+
+    cluster.found(1, SETTINGS, partitions=1)
+    fill(cluster, args)
+    before = cluster.largest_mib("VmRSS")
+    print(f"before: {before:.0f} MiB", flush=True)
+    with measured("copy and move"):
+        cluster.start(2)
+        cluster.eventually(lambda: len(cluster.get("/v1/regions/subject")["hosts"]) > 1)
+        cluster.ctl("--timeout", 900, "move", "subject", 0, "--to", "n2", "--wait")
+    with measured("backup"):
+        cluster.ctl("backup", "create", "backup")
+    cluster.destroy()
+    cluster.found(1, SETTINGS, partitions=1)
+    with measured("restore"):
+        cluster.ctl("backup", "restore", "backup")
+        assert cluster.call("0000-0", "Get")["handled"] == "1"
+
+
+def splits(cluster: Cluster, args: argparse.Namespace) -> None:
+    cluster.found(3, SETTINGS, partitions=2)
+    fill(cluster, args)
+    before, during = [calls(cluster, args) for _ in range(3)], []
+    cluster.ctl("region", "subject", "--partitions", 4)
+    while "growing" in cluster.get("/v1/regions/subject"):
+        during.append(calls(cluster, args))
+    print("p99 of each load in ms, before:", *map(round, before),
+          "during:", *map(round, during))
+
+
+def backup(cluster: Cluster, args: argparse.Namespace) -> None:
+    def rate() -> int:
+        began = time.monotonic()
+        size = json.loads(cluster.ctl("--json", "backup", "create", "backup"))["bytes"]
+        took = time.monotonic() - began
+        shutil.rmtree(cluster.folder / "backup")
+        return round(size / took / 1e6)
+
+    cluster.found(3, SETTINGS, partitions=9)
+    fill(cluster, args)
+    print("idle:", *(rate() for _ in range(3)), "MB/s")
+    with ThreadPoolExecutor() as pool:
+        p99 = pool.submit(calls, cluster, args)
+        time.sleep(1)
+        print(f"beside calls: {rate()} MB/s, p99 {p99.result():.0f} ms")
+
+
+def increment(cluster: Cluster, args: argparse.Namespace) -> None:
+    def add_cut() -> tuple[int, float]:
+        cut = json.loads(cluster.ctl("--json", "backup", "follow", "chain", "--once"))
+        return cut["bytes"], cluster.metric("troupe_durable_bytes_total")
+
+    cluster.found(3, SETTINGS, partitions=64)
+    before = add_cut()[1]
+    calls(cluster, args)
+    size, after = add_cut()
+    print(f"{size} bytes for {after - before:.0f} in one node's log;",
+          verdict(size / (after - before), 1.2))
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (memory, splits, backup, increment)}
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", choices=parts)
+    parser.add_argument("--mib", type=int, default=100, help="of all states")
+    parser.add_argument("--state-bytes", type=int, default=200)
+    parser.add_argument("--seconds", type=int, default=5, help="of each load")
+    parser.add_argument("--rate", type=int, default=2000, help="calls a second")
+    args = parser.parse_args()
+    with Cluster() as cluster:
+        parts[args.part](cluster, args)
+
+
+if __name__ == "__main__":
+    main()

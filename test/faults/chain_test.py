@@ -1,0 +1,139 @@
+"""Backup chains, held restores, incomplete exports and aborted splits."""
+
+import json
+import random
+import shutil
+import time
+import unittest
+from hashlib import sha256
+from typing import Any
+
+from harness import BUILD, ClusterCase, quick
+
+
+class WalletCase(ClusterCase):
+    program = [str(BUILD / "samples/wallet")]
+
+    def call(self, key: str, kind: str, **fields: Any) -> int:
+        return int(self.get(f"/v1/regions/wallet/send?key={key}", {
+            "type": f"wallet.{kind}", "message": fields})["message"].get("cents", 0))
+
+    def load(self, *records: Any) -> None:
+        (self.folder / "records").write_text("\n".join(map(json.dumps, records)))
+        self.ctl("import", "wallet", "records")
+
+    def set_timer(self, key: str, seconds: int, cents: int) -> None:
+        self.load({"key": key, "timer": "t", "type": "wallet.Deposit", "value": {
+            "cents": cents}, "due_ms": int(time.time() + seconds) * 1000})
+
+    def add_cut(self, *flags: str) -> Any:
+        self.call("k", "Deposit", cents=1)
+        return json.loads(
+            self.ctl("--json", "backup", "follow", "chain", "--once", *flags))
+
+
+class Chains(WalletCase):
+    @quick
+    def test_restore_to_a_time_and_prune(self) -> None:
+        self.found(1)
+        self.load(*({"key": f"a{n}", "state": {"cents": n}} for n in range(2000)))
+        cuts = [self.add_cut(*flags) for flags in ([], [], ["--full"], [], [])]
+        self.assertLess(cuts[1]["bytes"], cuts[0]["bytes"] / 20)
+        self.assertIn("deleted 0", self.ctl("backup", "prune", "chain", "--keep", "1h"))
+        self.assertIn("deleted 2", self.ctl(
+            "backup", "prune", "chain", "--before", cuts[3]["time"]))
+        self.refuses(f"no cut before {cuts[2]['time']}",
+                     "backup", "verify", "chain", "--at", cuts[1]["time"])
+        self.restore("chain", 1, "--at", cuts[3]["time"])
+        self.assertEqual((self.call("k", "Get"), self.call("a7", "Get")), (4, 7))
+        self.refuses("another cluster", "backup", "follow", "chain")
+
+    @quick
+    def test_defective_files_are_refused_by_name(self) -> None:
+        self.found(1)
+        cuts, draw = [self.add_cut() for _ in range(3)], random.Random(1)
+        for file in sorted(self.folder.glob("chain/*.cut")):
+            data = file.read_bytes()
+            flips = [data[:n] + bytes([data[n] ^ 4]) + data[n + 1:]
+                     for n in draw.sample(range(len(data)), 6)]
+            for defect in None, b"", data[:-1], data + b"\n", *flips:
+                bad = shutil.copytree(self.folder / "chain", self.folder / "bad")
+                (bad / file.name).unlink()
+                if defect is not None:
+                    (bad / file.name).write_bytes(defect)
+                for command in "verify", "restore":
+                    self.refuses(f"bad/{file.name}", "backup", command, "bad")
+                if int(file.stem) > 1:
+                    self.ctl("backup", "verify", "bad", "--at", cuts[0]["time"])
+                shutil.rmtree(bad)
+        file.unlink()
+        self.assertIn("full cut 4", self.ctl("backup", "follow", "chain", "--once"))
+        self.ctl("backup", "prune", "chain", "--before", "9999-01-01T00:00:00Z")
+        self.ctl("backup", "verify", "chain")
+
+    def test_a_follower_continues_after_a_compaction(self) -> None:
+        self.found(1)
+        self.add_cut()
+        self.call("k", "Deposit", cents=1)
+        self.ctl("compact")
+        self.assertFalse(self.add_cut()["full"])
+        self.restore("chain", 3)
+        self.assertEqual(self.call("k", "Get"), 3)
+
+    @quick
+    def test_a_restore_can_hold_timers(self) -> None:
+        self.found(1)
+        self.ctl("pending", "wallet", "--pause", "--key", "due")
+        self.set_timer("due", -1, 5)
+        self.set_timer("later", 3600, 5)
+        self.ctl("backup", "create", "one")
+        self.assertIn("1 timers and 0 effects are", self.restore("one", 1, "--hold"))
+        self.assertIn("for key 'due'", self.ctl("pending", "wallet", "--count"))
+        self.ctl("pending", "wallet", "--resume", "--key", "due")
+        self.assertIn("2 pending", self.ctl("pending", "wallet", "--kind", "timers"))
+        self.assertEqual(self.call("due", "Get"), 0)
+        self.ctl("pending", "wallet", "--resume", "--kind", "timers")
+        self.eventually(lambda: self.call("due", "Get") == 5)
+
+    def test_another_state_type_needs_force(self) -> None:
+        self.found(1)
+        self.add_cut()
+        file, = self.folder.glob("chain/*.cut")
+        data = file.read_bytes()
+        start = -40 - int.from_bytes(data[-40:-32], "big")
+        index = data[start:-40].replace(b"wallet.", b"pocket.")
+        file.unlink()
+        file.write_bytes(data[:start] + index + data[-40:-32] + sha256(index).digest())
+        self.destroy()
+        self.found(1)
+        self.refuses("has the state type pocket.", "backup", "restore", "chain")
+        self.ctl("backup", "restore", "chain", "--force")
+        self.assertEqual(self.call("k", "Get"), 1)
+
+
+class Operations(WalletCase):
+    def test_an_export_names_its_omissions(self) -> None:
+        self.found(3)
+        self.load(*({"key": f"a{n}", "state": {"cents": 1}} for n in range(320)))
+        self.set_timer("bad", -1, -1)
+        self.eventually(lambda: "omits 1 pending mess" in self.ctl("export", "wallet"))
+        self.ctl("suspend", "wallet", 3)
+        result = self.try_ctl("export", "wallet")
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("did not answer: 3", result.stdout)
+        self.assertIn(result.stdout.count('"state"'), range(280, 320))
+
+    def test_an_aborted_split_starts_again(self) -> None:
+        self.found(3)
+        self.refuses("no split", "abort-split", "wallet")
+        self.load(*({"key": f"a{n}", "state": {"cents": 1}} for n in range(2000)))
+        self.ctl("region", "wallet", "--partitions", 32)
+        self.eventually(lambda: self.try_ctl("abort-split", "wallet").returncode == 0)
+        self.ctl("region", "wallet", "--wait")
+        self.assertIn("split_aborted", self.events())
+        self.assertEqual(len(self.get("/v1/regions/wallet")["partitions"]), 32)
+        self.assertEqual(self.ctl("export", "wallet").count('"state"'), 2000)
+
+
+if __name__ == "__main__":
+    unittest.main()
