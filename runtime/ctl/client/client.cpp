@@ -166,6 +166,8 @@ void client::connect(clock::time_point until) {
     shake_hands();
   connected_ = true;
   answered_ = false;
+  buffer_.reserve(
+      64u << 10); // Beast reads no more than the buffer has room for
 }
 
 void client::shake_hands() {
