@@ -21,9 +21,9 @@ public:
 
   void worked(time began, time ended, std::uint64_t insertions) {
     outrun_ = std::min(outrun_ + page_credit_, insertions);
-    constexpr time pause_max = std::chrono::milliseconds{50};
+    constexpr time pause_max = std::chrono::milliseconds{40};
     if (ended < busy_until_)
-      next_page_ = ended + std::min(40 * (ended - began), pause_max);
+      next_page_ = ended + std::min(200 * (ended - began), pause_max);
   }
 
   /// There is no pass.

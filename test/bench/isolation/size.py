@@ -11,6 +11,7 @@ increment  the size of an increment, and the bytes logged
 
 import argparse
 import json
+import os
 import shutil
 import time
 from collections.abc import Iterator
@@ -20,7 +21,17 @@ from pathlib import Path
 
 from run import Cluster, verdict
 
+CPU_TIME = "process_cpu_seconds_total"
 SETTINGS = f"entity_memory = {128 << 20}"
+
+
+def busy_seconds_in(cluster: Cluster, seconds: int) -> float:
+    def used() -> float:
+        return sum(cluster.metric(CPU_TIME, i) for i in cluster.nodes)
+
+    before = used()
+    time.sleep(seconds)
+    return used() - before
 
 
 def fill(cluster: Cluster, args: argparse.Namespace) -> None:
@@ -31,7 +42,9 @@ def fill(cluster: Cluster, args: argparse.Namespace) -> None:
             work={"state_bytes": args.state_bytes}))
         cluster.eventually(
             lambda: int(cluster.call(f"{n:04}-{step - 1}", "Get").get("handled", 0)))
-    time.sleep(6)  # for the applier's round
+    while busy_seconds_in(cluster, 6) > 0.6:  # each applier has a round in that time
+        pass
+    os.sync()
 
 
 def calls(cluster: Cluster, args: argparse.Namespace) -> float:
