@@ -57,7 +57,7 @@ class Totals(ClusterCase):
                 stop.set()
         return ["moves", "failover", *complete]
 
-    def follow_under_faults(self) -> list[Any]:
+    def follow_under_faults(self) -> Any:
         def follow() -> Any:
             return self.spawn_ctl("follow", "backup", "follow", "chain", "--every=1s")
 

@@ -3,6 +3,7 @@
 import json
 import random
 import shutil
+import signal
 import time
 import unittest
 from hashlib import sha256
@@ -37,7 +38,7 @@ class Chains(WalletCase):
     def test_restore_to_a_time_and_prune(self) -> None:
         self.found(1)
         self.load(*({"key": f"a{n}", "state": {"cents": n}} for n in range(2000)))
-        cuts = [self.add_cut(*flags) for flags in ([], [], ["--full"], [], [])]
+        cuts = [self.add_cut(*["--full"] * (n == 2)) for n in range(5)]
         self.assertLess(cuts[1]["bytes"], cuts[0]["bytes"] / 20)
         self.assertIn("deleted 0", self.ctl("backup", "prune", "chain", "--keep", "1h"))
         self.assertIn("deleted 2", self.ctl(
@@ -68,7 +69,9 @@ class Chains(WalletCase):
                 shutil.rmtree(bad)
         file.unlink()
         self.assertIn("full cut 4", self.ctl("backup", "follow", "chain", "--once"))
-        self.ctl("backup", "prune", "chain", "--before", "9999-01-01T00:00:00Z")
+        prune = "backup", "prune", "chain", "--before"
+        self.refuses("in the future", *prune, "9999-01-01T00:00:00Z")
+        self.ctl(*prune, self.add_cut()["time"])
         self.ctl("backup", "verify", "chain")
 
     def test_a_follower_continues_after_a_compaction(self) -> None:
@@ -94,6 +97,14 @@ class Chains(WalletCase):
         self.assertEqual(self.call("due", "Get"), 0)
         self.ctl("pending", "wallet", "--resume", "--kind", "timers")
         self.eventually(lambda: self.call("due", "Get") == 5)
+
+    def test_a_follower_leaves_a_frozen_node(self) -> None:
+        self.found(3)
+        self.spawn_ctl("follow", "backup", "follow", "chain", "--every", "1ms")
+        self.eventually(lambda: "full cut 1" in self.log("follow"))
+        self.nodes.pop(1).send_signal(signal.SIGSTOP)
+        self.call("k", "Deposit", cents=1)
+        self.eventually(lambda: "cut 2" in self.log("follow"))
 
     def test_another_state_type_needs_force(self) -> None:
         self.found(1)

@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include <google/protobuf/util/time_util.h>
 
 #include <troupe/cluster/text.hpp>
@@ -52,6 +54,10 @@ saved_cut open_backup(const backup_arguments& args) {
     return failure{exit_code::refused, args.directory + " has no cut before "
                                            + exact_utc_text(first.time_ms())};
   };
+  if (std::error_code error;
+      !std::filesystem::exists(args.directory, error) && !error)
+    throw failure{exit_code::refused,
+                  "there is no directory " + args.directory};
   backup_chain chain{args.directory};
   if (chain.empty()) {
     auto single = backup_files{args.directory}.open();
@@ -153,8 +159,10 @@ CLI::Option* add_time(CLI::App* to, const char* name,
     google::protobuf::Timestamp time;
     if (!TimeUtil::FromString(text, &time) || time.seconds() < 0)
       throw CLI::ValidationError{
-          name, "it must be a time with a zone, such as 2030-05-17T14:30:00Z "
-                "or 2030-05-17T16:30:00+02:00"};
+          name, "it must be a time with a zone, such as 2026-05-17T14:30:00Z "
+                "or 2026-05-17T16:30:00+02:00"};
+    if (time > TimeUtil::GetCurrentTime() + TimeUtil::HoursToDuration(1))
+      throw CLI::ValidationError{name, text + " is in the future"};
     time_ms = TimeUtil::TimestampToMilliseconds(time);
   };
   return to->add_option_function<std::string>(name, parse, help)

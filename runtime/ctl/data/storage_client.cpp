@@ -10,6 +10,15 @@ storage_client::storage_client(session& with, std::string hint)
     : with_(with), hint_(std::move(hint)), session_(std::random_device{}()) {
 }
 
+// A backup must soon notice a node that has frozen.
+session::milliseconds storage_client::timeout_of(step::Step next) const {
+  if (next == step::FINISH)
+    return with_.request_timeout();
+  bool is_short = next == step::CUT
+                  || (next == step::READ && map_.level() >= map_level_streams);
+  return std::chrono::seconds{is_short ? 30 : 125};
+}
+
 proto::StorageReply storage_client::ask(step::Step next, node_id node,
                                         proto::StorageRequest request) {
   if (is_cancelled_ && *is_cancelled_)
@@ -20,8 +29,9 @@ proto::StorageReply storage_client::ask(step::Step next, node_id node,
   request.set_node(node.value);
   request.set_session(session_);
   proto::StorageReply reply;
-  auto bytes = with_.node().post("/v1/storage", request.SerializeAsString(),
-                                 std::chrono::seconds{125}, effect::some);
+  auto bytes = with_.node().post(
+      "/v1/storage", request.SerializeAsString(), timeout_of(next),
+      next == step::FINISH ? effect::none : effect::some);
   if (!reply.ParseFromString(bytes)
       || (reply.has_map() && !map_.restore(reply.map())))
     throw failure{exit_code::refused,

@@ -40,6 +40,8 @@ public:
   std::vector<node_id> running_nodes() const;
 
 private:
+  session::milliseconds timeout_of(step::Step next) const;
+
   session& with_;
   std::string hint_;
   std::uint64_t session_;

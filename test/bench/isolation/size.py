@@ -86,8 +86,8 @@ def splits(cluster: Cluster, args: argparse.Namespace) -> None:
     cluster.ctl("region", "subject", "--partitions", 4)
     while "growing" in cluster.get("/v1/regions/subject"):
         during.append(calls(cluster, args))
-    print("p99 of each load in ms, before:", *map(round, before),
-          "during:", *map(round, during))
+    print("p99 of each load in ms, before:", [round(x) for x in before],
+          "during:", [round(x) for x in during])
 
 
 def backup(cluster: Cluster, args: argparse.Namespace) -> None:
@@ -96,7 +96,7 @@ def backup(cluster: Cluster, args: argparse.Namespace) -> None:
         size = json.loads(cluster.ctl("--json", "backup", "create", "backup"))["bytes"]
         took = time.monotonic() - began
         shutil.rmtree(cluster.folder / "backup")
-        return round(size / took / 1e6)
+        return int(size / took / 1e6)
 
     cluster.found(3, SETTINGS, partitions=9)
     fill(cluster, args)

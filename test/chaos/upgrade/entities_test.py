@@ -2,6 +2,7 @@
 
 Usage: test/python test/chaos/upgrade/entities_test.py BUILD_DIR OLD_BUILD_DIR"""
 
+import importlib
 import sys
 import unittest
 from pathlib import Path
@@ -86,6 +87,24 @@ class Upgrade(ClusterCase):
         for x in self.entities():
             self.assertEqual(list(map(int, x["state"]["message"]["notes"])), ids)
         self.assertEqual([x["effects"] for x in self.entities()], effects)
+
+    def test_a_stuck_seal_finishes(self) -> None:
+        """The old release fails to log 250 MB of clients' cursors as one entry."""
+        client_type = importlib.import_module("troupe").Client
+        self.use(OLD, broken=False)
+        self.found(1)
+        self.step("k0", "first", id=1, ballast_bytes=900_000)
+        for _ in range(280):
+            with client_type(f"{self.host}:8101", direct=False) as client:
+                client.call("probe", "k0", "probe.Read", {}, idempotency_key="read")
+        self.ctl("region", "probe", "--partitions", 8)
+        self.eventually(lambda: self.events().count("partition_failed") >= 3)
+        self.kill(1)
+        self.use(NEW, broken=False)
+        self.start(1)
+        self.eventually(lambda: "growing" not in self.get(REGION))
+        self.await_health()
+        self.assertEqual(self.entities()[0]["state"]["message"]["steps"], ["1"])
 
 
 if __name__ == "__main__":
