@@ -23,7 +23,7 @@ mutant(store_scan_ignores_errors unit_rocks runtime/store/rocks/rocks_database.c
   "check(next->status());" "" "*after any damage*")
 # INV-STORE-6
 mutant(store_salvage_is_not_resumed sim_store runtime/store/log_applier.cpp
-  "if (deps_.now() >= next_salvage_)" "if (damage().remains)" "*interrupted salvage*")
+  "if (deps_.now() >= next_salvage_)" "if (damage().found > 0)" "*interrupted salvage*")
 # INV-STORE-7
 mutant(copy_reads_all_entries sim_store runtime/store/gap_reader.cpp
   "sum < bytes" "true" "*each read is small*")
@@ -37,4 +37,4 @@ mutant(load_continues_after_lost_writes sim_store runtime/store/log_applier.cpp
 mutant(cut_ignores_a_broken_hold sim_entity cluster/backup/cut_coordinator.cpp
   "!answer.error.empty()" "false" "*every cut*")
 mutant(cut_ignores_splits sim_entity cluster/backup/cut_coordinator.cpp
-  "now->second != before" "false" "*every cut*")
+  "now->second != before" "false" "*split advances*")

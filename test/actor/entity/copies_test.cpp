@@ -101,6 +101,8 @@ TEST_CASE("a new partition survives the loss of its first node [INV-KEEP-18]",
   c.settle();
   auto probes = c.host<recorder>({1});
   c.run_until([&] { return probes.owner(0).has_value(); });
+  c.run_for(1ms
+            * GENERATE(0, 10, 20, 40, 80)); // it runs before it has replicas
   c.crash(probes.owner(0).value());
   CHECK(c.call<recorder>("k", step(1)).get());
 }

@@ -192,6 +192,23 @@ TEST_CASE("backups: every cut restores whole [INV-STORE-4]", "[sim][entity]") {
   CHECK(2 * during_splits + 1 >= seeds.size());
 }
 
+TEST_CASE("backups: a cut fails if a split advances meanwhile",
+          "[sim][entity]") {
+  using troupe::backup::cut_coordinator;
+  using phase = cut_coordinator::phase;
+  troupe::node_id node{1};
+  troupe::backup::region_growths growths{{troupe::region_id{1}, {}}};
+  cut_coordinator cut{{{node}, {}, growths}};
+  for (auto step : {phase::probing, phase::holding, phase::releasing})
+    cut.receive(node, step, {.map_version = 7});
+  cut.see_map(6, growths); // too old to tell
+  bool advances = GENERATE(false, true);
+  if (advances)
+    growths.begin()->second.phase = troupe::split_phase::copying;
+  cut.see_map(7, growths);
+  CHECK(cut.current() == (advances ? phase::failed : phase::done));
+}
+
 TEST_CASE("clients: calls take effect once, and watchers see committed states",
           "[sim][entity]") {
   std::size_t steps = 0;
