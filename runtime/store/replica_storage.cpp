@@ -111,9 +111,10 @@ static state_on_disk read_state(replication::entry_id last, F read) try {
   return {{}, error.what()};
 }
 
+static constexpr std::uint64_t handed_over_bytes_max = 1u << 30;
+
 state_on_disk replica_storage::load(partition_key key) const {
   return read_state(last(key), [&] {
-    constexpr std::uint64_t handed_over_bytes_max = 1u << 30;
     auto image = image_of(key);
     if (applier() && applier()->has_entities(key))
       each_piece(image.stream(), [](auto& piece) {
