@@ -87,6 +87,12 @@ foreach(kind unit transcript actor sim model chaos)
     if(kind STREQUAL chaos)
       set(command ${launch_nodes} $<TARGET_FILE:${kind}_${name}> ${chaos_tier})
     endif()
+    if(${kind}_${name} STREQUAL actor_durable) # the longest test runs in two halves
+      add_test(NAME actor_durable_rest COMMAND ${command} "~durable:*")
+      set_tests_properties(actor_durable_rest PROPERTIES
+        LABELS actor TIMEOUT ${time_limit} SKIP_RETURN_CODE 77 COST 2000)
+      list(APPEND command "durable:*")
+    endif()
     add_test(NAME ${kind}_${name} COMMAND ${command}
              WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
     set_tests_properties(${kind}_${name} PROPERTIES

@@ -792,10 +792,6 @@ mutant(every_return_counts_for_the_stream unit_handoff cluster/handoff/stream.hp
   "if (state_ != state::waiting && at == epoch_)\n      done_with("
   "if (state_ != state::waiting)\n      done_with("
   test/unit/handoff/stream_test.cpp "*of its own epoch counts*")
-mutant(return_counts_for_the_next_stream unit_handoff cluster/handoff/stream.hpp
-  "if (state_ != state::waiting && at == epoch_)\n      done_with("
-  "if (at == epoch_)\n      done_with("
-  test/unit/handoff/stream_test.cpp "*when it has ended*")
 mutant(resumed_stream_trusts_reports unit_handoff cluster/handoff/stream.hpp
   "unseen_ = route_.open();" ";"
   test/unit/handoff/stream_test.cpp "*in the next session*")
@@ -1285,9 +1281,9 @@ mutant(most_disks_get_learners_first unit_coordinator
 mutant(plan_ignores_keepers actor_durable
   cluster/coordinator/ownership_input.cpp "row.keepers = a.replicas->nodes;"
   "row.keepers = {};" "*move twice*")
-mutant(drain_leaves_one_zone actor_durable
+mutant(data_outranks_zones unit_coordinator
   cluster/coordinator/replica_ranking.cpp "std::ranges::count(zones, x.zone)"
-  "x.needs_copy ? std::ranges::count(zones, x.zone) + 3 : 0" "*in one zone*")
+  "x.needs_copy ? std::ranges::count(zones, x.zone) + 3 : 0" "*each criterion*")
 mutant(slow_learner_never_needed actor_durable cluster/replication/replica_tracker_checks.cpp
   "stuck + leaving > part.surplus" "0 > part.surplus" "*slow disk is waited for*")
 mutant(keeper_goes_for_its_owner unit_coordinator

@@ -366,7 +366,10 @@ TEST_CASE(
   c.isolate(4);
   c.run_until([&] { return !keeps_any(bank, 4); }, 10min);
   deposit(bank, 0);
-  c.drain(3); // what it owns gets owners that never knew of the other one
+  for (partition_id p = 0; p < bank.partitions(); ++p) // new owners never knew
+    bank.move(p, (*bank.owner(p) + 1) % 4);
+  c.run_for(5s);
+  c.drain(3);
   c.heal();
   c.settle();
   c.run_for(70s);

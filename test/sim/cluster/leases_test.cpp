@@ -34,7 +34,9 @@ void keep_busy(cluster& c, sim_node& n) {
 TEST_CASE("[P1] a node cut off with a slow clock has stopped before fast ones "
           "start its partitions elsewhere",
           "[sim][scenario]") {
-  cluster c{bad_clocks(100ms)};
+  auto options = bad_clocks(100ms);
+  options.settings.heartbeat = 1ms * GENERATE(100, 20); // 20 leaves less slack
+  cluster c{options};
   auto& cut = c.w.node(4);
   keep_busy(c, cut);
   c.w.run_for(200ms);
