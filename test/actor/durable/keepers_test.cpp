@@ -369,8 +369,9 @@ TEST_CASE(
   for (partition_id p = 0; p < bank.partitions(); ++p) // new owners never knew
     bank.move(p, (*bank.owner(p) + 1) % 4);
   c.run_for(5s);
-  c.drain(3);
   c.heal();
+  c.run_for(800ms);        // it is up, and no plan has given it replicas yet
+  c.drain(GENERATE(3, 4)); // if 3 drains, node 4 gets replicas back
   c.settle();
   c.run_for(70s);
   for (partition_id p = 0; p < bank.partitions(); ++p)
