@@ -10,6 +10,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time dial_time_max = 5s;
+/// While other seeds have not had their turn.
+constexpr time first_dial_time_max = 2s;
+/// After a longer gap between ticks, frames may be waiting to be read.
+constexpr time own_pause = 500ms;
 /// A link that ends sooner counts as a failed attempt.
 constexpr time stable_time = 1s;
 
@@ -91,6 +95,7 @@ v1::Request& link_table::add_request(link_id id, open_request request) {
     if (to.frame_bytes >= protocol::frame_bytes_full)
       send_frame(id, to);
   }
+  to.watches += request.is == open_request::kind::watch ? 1 : 0;
   to.open.emplace_hint(to.open.end(), ++last_request_, request);
   auto& added = *frame_of(to).add_requests();
   added.set_id(last_request_);
@@ -104,8 +109,10 @@ void link_table::resume_watch(link_id id, std::uint64_t request) {
 }
 
 void link_table::cancel_watch(link_id id, std::uint64_t request) {
-  if (is_usable(id) && links_.at(id).open.erase(request) > 0)
+  if (is_usable(id) && links_.at(id).open.erase(request) > 0) {
     links_.at(id).cancel.push_back(request);
+    --links_.at(id).watches;
+  }
 }
 
 void link_table::flush(time now) {
@@ -191,6 +198,7 @@ bool link_table::welcome(time now, link_id id, const v1::Welcome& hello,
   caller_ = hello.caller();
   from.now = stage::open;
   from.node = hello.node_id();
+  from.patience = 1ms * hello.patience_ms();
   by_node_.emplace(from.node, id);
   if (is_seed(id))
     refusal_ = {};
@@ -204,8 +212,11 @@ link_table::take_request(link_id id, const v1::Response& response) {
   if (found == open.end())
     return std::nullopt;
   auto request = found->second;
-  if (request.is != open_request::kind::watch || !response.has_state())
+  bool is_watch = request.is == open_request::kind::watch;
+  if (!is_watch || !response.has_state()) {
     open.erase(found);
+    links_.at(id).watches -= is_watch ? 1 : 0;
+  }
   return request;
 }
 
@@ -250,12 +261,45 @@ void link_table::drop(time now, link_id id, const failure& why,
   out_.close(id);
 }
 
+// The patience doubles with each departure, because the network may only be
+// slow.
+bool link_table::is_overdue(time now, const link& one) const {
+  return one.now == stage::open && one.patience > time{}
+         && now - std::max(one.heard_at, one.idle_at) >= entities::backoff(
+                departures_.failures + 1, one.patience, protocol::silence_max);
+}
+
+// The link stays for the requests that cannot be repeated.
+void link_table::leave_silent(time now, link_id id, lost_requests& lost) {
+  const failure why{errc::no_owner, "the node does not respond", {}};
+  retire(now, id, why);
+  auto& from = links_.at(id);
+  std::erase_if(from.open, [&](auto& one) {
+    if (one.second.is_repeatable)
+      lost.push_back({one.second, errc::outcome_unknown,
+                      from.address + ": " + why.detail});
+    return one.second.is_repeatable;
+  });
+  departures_ = {departures_.failures + 1, now + 2 * protocol::silence_max};
+}
+
 void link_table::tick(time now, lost_requests& lost) {
+  bool has_paused = now - std::exchange(ticked_at_, now) > own_pause;
+  if (now >= departures_.next_at)
+    departures_.failures = 0;
   for (auto next = links_.begin(); next != links_.end();) {
     auto& [id, one] = *next++;
-    if (now - one.heard_at
-        >= (one.now == stage::dialing ? dial_time_max : protocol::silence_max))
+    if (has_paused || one.open.size() == one.watches)
+      one.idle_at = now;
+    bool has_other_seeds = is_seed(id) && !has_paused
+                           && seed_attempts_.failures + 1 < seeds_.size();
+    time limit = one.now != stage::dialing ? protocol::silence_max
+                 : has_other_seeds         ? first_dial_time_max
+                                           : dial_time_max;
+    if (now - one.heard_at >= limit)
       drop(now, id, {errc::no_owner, "the node does not respond", {}}, lost);
+    else if (is_overdue(now, one))
+      leave_silent(now, id, lost);
   }
 }
 

@@ -22,6 +22,7 @@ struct open_request {
   kind is{};
   std::string_view region{};
   std::uint64_t subject = 0; // the id of the batch, call or watch
+  bool is_repeatable = true; // after an unknown outcome
 };
 
 /// A request that will get no response.
@@ -100,6 +101,9 @@ private:
     stage now = stage::dialing;
     time dialed_at{};
     time heard_at{};
+    time patience{};         // from its welcome; 0: none
+    time idle_at{};          // the last time that no response was due
+    std::size_t watches = 0; // among the open requests
     bool has_sent_id = false;
     std::map<std::uint64_t, open_request> open{};
     std::vector<std::uint64_t> resume{};
@@ -119,6 +123,8 @@ private:
   void send_frame(link_id id, link& to);
   bool welcome(time now, link_id id, const v1::Welcome& hello,
                lost_requests& lost);
+  bool is_overdue(time now, const link& one) const;
+  void leave_silent(time now, link_id id, lost_requests& lost);
   void retire(time now, link_id id, const failure& why);
 
   const std::string client_id_;
@@ -131,6 +137,8 @@ private:
   std::map<std::uint64_t, attempts> host_attempts_;
   link_id seed_link_ = 0; // dialing or open
   attempts seed_attempts_;
+  time ticked_at_{};
+  attempts departures_; // from silent nodes; `next_at` ends the series
   std::size_t next_seed_ = 0;
   link_id last_link_ = 0;
   std::uint64_t last_request_ = 0;

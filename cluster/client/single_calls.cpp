@@ -49,7 +49,8 @@ void single_calls::send(time now, link_id link, std::uint64_t id) {
   auto& [request, deadline] = one.call;
   auto& invoke =
       *links_
-           .add_request(link, {open_request::kind::single, one.lane.first, id})
+           .add_request(link, {open_request::kind::single, one.lane.first, id,
+                               one.is != kind::actor})
            .mutable_invoke();
   auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - now);
   invoke.set_timeout_ms(

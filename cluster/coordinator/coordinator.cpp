@@ -52,13 +52,20 @@ void coordinator::heard(boot_time now, node_id from, incarnation started,
   if (node->liveness != liveness::up)
     return;
   replicas_.heard(now, from, facts);
-  if (facts.full() != view_.reports.of(from).full)
+  if (auto& last = view_.reports.of(from);
+      last.full != facts.full() || (last.stays_tight && !facts.little_room()))
     for (auto& [id, region] : map.regions())
       if (region.settings.durable() && region.has_host(from))
         ownership_.replan(id, now);
   note_memory(from, facts, map);
   if (view_.reports.heard(from, applied, facts, map))
     ownership_.drop_idle_times();
+}
+
+void coordinator::link_checked(boot_time now, link_checks::pair ends,
+                               boot_time asked_at) {
+  view_.links.passed(now, ends, asked_at);
+  ownership_.drop_idle_times();
 }
 
 // Now it may have partitions of these.
@@ -95,6 +102,17 @@ void coordinator::took(boot_time time, std::size_t rows) {
 }
 
 // -- what there is to do ------------------------------------------------------
+
+std::set<node_id> coordinator::expected_back(boot_time now,
+                                             const shard_map& map) const {
+  std::set<node_id> out;
+  for (auto [id, since] : view_.away.down)
+    if (auto* node = map.node(id);
+        node && now - since < view_.settings.voter_grace
+        && !(node->stopped && node->intent == intent::drain))
+      out.insert(id);
+  return out;
+}
 
 bool coordinator::has_work() const {
   return !commands_.waiting.empty() || membership_.has_work()

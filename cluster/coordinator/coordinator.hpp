@@ -92,6 +92,11 @@ public:
   void acknowledges(node_id node, boot_time now) {
     view_.detector.acknowledges(node, now);
   }
+  /// See `link_checks`.
+  std::vector<link_checks::pair> take_link_checks() {
+    return view_.links.take_due();
+  }
+  void link_checked(boot_time now, link_checks::pair ends, boot_time asked_at);
   /// Facts between two heartbeats.
   void told(node_id from, const proto::Facts& facts, const shard_map& map);
   /// The node begins nothing any more: its lease needs no waiting for.
@@ -153,6 +158,9 @@ public:
     return ownership_.starts_that_failed();
   }
   /// No node has come, and no region changed, for a while.
+  /// Nodes that have been down for less than `voter_grace`, and have not
+  /// drained and stopped.
+  std::set<node_id> expected_back(boot_time now, const shard_map& map) const;
   bool is_settled(boot_time now) const { return view_.is_settled(now); }
 
   const stopped_nodes& stopped() const { return view_.stopped; }
@@ -182,6 +190,9 @@ private:
                        const placement_plan&, const shard_map&);
 
   void add_requests(entry_builder&);
+  bool refuses_for_link(const entry_builder& b, const queued_command& what);
+  void refuse_without_link(command_origin from, node_id target, node_id other,
+                           const shard_map& map);
   bool is_early(const entry_builder&, queued_command&);
   void refuse_without_state(command_origin from, const proto::PartitionRow&,
                             const shard_map&);

@@ -30,6 +30,8 @@ void drop_outdated(proto::Keep& wishes, const shard_map& map) {
   rows.erase(std::remove_if(rows.begin(), rows.end(), is_outdated), rows.end());
 }
 
+constexpr boot_time move_patience = std::chrono::seconds{3};
+
 } // namespace
 
 std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
@@ -63,15 +65,17 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
 // the asker gives up. For a large partition, the asker is answered, and the
 // move goes on waiting.
 bool coordinator::is_early(const entry_builder& b, queued_command& what) {
-  constexpr boot_time patience = std::chrono::seconds{3};
   if (!what.command.has_pause())
     return false;
   auto& row = what.command.pause().rows(0);
   auto* a = b.map.find(key_of(row));
   what.since = what.since.value_or(b.now);
-  bool is_late = b.now - *what.since >= patience;
-  if (!a || a->stage != stage::running || a->epoch.value != row.epoch()
-      || (is_late && !replicas_.is_too_large_to_hand_over(b, key_of(row)))
+  bool is_late = b.now - *what.since >= move_patience;
+  if (!a || a->stage != stage::running || a->epoch.value != row.epoch())
+    return false;
+  if (!view_.has_link(b.now, a->owner, node_id{row.node()}))
+    return true;
+  if ((is_late && !replicas_.is_too_large_to_hand_over(b, key_of(row)))
       || !replicas_.awaits_replica(b, key_of(row), node_id{row.node()}))
     return false;
   if (is_late && what.from.id != 0) {
@@ -93,6 +97,30 @@ static bool is_hopeless(const entry_builder& b, const queued_command& what) {
              && b.now - *what.since > std::chrono::minutes{1});
 }
 
+// Its asker would give up soon, without learning the cause.
+bool coordinator::refuses_for_link(const entry_builder& b,
+                                   const queued_command& what) {
+  if (!what.since || what.is_accepted_move()
+      || b.now - *what.since < move_patience)
+    return false;
+  auto& row = what.command.pause().rows(0);
+  auto* a = b.map.find(key_of(row));
+  if (!a || a->stage != stage::running
+      || view_.has_link(b.now, a->owner, node_id{row.node()}))
+    return false;
+  refuse_without_link(what.from, node_id{row.node()}, a->owner, b.map);
+  return true;
+}
+
+void coordinator::refuse_without_link(command_origin from, node_id target,
+                                      node_id other, const shard_map& map) {
+  commands_.answer(
+      from, errc::conflict,
+      "'" + map.name_of(target) + "' has no link to '" + map.name_of(other)
+          + "', and cannot run the partition without one",
+      "choose another node, or check the logs of both nodes for the cause");
+}
+
 // Of two moves of one partition the first holds; a node that is about to leave
 // gets nothing any more.
 void coordinator::add_requests(entry_builder& b) {
@@ -102,7 +130,7 @@ void coordinator::add_requests(entry_builder& b) {
     return x.has_node_down() || x.has_node_left();
   });
   for (auto& one : std::exchange(commands_.waiting, {})) {
-    if (is_hopeless(b, one))
+    if (is_hopeless(b, one) || refuses_for_link(b, one))
       continue;
     // A quarantined partition may have a state: who has it? It begins without
     // only if somebody says so.

@@ -368,11 +368,7 @@ void coordinator::on_move(boot_time now, command_origin from,
   if (a.stage == stage::running)
     if (auto other = view_.reports.missing_link(
             map, {region->id, what.partition()}, target->id))
-      return commands_.answer(
-          from, errc::conflict,
-          "'" + what.to() + "' has no link to '" + map.name_of(other)
-              + "', and cannot run the partition without one",
-          "choose another node, or check the logs of both nodes for the cause");
+      return refuse_without_link(from, target->id, other, map);
   std::erase_if(commands_.waiting, [&](const queued_command& earlier) {
     return earlier.is_accepted_move()
            && key_of(earlier.command.pause().rows(0))

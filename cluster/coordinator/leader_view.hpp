@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <troupe/cluster/coordinator/failure_detector.hpp>
+#include <troupe/cluster/coordinator/link_checks.hpp>
 #include <troupe/cluster/coordinator/load_table.hpp>
 #include <troupe/cluster/coordinator/named_keys.hpp>
 #include <troupe/cluster/coordinator/node_reports.hpp>
@@ -29,6 +30,15 @@ struct leader_view {
   bool suspected(node_id id, boot_time now, const shard_map& map) const {
     auto* node = map.node(id);
     return node && detector.suspected(id, now, node->lease + node->margin);
+  }
+
+  /// Whether a move between the two may begin. Earlier releases cannot prove a
+  /// link.
+  bool has_link(boot_time now, node_id owner, node_id target) {
+    return owner == target
+           || std::min(reports.level_of(owner), reports.level_of(target))
+                  < map_level_link_checks
+           || links.is_proven(now, {owner, target});
   }
 
   bool is_settled(boot_time now) const {
@@ -74,6 +84,7 @@ struct leader_view {
   cluster_settings settings;
   failure_detector detector;
   node_reports reports;
+  link_checks links{settings};
   load_table load;
   partitions_under_way under_way;
   stopped_nodes stopped;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <troupe/cluster/coordinator/unreachable_replica.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/handoff/fact_number.hpp>
 #include <troupe/cluster/replication/leftover_replica.hpp>
 
@@ -55,6 +55,7 @@ bool node_reports::heard(node_id from, log_index applied,
   last.low_on_space = facts.little_room();
   last.repairs = facts.repairs();
   last.full = facts.full();
+  last.stays_tight = last.full || (last.stays_tight && last.low_on_space);
   last.outages = from_proto(facts.outages());
   std::map<node_id, std::uint32_t> lingering;
   for (auto& [to, partitions] : facts.lingering())
@@ -135,16 +136,20 @@ node_id node_reports::missing_link(const shard_map& map, partition_key key,
                                    node_id to) const {
   auto& region = *map.region(key.region);
   auto& a = region.partitions[key.partition];
-  if (are_disconnected(a.owner, to) && !(a.replicas && a.replicas->has(to)))
+  if (are_disconnected(a.owner, to))
     return a.owner;
-  if (!region.settings.durable() || of(to).outages.empty())
+  if (!a.replicas || of(to).outages.empty())
     return {};
-  return unreachable_replica(
-      map, key, [&](node_id id) { return are_disconnected(id, to); });
+  auto missing = a.replicas->nodes;
+  auto disks = missing.size() + (a.replicas->has(to) ? 0 : 1);
+  std::erase_if(missing, [&](node_id id) { return !are_disconnected(id, to); });
+  return missing.empty() || disks - missing.size() >= map.replicas_min(region)
+             ? node_id{}
+             : missing.front();
 }
 
-node_id node_reports::connected_replica(const shard_map& map,
-                                        partition_key key) const {
+node_id node_reports::other_replica(const shard_map& map,
+                                    partition_key key) const {
   auto& region = *map.region(key.region);
   auto& a = region.partitions[key.partition];
   if (!a.replicas)
@@ -154,7 +159,6 @@ node_id node_reports::connected_replica(const shard_map& map,
   auto all = a.replicas->nodes;
   std::erase_if(all, [&](node_id id) {
     return id == a.target || !placement.may_own(id, key.partition)
-           || missing_link(map, key, id)
            || !(holds(id) || of(id).told.all() < a.version);
   });
   auto best = std::ranges::min_element(all, {}, [&](node_id id) {

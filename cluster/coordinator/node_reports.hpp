@@ -39,6 +39,7 @@ public:
     outage_set outages;
     bool low_on_space = false; // too low for optional replicas
     bool full = false;         // durable partitions cannot persist there
+    bool stays_tight = false;  // it was full, and has been low on space since
     bool repairs = false;      // entity partitions would wait to start there
     memory_use memory;
 
@@ -89,7 +90,7 @@ public:
   }
   bool lacks_disk_or_memory(node_id node,
                             const region_record& for_region) const {
-    return lacks_disk_space(node, for_region)
+    return (for_region.settings.durable() && of(node).stays_tight)
            || of(node).memory.is_near_limit();
   }
 
@@ -97,14 +98,14 @@ public:
     return of(x).outages.contains({x, y}) || of(y).outages.contains({y, x});
   }
   /// A node that `to` cannot reach but needs in order to take over the
-  /// partition: the owner for its state, or a host for enough replicas. None if
-  /// no such link is missing.
+  /// partition: the owner for its state, or a replica that commits need. None
+  /// if no such link is missing.
   node_id missing_link(const shard_map& map, partition_key key,
                        node_id to) const;
-  /// An in-sync replica, if any, that could own the unassigned partition and
-  /// has all the links it needs. One that has reported holding the state is
+  /// An in-sync replica, if any, that could own the unassigned partition.
+  /// One that has reported holding the state is
   /// preferred to one that has yet to report.
-  node_id connected_replica(const shard_map& map, partition_key key) const;
+  node_id other_replica(const shard_map& map, partition_key key) const;
   /// Zero if the node has not reported its feature version.
   std::uint32_t level_of(node_id node) const;
 

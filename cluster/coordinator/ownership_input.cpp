@@ -38,7 +38,7 @@ std::set<node_id> ownership_planner::keyless(const region_record& region,
 }
 
 // Hosts that lack disk space or memory, if others suit all partitions as well.
-// They keep their partitions, which still answer.
+// They get no more partitions, and a full disk also gives up those that it has.
 std::set<node_id>
 ownership_planner::without_capacity(const region_record& region,
                                     const shard_map& map,
@@ -74,6 +74,9 @@ ownership_planner::input_for(const region_record& region, const shard_map& map,
   auto keyless = this->keyless(region, map);
   auto full = without_capacity(region, map, keyless);
   auto keeping = full; // what they have
+  std::erase_if(keeping, [&](node_id id) {
+    return view_.reports.lacks_disk_space(id, region);
+  });
   for (auto& [id, node] : map.nodes()) {
     if (node.intent == intent::restart)
       keeping.insert(id);

@@ -294,19 +294,9 @@ std::uint32_t ownership_planner::add_assignments(
                   ? elsewhere(b, region, run, key, owners[p], failed_at)
                   : owners[p];
     if (region.settings.entities && view_.reports.of(to).is_filling_store(key))
-      if (auto other = view_.reports.connected_replica(b.map, key);
+      if (auto other = view_.reports.other_replica(b.map, key);
           other && view_.reports.holder_of(key, a, other) == other)
         to = other;
-    if (auto other = view_.reports.missing_link(b.map, key, to)
-                         ? view_.reports.connected_replica(b.map, key)
-                         : node_id{}) {
-      if (view_.reports.holder_of(key, a, other)
-          != other) { // it has yet to report
-        leave();
-        continue;
-      }
-      to = other;
-    }
     // It would delay the shutdown of the node that has just abandoned it.
     if (auto* node = b.map.node(to); node && node->intent != intent::none
                                      && is_stuck(b.map, key, view_.stopped)) {
@@ -432,7 +422,7 @@ ownership_planner::add_moves(entry_builder& b, const region_record& region,
                || view_.reports.missing_link(b.map, key, x) || repairs(x);
       });
     if ((repairs(to) && !drained) || view_.reports.missing_link(b.map, key, to)
-        || !has_memory_for(b, key, to)) {
+        || !has_memory_for(b, key, to) || !view_.has_link(b.now, source, to)) {
       again = std::min<boot_time>(again, b.now + view_.settings.heartbeat);
       return true;
     }
@@ -451,7 +441,9 @@ ownership_planner::add_moves(entry_builder& b, const region_record& region,
       return true;
     b.moves->add(source, to, {.moves = 1});
     bool wished = fit_of(region, p, b.map.node(to)) < fit_of(region, p, from);
-    std::string cause = drained          ? "drain"
+    std::string cause = drained ? "drain"
+                        : view_.reports.lacks_disk_space(source, region)
+                            ? "disk full"
                         : !asked.empty() ? asked
                         : wished         ? "wish"
                                          : "balance";

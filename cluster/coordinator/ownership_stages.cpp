@@ -246,7 +246,8 @@ ownership_planner::way_out_of(const entry_builder& b, partition_key key,
     return way_out::none;
   if (!a.awaits_restart()) {
     auto* target = b.map.node(a.target);
-    if (!target || target->liveness != liveness::up)
+    if (!target || target->liveness != liveness::up
+        || view_.reports.are_disconnected(a.owner, a.target))
       return way_out::back;
     if (!late) // who asks to leave does not wait as long
       return membership_.is_leaving(a.target)

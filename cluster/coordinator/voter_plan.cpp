@@ -62,9 +62,13 @@ public:
              && node.intent == intent::none;
     });
   }
-  std::size_t voters_wanted() const {
+  std::size_t voters_wanted(const std::set<node_id>& expected = {}) const {
     auto nodes = std::ranges::count_if(map_.nodes(),
                                        [&](auto& x) { return fit(x.first); });
+    if (members_.voters.size() >= 5)
+      nodes += std::ranges::count_if(members_.voters, [&](node_id id) {
+        return expected.contains(id) && !goes(id);
+      });
     return nodes >= 5 && !lopsided_ ? 5 : 3;
   }
   std::size_t fit_voters() const {
@@ -207,7 +211,8 @@ std::optional<member_change>
 next_member_change(const shard_map& map, const raft::configuration& members,
                    node_id leader, const std::set<node_id>& caught_up,
                    const std::set<node_id>& leaving,
-                   const std::set<node_id>& silent, bool settled) {
+                   const std::set<node_id>& silent, bool settled,
+                   const std::set<node_id>& expected) {
   if (members.joint())
     return std::nullopt;
   auto& voters = members.voters;
@@ -219,7 +224,7 @@ next_member_change(const shard_map& map, const raft::configuration& members,
   for (auto id : members.learners)
     if (group.goes(id))
       return member_change{change_op::remove, id};
-  auto target = group.voters_wanted();
+  auto target = group.voters_wanted(expected);
   auto good = group.fit_voters();
   std::optional<node_id> candidate; // from the zone with the fewest voters
   for (auto id : members.learners)

@@ -20,13 +20,16 @@ namespace troupe {
 ///       `silent`: voters that are suspected: nobody goes who would leave it
 ///       to them.
 ///       `settled`: nodes have had the time to say what they host.
+///       `expected`: nodes that are down, and may soon return. Five voters do
+///       not shrink to three for their sake. [INV-COORD-15]
 /// Out:  nothing if the group is as it should be, or if the one change left
 ///       would remove the leader itself: it must hand over first.
 std::optional<raft::member_change>
 next_member_change(const shard_map& map, const raft::configuration& members,
                    node_id leader, const std::set<node_id>& caught_up,
                    const std::set<node_id>& leaving,
-                   const std::set<node_id>& silent = {}, bool settled = true);
+                   const std::set<node_id>& silent = {}, bool settled = true,
+                   const std::set<node_id>& expected = {});
 
 /// If such a voter leaves, it loses its vote only when a fourth one has one.
 bool is_one_of_three(const raft::configuration& members, node_id id);

@@ -106,7 +106,7 @@ public:
   };
   void failed(partition_key key, epoch at, std::string why,
               end how = end::died);
-  enum class lack : std::uint8_t { none, links, room, replicas, rows };
+  enum class lack : std::uint8_t { none, room, replicas, rows };
   /// A durable one cannot have anything kept from here: its actor is killed,
   /// and then it is said to have failed. [INV-HOST-9]
   void steps_down(partition_key key, lack why);

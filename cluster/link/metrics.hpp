@@ -25,6 +25,8 @@ struct metrics {
   std::uint64_t sends_overloaded = 0; // refused to local senders
   std::uint64_t writes = 0;           // batches handed to the system
   std::uint64_t direct_writes = 0;    // of those, by senders themselves
+  std::uint64_t relayed_bytes = 0;    // passed on for other nodes
+  std::uint64_t relay_overflows = 0;  // frames dropped at `relay_bytes_max`
 
   std::uint64_t connections_opened = 0; // handshake complete
   std::uint64_t connections_closed = 0; // of those

@@ -81,12 +81,14 @@ send_result outbox::judge(frame_class how, std::size_t size) const {
   if (size > (is_users(how) ? settings_->frame_bytes_max
                             : settings_->received_frame_bytes_max))
     return send_result::too_large;
-  if (how == frame_class::control) {
+  if (how == frame_class::control || how == frame_class::relay) {
     if (!connected_)
       return send_result::not_connected;
-    return control_bytes_ + wire_size(size) > settings_->control_bytes_max
-               ? send_result::overloaded
-               : send_result::accepted;
+    bool fits =
+        how == frame_class::control
+            ? control_bytes_ + wire_size(size) <= settings_->control_bytes_max
+            : relay_bytes_ + wire_size(size) <= settings_->relay_bytes_max;
+    return fits ? send_result::accepted : send_result::overloaded;
   }
   return data_bytes_ + wire_size(size) > room_for(
              how, settings_->unacknowledged_bytes_max, reserved_bytes_)
@@ -104,6 +106,11 @@ send_result outbox::append(const outgoing_frame& x, chunk_ptr laid_out) {
     control_bytes_ += wire_size(x.size);
     ++counters_.control_frames;
     counters_.control_bytes += x.size;
+    return send_result::accepted;
+  }
+  if (x.how == frame_class::relay) {
+    append_to(relay_, x);
+    relay_bytes_ += wire_size(x.size);
     return send_result::accepted;
   }
   if (is_large(x))
@@ -175,7 +182,8 @@ void outbox::disconnect() {
       counters_.control_dropped += !header.more();
     });
   control_.clear();
-  control_bytes_ = 0;
+  relay_.clear();
+  control_bytes_ = relay_bytes_ = 0;
 }
 
 void outbox::take_back(batch& out) {
@@ -189,7 +197,9 @@ void outbox::collect(batch& out, const signals& what) {
   if (!connected_)
     return;
   out.slices.emplace_back(); // for the signals
-  collect_control(out);
+  // [INV-DETOUR-2]
+  control_bytes_ -= take_runs(control_, settings_->batch_bytes_max, out);
+  relay_bytes_ -= take_runs(relay_, settings_->batch_bytes_max, out);
   collect_data(out);
   std::size_t head = 0;
   bool speaks = what.ack_due || what.ping_due || out.bytes > 0;
@@ -216,17 +226,18 @@ void outbox::collect(batch& out, const signals& what) {
   counters_.writes += !out.empty();
 }
 
-void outbox::collect_control(batch& out) {
+std::size_t outbox::take_runs(run_queue& from, std::size_t bytes_max,
+                              batch& out) {
   std::size_t bytes = 0;
-  while (!control_.empty() && bytes < settings_->batch_bytes_max) {
-    auto x = std::move(control_.front());
-    control_.pop_front();
+  while (!from.empty() && bytes < bytes_max) {
+    auto x = std::move(from.front());
+    from.pop_front();
     bytes += x.size();
     out.slices.emplace_back(x.data(), x.size());
     out.chunks.push_back(std::move(x.in));
   }
-  control_bytes_ -= bytes;
   out.bytes += bytes;
+  return bytes;
 }
 
 void outbox::collect_data(batch& out) {
@@ -278,7 +289,8 @@ void outbox::recycle(chunk_ptr x) {
 }
 
 bool outbox::idle() const {
-  return control_bytes_ == 0 && last_ == acknowledged_ && large_.empty();
+  return control_bytes_ == 0 && relay_bytes_ == 0 && last_ == acknowledged_
+         && large_.empty();
 }
 
 } // namespace troupe::link

@@ -120,7 +120,8 @@ private:
   void each_untaken(
       function_ref<void(const run&, const piece_header&, std::string_view)> f)
       const;
-  void collect_control(batch& out);
+  static std::size_t take_runs(run_queue& from, std::size_t bytes_max,
+                               batch& out);
   void collect_data(batch& out);
   void recycle(chunk_ptr x);
 
@@ -131,11 +132,13 @@ private:
 
   run_queue data_;     // numbered, from the first not acknowledged on
   run_queue control_;  // not yet written
+  run_queue relay_;    // the same
   large_frames large_; // not yet numbered
 
   std::size_t data_bytes_ = 0;     // not acknowledged, with headers
   std::size_t reserved_bytes_ = 0; // of them, at least
   std::size_t control_bytes_ = 0;
+  std::size_t relay_bytes_ = 0;
 
   std::size_t cursor_run_ = 0; // where the next data batch begins
   std::size_t cursor_offset_ = 0;

@@ -18,6 +18,7 @@ piece_writer::piece_writer(const outgoing_frame& x)
     : parts_(x.payload),
       left_(x.size),
       header_{.type = x.how == frame_class::control ? piece_type::control
+                      : x.how == frame_class::relay ? piece_type::relay
                                                     : piece_type::data,
               .kind = x.kind,
               .flags = flag_first} {

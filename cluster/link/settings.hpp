@@ -19,9 +19,11 @@ struct settings {
   std::size_t frame_bytes_max = 16 << 20;          // payload; see is_users
   std::size_t unacknowledged_bytes_max = 64 << 20; // data lane, one link
   std::size_t control_bytes_max = 32 << 20;        // control lane, one link
-  std::size_t chunk_bytes = 128 << 10;             // unit of memory
-  std::size_t spare_chunks_max = 32;               // kept for reuse, one link
-  std::size_t batch_bytes_max = 256 << 10;         // of each lane in one write
+  std::size_t relay_bytes_max = 16 << 20; // of detours, waiting for one link
+  std::size_t tunnel_window_bytes = 512 << 10; // in flight, each way
+  std::size_t chunk_bytes = 128 << 10;         // unit of memory
+  std::size_t spare_chunks_max = 32;           // kept for reuse, one link
+  std::size_t batch_bytes_max = 256 << 10;     // of each lane in one write
   std::size_t read_buffer_bytes = 128 << 10;
   std::size_t introduction_bytes_max = 1 << 20; // request and answer each
 
@@ -42,6 +44,11 @@ struct settings {
   std::chrono::milliseconds backoff_max{1000};
   std::chrono::milliseconds refused_backoff{1000};
   std::chrono::milliseconds goodbye_timeout{500}; // after stop's own deadline
+
+  // A peer that does not answer for `detour_after` is sought through others.
+  // The link returns once the direct path has worked for `direct_after`.
+  std::chrono::milliseconds detour_after{200};
+  std::chrono::milliseconds direct_after{5000};
 
   std::size_t introductions_max = 64; // at a time, each way
   std::size_t handshakes_max = 256;   // connections that are nobody's yet

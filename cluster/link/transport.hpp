@@ -55,6 +55,9 @@ public:
   /// does, nothing else may be returned.
   virtual deferred_work* on_pause() { return nullptr; }
 
+  /// Just before `on_connected`: the connection leads through this member.
+  /// None: it is direct.
+  virtual void on_path(node_id /*peer*/, node_id /*via*/) {}
   virtual void on_connected(const identity& peer) = 0;
   virtual void on_disconnected(node_id peer, close_reason why) = 0;
 

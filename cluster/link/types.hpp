@@ -32,7 +32,15 @@ enum class frame_order : std::uint64_t {};
 /// when the link is full: answers as much again, and all that is reserved,
 /// which others limit: fences, their answers, returns, states, small answers,
 /// and messages that a router has held.
-enum class frame_class : std::uint8_t { control, data, answer, reserved };
+/// `relay` belongs to the transport: it has one piece, goes between the two
+/// lanes, and is lost with its connection.
+enum class frame_class : std::uint8_t {
+  control,
+  data,
+  answer,
+  reserved,
+  relay
+};
 
 /// Only these are bounded by the sender's `frame_bytes_max`. What goes back, or
 /// is passed on from a log, may be as large as another node was allowed.
@@ -95,11 +103,13 @@ struct identity {
 inline constexpr std::uint32_t protocol_of_sums = 4;
 /// From this one on a node says what is wrong with it when another one asks.
 inline constexpr std::uint32_t protocol_of_inquiries = 5;
+/// From this one on a node relays, and accepts detours.
+inline constexpr std::uint32_t protocol_of_detours = 6;
 
 /// The wire protocols that a node speaks, both ends included.
 struct protocol_range {
   std::uint32_t min = 2;
-  std::uint32_t max = protocol_of_inquiries;
+  std::uint32_t max = protocol_of_detours;
 
   friend bool operator==(protocol_range, protocol_range) = default;
 };

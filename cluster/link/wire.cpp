@@ -60,6 +60,7 @@ std::optional<malformed_reason> check(const piece_header& x, char zero) {
   case piece_type::hello:
   case piece_type::welcome:
   case piece_type::refused:
+  case piece_type::relay:
     if (x.flags != whole || x.kind != 0 || x.number != 0)
       return malformed_reason::flags;
     return std::nullopt;

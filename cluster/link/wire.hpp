@@ -40,6 +40,7 @@ enum class piece_type : std::uint8_t {
   control,
   data,
   goodbye,
+  relay,
 };
 
 inline constexpr std::uint8_t flag_first = 1;

@@ -42,6 +42,9 @@ struct cluster_settings {
   /// A node that has been down for so long is no member any more; started
   /// again, it joins as itself. 0: never.
   std::chrono::milliseconds forget_after{std::chrono::hours{72}};
+  /// One of five voters keeps its vote for so long while it is down, unless
+  /// another node can take it.
+  std::chrono::milliseconds voter_grace{std::chrono::minutes{15}};
   /// How long routers wait for the goodbye of a node that left in order.
   std::chrono::milliseconds farewell{2000};
   /// How long partitions wait for a node that crashed.
@@ -141,6 +144,7 @@ inline cluster_settings adjusted(cluster_settings running,
   running.restart_hands_over = next.restart_hands_over;
   running.rest_grace = next.rest_grace;
   running.forget_after = next.forget_after;
+  running.voter_grace = next.voter_grace;
   running.crash_grace = next.crash_grace;
   running.slow_grace = next.slow_grace;
   running.moves_max = next.moves_max;

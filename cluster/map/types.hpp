@@ -70,6 +70,9 @@ inline constexpr std::uint32_t map_level_queues = 15;
 inline constexpr std::uint32_t map_level_streams = 15;
 /// Provisional replica sets, and splits that can be aborted.
 inline constexpr std::uint32_t map_level_aborts = 15;
+/// Releases that read this level pass on a `LinkCheck`, whatever the map's
+/// level.
+inline constexpr std::uint32_t map_level_link_checks = 15;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

@@ -16,6 +16,7 @@ enum class frame_kind : std::uint8_t {
   snapshot_taken = 7, // proto::SnapshotTaken
   inquiry = 8,        // proto::Inquiry
   findings = 9,       // proto::Findings
+  link_check = 10,    // proto::LinkCheck
 
   // Data lane: once, and in order as `order_of` says.
   message = 16,     // proto::Message

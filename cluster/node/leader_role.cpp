@@ -151,6 +151,20 @@ void leader_role::on(boot_time now, node_id from,
   node_.send(from, frame_kind::command_reply, reply);
 }
 
+// Every node passes a check on, and the last one is the leader that began it.
+void leader_role::on(boot_time now, proto::LinkCheck check) {
+  auto& route = check.route();
+  if (route.size() != 5 || check.hop() < 0)
+    return;
+  while (check.hop() < route.size() && route[check.hop()] == node_.self().value)
+    check.set_hop(check.hop() + 1);
+  if (check.hop() < route.size())
+    node_.send(node_id{route[check.hop()]}, frame_kind::link_check, check);
+  else
+    node_.planner.link_checked(now, {node_id{route[1]}, node_id{route[2]}},
+                               boot_time{check.asked_ns()});
+}
+
 // A leader learns late that it has lost its majority, and an entry that it has
 // logged by then may commit at any later time. [INV-COORD-12]
 void leader_role::take_command(boot_time now, command_origin from,
@@ -175,6 +189,13 @@ bool leader_role::release_commands(boot_time now, std::uint64_t round) {
 void leader_role::propose(boot_time now) {
   auto next = node_.planner.next(now, node_.clock.time_us(now), node_.map,
                                  node_.members());
+  for (auto [owner, target] : node_.planner.take_link_checks()) {
+    proto::LinkCheck check;
+    check.set_asked_ns(now.count());
+    for (auto id : {node_.self(), owner, target, owner, node_.self()})
+      check.add_route(id.value);
+    on(now, check);
+  }
   if (!next)
     return;
   auto bytes =
@@ -218,7 +239,8 @@ void leader_role::change_members(boot_time now) {
       silent.insert(id);
   auto change = next_member_change(node_.map, node_.members(), node_.self(),
                                    caught_up, node_.planner.leaving(), silent,
-                                   node_.planner.is_settled(now));
+                                   node_.planner.is_settled(now),
+                                   node_.planner.expected_back(now, node_.map));
   node_.raft.pursue(change);
   if (change)
     return;

@@ -23,6 +23,7 @@ public:
   void tick(boot_time now, const map_snapshots& snapshots);
   bool is_proposing() const { return proposed_.has_value(); }
 
+  void on(boot_time now, proto::LinkCheck check);
   void on(boot_time now, node_id from, const proto::Heartbeat& beat);
   void on(boot_time now, node_id from, const proto::CommandRequest& request);
   void take_command(boot_time now, command_origin from,

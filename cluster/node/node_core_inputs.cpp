@@ -43,6 +43,8 @@ auto node_core::dispatch(boot_time now, node_id from, frame_kind kind,
     snapshots_.on(now, from, chunk);
   else if (proto::SnapshotTaken taken; is(frame_kind::snapshot_taken, taken))
     snapshots_.on(now, from, taken);
+  else if (proto::LinkCheck check; is(frame_kind::link_check, check))
+    leader_.on(now, std::move(check));
   else
     ++malformed_;
   return due::decisions;

@@ -1,28 +1,9 @@
 #include <troupe/cluster/node/replica_watch.hpp>
 
-#include <troupe/cluster/coordinator/unreachable_replica.hpp>
+#include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
-
-// This node reaches too few replicas, and an equally suitable replica reaches
-// enough.
-bool replica_watch::is_better_linked_elsewhere(partition_key key) const {
-  auto lacks = [&](node_id from) {
-    return unreachable_replica(node_.map, key, [&](node_id to) {
-      return node_.findings.outages.contains({from, to})
-             || node_.findings.outages.contains({to, from});
-    });
-  };
-  auto& region = *node_.map.region(key.region);
-  replica_placement placement{node_.map.nodes(), region};
-  auto could_go_on = [&](node_id id) {
-    return placement.is_as_good(id, node_.self(), key.partition) && !lacks(id);
-  };
-  auto& replicas = region.partitions[key.partition].replicas;
-  return replicas && lacks(node_.self())
-         && std::ranges::any_of(replicas->nodes, could_go_on);
-}
 
 void replica_watch::waits_for_disk(boot_time now, partition_key key,
                                    node_id replica) {
@@ -31,13 +12,8 @@ void replica_watch::waits_for_disk(boot_time now, partition_key key,
   auto [at, is_new] = blocked_.try_emplace({region, replica});
   auto& [event, since, last] = at->second;
   last = now;
-  if (!is_new) {
-    if (now - since >= node_.settings().move_step
-        && node_.findings.outages.contains({node_.self(), replica})
-        && is_better_linked_elsewhere(key))
-      node_.host.steps_down(key, partition_host::lack::links);
+  if (!is_new)
     return;
-  }
   since = now;
   event.set_kind(proto::EVENT_KIND_BLOCKED);
   event.set_node(node_.self().value);

@@ -30,7 +30,6 @@ private:
     boot_time since, last; // the first and the latest report
   };
 
-  bool is_better_linked_elsewhere(partition_key key) const;
   void end_blockages(boot_time now);
   void yield_starts_without_space(boot_time now);
   void report_stranded(boot_time now);

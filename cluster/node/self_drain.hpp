@@ -7,8 +7,8 @@
 
 namespace troupe {
 
-/// Drains a node whose entity store keeps failing, so that healthy replicas
-/// take its partitions, and undrains it once the store has recovered. A node
+/// Drains a node whose disk or entity store keeps failing, so that healthy
+/// replicas take its partitions, and undrains it once it has recovered. A node
 /// that was already draining stays so.
 ///
 /// Threads: none of its own.

@@ -30,6 +30,8 @@ inline constexpr std::size_t open_requests_max = 16384;
 inline constexpr std::size_t watches_max = 16384;
 
 inline constexpr std::chrono::seconds heartbeat_period{3};
+/// While a request other than a watch is open.
+inline constexpr std::chrono::milliseconds busy_heartbeat_period{250};
 inline constexpr std::chrono::seconds silence_max{10};
 
 /// The request has had no effect, and may succeed at another node, or a moment

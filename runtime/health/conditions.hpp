@@ -57,10 +57,16 @@ TROUPE_CONDITION(more_conditions, warning, "{node} names {count} more",
 // -- network and access -------------------------------------------------------
 
 TROUPE_CONDITION(link_down, urgent,
-                 "{node} and {peer} are up, but have no link: messages from "
+                 "{node} and {peer} are up, but have no link, and no other "
+                 "node can relay: messages from "
                  "one to the partitions of the other cannot be delivered",
                  "their logs say why; check that each can reach the address "
                  "that the other advertises");
+TROUPE_CONDITION(
+    link_detoured, warning,
+    "{node} and {peer} have no direct link, and communicate through {relay}",
+    "check that each can reach the address that the other advertises, and keep "
+    "{relay} running until then");
 TROUPE_CONDITION(duplicate_node, warning,
                  "two processes have claimed to be the same node within the "
                  "last 90 s: a copy of a data directory was started",

@@ -15,6 +15,7 @@
 #include <troupe/runtime/link/introduction.hpp>
 #include <troupe/runtime/link/link_table.hpp>
 #include <troupe/runtime/link/reception.hpp>
+#include <troupe/runtime/link/relay.hpp>
 
 namespace troupe::link {
 
@@ -26,7 +27,11 @@ public:
       : shared_(std::make_shared<context>(what, handler)),
         in_(*shared_),
         listen_(std::move(listen)),
-        links_(in_),
+        links_(in_, relay_),
+        relay_(in_, links_,
+               [this](tcp_socket from, node_id via) {
+                 door_->on_accepted(std::move(from), via);
+               }),
         door_(std::make_shared<reception>(
             in_, [this](const std::shared_ptr<connection>& from,
                         const hello& x) { on_hello(from, x); })),
@@ -74,6 +79,7 @@ private:
   context& in_;
   std::string listen_;
   link_table links_;
+  relay relay_;
   std::shared_ptr<reception> door_;
   steady_timer tick_timer_;
   steady_timer stop_timer_;
@@ -185,6 +191,7 @@ void asio_transport::impl::tick() {
   for (auto* x : links)
     x->tick(now);
   door_->tick(now);
+  relay_.tick(now);
   begin_tick();
 }
 
@@ -395,6 +402,8 @@ link::metrics asio_transport::impl::metrics() const {
   sum.strangers_closed = in_.strangers_closed;
   sum.hellos_refused_here = in_.refused_here;
   sum.hellos_refused_by_peer = in_.refused_by_peer;
+  sum.relayed_bytes = in_.relayed_bytes;
+  sum.relay_overflows = in_.relay_overflows;
   sum.introductions_served = in_.introductions_served;
   std::ranges::copy(in_.malformed_count, sum.malformed.begin());
   return sum;

@@ -21,6 +21,7 @@ connection::connection(line x, std::size_t read_buffer_bytes, owner& to)
     : socket_(std::move(x.socket)),
       seal_(std::move(x.seal)),
       era_(x.era),
+      via_(x.via),
       owner_(&to),
       reader_(read_buffer_bytes),
       waiting_(preamble),
@@ -28,7 +29,7 @@ connection::connection(line x, std::size_t read_buffer_bytes, owner& to)
       sent_(heard_) {
   error_code e;
   auto from = socket_.remote_endpoint(e);
-  remote_ = e ? "?" : to_string(from);
+  remote_ = via_ ? name_of_detour(via_) : e ? "?" : to_string(from);
 }
 
 bool connection::is_refused_by(const protection& x) {
@@ -63,6 +64,7 @@ void connection::turn_away(std::string answer) {
 }
 
 void connection::speak(std::uint32_t protocol) {
+  protocol_ = protocol;
   sums_ = !seal_ && protocol >= protocol_of_sums; // TLS has its own
   if (sums_)
     reader_.expect_sums();

@@ -66,6 +66,8 @@ public:
 
   /// The handshake has chosen it: what comes from now on may have checksums.
   void speak(std::uint32_t protocol);
+  std::uint32_t protocol() const { return protocol_; }
+  node_id via() const { return via_; }
   bool has_sums() const { return sums_; }
 
   /// Asks the owner for a batch unless a write is under way.
@@ -108,6 +110,8 @@ private:
   std::shared_ptr<tls::channel> seal_; // none: plain
   const std::uint64_t era_;
   std::uint64_t judged_era_ = era_; // of the last protection that let it stay
+  const node_id via_;
+  std::uint32_t protocol_ = 0;
   owner* owner_;
   std::string remote_;
   frame_reader reader_;

@@ -32,7 +32,8 @@ void context::refused(const refused_link& what) {
     handler.on_refused(what);
 }
 
-void context::linked(const identity& peer) {
+void context::linked(const identity& peer, node_id via) {
+  handler.on_path(peer.node, via);
   handler.on_connected(peer);
   if (told.settle(dialled(peer.node)))
     handler.on_restored(peer);

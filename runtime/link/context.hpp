@@ -57,7 +57,7 @@ struct context : std::enable_shared_from_this<context> {
   void refused(const refused_link& what);
 
   /// There is a link. Reports it if a refusal to dial it was.
-  void linked(const identity& peer);
+  void linked(const identity& peer, node_id via);
 
   complaints told;
 
@@ -69,6 +69,8 @@ struct context : std::enable_shared_from_this<context> {
   counter refused_here{0};
   counter refused_by_peer{0};
   counter introductions_served{0};
+  counter relayed_bytes{0};
+  counter relay_overflows{0};
 };
 
 /// Refusals that are part of the protocol's ordinary course: not reported, and

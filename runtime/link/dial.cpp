@@ -86,6 +86,17 @@ void dial::start(const std::string& address, std::chrono::milliseconds timeout,
   });
 }
 
+void dial::start(const std::string& address, tcp_socket tunnel, callback done) {
+  address_ = address;
+  host_ = parse_address(address).value_or(host_port{"?"}).host;
+  socket_ = std::move(tunnel);
+  done_ = std::move(done);
+  asio::post(timer_.get_executor(), [self = shared_from_this()] {
+    if (self->done_)
+      self->secure();
+  });
+}
+
 void dial::connect(std::vector<tcp::endpoint> to) {
   if (found_)
     std::exchange(found_, nullptr)();
@@ -141,13 +152,12 @@ void dial::on_tried(const tcp::endpoint& to, bool bound, error_code e) {
   if (e)
     return connect_next(e);
   tune(socket_);
-  if (in_.safety.dials_tls())
-    secure();
-  else
-    finish(line{std::move(socket_), nullptr});
+  secure();
 }
 
 void dial::secure() {
+  if (!in_.safety.dials_tls())
+    return finish(line{std::move(socket_), nullptr});
   ++tries_; // the connection is not tried any more
   timer_.cancel();
   if (reached_)

@@ -29,6 +29,8 @@ public:
 
   void start(const std::string& address, std::chrono::milliseconds timeout,
              callback done);
+  /// The same through a tunnel. The certificate must be that of `address`.
+  void start(const std::string& address, tcp_socket tunnel, callback done);
   /// The host that has led to the address, where it stands for several nodes:
   /// the other side's certificate may be for that.
   void found_by(std::string host) { found_by_ = std::move(host); }

@@ -11,6 +11,12 @@
 
 namespace troupe::link {
 
+/// A request that only this process returns unchanged. It fills several
+/// packets, because a broken path may still carry small ones.
+inline std::string path_check_for(const identity& process) {
+  return std::string(4096, '\0') + std::to_string(process.boot);
+}
+
 /// One request to a node that need not be a peer: dials, asks, hangs up.
 ///
 /// Out:     the answer or a refusal, once.

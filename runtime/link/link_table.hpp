@@ -19,7 +19,7 @@ public:
   static constexpr std::size_t block_size = 1024;
   static constexpr std::size_t node_ids_max = block_size * block_size;
 
-  explicit link_table(context& in) : in_(in) {}
+  link_table(context& in, relay& detours) : in_(in), relay_(detours) {}
 
   peer_link* find(node_id x) const {
     if (x.value >= node_ids_max)
@@ -41,7 +41,7 @@ public:
       owned_blocks_.push_back(std::make_unique<block>());
       of.store(owned_blocks_.back().get(), std::memory_order_release);
     }
-    links_.push_back(std::make_unique<peer_link>(in_, x));
+    links_.push_back(std::make_unique<peer_link>(in_, relay_, x));
     auto* result = links_.back().get();
     (*of.load(std::memory_order_relaxed))[x.value % block_size].store(
         result, std::memory_order_release);
@@ -61,6 +61,7 @@ private:
   using block = std::array<std::atomic<peer_link*>, block_size>;
 
   context& in_;
+  relay& relay_;
   std::array<std::atomic<block*>, block_size> blocks_{};
   mutable std::mutex mutex_;
   std::vector<std::unique_ptr<block>> owned_blocks_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <troupe/cluster/link/hello_codec.hpp>
+#include <troupe/runtime/link/relay.hpp>
 
 // How a link gets its connection: by a hello of the peer, or by dialling.
 namespace troupe::link {
@@ -117,7 +118,7 @@ void peer_link::on_hello(const std::shared_ptr<connection>& from,
   std::string frame;
   append_frame(frame, piece_type::welcome, encode(answer));
   connection_->send(std::move(frame));
-  in_.linked(x.from);
+  in_.linked(x.from, from->via());
 }
 
 bool peer_link::go_live(const hello& x) {
@@ -144,6 +145,8 @@ bool peer_link::go_live(const hello& x) {
   ack_due_ = ping_due_ = false;
   began_ = steady_clock::now();
   in_reach_ = true;
+  stop_renewal();
+  paths_.connected(began_.time_since_epoch(), connection_->via());
   seen_.plain = !connection_->sealed();
   seen_.live = true;
   ++in_.connections_opened;
@@ -225,28 +228,29 @@ void peer_link::greet(line reached) {
 
 // The new connection is encrypted while the old one still carries frames: what
 // is left for the change is a round trip.
-void peer_link::renew() {
-  constexpr int at_a_time = 4;
-  {
-    std::lock_guard guard{mutex_};
-    if (!wanted_ || stage_ != stage::running || renewal_
-        || in_.renewals >= at_a_time)
-      return;
-  }
+void peer_link::renew(node_id via) {
+  stop_renewal();
   ++in_.renewals;
   renewal_ = std::make_shared<dial>(in_.net);
   dialled_ = address();
-  renewal_->start(dialled_, in_.what.connect_timeout, [this](dial::result x) {
+  auto done = [this, via](dial::result x) {
     stop_renewal();
     if (auto* why = std::get_if<refusal>(&x)) {
       renew_after_ = steady_clock::now() + 10 * in_.what.refused_backoff;
-      why->text += "; the existing connection stays open";
+      if (session_.live())
+        why->text += "; the existing connection stays open";
       return report_refusal(*why, false);
     }
+    stop_dial();
     disconnect(close_reason::replaced);
     session_.dialling();
+    std::get<line>(x).via = via;
     greet(std::move(std::get<line>(x)));
-  });
+  };
+  if (via)
+    renewal_->start(dialled_, relay_.open(peer_, via), done);
+  else
+    renewal_->start(dialled_, in_.what.connect_timeout, done);
 }
 
 void peer_link::stop_renewal() {
@@ -314,7 +318,7 @@ void peer_link::on_welcome(const hello& x) {
   session_.welcomed(x);
   if (!go_live(x))
     return;
-  in_.linked(x.from);
+  in_.linked(x.from, connection_->via());
   connection_->pump();
 }
 

@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 
 #include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/runtime/link/relay.hpp>
 
 namespace troupe::link {
 
@@ -29,10 +30,13 @@ constexpr auto gathered_pause = std::chrono::microseconds{200};
 // A sender that writes later does so now when there is so much.
 constexpr std::size_t left_bytes_max = 64 << 10;
 
+constexpr int renewals_max = 4; // at a time, for new certificates
+
 } // namespace
 
-peer_link::peer_link(context& in, node_id peer)
+peer_link::peer_link(context& in, relay& detours, node_id peer)
     : in_(in),
+      relay_(detours),
       peer_(peer),
       out_(in.what),
       inbox_(in.what),
@@ -55,8 +59,9 @@ send_result peer_link::send(const outgoing_frame& x) {
   {
     std::lock_guard guard{mutex_};
     // Who stops still answers what it has taken.
-    bool late = closing_ == closing::flushing && x.how != frame_class::reserved
-                && x.how != frame_class::answer;
+    bool late =
+        closing_ == closing::flushing
+        && (x.how == frame_class::control || x.how == frame_class::data);
     if (late || closing_ == closing::said)
       return send_result::stopped;
     // By now the peer may be expected anew, and senders not know of its end:
@@ -239,6 +244,7 @@ void peer_link::collect(batch& out) {
 
 void peer_link::want(const peer_address& where) {
   std::lock_guard guard{mutex_};
+  is_member_ = true;
   if (closing_ != closing::no || (gone_ && where.incarnation <= gone_)
       || (where.incarnation && where.incarnation < known_))
     return;
@@ -277,6 +283,7 @@ void peer_link::unwant() {
 
 void peer_link::drop() {
   std::lock_guard guard{mutex_};
+  is_member_ = false;
   wanted_ = false;
   end_session(end_reason::dropped);
   known_ = incarnation{};
@@ -369,6 +376,7 @@ void peer_link::settle() {
     moved = (dial_ || greets) && dialled_ != address_;
   }
   if (!wanted || moved) {
+    stop_renewal();
     stop_dial();
     if (greets)
       disconnect(close_reason::ended);
@@ -395,6 +403,7 @@ void peer_link::disconnect(close_reason why) {
   }
   if (!was_live)
     return;
+  relay_.close_tunnels_through(peer_);
   backoff_.connection_lasted(steady_clock::now() - began_);
   ++in_.connections_closed;
   in_.handler.on_disconnected(peer_, why);
@@ -424,6 +433,10 @@ void peer_link::on_piece(connection&, const piece& x) {
     return on_acknowledged(x.header.number);
   case piece_type::goodbye:
     return on_goodbye(x.header.number);
+  case piece_type::relay:
+    if (!relay_.receive(peer_, x.payload))
+      fail(malformed_reason::order);
+    return;
   case piece_type::ping:
     return;
   default:
@@ -550,6 +563,8 @@ void peer_link::fail(malformed_reason why) {
 }
 
 void peer_link::tick(steady_clock::time_point now) {
+  choose_path(now);
+  check_flushed(); // its last tunnel may have closed
   if (!connection_)
     return;
   if (!session_.live()) {
@@ -572,12 +587,14 @@ void peer_link::tick(steady_clock::time_point now) {
     if (!direct_) // there was no descriptor for it
       direct_ = connection_->duplicate();
     auto written = std::max(connection_->sent(), written_at_);
+    bool may_renew = wanted_ && is_running() && !renewal_
+                     && in_.renewals < renewals_max && now >= renew_after_;
     guard.unlock();
     ping_due_ = now - written >= in_.what.ping_interval;
     if (ping_due_)
       connection_->pump();
-    if (!connection_->is_as_safe_as(in_.net.safety) && now >= renew_after_)
-      renew();
+    if (may_renew && !connection_->is_as_safe_as(in_.net.safety))
+      renew(connection_->via());
   }
 }
 

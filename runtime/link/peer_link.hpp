@@ -11,12 +11,16 @@
 #include <troupe/cluster/link/backoff.hpp>
 #include <troupe/cluster/link/inbox.hpp>
 #include <troupe/cluster/link/outbox.hpp>
+#include <troupe/cluster/link/path_finder.hpp>
 #include <troupe/cluster/link/session.hpp>
 #include <troupe/runtime/link/connection.hpp>
 #include <troupe/runtime/link/context.hpp>
 #include <troupe/runtime/link/dial.hpp>
 
 namespace troupe::link {
+
+class introduction;
+class relay;
 
 /// The link to one node: its session, its one connection, and the dialling.
 ///
@@ -28,7 +32,7 @@ namespace troupe::link {
 ///            `send` writes itself.
 class peer_link final : private connection::owner {
 public:
-  peer_link(context& in, node_id peer);
+  peer_link(context& in, relay& detours, node_id peer);
   ~peer_link();
 
   node_id peer() const { return peer_; }
@@ -57,6 +61,12 @@ public:
 
   void tick(steady_clock::time_point now);
   void forgive(steady_clock::time_point now);
+
+  /// It is directly connected to a member whose release can relay.
+  bool carries_detours() const;
+  bool is_running() const { return stage_ == stage::running; }
+  void ping();
+  void on_probe_answer(node_id via, std::uint64_t id);
 
   /// Stopping: flush, say goodbye, close; `done` is called once, at the end.
   /// Not in order: just close.
@@ -116,7 +126,9 @@ private:
   void retry(std::chrono::milliseconds pause);
   void retry_with_backoff();
   void greet(line reached);
-  void renew();
+  void choose_path(steady_clock::time_point now);
+  void check_direct();
+  void renew(node_id via);
   void stop_renewal();
   void on_answer(const piece& x);
   void on_welcome(const hello& x);
@@ -136,12 +148,14 @@ private:
   void give_up();
 
   context& in_;
+  relay& relay_;
   const node_id peer_;
   const std::shared_ptr<way_back> way_back_ = std::make_shared<way_back>();
 
   mutable std::mutex mutex_;
   outbox out_;
-  bool wanted_ = false; // dial it
+  bool wanted_ = false;                // dial it
+  std::atomic<bool> is_member_{false}; // from `want` until `drop`
   /// `soon`: the transport's thread will, when it is through with what it does.
   /// `later`: a sender will, in the same way.
   enum class writing : std::uint8_t { no, later, soon, now };
@@ -169,6 +183,9 @@ private:
   std::string dialled_;           // last: `address_` may have changed since
   std::shared_ptr<dial> renewal_; // beside the live connection
   steady_clock::time_point renew_after_;
+  path_finder paths_{in_.what};
+  std::shared_ptr<introduction> direct_check_;
+  std::uint64_t control_frames_seen_ = 0; // sent until the last tick
   steady_timer retry_timer_;
   steady_timer ack_timer_;
   backoff backoff_;

@@ -1,4 +1,6 @@
+#include <troupe/runtime/link/introduction.hpp>
 #include <troupe/runtime/link/peer_link.hpp>
+#include <troupe/runtime/link/relay.hpp>
 
 #include <utility>
 
@@ -12,6 +14,9 @@ void peer_link::begin_stop(std::function<void()> done, bool in_order) {
     closing_ = in_order ? closing::flushing : closing::said;
   }
   gone_function_ = std::move(done);
+  stop_renewal();
+  if (direct_check_)
+    direct_check_->finish(refusal{refusal_code::stopped, {}});
   if (!in_order)
     return leave();
   stage_ = stage::flushing;
@@ -19,8 +24,9 @@ void peer_link::begin_stop(std::function<void()> done, bool in_order) {
   check_flushed();
 }
 
+// The goodbyes of detoured links need this one.
 void peer_link::check_flushed() {
-  if (stage_ != stage::flushing)
+  if (stage_ != stage::flushing || relay_.has_tunnel_through(peer_))
     return;
   {
     std::lock_guard guard{mutex_};
@@ -57,6 +63,8 @@ void peer_link::say_goodbye() {
 // What the peer has not acknowledged by now it may never get: a goodbye would
 // say that it has.
 void peer_link::end_flush() {
+  relay_.close_tunnels_through(peer_);
+  flush();
   if (stage_ == stage::flushing)
     leave();
 }

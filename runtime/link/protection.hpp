@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 
+#include <troupe/cluster/ids.hpp>
 #include <troupe/runtime/link/net.hpp>
 #include <troupe/runtime/tls/channel.hpp>
 #include <troupe/runtime/tls/credentials.hpp>
@@ -26,6 +27,12 @@ struct line {
   tcp_socket socket;
   std::shared_ptr<tls::channel> seal; // none: plain
   std::uint64_t era = 0;              // of the protection that it began under
+  node_id via = {}; // the member that relays it; none: it is direct
 };
+
+/// In place of the remote address.
+inline std::string name_of_detour(node_id via) {
+  return "a peer behind node " + std::to_string(via.value);
+}
 
 } // namespace troupe::link

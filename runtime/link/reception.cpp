@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include <troupe/cluster/link/hello_codec.hpp>
+#include <troupe/runtime/link/introduction.hpp>
 #include <troupe/runtime/support/own_sockets.hpp>
 
 namespace troupe::link {
@@ -23,6 +24,13 @@ std::string answer_to_http(const std::string& http_address) {
   return "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\n"
          "Connection: close\r\nContent-Length: "
          + std::to_string(text.size()) + "\r\n\r\n" + text;
+}
+
+void send_answer(connection& to, std::string_view answer) {
+  std::string frames;
+  append_frame(frames, piece_type::introduced,
+               with_sum(piece_type::introduced, answer));
+  to.finish(std::move(frames));
 }
 
 } // namespace
@@ -104,12 +112,13 @@ void reception::accept() {
       });
 }
 
-void reception::on_accepted(tcp_socket socket) {
+void reception::on_accepted(tcp_socket socket, node_id via) {
   if (strangers_.size() >= in_.what.handshakes_max) {
     ++in_.strangers_closed;
     return; // closes it
   }
-  tune(socket);
+  if (!via)
+    tune(socket);
   auto id = ++next_id_;
   auto& x = strangers_
                 .emplace(id, stranger{{},
@@ -118,6 +127,7 @@ void reception::on_accepted(tcp_socket socket) {
                                       assembler{in_.what.introduction_bytes_max
                                                 + sum_field_bytes}})
                 .first->second;
+  x.via = via;
   if (in_.net.safety.takes_tls())
     secure(x, id, std::move(socket));
   else
@@ -126,7 +136,8 @@ void reception::on_accepted(tcp_socket socket) {
 
 void reception::secure(stranger& x, std::uint64_t id, tcp_socket socket) {
   error_code e;
-  auto from = socket.remote_endpoint(e).address().to_string();
+  auto from = x.via ? name_of_detour(x.via)
+                    : socket.remote_endpoint(e).address().to_string();
   x.handshake =
       std::make_shared<tls_handshake>(in_.net, std::move(socket), from);
   x.handshake->start(
@@ -147,6 +158,7 @@ void reception::secure(stranger& x, std::uint64_t id, tcp_socket socket) {
 
 void reception::receive(stranger& x, line from) {
   owner& self = *this;
+  from.via = x.via;
   x.since = steady_clock::now();
   auto link = std::make_shared<connection>(std::move(from),
                                            in_.what.read_buffer_bytes, self);
@@ -199,6 +211,8 @@ void reception::on_introduce(stranger& from, const piece& x) {
   request = without_sum(piece_type::introduce, *request);
   if (!request)
     return wrong(*from.link, malformed_reason::sum);
+  if (auto* self = in_.self.load(); self && *request == path_check_for(*self))
+    return send_answer(*from.link, *request);
   if (introducing_ >= in_.what.introductions_max)
     return refuse(in_, *from.link,
                   {refusal_code::overloaded,
@@ -237,10 +251,7 @@ void reception::reply(std::uint64_t id, std::string answer) {
                    "the answer is over the limit of "
                        + std::to_string(in_.what.introduction_bytes_max)
                        + " bytes"});
-  std::string frames;
-  append_frame(frames, piece_type::introduced,
-               with_sum(piece_type::introduced, answer));
-  to.finish(std::move(frames));
+  send_answer(to, answer);
 }
 
 bool reception::on_stranger(connection& from, malformed_reason why) {

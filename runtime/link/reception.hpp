@@ -35,6 +35,8 @@ public:
   void start();
   void tick(steady_clock::time_point now);
   void close();
+  /// From the listening socket, or from a tunnel through `via`.
+  void on_accepted(tcp_socket socket, node_id via = {});
 
 private:
   struct stranger {
@@ -43,11 +45,11 @@ private:
     steady_clock::time_point since;
     assembler request;
     bool introducing = false; // its request is with the handler
+    node_id via = {};
   };
   using acceptor = asio::basic_socket_acceptor<tcp, executor>;
 
   void accept();
-  void on_accepted(tcp_socket socket);
   void secure(stranger& x, std::uint64_t id, tcp_socket socket);
   void receive(stranger& x, line from);
   void on_piece(connection& from, const piece& x) override;

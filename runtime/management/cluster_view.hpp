@@ -19,6 +19,8 @@ struct node_health {
   bool never_heard = false; // a majority; `age` then counts from the start
   names unannounced = {};   // regions of its program that the map lacks
   bool is_stopping = false;
+  bool awaits_election = false;      // its lease has only just expired
+  std::string awaited_at_start = {}; // links or replicas; empty: nothing
 
   std::string full_reason() const {
     return detail.empty() ? reason : reason + ": " + detail;

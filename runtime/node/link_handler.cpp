@@ -65,7 +65,8 @@ link::deferred_work* link_handler::on_pause() {
 
 void link_handler::on_disconnected(node_id peer, link::close_reason why) {
   node_.arrivals->flush();
-  node_.mirror.linked(peer, false);
+  node_.mirror.set_path(peer, std::nullopt);
+  node_.link_gauges->clear_detour(peer);
   node_.others->disconnected(peer);
   node_.storage.disconnected(peer);
   auto name = node_.mirror.name_of(peer);
@@ -79,9 +80,18 @@ void link_handler::on_disconnected(node_id peer, link::close_reason why) {
   node_.actors->on_disconnected(peer);
 }
 
+void link_handler::on_path(node_id peer, node_id via) {
+  auto& map = node_.mirror;
+  map.set_path(peer, via);
+  if (!via)
+    return;
+  node_.link_gauges->set_detour(peer, map.name_of(peer), map.name_of(via));
+  logger().info("{}: the link to {} takes a detour through {}", node_.name(),
+                map.name_of(peer), map.name_of(via));
+}
+
 void link_handler::on_connected(const link::identity& peer) {
   node_.actors->on_connected(peer);
-  node_.mirror.linked(peer.node, true);
   node_.others->connected(peer.node);
 }
 

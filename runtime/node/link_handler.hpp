@@ -15,6 +15,7 @@ public:
                 std::string_view payload) override;
   link::deferred_work* on_pause() override;
   void on_connected(const link::identity& peer) override;
+  void on_path(node_id peer, node_id via) override;
   void on_disconnected(node_id peer, link::close_reason why) override;
   void on_session_ended(const link::session_end& end) override;
   std::optional<link::refusal> on_hello(const link::hello& from) override;

@@ -70,16 +70,18 @@ void node_observer::check_and_log(const node_core& core, boot_time now) {
   if (now >= heard)
     node_.entry->seek_members(now);
   drain_.check(core, node_.mirror, now);
-  follow_store(core, now);
+  follow_storage(core, now);
   if (node_.stop_asked < 0 && drain_.is_ready_for_removal(core))
     node_.request_stop(node::stop_kind::drain);
 }
 
-void node_observer::follow_store(const node_core& core, boot_time now) {
+void node_observer::follow_storage(const node_core& core, boot_time now) {
   if (!core.joined())
     return;
   auto& self = *core.map().node(node_.identity.node);
-  auto wish = self_drain_.tick(now, node_.store.is_failing(), self);
+  bool hangs =
+      now - node_.disk->writes_since().value_or(now) > std::chrono::seconds{2};
+  auto wish = self_drain_.tick(now, hangs || node_.store.is_failing(), self);
   if (!wish)
     return;
   bool drains = wish == intent::drain;
@@ -88,8 +90,9 @@ void node_observer::follow_store(const node_core& core, boot_time now) {
   command.set_node(self.id.value);
   command.set_incarnation(self.incarnation.value);
   command.set_intent(drains ? proto::INTENT_DRAIN : proto::INTENT_UNSPECIFIED);
-  command.set_cause(drains ? "its entity store keeps failing"
-                           : "its entity store has recovered");
+  command.set_cause(!drains ? "its storage has recovered"
+                    : hangs ? "its disk hangs"
+                            : "its entity store keeps failing");
   node_.actors->post(
       [request](coordinator_actor& c) { c.core().ask(c.now(), request); });
 }

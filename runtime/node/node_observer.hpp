@@ -53,7 +53,7 @@ public:
 
 private:
   void check_and_log(const node_core& core, boot_time now);
-  void follow_store(const node_core& core, boot_time now);
+  void follow_storage(const node_core& core, boot_time now);
   void warn_if_founder(const shard_map& map);
 
   node_parts& node_;

@@ -125,6 +125,9 @@ failure node::impl::open_links() {
   reloader_.find_open_ports();
   auto settings = link::for_frames_of(node_.options.settings.frame_bytes_max);
   settings.seed = node_.boot_id;
+  settings.detour_after =
+      std::clamp(node_.options.settings.lease / 5, settings.detour_after,
+                 settings.silence_timeout / 2);
   node_.links = std::make_unique<link::asio_transport>(
       settings, node_.options.listen, link_handler_);
   std::unique_lock guard{node_.mutex}; // for state_for_systemd

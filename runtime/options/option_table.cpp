@@ -196,6 +196,9 @@ const option_row rows[] = {
     row_of<&c::forget_after>(
         "forget_after", "ms", 0, 1ull << 40, at_once_everywhere,
         "Downtime after which a node is removed; 0 disables removal"),
+    row_of<&c::voter_grace>(
+        "voter_grace", "ms", 0, 1ull << 40, at_once_everywhere,
+        "Downtime of a voter after which five voters may shrink to three"),
     row_of<&c::crash_grace>("crash_grace", "ms", 0, 86400000,
                             at_once_everywhere,
                             "Time partitions wait for a crashed node"),

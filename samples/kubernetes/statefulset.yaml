@@ -7,8 +7,6 @@ spec:
   replicas: 3
   # No pod is ready until a majority runs, so pods cannot start one by one.
   podManagementPolicy: Parallel
-  # Time for an updated pod to catch up before the next one stops.
-  minReadySeconds: 10
   selector:
     matchLabels: {app: wallet}
   template:

@@ -11,7 +11,7 @@ from control_plane import NAMESPACE, ControlPlane
 from pod_network import GATEWAY, SERVICE_RANGE
 from sandbox import STATE, in_background, run, spawn
 
-DNS_LAG_SECONDS = 5
+DNS_LAG_SECONDS = 30  # the stock cache of CoreDNS
 PROXY_LAG_SECONDS = 2
 DOMAIN = f"{NAMESPACE}.svc.cluster.local"
 

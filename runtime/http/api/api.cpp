@@ -154,6 +154,16 @@ api_verdict api::handle(api_request request, respond done) {
     return refuse(where.error());
   // A HEAD is a GET whose answer's body the server leaves out.
   auto method = request.method == "HEAD" ? "GET" : request.method;
+  // HAProxy probes with OPTIONS.
+  if (auto& path = where->path;
+      asks_options && path.size() == 1
+      && (path[0] == "readyz" || path[0] == "healthz")) {
+    method = "GET";
+    done = [done = std::move(done)](api_answer answer) {
+      answer.headers.emplace_back("Allow", "GET, HEAD, OPTIONS");
+      done(std::move(answer));
+    };
+  }
   std::vector<std::string> args;
   std::string allowed;
   auto* to = find(method, where->path, args, allowed);

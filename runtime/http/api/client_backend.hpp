@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,10 @@ class client_backend {
 public:
   /// None before the node has joined its cluster.
   virtual std::optional<v1::Welcome> welcome() = 0;
+  /// Why clients should use another node: this one has lost its cluster.
+  virtual failure why_stranded() = 0;
+  /// The regions that serve even then.
+  virtual std::set<std::string> regions_that_keep_running() = 0;
   virtual failure describe(const std::string& region, v1::Region& out) = 0;
   /// Fills in the state type and the methods of entities, but no files. For
   /// partition actors, it fills in nothing.

@@ -25,6 +25,10 @@ result<client_upgrade> connect_client(api_call& call) {
   auto welcome = welcome_of(call);
   if (!welcome)
     return welcome.error();
+  auto& node = *call.backend.clients();
+  if (auto why = node.why_stranded();
+      why && node.regions_that_keep_running().empty())
+    return api_error{api_errc::no_quorum, why.detail, why.hint};
   return client_upgrade{*welcome};
 }
 

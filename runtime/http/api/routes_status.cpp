@@ -111,8 +111,12 @@ result<api_answer> get_ready(api_call& call) {
   if (x.is_stopping)
     return probe_answer(false, "the node is stopping");
   bool is_stranger = call.who.refusal(role::read).has_value();
-  return probe_answer(x.live && x.ready,
-                      is_stranger ? x.reason : x.full_reason());
+  if (!x.live || !(x.ready || x.awaits_election))
+    return probe_answer(false, is_stranger ? x.reason : x.full_reason());
+  return probe_answer(
+      x.awaited_at_start.empty(),
+      "the node is starting"
+          + (is_stranger ? "" : ", and waits for " + x.awaited_at_start));
 }
 
 result<api_answer> get_metrics(api_call& call) {
@@ -139,8 +143,9 @@ std::vector<route> status_routes() {
             "text.")
           .returns({"text/plain"}),
       route("GET /readyz", role::none, "checkReadiness", get_ready,
-            "Readiness probe: 200 if the node is a member, in contact with a "
-            "majority and not stopping, otherwise 503. Plain text.")
+            "Readiness probe: 200 if the node has its links and replicas after "
+            "a start, is in contact with a majority and is not stopping, "
+            "otherwise 503. Plain text.")
           .returns({"text/plain"}),
       route("GET /metrics", role::read, "getMetrics", get_metrics,
             "This node's metrics in the Prometheus text format.")

@@ -94,8 +94,10 @@ void client_requests::run(const v1::ClientFrame& frame,
                    : failure{errc::malformed_message,
                              "this node does not know the kind of request",
                              {}};
+    bool is_repeatable = !why && note_region(request.region());
     if (why || !request.has_watch())
-      open_.emplace_hint(open_.end(), request.id(), memory);
+      open_.emplace_hint(open_.end(), request.id(),
+                         open_request{memory, is_repeatable});
     if (why)
       out_->add_error(request.id(), why.code, why.detail);
   }
@@ -106,6 +108,34 @@ void client_requests::run(const v1::ClientFrame& frame,
 void client_requests::ended(std::uint64_t id) {
   if (open_.erase(id) == 0)
     watches_.erase(id);
+}
+
+// Returns whether it has entities. Only regions that exist are remembered.
+bool client_requests::note_region(const std::string& name) {
+  if (auto found = regions_.find(name); found != regions_.end())
+    return found->second;
+  v1::Schema schema;
+  if (node_.schema(name, schema))
+    return false;
+  return regions_[name] = !schema.state_type().empty();
+}
+
+failure client_requests::why_to_leave() {
+  auto why = node_.why_stranded();
+  if (!why)
+    return {};
+  auto running = node_.regions_that_keep_running();
+  bool is_served =
+      !running.empty() && std::ranges::all_of(regions_, [&](auto& one) {
+        return running.contains(one.first);
+      });
+  return is_served ? failure{} : why;
+}
+
+void client_requests::abandon(const failure& why) {
+  for (auto& [id, request] : open_)
+    if (request.is_repeatable)
+      out_->add_error(id, errc::outcome_unknown, why.detail);
 }
 
 // `role::any` stands for any role that concerns the region.

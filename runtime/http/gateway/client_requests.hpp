@@ -30,6 +30,11 @@ public:
   /// The request's last response has left the outbox.
   void ended(std::uint64_t id);
   void end_watches() { watches_.clear(); }
+  /// Why the client should use another node, given the regions that it has
+  /// used.
+  failure why_to_leave();
+  /// Gives up the open requests that a client can safely repeat elsewhere.
+  void abandon(const failure& why);
 
   const caller& who() const { return who_; }
   /// Without watches.
@@ -43,6 +48,12 @@ private:
     std::map<std::pair<std::string, partition_id>, std::uint32_t> moduli;
   };
 
+  struct open_request {
+    std::shared_ptr<memory_lease> memory;
+    bool is_repeatable = false;
+  };
+
+  bool note_region(const std::string& name);
   failure check(role needed, const std::string& region);
   protocol::batch_origin origin(const std::string& client_id) const;
   failure describe(const v1::Request& request);
@@ -61,7 +72,9 @@ private:
   const std::shared_ptr<client_outbox> out_;
   const std::shared_ptr<reply_holders> holders_ =
       std::make_shared<reply_holders>();
-  std::map<std::uint64_t, std::shared_ptr<memory_lease>> open_;
+  std::map<std::uint64_t, open_request> open_;
+  /// The regions that it has used, and whether they have entities.
+  std::map<std::string, bool> regions_;
   std::map<std::uint64_t, std::unique_ptr<entities::key_watch>> watches_;
 };
 

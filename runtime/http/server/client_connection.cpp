@@ -125,6 +125,7 @@ private:
       return no_memory;
     last_started_ = reader_.last_request();
     requests_->run(frame, reader_.client_id(), input_memory_);
+    await_tick();
     return {};
   }
 
@@ -145,6 +146,14 @@ private:
                   stage::draining);
     }
     return stage_ == stage::serving;
+  }
+
+  void leave_if_stranded() {
+    if (auto why =
+            stage_ == stage::serving ? requests_->why_to_leave() : failure{}) {
+      say_goodbye(why, stage::draining);
+      requests_->abandon(why);
+    }
   }
 
   void refuse(const failure& why) {
@@ -230,7 +239,12 @@ private:
   }
 
   void await_tick() {
-    timer_.expires_after(protocol::heartbeat_period);
+    auto due = next_heartbeat_;
+    if (requests_->open() > 0)
+      due = std::min(due, steady::now() + protocol::busy_heartbeat_period);
+    if (due >= next_tick_)
+      return;
+    timer_.expires_at(next_tick_ = due);
     timer_.async_wait([self = shared_from_this()](error_code ec) {
       if (!ec && self->stage_ != stage::ended)
         self->tick();
@@ -249,7 +263,13 @@ private:
     }
     if (stage_ < stage::refusing)
       check_caller();
-    is_heartbeat_due_ = true;
+    leave_if_stranded();
+    if (auto now = steady::now();
+        now >= next_heartbeat_ || requests_->open() > 0) {
+      is_heartbeat_due_ = true;
+      next_heartbeat_ = now + protocol::heartbeat_period;
+    }
+    next_tick_ = steady::time_point::max();
     await_tick();
     advance();
   }
@@ -273,6 +293,9 @@ private:
   client_outbox::taken output_;
   std::optional<steady::time_point> write_began_; // none: no write is open
   bool is_heartbeat_due_ = false;
+  steady::time_point next_heartbeat_ =
+      steady::now() + protocol::heartbeat_period;
+  steady::time_point next_tick_ = steady::time_point::max();
 };
 
 } // namespace

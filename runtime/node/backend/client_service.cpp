@@ -23,7 +23,26 @@ std::optional<v1::Welcome> client_service::welcome() {
   v1::Welcome out;
   out.set_cluster_id(disk::to_string(self.cluster));
   out.set_node_id(self.node.value);
+  out.set_patience_ms(static_cast<std::uint32_t>(
+      (node_.options.settings.lease + 2 * protocol::busy_heartbeat_period)
+          .count()));
   return out;
+}
+
+failure client_service::why_stranded() {
+  if (!view_.is_stranded())
+    return {};
+  return {errc::no_quorum,
+          "node " + node_.self.name + " reaches no majority of the voters",
+          "use another node"};
+}
+
+std::set<std::string> client_service::regions_that_keep_running() {
+  std::set<std::string> names;
+  for (auto& region : node_.map.regions())
+    if (region.settings.keep_running)
+      names.insert(region.settings.name);
+  return names;
 }
 
 failure client_service::explain_unserved(const std::string& region) {

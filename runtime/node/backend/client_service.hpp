@@ -12,6 +12,8 @@ public:
       : view_(view), messages_(messages), system_(system) {}
 
   std::optional<v1::Welcome> welcome() override;
+  failure why_stranded() override;
+  std::set<std::string> regions_that_keep_running() override;
   failure describe(const std::string& region, v1::Region& out) override;
   failure schema(const std::string& region, v1::Schema& out) override;
   failure run_batch(const std::string& region, partition_id partition,

@@ -121,6 +121,7 @@ void health_monitor::check_node() {
   table.set("feeds", feeds.check(), health::scope::local);
   health::problems found;
   check_regions(found);
+  check_detours(found);
   for (auto& [subject, tally] : outlets_)
     tally->check(boot_now(), for_people(subject), name(), found);
   if (auto* service = node_.actors->entities())
@@ -139,6 +140,15 @@ void health_monitor::check_handlers() {
     else
       add<health::handler_hangs>(found, x.partition, x.region, name(), time);
   table.set("handlers", std::move(found));
+}
+
+// Both ends know of a detour, and the one with the lower id reports it.
+void health_monitor::check_detours(health::problems& found) {
+  auto self = node_.self.copy().node;
+  for (auto [peer, via] : node_.map.paths())
+    if (via && self < peer)
+      add<health::link_detoured>(found, name(), node_.map.name_of(peer),
+                                 node_.map.name_of(via));
 }
 
 // A hot key itself is data, which the role `read` must not see.

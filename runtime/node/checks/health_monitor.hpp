@@ -67,6 +67,7 @@ private:
   void check_cluster();
   void check_node();
   void check_links(health::problems& found);
+  void check_detours(health::problems& found);
   void check_regions(health::problems& found);
   void check_credentials(health::problems& found);
 

@@ -32,6 +32,11 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.starts_that_failed =
       core.planner().starts_that_failed().recent(core.clock().time_us(now));
   next.unannounced = core.unannounced();
+  if (next.joined && !readiness_.awaited().empty())
+    readiness_.update(now,
+                      {core.config().self, core.map(), core.findings(), paths(),
+                       next.unannounced.size(), core.facts().is_copying});
+  next.awaited_at_start = readiness_.awaited();
   // Only this thread writes `state_`.
   next.awaited_voters =
       next.version == state_.version && next.members == state_.members
@@ -137,12 +142,17 @@ std::vector<hanging_handler> map_mirror::hanging(boot_time now) const {
   return out;
 }
 
-void map_mirror::linked(node_id id, bool is) {
+void map_mirror::set_path(node_id peer, std::optional<node_id> via) {
   std::lock_guard guard{mutex_};
-  if (is)
-    linked_.insert(id);
+  if (via)
+    linked_[peer] = *via;
   else
-    linked_.erase(id);
+    linked_.erase(peer);
+}
+
+link_paths map_mirror::paths() const {
+  std::lock_guard guard{mutex_};
+  return linked_;
 }
 
 auto map_mirror::degraded() const -> std::map<std::string, degraded_region> {

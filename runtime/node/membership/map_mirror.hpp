@@ -11,13 +11,14 @@
 
 #include <troupe/actors/coordinator/ports.hpp>
 #include <troupe/cluster/node/node_core.hpp>
+#include <troupe/cluster/node/start_readiness.hpp>
 
 namespace troupe {
 
 /// A copy of the map for those who may not wait for the coordinator. It shares
 /// the partitions with it. And which nodes this one reaches.
 ///
-/// Threads: any reads; the coordinator's writes, and the links' in `linked`.
+/// Threads: any reads; the coordinator's writes, and the links' in `set_path`.
 class map_mirror {
 public:
   struct summary {
@@ -34,6 +35,7 @@ public:
     boot_time awake_since{0};    // this process had stood still before
     boot_time updated_at{0};
     bool joined = false;
+    std::string awaited_at_start; // see `start_readiness`
     std::string cluster_id;
     std::vector<node_id> suspected;
     std::vector<node_id> awaited_voters;
@@ -74,8 +76,9 @@ public:
   void happened(const proto::Event& event, boot_time now);
   /// A handler does not return, or it has.
   void handler_hangs(const hanging_handler& which, bool still, boot_time now);
-  /// There is a connection with the node, or none any more.
-  void linked(node_id id, bool is);
+  /// `nullopt`: there is no connection any more.
+  void set_path(node_id peer, std::optional<node_id> via);
+  link_paths paths() const;
   /// Names of those that are down, though this node has a link to them.
   std::vector<std::string> linked_and_down() const;
 
@@ -110,6 +113,7 @@ public:
 
 private:
   std::uint64_t region_changes_ = 0; // the coordinator's thread
+  start_readiness readiness_;        // the same
   mutable std::mutex mutex_;
   summary state_;
   std::map<node_id, node_record> nodes_;
@@ -117,7 +121,7 @@ private:
   std::map<std::string, degraded_region> degraded_;
   std::set<std::pair<std::string, node_id>> blocked_;
   std::map<partition_key, boot_time> new_until_;
-  std::set<node_id> linked_;
+  link_paths linked_;
   // By region; since when.
   struct hang {
     boot_time since{0};

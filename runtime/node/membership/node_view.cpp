@@ -291,6 +291,12 @@ node_view::partition_count(std::string_view region) {
   return node.map.partition_count(region);
 }
 
+bool node_view::is_stranded() const {
+  auto end = plane().lease_end();
+  return end == boot_time{0}
+         || boot_now() - node.options.settings.election_max >= end;
+}
+
 std::optional<http::api_error> node_view::cut_off() const {
   auto now = boot_now();
   if (now < plane().lease_end())
@@ -314,6 +320,8 @@ management::node_health node_view::health() {
   auto now = node.map.state();
   management::node_health out;
   out.ready = now.joined && now.lease_end > boot_now();
+  out.awaits_election = now.joined && !out.ready && !is_stranded();
+  out.awaited_at_start = now.awaited_at_start;
   out.has_map = now.version != log_index{};
   out.quorum = now.lease_end > boot_now() && now.leadership.leader;
   // Confirmed last when the heartbeat was sent that the lease runs from; before

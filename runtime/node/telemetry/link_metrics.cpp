@@ -9,7 +9,8 @@
 namespace troupe {
 
 link_metrics::link_metrics(metrics::registry& to, const link::transport& links,
-                           const link::link_keys& keys) {
+                           const link::link_keys& keys)
+    : registry_(to) {
   using counts = link::metrics;
   auto add = [&](const char* name, const char* help,
                  std::uint64_t counts::*which,
@@ -51,6 +52,12 @@ link_metrics::link_metrics(metrics::registry& to, const link::transport& links,
   add("troupe_link_overloaded_total",
       "Frames rejected because a link's send buffer was full.",
       &counts::sends_overloaded);
+  add("troupe_link_relayed_bytes_total",
+      "Bytes passed on for the detours of other nodes.",
+      &counts::relayed_bytes);
+  add("troupe_link_relay_overflows_total",
+      "Frames of detours dropped at a full queue; their links reconnect.",
+      &counts::relay_overflows);
   for (auto& [by, which] : {std::pair{"here", &counts::hellos_refused_here},
                             std::pair{"peer", &counts::hellos_refused_by_peer}})
     add("troupe_link_refused_total", "Link handshakes that were rejected.",
@@ -81,6 +88,14 @@ link_metrics::link_metrics(metrics::registry& to, const link::transport& links,
         return left.count();
       },
       {{"use", "links"}}));
+}
+
+void link_metrics::set_detour(node_id id, const std::string& peer,
+                              const std::string& via) {
+  detours_[id] = registry_.computed(
+      "troupe_link_detour",
+      "1 while this node reaches the peer only through another node.",
+      [] { return 1.0; }, {{"peer", peer}, {"via", via}});
 }
 
 } // namespace troupe

@@ -16,7 +16,13 @@ public:
   link_metrics(metrics::registry& to, const link::transport& links,
                const link::link_keys& keys);
 
+  /// On the transport's thread.
+  void set_detour(node_id id, const std::string& peer, const std::string& via);
+  void clear_detour(node_id id) { detours_.erase(id); }
+
 private:
+  metrics::registry& registry_;
+  std::map<node_id, std::shared_ptr<void>> detours_;
   std::vector<std::shared_ptr<void>> gauges_;
 };
 

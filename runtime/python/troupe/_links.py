@@ -11,6 +11,9 @@ from troupe._protocol import (FULL_BYTES, OVERHEAD_BYTES, SILENCE_MAX, UNKNOWN, 
 from troupe.proto import client_pb2 as wire
 
 DIAL_TIME_MAX = 5000
+FIRST_DIAL_TIME_MAX = 2000  # while other seeds have not had their turn
+OWN_PAUSE = 500  # after a longer gap between ticks, frames may be waiting to be read
+SILENT = Failure("", "the node does not respond")
 STABLE_TIME = 1000  # a link that ends sooner counts as a failed attempt
 
 
@@ -18,6 +21,7 @@ class OpenRequest(NamedTuple):
     kind: Literal["describe", "batch", "single", "watch"]
     region: str
     subject: int = 0  # the id of the batch, call or watch
+    is_repeatable: bool = True  # after an unknown outcome
 
 
 LostRequests = list[tuple[OpenRequest, Failure]]
@@ -30,6 +34,9 @@ class Link:
     dialed_at: int
     heard_at: int
     stage: Literal["dialing", "open", "leaving"] = "dialing"
+    patience: int = 0  # from its welcome; 0: none
+    idle_at: int = 0  # the last time that no response was due
+    watches: int = 0  # among the open requests
     has_sent_id: bool = False
     open: dict[int, OpenRequest] = field(default_factory=dict)
     resume: list[int] = field(default_factory=list)
@@ -61,6 +68,8 @@ class Links:
         self._by_node: dict[int, int] = {}
         self._attempts: defaultdict[int, Attempts] = defaultdict(Attempts)  # 0: seeds
         self._seeds_dialed = 0
+        self._ticked_at = 0
+        self._departures = Attempts()  # from silent nodes; `next_at` ends the series
         self._last_link = 0
         self._last_request = 0
         self._identity: tuple[str, bytes] | None = None  # the cluster and the caller
@@ -120,6 +129,7 @@ class Links:
                 self._send_frame(link, to)
         self._last_request += 1
         to.open[self._last_request] = request
+        to.watches += request.kind == "watch"
         return self._frame_of(to).requests.add(
             id=self._last_request, region=request.region)
 
@@ -131,6 +141,7 @@ class Links:
         if self.is_usable(link) and request in self._links[link].open:
             del self._links[link].open[request]
             self._links[link].cancel.append(request)
+            self._links[link].watches -= 1
 
     def flush(self, now: int) -> None:
         for link, one in list(self._links.items()):
@@ -191,7 +202,7 @@ class Links:
             self.newest_map_version = 0
             self.cluster_changes += 1
         self._identity = identity
-        one.stage, one.node = "open", hello.node_id
+        one.stage, one.node, one.patience = "open", hello.node_id, hello.patience_ms
         self._by_node.setdefault(one.node, link)
         if link == self.seed:
             self._refusal = None
@@ -202,6 +213,7 @@ class Links:
         request = self._links[link].open.get(response.id)
         if request and not (request.kind == "watch" and response.HasField("state")):
             del self._links[link].open[response.id]
+            self._links[link].watches -= request.kind == "watch"
         return request
 
     # -- ending ----------------------------------------------------------------------
@@ -233,11 +245,36 @@ class Links:
         del self._links[link]
         self._out.close(link)
 
+    def _is_overdue(self, now: int, one: Link) -> bool:
+        """The patience doubles with each departure: the network may only be slow."""
+        limit = backoff(self._departures.failures + 1, one.patience, SILENCE_MAX)
+        return one.stage == "open" and 0 < limit <= now - max(one.heard_at, one.idle_at)
+
+    def _leave_silent(self, now: int, link: int, lost: LostRequests) -> None:
+        """The link stays for the requests that cannot be repeated."""
+        self._retire(now, link, SILENT)
+        one = self._links[link]
+        unknown = Failure(UNKNOWN, f"{one.address}: {SILENT.text}")
+        lost += [(one.open.pop(number), unknown)
+                 for number, request in list(one.open.items()) if request.is_repeatable]
+        self._departures.failures += 1
+        self._departures.next_at = now + 2 * SILENCE_MAX
+
     def tick(self, now: int, lost: LostRequests) -> None:
+        has_paused, self._ticked_at = now - self._ticked_at > OWN_PAUSE, now
+        if now >= self._departures.next_at:
+            self._departures.failures = 0
         for link, one in list(self._links.items()):
-            limit = DIAL_TIME_MAX if one.stage == "dialing" else SILENCE_MAX
+            if has_paused or len(one.open) == one.watches:
+                one.idle_at = now
+            has_other_seeds = (link == self.seed and not has_paused
+                               and self._attempts[0].failures + 1 < len(self._seeds))
+            limit = (SILENCE_MAX if one.stage != "dialing"
+                     else FIRST_DIAL_TIME_MAX if has_other_seeds else DIAL_TIME_MAX)
             if now - one.heard_at >= limit:
-                self.drop(now, link, Failure("", "the node does not respond"), lost)
+                self.drop(now, link, SILENT, lost)
+            elif self._is_overdue(now, one):
+                self._leave_silent(now, link, lost)
 
     def take_refusal(self) -> Failure | None:
         """No link is usable, all seeds have had their turn, and retries won't help."""

@@ -72,8 +72,8 @@ class Singles:
             return False
         for number in sorted(lane.unsent):
             call, kind, _ = self._calls[number]
-            invoke = self._links.add_request(
-                lane.link, OpenRequest("single", call.region, number)).invoke
+            request = OpenRequest("single", call.region, number, kind != "actor")
+            invoke = self._links.add_request(lane.link, request).invoke
             invoke.timeout_ms = max(call.deadline - now, 1)
             if kind == "procedure" and not call.idempotency_key:
                 invoke.call.number, invoke.made_at_ms = number, call.made_at

@@ -45,7 +45,8 @@ def _explain(error: Exception) -> Failure:
     response = getattr(error, "response", error)
     if not (status := getattr(response, "status_code", 0)):
         return Failure("", str(error) or type(error).__name__)
-    texts = {400: "is https:// missing?", 401: "the token or certificate is not valid"}
+    texts = {400: "is https:// missing?", 401: "the token or certificate is not valid",
+             503: "the node is starting, overloaded or without quorum"}
     try:
         body = json.loads(getattr(response, "body"))
         text = f"{body['detail']}: {body['hint']}"

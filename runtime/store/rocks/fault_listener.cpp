@@ -65,9 +65,13 @@ rocksdb::Status fault_listener::failure() const {
 void fault_listener::OnBackgroundError(rocksdb::BackgroundErrorReason,
                                        rocksdb::Status* error) {
   add(*error);
-  std::lock_guard guard{mutex_};
   if (error->severity() >= rocksdb::Status::kFatalError)
-    failure_ = *error;
+    set_failure(*error);
+}
+
+void fault_listener::set_failure(const rocksdb::Status& error) {
+  std::lock_guard guard{mutex_};
+  failure_ = error;
 }
 
 void fault_listener::OnStallConditionsChanged(

@@ -32,6 +32,7 @@ public:
   rocksdb::Status damage() const;
   /// The error that has stopped all changes for good; OK if there was none.
   rocksdb::Status failure() const;
+  void set_failure(const rocksdb::Status& error);
   /// The numbers of the tables in I/O errors since the last call.
   std::set<std::uint64_t> take_suspects();
 

@@ -17,6 +17,13 @@ static std::uint64_t tombstones_skipped() {
   return rocksdb::get_perf_context()->internal_delete_skipped_count;
 }
 
+// RocksDB has no code for an exceeded quota.
+static bool is_out_of_space(const Status& status) {
+  return status.IsNoSpace()
+         || status.ToString().ends_with(
+             std::generic_category().message(EDQUOT));
+}
+
 rocks_database::rocks_database(std::string path, rocksdb::Options options,
                                rocks_access mode,
                                std::shared_ptr<fault_counts> counts)
@@ -26,6 +33,13 @@ rocks_database::rocks_database(std::string path, rocksdb::Options options,
   opened_ = options.create_if_missing ? Status::OK() : check_presence();
   if (opened_.ok())
     opened_ = open_files(options, path_, mode, db_);
+  // On a full disk, the store starts as one that has failed: it reads, and is
+  // reopened when there is space.
+  if (is_out_of_space(opened_)
+      && open_files(options, path_, rocks_access::read, db_).ok()) {
+    faults_->set_failure(std::exchange(opened_, Status::OK()));
+    mode = rocks_access::read;
+  }
   faults_->add(opened_);
   if (!is_open())
     return;
@@ -101,6 +115,7 @@ std::uint64_t rocks_database::disk_bytes() const {
 // -- writing ------------------------------------------------------------------
 
 void rocks_database::write(std::span<const change> changes) {
+  check_writable();
   rocksdb::WriteBatch batch;
   for (auto& one : changes)
     check(one.value ? batch.Put(one.key, *one.value) : batch.Delete(one.key));
@@ -110,6 +125,7 @@ void rocks_database::write(std::span<const change> changes) {
 }
 
 void rocks_database::flush() {
+  check_writable();
   rocksdb::FlushOptions options;
   options.allow_write_stall = true; // otherwise it waits for compactions
   check(db().Flush(options));
@@ -139,6 +155,7 @@ Status rocks_database::rewrite(const rocksdb::Slice* first,
 }
 
 void rocks_database::compact() {
+  check_writable();
   check(rewrite());
   touch(); // the manifest lists the key ranges of the old files until then
 }
@@ -151,8 +168,7 @@ void rocks_database::erased(std::string from, std::string until,
 
 // Waiting for a share of the store bounds the bytes rewritten per byte freed.
 void rocks_database::maintain(bool is_disk_full) {
-  if (auto failure = faults_->failure(); !failure.ok())
-    throw storage_error{describe(failure)};
+  check_writable();
   if (std::exchange(is_disk_full_, is_disk_full) != is_disk_full)
     std::ignore = db().SetOptions(
         {{"disable_auto_compactions", is_disk_full ? "true" : "false"}});
@@ -228,6 +244,11 @@ void rocks_database::check(const Status& status) const {
     return;
   faults_->add(status);
   throw storage_error{describe(status)};
+}
+
+void rocks_database::check_writable() const {
+  if (auto failure = faults_->failure(); !failure.ok())
+    throw storage_error{describe(failure)};
 }
 
 // An error other than absence, such as a lack of permission, is no damage.

@@ -62,6 +62,7 @@ private:
   bool has_dense_tombstones(rocksdb::Slice from, rocksdb::Slice until) const;
   void drop_tombstones(const tombstone_ranges::range& in);
   std::string describe(const rocksdb::Status& error) const;
+  void check_writable() const;
   void check(const rocksdb::Status& status) const;
 
   const std::string path_;
