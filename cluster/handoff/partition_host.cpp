@@ -359,10 +359,8 @@ static const char* text_of(partition_host::lack what) {
     return "its node has too little room on its disk";
   case partition_host::lack::replicas:
     return "its node stops while too few keepers run";
-  case partition_host::lack::rows:
-    return "its node cannot read events that a keeper lacks";
   default:
-    return "its node has links to fewer disks than copies_min";
+    return "its node cannot read events that a keeper lacks";
   }
 }
 

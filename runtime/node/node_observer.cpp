@@ -90,7 +90,7 @@ void node_observer::follow_storage(const node_core& core, boot_time now) {
   command.set_node(self.id.value);
   command.set_incarnation(self.incarnation.value);
   command.set_intent(drains ? proto::INTENT_DRAIN : proto::INTENT_UNSPECIFIED);
-  command.set_cause(!drains ? "its storage has recovered"
+  command.set_cause(!drains ? "its disk or entity store has recovered"
                     : hangs ? "its disk hangs"
                             : "its entity store keeps failing");
   node_.actors->post(

@@ -126,7 +126,7 @@ class ClientCase(ClusterCase):
     program = [str(BUILD / "test/clients/client_node")]
 
     def addresses(self):
-        return ",".join(f"{self.host}:810{i}" for i in self.nodes)
+        return ",".join(f"{self.host_of(i)}:810{i}" for i in self.nodes)
 
     def client(self, addresses="", **options):
         return self.enterContext(

@@ -61,13 +61,16 @@ class Balancer:
             writer.close()
 
 
-class Faults(ClientCase):
+class Loads(ClientCase):
+    def balancer(self):
+        return Balancer(self.host).address
+
     def start_loads(self):
         """Each kind of call from each client: directly, and through a balancer."""
         self.stop = self.folder / "stop"
         self.pool = self.enterContext(ThreadPoolExecutor(2))
         self.addCleanup(self.stop.touch)
-        balancer = Balancer(self.host).address
+        balancer = self.balancer()
         self.in_cpp = {
             (kind, way): self.caller(kind, f"{kind}/{way}/", 4, 900, **variables)
             for kind in KINDS
@@ -137,6 +140,8 @@ class Faults(ClientCase):
         self.eventually(lambda: self.totals[-1] == last)
         self.assertEqual(self.totals, sorted(set(self.totals)))
 
+
+class Faults(Loads):
     @quick
     def test_a_rolling_restart_fails_no_call(self):
         self.found(3)

@@ -54,6 +54,9 @@ class ClusterCase(unittest.TestCase):
         self.is_supervised = False  # `eventually` restarts nodes that have ended
         self.exit_codes: list[int] = []
 
+    def host_of(self, node: int) -> str:
+        return self.host
+
     def spawn(self, name: str, *command: str) -> subprocess.Popen[bytes]:
         with (self.folder / f"{name}.log").open("a") as log:
             process = self.enterContext(subprocess.Popen(
@@ -79,8 +82,9 @@ class ClusterCase(unittest.TestCase):
         founders = range(1, self.founders + 1)
         self.nodes[i] = self.spawn(
             f"n{i}", *self.program, "--name", f"n{i}", "--data", f"n{i}",
-            "--listen", f"{self.host}:710{i}", "--http", f"{self.host}:810{i}",
-            "--join", ",".join(f"{self.host}:710{n}" for n in founders),
+            "--listen", f"{self.host_of(i)}:710{i}",
+            "--http", f"{self.host_of(i)}:810{i}",
+            "--join", ",".join(f"{self.host_of(n)}:710{n}" for n in founders),
             *self.flags, *flags,
             *(["--expect", str(self.founders)] if i in founders else []))
 
@@ -138,13 +142,13 @@ class ClusterCase(unittest.TestCase):
 
     def try_ctl(self, *words: Any, via: Iterable[int] = (),
                 stderr: int = subprocess.STDOUT) -> subprocess.CompletedProcess[str]:
-        addresses = ",".join(f"{self.host}:810{i}" for i in via or self.nodes)
+        addresses = ",".join(f"{self.host_of(i)}:810{i}" for i in via or self.nodes)
         return subprocess.run(
             [BUILD / "runtime/ctl/troupectl", "--addr", addresses, *map(str, words)],
             cwd=self.folder, stdout=subprocess.PIPE, stderr=stderr, text=True)
 
     def spawn_ctl(self, name: str, *words: str) -> subprocess.Popen[bytes]:
-        addresses = ",".join(f"{self.host}:810{i}" for i in self.nodes)
+        addresses = ",".join(f"{self.host_of(i)}:810{i}" for i in self.nodes)
         return self.spawn(name, str(BUILD / "runtime/ctl/troupectl"),
                           "--addr", addresses, *words)
 
@@ -172,8 +176,9 @@ class ClusterCase(unittest.TestCase):
         headers = {"Idempotency-Key": once} if once else {}
         if token := token or self.token:
             headers["Authorization"] = f"Bearer {token}"
-        port = 8100 + (via or min(self.nodes))
-        connection = http.client.HTTPConnection(self.host, port, timeout=40)
+        via = via or min(self.nodes)
+        connection = http.client.HTTPConnection(
+            self.host_of(via), 8100 + via, timeout=40)
         try:
             connection.request("GET" if body is None else "POST", path,
                                json.dumps(body) if body else None, headers)

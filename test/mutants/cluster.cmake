@@ -1267,8 +1267,8 @@ mutant(last_keeper_is_replaced_as_it_is_lost unit_coordinator
   cluster/coordinator/coordinator_entry.cpp "&& loses_nodes" "&& false"
   "*not given anew*")
 mutant(moves_go_where_no_link_is unit_coordinator
-  cluster/coordinator/node_reports.cpp "if (are_disconnected(a.owner, to) &&"
-  "if (false &&" "cuts:*")
+  cluster/coordinator/node_reports.cpp "if (are_disconnected(a.owner, to))"
+  "if (false)" "cuts:*")
 mutant(other_keepers_end_a_plan unit_coordinator
   cluster/coordinator/ownership_placement.cpp "return bool{planned};"
   "return a->owner == planned;" "*not made again for the copies*")
@@ -1438,3 +1438,10 @@ mutant(crashed_test_node_leaks actor_durable runtime/testing/process.cpp
 # The cluster simulator runs the real replication.
 mutant(commit_waits_for_no_replica sim_cluster cluster/replication/replica_tracker.cpp
   "committed = std::min(committed, replica.matched);" ";" "durable regions keep*")
+
+mutant(links_take_no_detour sim_cluster cluster/link/path_finder.cpp
+  "return step::take_detour;" "return step::none;" "*connected majority*")
+mutant(strangers_are_relayed unit_link runtime/link/peer_detour.cpp
+  "is_member_ && " "" "*or to a stranger*")
+mutant(voters_shrink_at_once sim_cluster cluster/coordinator/voter_plan.cpp
+  "group.voters_wanted(expected)" "group.voters_wanted()" "*three of five voters*")

@@ -148,7 +148,17 @@ TEST_CASE(
     else
       c.stop(1);
     c.settle();
-    CHECK(owned_by(2) == 4);
+    CHECK(owned_by(2) == 6);
+  }
+  SECTION("and it hands over its own") {
+    c.fill_disk(0);
+    c.run_for(3s);
+    CHECK(owned_by(1) + owned_by(2) == 6);
+    for (int i = 0; i < 20; ++i) {
+      auto paid = bank.request(0, "k" + std::to_string(i), add(1));
+      c.run_until([&] { return paid.ready(); });
+      CHECK(paid.ok());
+    }
   }
   c.fill_disk(0, false);
   c.run_for(20s);

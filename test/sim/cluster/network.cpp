@@ -233,6 +233,30 @@ void network::move(link on) {
   });
 }
 
+bool network::reachable(node_id from, node_id to) const {
+  auto via = relays_.find({from, to});
+  return via != relays_.end() && via->second ? has_path(from, to, via->second)
+                                             : !cuts_.contains({from, to});
+}
+
+bool network::has_path(node_id a, node_id b, node_id via) const {
+  auto runs = [&](node_id id) {
+    return lives_.contains(id) && !stopped_.contains({id, lives_.at(id)});
+  };
+  auto is_hop = [&](node_id end) {
+    auto own = relays_.find({end, via});
+    return end != via && (own == relays_.end() || !own->second)
+           && has_path(end, via, {});
+  };
+  return via ? is_hop(a) && is_hop(b)
+             : runs(a) && runs(b) && !cuts_.contains({a, b})
+                   && !cuts_.contains({b, a});
+}
+
+void network::set_path(node_id a, node_id b, node_id via) {
+  relays_[{a, b}] = relays_[{b, a}] = via;
+}
+
 void network::heal(node_id from, node_id to) {
   cuts_.erase({from, to});
   std::vector<link> waiting;

@@ -85,9 +85,11 @@ public:
   void cut(node_id from, node_id to) { cuts_.insert({from, to}); }
   void heal(node_id from, node_id to);
   void heal_all();
-  bool reachable(node_id from, node_id to) const {
-    return cuts_.count({from, to}) == 0;
-  }
+  /// Over the link's current path.
+  bool reachable(node_id from, node_id to) const;
+  /// Whether a round trip works through `via`, or directly if that is none.
+  bool has_path(node_id a, node_id b, node_id via) const;
+  void set_path(node_id a, node_id b, node_id via);
 
 private:
   using link = std::pair<process_id, process_id>;
@@ -120,6 +122,7 @@ private:
   std::set<link> gone_; // the second said goodbye to the first
   std::map<std::pair<process_id, node_id>, std::vector<data_frame>> unmet_;
   std::set<std::pair<node_id, node_id>> cuts_;
+  std::map<std::pair<node_id, node_id>, node_id> relays_;
 };
 
 } // namespace troupe::sim

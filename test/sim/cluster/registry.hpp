@@ -77,6 +77,10 @@ public:
   /// All that was accepted by a router that lives is accounted for.
   void check_accounts();
   std::string open_messages() const;
+  std::size_t next_id() const { return messages_.size(); }
+  bool was_processed(std::size_t id) const {
+    return messages_.at(id).processed;
+  }
   std::size_t open_count() const { return open_; }
   std::size_t open_of(process_id router) const;
 

@@ -334,7 +334,7 @@ std::string sim_node::unfinished() const {
       return name_ + " waits for a fence of " + to_text(key);
     if (here->actor && !here->actor->mailbox.empty())
       return name_ + " has mail for " + to_text(key);
-    if (replication_ && !replication_->is_settled(key))
+    if (!has_released(key))
       return name_ + " has unreleased output of " + to_text(key);
   }
   if (!requests_.empty())
@@ -351,6 +351,10 @@ std::size_t sim_node::held() const {
   for (auto& [key, here] : places_)
     n += here->slot.out().held();
   return n;
+}
+
+bool sim_node::has_released(partition_key key) const {
+  return !replication_ || replication_->is_settled(key);
 }
 
 bool sim_node::has_actor(partition_key key) const {

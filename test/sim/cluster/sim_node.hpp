@@ -117,6 +117,7 @@ public:
   // -- for checks -------------------------------------------------------------
   std::string unfinished() const; // empty: nothing is held or under way
   std::size_t held() const;
+  bool has_released(partition_key key) const;
   bool has_actor(partition_key key) const;
   boot_time lease_end() const { return lease_end_; }
 

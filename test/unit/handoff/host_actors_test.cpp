@@ -60,8 +60,8 @@ TEST_CASE("host: who steps down says so when its actor has ended",
           "[unit][move]") {
   lab l{1};
   l.run();
-  l.h.steps_down(key, partition_host::lack::links);
-  l.h.steps_down(key, partition_host::lack::links);
+  l.h.steps_down(key, partition_host::lack::room);
+  l.h.steps_down(key, partition_host::lack::room);
   CHECK(l.did() == "kill5 ");
   CHECK(l.says() == "");
   SECTION("it is no reason for a quarantine") {

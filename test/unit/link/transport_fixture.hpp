@@ -168,6 +168,11 @@ public:
 
   deferred_work* on_pause() override { return on_burst ? on_burst() : nullptr; }
 
+  void on_path(node_id peer, node_id via) override {
+    std::lock_guard guard{mutex};
+    paths[peer] = via;
+  }
+
   void on_connected(const identity& peer) override {
     std::lock_guard guard{mutex};
     connected[peer.node] = peer;
@@ -227,6 +232,7 @@ public:
   std::condition_variable changed;
   std::vector<frame> frames;
   std::map<node_id, identity> connected;
+  std::map<node_id, node_id> paths;
   std::map<node_id, std::uint64_t> connections;
   std::vector<close_reason> closed;
   std::vector<session_end> ended;

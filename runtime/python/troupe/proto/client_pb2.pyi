@@ -232,11 +232,13 @@ class Watch(_message.Message):
     def __init__(self, key: _Optional[bytes] = ...) -> None: ...
 
 class Welcome(_message.Message):
-    __slots__ = ["caller", "cluster_id", "node_id"]
+    __slots__ = ["caller", "cluster_id", "node_id", "patience_ms"]
     CALLER_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    PATIENCE_MS_FIELD_NUMBER: _ClassVar[int]
     caller: bytes
     cluster_id: str
     node_id: int
-    def __init__(self, cluster_id: _Optional[str] = ..., node_id: _Optional[int] = ..., caller: _Optional[bytes] = ...) -> None: ...
+    patience_ms: int
+    def __init__(self, cluster_id: _Optional[str] = ..., node_id: _Optional[int] = ..., caller: _Optional[bytes] = ..., patience_ms: _Optional[int] = ...) -> None: ...
