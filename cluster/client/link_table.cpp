@@ -157,10 +157,11 @@ bool link_table::received(time now, link_id id, const v1::NodeFrame& frame,
       1ms
       * (std::clamp<std::int64_t>(frame.time_ms(), 0, 1LL << 42) - now / 1ms);
   newest_map_version_ = std::max(newest_map_version_, frame.map_version());
-  if (!frame.has_goodbye() || from.now == stage::leaving)
+  if (!frame.has_goodbye())
     return true;
   auto& goodbye = frame.goodbye();
-  retire(now, id, {errc::stopping, goodbye.error().text(), {}});
+  if (from.now != stage::leaving)
+    retire(now, id, {errc::stopping, goodbye.error().text(), {}});
   std::erase_if(from.open, [&](auto& one) {
     bool is_void = one.first > goodbye.last_request() // [INV-CLIENT-3]
                    || one.second.is == open_request::kind::watch;

@@ -157,10 +157,10 @@ public:
   const failed_starts& starts_that_failed() const {
     return ownership_.starts_that_failed();
   }
-  /// No node has come, and no region changed, for a while.
   /// Nodes that have been down for less than `voter_grace`, and have not
   /// drained and stopped.
   std::set<node_id> expected_back(boot_time now, const shard_map& map) const;
+  /// No node has come, and no region changed, for a while.
   bool is_settled(boot_time now) const { return view_.is_settled(now); }
 
   const stopped_nodes& stopped() const { return view_.stopped; }

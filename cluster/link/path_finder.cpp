@@ -13,9 +13,12 @@ auto path_finder::tick(time now, time heard, bool expects_reply) -> step {
     expected_since_ = now;
   }
   if (is_silent(now))
-    return seek_detour(now);
-  search_.reset();
-  return via_ ? seek_direct(now) : step::none;
+    end_probation();
+  else
+    search_.reset();
+  if (auto next = via_ ? seek_direct(now) : step::none; next != step::none)
+    return next;
+  return is_silent(now) ? seek_detour(now) : step::none;
 }
 
 // An idle peer pings, up to a fifth of the interval late.

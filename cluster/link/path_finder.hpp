@@ -34,6 +34,8 @@ public:
   step tick(time now, time heard, bool expects_reply);
   void answered(time now, node_id via, time probed_at);
   void checked(time now, bool works);
+  /// The direct path is needed, so its last check is proof enough.
+  void end_probation() { is_direct_stable_ = works_since_.has_value(); }
   /// Either end may have made the connection.
   void connected(time now, node_id via);
 

@@ -38,13 +38,14 @@ static std::size_t replicas_to_copy(const start_readiness::observation& seen) {
 }
 
 void start_readiness::update(boot_time now, const observation& seen) {
-  if (seen.is_copying)
-    progress_at_ = now;
   if (awaited_.empty() || now < next_update_)
     return;
   next_update_ = now + 20 * pause_after(seen.map.partitions());
   auto members = members_without_link(seen);
   auto replicas = replicas_to_copy(seen);
+  if (replicas > 0 && seen.facts.is_copying)
+    progress_at_ = now;
+  replicas = std::max(replicas, seen.facts.loading.size());
   // Its replicas can be counted only once the node hosts their regions.
   auto missing =
       seen.unannounced_regions > 0 ? SIZE_MAX - 1 : members.size() + replicas;

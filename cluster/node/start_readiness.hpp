@@ -29,8 +29,8 @@ public:
     const shard_map& map;
     const leader_findings& findings;
     const link_paths& paths;
+    const node_facts& facts;
     std::size_t unannounced_regions = 0;
-    bool is_copying = false;
   };
 
   /// Call it once the node is up in the map.

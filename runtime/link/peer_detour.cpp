@@ -5,8 +5,8 @@
 
 namespace troupe::link {
 
-bool peer_link::carries_detours() const {
-  return is_member_ && session_.live() && !connection_->via()
+bool peer_link::carries_probes() const {
+  return is_member_ && session_.live()
          && connection_->protocol() >= protocol_of_detours;
 }
 

@@ -388,7 +388,6 @@ void peer_link::settle() {
 void peer_link::disconnect(close_reason why) {
   if (!connection_)
     return;
-  stop_renewal();
   bool was_live = seen_.live.exchange(false);
   connection_->close(); // its other descriptor goes below
   connection_.reset();

@@ -62,8 +62,12 @@ public:
   void tick(steady_clock::time_point now);
   void forgive(steady_clock::time_point now);
 
-  /// It is directly connected to a member whose release can relay.
-  bool carries_detours() const;
+  /// It is connected to a member whose release can relay.
+  bool carries_probes() const;
+  bool carries_tunnels() const {
+    return carries_probes() && !connection_->via();
+  }
+  void end_probation() { paths_.end_probation(); }
   bool is_running() const { return stage_ == stage::running; }
   void ping();
   void on_probe_answer(node_id via, std::uint64_t id);

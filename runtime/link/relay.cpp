@@ -11,9 +11,13 @@ using proto::RelayFrame;
 
 // -- sending ------------------------------------------------------------------
 
-bool relay::send_bytes(node_id neighbour, std::string_view bytes) {
+bool relay::send_bytes(node_id neighbour, RelayFrame::Kind kind,
+                       std::string_view bytes) {
   auto* link = links_.find(neighbour);
-  if (!link || !link->carries_detours()) // [INV-DETOUR-1]
+  bool is_probe = kind == RelayFrame::PROBE || kind == RelayFrame::ANSWER;
+  if (!link
+      || !(is_probe ? link->carries_probes()
+                    : link->carries_tunnels())) // [INV-DETOUR-1]
     return false;
   std::array parts{bytes};
   auto result = link->send({frame_class::relay, 0, {}, parts});
@@ -25,7 +29,7 @@ bool relay::send(const path& on, RelayFrame& frame) {
   frame.set_from(in_.self.load()->node.value);
   frame.set_to(on.peer.value);
   frame.set_id(on.id);
-  return send_bytes(on.via, frame.SerializeAsString());
+  return send_bytes(on.via, frame.kind(), frame.SerializeAsString());
 }
 
 bool relay::send(const path& on, RelayFrame::Kind kind) {
@@ -39,7 +43,7 @@ void relay::probe(node_id peer, std::uint64_t id) {
   if (!neighbours_) {
     neighbours_.emplace();
     for (auto* link : links_.all())
-      if (link->carries_detours())
+      if (link->carries_probes())
         neighbours_->push_back(link->peer());
   }
   auto& all = *neighbours_;
@@ -60,9 +64,13 @@ bool relay::receive(node_id neighbour, std::string_view bytes) {
   RelayFrame frame;
   if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return false;
-  if (!links_.find(neighbour)->carries_detours()) // [INV-DETOUR-1]
+  auto& link = *links_.find(neighbour);
+  if (!link.carries_probes()) // [INV-DETOUR-1]
     return true;
-  if (frame.to() == in_.self.load()->node.value)
+  // Tunnels do not nest. This path would work if the hop were direct again.
+  if (frame.kind() == RelayFrame::ANSWER && !link.carries_tunnels())
+    link.end_probation();
+  else if (frame.to() == in_.self.load()->node.value)
     deliver({node_id{frame.from()}, neighbour, frame.id()}, frame);
   else if (frame.from() == neighbour.value)
     forward(neighbour, frame, bytes);
@@ -75,14 +83,14 @@ bool relay::receive(node_id neighbour, std::string_view bytes) {
 void relay::forward(node_id neighbour, RelayFrame& frame,
                     std::string_view bytes) {
   if (links_.find(neighbour)->is_running()
-      && send_bytes(node_id{frame.to()}, bytes)) {
+      && send_bytes(node_id{frame.to()}, frame.kind(), bytes)) {
     in_.relayed_bytes += frame.bytes().size();
   } else if (frame.kind() == RelayFrame::BYTES) {
     frame.set_kind(RelayFrame::CLOSE);
     frame.set_from(frame.to());
     frame.set_to(neighbour.value);
     frame.clear_bytes();
-    send_bytes(neighbour, frame.SerializeAsString());
+    send_bytes(neighbour, frame.kind(), frame.SerializeAsString());
   }
 }
 

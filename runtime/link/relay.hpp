@@ -45,7 +45,8 @@ private:
     friend auto operator<=>(const path&, const path&) = default;
   };
 
-  bool send_bytes(node_id neighbour, std::string_view bytes);
+  bool send_bytes(node_id neighbour, proto::RelayFrame::Kind kind,
+                  std::string_view bytes);
   bool send(const path& on, proto::RelayFrame& frame);
   bool send(const path& on, proto::RelayFrame::Kind kind);
   void forward(node_id neighbour, proto::RelayFrame& frame,

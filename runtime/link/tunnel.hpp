@@ -16,8 +16,8 @@ namespace troupe::link {
 /// to end.
 ///
 /// Out:     frames for the other end, the last of which is a CLOSE.
-/// Errors:  a lost frame closes it. The link's session resends on the next
-/// connection. Threads: the transport's thread.
+/// Errors:  a lost frame closes it, and the link's session resends.
+/// Threads: the transport's thread.
 class tunnel : public std::enable_shared_from_this<tunnel> {
 public:
   /// Returns false if the frame was dropped.

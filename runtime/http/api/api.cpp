@@ -159,8 +159,9 @@ api_verdict api::handle(api_request request, respond done) {
       asks_options && path.size() == 1
       && (path[0] == "readyz" || path[0] == "healthz")) {
     method = "GET";
-    done = [done = std::move(done)](api_answer answer) {
-      answer.headers.emplace_back("Allow", "GET, HEAD, OPTIONS");
+    done = [done = std::move(done)](api_reply answer) {
+      std::get<api_answer>(answer).headers.emplace_back("Allow",
+                                                        "GET, HEAD, OPTIONS");
       done(std::move(answer));
     };
   }

@@ -33,9 +33,8 @@ void map_mirror::update(const node_core& core, boot_time now,
       core.planner().starts_that_failed().recent(core.clock().time_us(now));
   next.unannounced = core.unannounced();
   if (next.joined && !readiness_.awaited().empty())
-    readiness_.update(now,
-                      {core.config().self, core.map(), core.findings(), paths(),
-                       next.unannounced.size(), core.facts().is_copying});
+    readiness_.update(now, {core.config().self, core.map(), core.findings(),
+                            paths(), core.facts(), next.unannounced.size()});
   next.awaited_at_start = readiness_.awaited();
   // Only this thread writes `state_`.
   next.awaited_voters =

@@ -320,7 +320,8 @@ management::node_health node_view::health() {
   auto now = node.map.state();
   management::node_health out;
   out.ready = now.joined && now.lease_end > boot_now();
-  out.awaits_election = now.joined && !out.ready && !is_stranded();
+  out.awaits_election =
+      now.joined && !out.ready && now.lease_end != boot_time{0} && !cut_off();
   out.awaited_at_start = now.awaited_at_start;
   out.has_map = now.version != log_index{};
   out.quorum = now.lease_end > boot_now() && now.leadership.leader;

@@ -48,8 +48,8 @@ public:
   std::optional<boot_time> backup_age() const;
   management::node_state state_of(const node_record& record,
                                   const map_mirror::summary& now) const;
-  /// It has had no lease for longer than an election explains, so clients and
-  /// load balancers should use another node.
+  /// It has had no lease for longer than an election takes, so clients should
+  /// leave.
   bool is_stranded() const;
   /// The refusal for everything that needs a majority, if that is lost.
   std::optional<http::api_error> cut_off() const;

@@ -176,9 +176,10 @@ class Links:
         one.heard_at = now
         self.clock_offset = min(max(frame.time_ms, 0), 1 << 42) - now
         self.newest_map_version = max(self.newest_map_version, frame.map_version)
-        if frame.HasField("goodbye") and one.stage != "leaving":
+        if frame.HasField("goodbye"):
             why = Failure("stopping", frame.goodbye.error.text)
-            self._retire(now, link, why)
+            if one.stage != "leaving":
+                self._retire(now, link, why)
             for number, request in list(one.open.items()):
                 if number > frame.goodbye.last_request or request.kind == "watch":
                     lost.append((one.open.pop(number), why))

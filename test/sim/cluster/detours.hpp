@@ -55,6 +55,8 @@ private:
       if (auto* relay = world_.any(
               [&](sim_node& x) { return net.has_path(a, b, x.id()); }))
         one.finder.answered(now, relay->id(), now);
+      else
+        free_hops(a, b);
       return;
     case step::take_detour:
       return connect(one.finder.relay());
@@ -65,6 +67,17 @@ private:
     case step::none:
       return;
     }
+  }
+
+  // An answer that crosses a detoured link ends its probation.
+  void free_hops(node_id a, node_id b) {
+    for (auto* relay : world_.nodes())
+      if (auto via = relay->id();
+          world_.net().reachable(a, via) && world_.net().reachable(via, b))
+        for (auto end : {a, b})
+          if (auto hop = links_.find(std::minmax(end, via));
+              hop != links_.end())
+            hop->second.finder.end_probation();
   }
 
   world& world_;

@@ -63,7 +63,6 @@ TEST_CASE("[R-13] moves to balance between two nodes that do not reach each "
     c.reach([&] { return c.runs(p, a.id()); }, 3s);
   c.part(a, b);
   c.w.rebalance();
-  // What is paused for a move that cannot be waits for as long as it takes.
   boot_time paused{0};
   const boot_time span = 60s;
   for (boot_time t{0}; t < span; t += 10ms) {
@@ -73,8 +72,8 @@ TEST_CASE("[R-13] moves to balance between two nodes that do not reach each "
       any = any || c.row(p).stage != stage::running;
     paused += any ? 10ms : 0ms;
   }
-  CHECK(c.w.count_events(proto::EVENT_KIND_PARTITION_PAUSED) > moved.size());
-  CHECK(paused < span / 4);
+  CHECK(c.w.count_events(proto::EVENT_KIND_PARTITION_PAUSED) == moved.size());
+  CHECK(paused == 0ms);
   c.hold_promises();
   c.w.stop_faults();
   c.calm(40s);

@@ -208,7 +208,7 @@ TEST_CASE("wire: each kind of malformed bytes has its reason [R-21]",
   CHECK(reason_of(one({.length = 1, .type = t::ack, .flags = flag_first}))
         == m::length);
   CHECK(reason_of(one({.type = t{0}, .flags = flag_first})) == m::type);
-  CHECK(reason_of(one({.type = t{11}, .flags = flag_first})) == m::type);
+  CHECK(reason_of(one({.type = t{12}, .flags = flag_first})) == m::type);
   CHECK(reason_of(one({.type = t::data, .flags = 4, .number = 1})) == m::flags);
   CHECK(reason_of(one({.type = t::hello, .flags = 3})) == m::flags);
   CHECK(reason_of(one({.type = t::ping, .kind = 1, .flags = flag_first}))
