@@ -95,6 +95,18 @@ public:
     return {*port_, clients::scan_call(port_->intern(region), prefix, cursor)};
   }
 
+  /// Reads one `scan_page` of the entities that match an `index_query`.
+  template <clients::entity_class E>
+  auto find(const entities::find_request& query, std::string_view cursor = {}) {
+    return find<typename E::state_type>(E::name, query, cursor);
+  }
+  template <entities::protobuf_message State>
+  pending_call<scan_page<State>> find(std::string_view region,
+                                      const entities::find_request& query,
+                                      std::string_view cursor = {}) {
+    return {*port_, entities::find_call(port_->intern(region), query, cursor)};
+  }
+
   /// Deletes the state, maps and timers of one entity.
   template <class E>
   pending_call<void> erase(std::string_view key) {

@@ -77,7 +77,7 @@ public:
 
   // -- entities ---------------------------------------------------------------
   //
-  // `host`, `proxy`, `provide`, `call`, `tell`, `scan` and `erase` are in
+  // `host`, `proxy`, `provide`, `mirror`, `call`, `find` and the others are in
   // entity/access.hpp.
 
   using host_access::host;
@@ -170,6 +170,8 @@ private:
   region add_entity(const entities::entity_type& type,
                     const entity_options& options, entities::presence role);
   void add_effect(const entities::effect& function);
+  void add_mirror(std::string_view region, std::string_view name,
+                  const entities::effect& function);
   region host(const std::string& name, region_options options,
               partition_factory make);
 

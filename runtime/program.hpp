@@ -64,6 +64,8 @@ private:
   void add_entity(const entities::entity_type& type,
                   const entity_options& options, entities::presence role);
   void add_effect(const entities::effect& function);
+  void add_mirror(std::string_view region, std::string_view name,
+                  const entities::effect& function);
 
   std::optional<bool> read_flag(std::string_view name);
   std::optional<double> read_real(std::string_view name);

@@ -26,14 +26,35 @@ std::string run_id_of(const data_plane& plane) {
   return joined_fields(node.self.value, node.started.value, node.seed);
 }
 
-entity_client::entity_client(caf::actor_system& system, data_plane& plane)
+entity_client::entity_client(caf::actor_system& system, data_plane& plane,
+                             partition_requester& requester)
     : plane_(plane),
+      requester_(requester),
       loop_(system, [this](auto id, auto& reply) { on_reply(id, reply); }) {
 }
 
 key_layout entity_client::layout_of(std::string_view region) {
   auto* found = plane_.find(region);
   return found ? found->layout() : key_layout{0, 0};
+}
+
+node_id entity_client::owner_of(std::string_view region,
+                                partition_id partition) {
+  auto route = plane_.find(region)->known_route(partition);
+  return route.open() ? route.owner : node_id{};
+}
+
+void entity_client::ask(std::string_view region, partition_id partition,
+                        std::uint8_t version, std::string bytes,
+                        completion done) {
+  requester_.request(
+      region, partition, version, std::move(bytes),
+      [this, done = std::move(done)](const outcome& result) mutable {
+        loop_.post([done = std::move(done), code = result.code,
+                    reply = std::string{result.bytes}] {
+          done({code, {}, reply});
+        });
+      });
 }
 
 // -- input --------------------------------------------------------------------

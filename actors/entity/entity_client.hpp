@@ -8,6 +8,7 @@
 
 #include <troupe/actors/entity/event_loop.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
+#include <troupe/actors/entity/partition_requester.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/entity/dispatcher.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
@@ -27,7 +28,8 @@ std::string run_id_of(const data_plane& plane);
 class entity_client final : public procedure_environment,
                             private dispatcher::directory {
 public:
-  entity_client(caf::actor_system& system, data_plane& plane);
+  entity_client(caf::actor_system& system, data_plane& plane,
+                partition_requester& requester);
 
   errc submit(call&& request, unsigned depth) override;
   /// Completes a call without sending it, and returns the code.
@@ -49,6 +51,10 @@ public:
   }
 
 private:
+  node_id owner_of(std::string_view region, partition_id partition) override;
+  void ask(std::string_view region, partition_id partition,
+           std::uint8_t version, std::string bytes, completion done) override;
+  bool has_stopped() override { return stopped_; }
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
   const void* node() override { return &plane_; }
 
@@ -69,6 +75,7 @@ private:
   void complete(finished_calls calls);
 
   data_plane& plane_;
+  partition_requester& requester_;
   std::mutex mutex_;                     // guards all but `loop_`
   std::optional<dispatcher> dispatcher_; // from the first use after the start
   std::set<std::uint64_t> procedures_;
@@ -76,7 +83,7 @@ private:
   std::size_t procedure_bytes_ = 0;
   bool flush_posted_ = false;
   bool tick_posted_ = false;
-  bool stopped_ = false;
+  std::atomic<bool> stopped_{false};
   event_loop loop_;
 };
 

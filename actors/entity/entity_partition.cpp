@@ -59,7 +59,7 @@ public:
     });
     on_start([this](troupe::epoch owner_epoch) { start(owner_epoch); });
     partition_runtime::of(*this).own_hooks().drain = [this] {
-      if (!polls_.empty())
+      if (!polls_.empty() || !queries_.empty())
         caf::anon_send(caf::actor_cast<caf::actor>(this),
                        caf::flush_atom::value);
     };
@@ -73,28 +73,35 @@ public:
           }
           return step([&] { return run_single(x.content()); });
         });
-    return {[this](const std::string&, std::uint8_t version,
-                   const std::string& bytes) -> caf::result<caf::message> {
-              if (version != watch_version)
-                return step([&] { return run_batch(version, bytes); });
-              polls_.emplace(++last_poll_, make_response_promise());
-              step([&] {
-                host_->data().watches.poll(step_began_, last_poll_, bytes);
-                return caf::message{};
-              });
-              return caf::delegated<caf::message>{};
-            },
-            [this](caf::tick_atom, std::int64_t at) {
-              if (at != wake_at_.count())
-                return;
-              wake_at_ = boot_time::max();
-              step([&] { return run_due(); });
-            },
-            [this](caf::flush_atom) {
-              if (outbox_)
-                outbox_->link().is_woken = false;
-              step([&] { return run_due(); });
-            }};
+    return {
+        [this](const std::string&, std::uint8_t version,
+               const std::string& bytes) -> caf::result<caf::message> {
+          if (version == gather_version)
+            return gather(bytes);
+          if (version != watch_version)
+            return step([&] { return run_batch(version, bytes); });
+          polls_.emplace(++last_poll_, make_response_promise());
+          step([&] {
+            host_->data().watches.poll(step_began_, last_poll_, bytes);
+            return caf::message{};
+          });
+          return caf::delegated<caf::message>{};
+        },
+        [this](caf::ok_atom, std::uint64_t ticket, const caf::message& page) {
+          if (auto found = queries_.extract(ticket))
+            found.mapped().deliver(page);
+        },
+        [this](caf::tick_atom, std::int64_t at) {
+          if (at != wake_at_.count())
+            return;
+          wake_at_ = boot_time::max();
+          step([&] { return run_due(); });
+        },
+        [this](caf::flush_atom) {
+          if (outbox_)
+            outbox_->link().is_woken = false;
+          step([&] { return run_due(); });
+        }};
   }
 
   // Timers may keep the actor's object alive for a minute.
@@ -102,6 +109,7 @@ public:
     outbox_.reset();
     set_backlogged(false);
     polls_.clear();
+    queries_.clear();
     report_.withdraw();
     host_.reset();
     cache_.reset();
@@ -154,9 +162,17 @@ private:
       data.limits.window_bytes = std::clamp<std::size_t>(
           cache_->share() / 2, 64u << 10, size_limits{}.window_bytes);
     }
+    follow_mirrors();
     host_->begin_step(now);
     follow_map();
     outbox_.value().take_acknowledgements();
+  }
+
+  void follow_mirrors() {
+    auto count = runtime_.jobs().mirror_count();
+    if (std::exchange(mirror_count_, count) != count)
+      for (auto& name : runtime_.jobs().mirrors_of(type_.name))
+        host_->declare_mirror(name);
   }
 
   void follow_map() {
@@ -177,6 +193,9 @@ private:
       write();
     if (!data.watches.is_idle())
       answer_polls();
+    if (!queries_.empty() && is_moving())
+      for (auto& [ticket, promise] : std::exchange(queries_, {}))
+        promise.deliver(make_error(errc::moved, "a partition is moving"));
     if (auto last = outbox_->end_step())
       when_kept([this, last] { // [INV-ENTITY-2]
         if (outbox_)
@@ -211,9 +230,8 @@ private:
   // would wait for the polls, so they end when it begins.
   void answer_polls() {
     auto& data = host_->data();
-    bool is_moving = partition_runtime::of(*this).life->is_stopping();
     for (auto& one : data.watches.take_answers(
-             step_began_, is_moving ? 0 : host_->splits().modulus(),
+             step_began_, is_moving() ? 0 : host_->splits().modulus(),
              data.states())) {
       auto promise = std::move(polls_.extract(one.ticket).mapped());
       if (one.is_refused)
@@ -221,6 +239,26 @@ private:
       else
         promise.deliver(std::move(one.reply));
     }
+  }
+
+  bool is_moving() { return partition_runtime::of(*this).life->is_stopping(); }
+
+  // The node asks this partition too, so a move must not wait for the result.
+  caf::result<caf::message> gather(const std::string& query) {
+    if (is_moving())
+      return make_error(errc::moved, "a partition is moving");
+    queries_.emplace(++last_poll_, make_response_promise());
+    runtime_.finds().gather(
+        type_.name, query,
+        [self = caf::actor_cast<caf::actor>(this),
+         ticket = last_poll_](const outcome& page) {
+          std::string bytes{page.bytes};
+          caf::anon_send(self, caf::ok_atom::value, ticket,
+                         page.code == errc::none
+                             ? caf::make_message(std::move(bytes))
+                             : caf::make_message(make_error(page.code, bytes)));
+        });
+    return caf::delegated<caf::message>{};
   }
 
   void set_backlogged(bool value) {
@@ -293,8 +331,9 @@ private:
 
   caf::message run_batch(std::uint8_t version, const std::string& batch) {
     std::string reply;
-    auto why = version == batch_version
-                   ? host_->run_batch(batch, reply)
+    auto why = version == batch_version ? host_->run_batch(batch, reply)
+               : version == index_version
+                   ? host_->run_query(batch, reply)
                    : failure{errc::wrong_state,
                              "the owner's release cannot read this batch",
                              {}};
@@ -430,8 +469,10 @@ private:
   std::size_t measured_bytes_ = 0;
   std::optional<host> host_;            // none after the actor has ended
   std::optional<outbox_driver> outbox_; // of the current epoch
-  std::map<std::uint64_t, caf::response_promise> polls_; // by ticket
+  std::map<std::uint64_t, caf::response_promise> polls_;   // by ticket
+  std::map<std::uint64_t, caf::response_promise> queries_; // likewise
   std::uint64_t last_poll_ = 0;
+  std::size_t mirror_count_ = 0;
   proto::EntityWrites event_;
   bool results_go_first_ = false;
   step_pacer pacer_;

@@ -16,6 +16,9 @@
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/executor.hpp>
+#include <troupe/cluster/entity/views/definitions.hpp>
+#include <troupe/cluster/entity/views/mirror_batch.hpp>
+#include <troupe/cluster/entity/views/view_report.hpp>
 
 namespace troupe::entities {
 
@@ -35,6 +38,7 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
     sum.backlog_bytes = found.longest_bytes;
     sum.backlog_key = found.longest_key;
   }
+  add_report(sum.views, found.views);
   sum.backlog_bytes_max = found.backlog_bytes_max;
   sum.congested_partitions += found.is_congested;
   sum.keys_over_quota += found.keys_over_quota;
@@ -56,8 +60,8 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
                                threads kind)
     : system_(system),
       plane_(plane),
-      client_(system, plane),
       requester_(system, plane),
+      client_(system, plane, requester_),
       watches_(plane, requester_),
       jobs_(system, plane, client_.loop(), kind == threads::real) {
 }
@@ -65,6 +69,7 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
 partition_factory entity_runtime::add_type(const entity_type& type,
                                            std::uint32_t partitions,
                                            std::size_t effect_threads) {
+  define_indexes(type); // throws now, and not in a partition
   jobs_.add_effects(type, effect_threads);
   auto& region = plane_.region(std::string{type.name},
                                std::clamp(partitions, 1u, partitions_max));
@@ -81,6 +86,16 @@ partition_factory entity_runtime::add_type(const entity_type& type,
   return [this, &type](caf::actor_system& system, partition_context context) {
     return spawn_entity_partition(system, std::move(context), type, *this);
   };
+}
+
+void entity_runtime::add_mirror(std::string_view region, std::string_view name,
+                                effect_function function) {
+  check_view_name(name);
+  jobs_.add_mirror(region, name, std::move(function));
+  std::lock_guard guard{mutex_};
+  for (auto& [id, weak] : links_)
+    if (auto link = weak.lock())
+      link->wake();
 }
 
 const entity_type* entity_runtime::find_type(std::string_view region) {
@@ -138,9 +153,13 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
   }
   request.type = prototype->GetDescriptor()->full_name();
   if (request.kind == item_kind::control)
-    request.procedure = request.type == scan_type ? start_scan : nullptr;
+    request.procedure = request.type == scan_type             ? start_scan
+                        : request.type == entities::find_type ? type.find
+                        : request.type == change_views_type ? start_view_command
+                                                            : nullptr;
   else
     request.procedure = to ? to->procedure : nullptr;
+  request.is_read_only = to && to->read_only;
   return submit(std::move(request));
 }
 
@@ -197,6 +216,8 @@ entity_backlog entity_runtime::backlog() {
         }
       }
   }
+  for (auto& [region, sum] : out.regions)
+    sum.mirrors = jobs_.mirrors_of(region);
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))
     out.messages.emplace(region, error);
@@ -205,6 +226,7 @@ entity_backlog entity_runtime::backlog() {
       effects.insert(to.name);
     else
       out.external_messages.push_back(to.name);
+  std::erase_if(effects, is_mirror_type); // their lag is reported
   out.effects.assign(effects.begin(), effects.end());
   return out;
 }

@@ -7,6 +7,7 @@
 
 #include <troupe/actors/entity/cache_budget.hpp>
 #include <troupe/actors/entity/entity_client.hpp>
+#include <troupe/actors/entity/find_service.hpp>
 #include <troupe/actors/entity/job_runner.hpp>
 #include <troupe/actors/entity/watch_service.hpp>
 #include <troupe/actors/member/entity_service.hpp>
@@ -35,6 +36,8 @@ public:
   /// Returns the factory of its partitions.
   partition_factory add_type(const entity_type& type, std::uint32_t partitions,
                              std::size_t effect_threads);
+  void add_mirror(std::string_view region, std::string_view name,
+                  effect_function function);
   job_runner& jobs() { return jobs_; }
   /// Must be called once before a durable partition starts.
   void use_store(std::shared_ptr<record_provider> records,
@@ -47,6 +50,7 @@ public:
 
   record_provider& records() { return *records_; }
   cache_budget& budget() { return budget_.value(); }
+  find_service& finds() { return finds_; }
   void add_link(const outbox_link_ptr& link);
   /// Sends committed outbox entries.
   void dispatch(const outbox_link_ptr& source,
@@ -73,8 +77,9 @@ private:
 
   caf::actor_system& system_;
   data_plane& plane_;
-  entity_client client_;
   partition_requester requester_;
+  entity_client client_;
+  find_service finds_{requester_};
   watch_service watches_;
   job_runner jobs_;
   std::shared_ptr<record_provider> records_;

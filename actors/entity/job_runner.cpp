@@ -9,6 +9,7 @@
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/entity/views/mirror_batch.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
@@ -59,6 +60,43 @@ void job_runner::replace_effect(const effect& replacement) {
       std::make_shared<const effect_function>(replacement.run);
 }
 
+void job_runner::add_mirror(std::string_view region, std::string_view name,
+                            effect_function function) {
+  constexpr std::size_t threads = 8;
+  std::lock_guard guard{mutex_};
+  auto found = std::ranges::find_if(mirrors_, [&](auto& one) {
+    return one.region == region && one.name == name;
+  });
+  if (found == mirrors_.end()) {
+    if (std::ranges::count(mirrors_, region, &mirror::region) == mirrors_max)
+      throw std::invalid_argument{"an entity type may have at most 16 mirrors"};
+    found = mirrors_.insert(found, {std::string{region}, std::string{name}});
+    found->declared.identity = &*found;
+    ++mirror_count_;
+  }
+  functions_[&*found] =
+      std::make_shared<const effect_function>(std::move(function));
+  pools_.try_emplace(&*found, threads);
+}
+
+std::vector<std::string> job_runner::mirrors_of(std::string_view region) {
+  std::vector<std::string> names;
+  std::lock_guard guard{mutex_};
+  for (auto& one : mirrors_)
+    if (one.region == region)
+      names.push_back(one.name);
+  return names;
+}
+
+const effect* job_runner::effect_for(const entity_type& of,
+                                     std::string_view type) const {
+  if (is_mirror_type(type))
+    for (auto& one : mirrors_)
+      if (one.region == of.name && mirror_type(one.name) == type)
+        return &one.declared;
+  return of.find_effect(type);
+}
+
 void job_runner::add_outlet(const std::string& name, caf::actor handle) {
   if (!handle
       || !dynamic_cast<outlet*>(caf::actor_cast<caf::abstract_actor*>(handle)))
@@ -95,7 +133,7 @@ void job_runner::start(const std::string& lane) {
   const effect* declared = nullptr;
   auto entry = first->lock();
   if (entry && entry->to.kind == target_kind::effect)
-    declared = first->source->type.find_effect(entry->type);
+    declared = effect_for(first->source->type, entry->type);
   auto key = declared ? entry->key : "";
   entry.reset();
   auto task = [this, lane, next = *first] { run(lane, next); };
@@ -175,7 +213,8 @@ void job_runner::finished(const std::string& lane, const job& done,
   if (is_effect && done.source->takes_failures) {
     bool has_more = queue_.pop(lane);
     guard.unlock();
-    done.source->add_result({entry.number, outbox_link::effect_result::failed});
+    done.source->add_result(
+        {entry.number, outbox_link::effect_result::failed, {}, text_of(error)});
     if (has_more)
       start(lane);
   } else {
@@ -189,17 +228,19 @@ void job_runner::finished(const std::string& lane, const job& done,
        {},
        is_effect ? "the effect " + entry.type
                  : "sending " + entry.type + " to '" + entry.to.name + "'",
-       "key '" + for_people(entry.sender, 100) + "': " + in_words([&] {
-         return system_.render(error);
-       }) + "; it is retried"});
+       (is_mirror_type(entry.type)
+            ? ""
+            : "key '" + for_people(entry.sender, 100) + "': ")
+           + in_words([&] { return system_.render(error); })
+           + "; it is retried"});
 }
 
 void job_runner::run_effect(const job& next, const outgoing& entry) {
   auto& source = *next.source;
-  auto* declared = source.type.find_effect(entry.type);
+  std::unique_lock guard{mutex_};
+  auto* declared = effect_for(source.type, entry.type);
   if (!declared)
     throw std::runtime_error{"this program has no function for it"};
-  std::unique_lock guard{mutex_};
   if (stopped_)
     return;
   auto function = functions_.at(declared->identity);

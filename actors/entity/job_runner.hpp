@@ -33,6 +33,13 @@ public:
 
   void add_effects(const entity_type& type, std::size_t threads);
   void replace_effect(const effect& replacement);
+  /// A second call replaces the function.
+  void add_mirror(std::string_view region, std::string_view name,
+                  effect_function function);
+  /// In the order of their declaration.
+  std::vector<std::string> mirrors_of(std::string_view region);
+  /// Of all regions. It is cheap to read.
+  std::size_t mirror_count() const { return mirror_count_; }
   void add_outlet(const std::string& name, caf::actor outlet);
   bool has_outlet(std::string_view name);
 
@@ -46,6 +53,14 @@ private:
   /// Takes the outcome of one attempt, on any thread.
   using report = std::function<void(caf::error)>;
 
+  struct mirror {
+    std::string region;
+    std::string name;
+    effect declared{};
+  };
+
+  /// Needs the lock.
+  const effect* effect_for(const entity_type& of, std::string_view type) const;
   void start(const std::string& lane);
   bool may_start(const outbox_link& source, const outgoing& entry);
   void run(const std::string& lane, const job& next);
@@ -59,9 +74,11 @@ private:
   event_loop& loop_;
   const bool use_threads_;
   std::atomic<bool> stopped_{false};
+  std::atomic<std::size_t> mirror_count_{0};
   std::mutex mutex_; // guards the rest
   job_queue<outbox_link> queue_;
   text_map<caf::actor> outlets_;
+  std::list<mirror> mirrors_;
   // Both by `effect::identity`.
   std::map<const void*, std::shared_ptr<const effect_function>> functions_;
   std::map<const void*, effect_pool> pools_;

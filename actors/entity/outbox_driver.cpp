@@ -30,8 +30,10 @@ void outbox_driver::take_results() {
       break;
     if (result->is == result->succeeded)
       host_.effect_finished(result->number, result->type, result->bytes);
+    else if (result->is == result->failed)
+      host_.effect_returned(result->number, result->bytes);
     else
-      host_.sender().put_back(result->number, result->is == result->failed);
+      host_.effect_returned(result->number, std::nullopt);
   }
 }
 

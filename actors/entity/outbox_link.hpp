@@ -28,7 +28,7 @@ public:
     sequence number;
     enum { succeeded, failed, paused } is;
     std::string_view type{};
-    std::string bytes{};
+    std::string bytes{}; // or the error
   };
   /// The latest for each receiver and message type.
   using reports =
@@ -118,6 +118,11 @@ public:
     return findings_;
   }
 
+  void wake() {
+    if (auto host = host_.lock(); host && !is_woken.exchange(true))
+      caf::anon_send(caf::actor_cast<caf::actor>(host), caf::flush_atom::value);
+  }
+
   const entity_type& type;
   const partition_id partition;
   const epoch owner_epoch;
@@ -132,11 +137,6 @@ public:
   std::atomic<bool> is_woken{false};
 
 private:
-  void wake() {
-    if (auto host = host_.lock(); host && !is_woken.exchange(true))
-      caf::anon_send(caf::actor_cast<caf::actor>(host), caf::flush_atom::value);
-  }
-
   const std::string id_;
   const caf::weak_actor_ptr host_;
   std::atomic<bool> open_{true};

@@ -13,15 +13,15 @@
 namespace troupe::entities {
 
 /// Sends single requests to the hosts of entities, without retries: the batches
-/// of clients, and the polls of watches.
+/// of clients, queries and polls.
 ///
 /// Threads: any. Completions run on the event loop.
 class partition_requester {
 public:
   partition_requester(caf::actor_system& system, data_plane& plane);
 
-  /// `done` runs once, and may be empty. `version` is `batch_version` or
-  /// `watch_version`.
+  /// `done` runs once, and may be empty. `version` is one of those in
+  /// batch.hpp.
   void request(std::string_view region, partition_id partition,
                std::uint8_t version, std::string bytes, completion done);
   void stop();

@@ -9,6 +9,7 @@
 
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/entity/key_watch.hpp>
+#include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
 
@@ -31,6 +32,9 @@ struct entity_backlog {
     /// Keys whose recorded replies have reached their quota.
     std::size_t keys_over_quota = 0;
     std::size_t paused_partitions = 0; // that have any pause
+    /// Lacks the partitions whose views are all up to date.
+    proto::ViewReport views;
+    std::vector<std::string> mirrors; // that the program declares
   };
   std::map<std::string, totals> regions;
   // Unfinished for over 30 s: by region with the last error, and by target.

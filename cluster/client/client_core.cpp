@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/protocol/batch_codec.hpp>
 
 namespace troupe::clients {
@@ -32,7 +33,7 @@ void client_core::route(time now, timed_call call) {
   region.used_at = now;
   if (!region.is_known())
     return regions_.hold(std::move(call));
-  if (request.type == protocol::scan_type
+  if (request.type == protocol::scan_type || request.type == entities::find_type
       || request.type == protocol::schema_type)
     return singles_.add(now, std::move(call), kind::read);
   if (!region.has_entities())

@@ -14,6 +14,9 @@ namespace troupe::entities {
 inline constexpr std::uint8_t batch_version = 1;
 /// Takes the place of `batch_version` in a request that holds a WatchPoll.
 inline constexpr std::uint8_t watch_version = 128;
+/// Likewise for an IndexQuery, to one partition or to its node.
+inline constexpr std::uint8_t index_version = 129;
+inline constexpr std::uint8_t gather_version = 130;
 
 /// Orders the items of one source. A client's epoch is 0. [INV-ENTITY-5]
 struct sequence {

@@ -35,6 +35,7 @@ enum class item_kind : std::uint8_t {
   transfer = 4,      // from the outbox of a parent to its child; see splitter
 };
 
+class procedure_environment;
 class procedure_port;
 
 /// Starts a procedure. Destroying the result cancels it.
@@ -61,6 +62,8 @@ struct call {
   bool awaits_flush = false;
   /// Its procedure goes on if the partition does not answer soon.
   bool is_optional = false;
+  /// Of a procedure: it changes nothing, so a repetition needs no records.
+  bool is_read_only = false;
   trace_context trace{};
   rare<tracing::span> span{}; // ends with the call
 
@@ -110,6 +113,9 @@ public:
   virtual const std::string& key() const = 0;
   virtual key_layout layout() const = 0;
   virtual const trace_context& trace() const = 0;
+  /// The procedure lives at least as long as the result.
+  virtual std::shared_ptr<procedure_environment> environment() = 0;
+  virtual std::chrono::nanoseconds deadline() const = 0;
   virtual void finish(const outcome& result) = 0;
 };
 

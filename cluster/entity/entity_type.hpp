@@ -67,6 +67,13 @@ struct map_type {
   std::string_view value_type;
 };
 
+/// The keys in [from, until). An empty `until` is the map's end.
+struct map_range {
+  std::string from{};
+  std::string until{};
+  bool descends = false;
+};
+
 /// The maps of the current entity, including the handler's own changes.
 class map_access {
 public:
@@ -76,7 +83,7 @@ public:
   /// The result is valid until the next change.
   virtual std::optional<std::string_view> get(const map_type& map,
                                               std::string_view key) = 0;
-  virtual entries range(const map_type& map, std::string_view from,
+  virtual entries range(const map_type& map, const map_range& keys,
                         std::size_t count_max) = 0;
   /// Without a value, erases the entry.
   virtual void put(const map_type& map, std::string_view key,
@@ -136,12 +143,31 @@ struct effect {
   effect_function run;
 };
 
+/// An `index_of` without its C++ types.
+struct index_type {
+  enum class value_kind : std::uint8_t {
+    text,
+    integer,
+    real,
+    flag,
+    enumeration
+  };
+  struct field {
+    std::string_view name;
+    value_kind kind;
+  };
+  std::string_view name;
+  std::vector<field> fields;
+};
+
 /// An entity class without its C++ types. It has static storage.
 struct entity_type {
   std::string_view name;
   std::string_view state_type;
   std::vector<method> methods;
   std::vector<effect> effects;
+  std::vector<index_type> indexes{};
+  procedure_function* find = nullptr; // takes a v1::Find
 
   const method* find_method(std::string_view request_type) const {
     return find_in(methods, request_type);

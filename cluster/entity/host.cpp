@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/entity/client_session.hpp>
 #include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/views/index_pages.hpp>
 
 namespace troupe::entities {
 
@@ -98,6 +99,9 @@ void host::begin_step(moment now) {
   counted_until_ = since + elapsed;
   context_.clock = data_.running + data_.retry_lead
                    + std::chrono::floor<uptime>(now.steady - *counted_until_);
+  data_.views().now = now.wall;
+  if (takes_results())
+    views_.adopt();
 }
 
 // -- receiving ----------------------------------------------------------------
@@ -144,6 +148,11 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
   if (reply.empty() && is_lagging())
     return {errc::overloaded, std::string{is_catching_up}, {}};
   return {};
+}
+
+failure host::run_query(std::string_view request, std::string& reply) {
+  return read_index(data_, {config_.partition, splitter_.modulus()}, request,
+                    reply);
 }
 
 void host::receive_transfers(std::string_view items, std::string& reply) {
@@ -311,6 +320,9 @@ void host::run_maintenance() {
       return timers.is_rewinding();
     });
   if (is_writable() && has_keys) {
+    if (views_.time_to_work().count() <= 0)
+      views_.work();
+    mirrors_.work();
     work_in_pages([this] {
       return data_.recorded().expire(now_.wall, data_.running, context_.own());
     });
@@ -344,7 +356,8 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
       next < uptime::max() && has_keys)
     wake_in(std::min<uptime>(next - data_.running, 1min));
   if (has_keys)
-    wake_in(std::min(scheduler_.time_to_turn(), survey_.time_to_work()));
+    wake_in(std::min({scheduler_.time_to_turn(), survey_.time_to_work(),
+                      views_.time_to_work(), mirrors_.time_to_work()}));
   if (limiter_.has_marks())
     wake_in(backpressure::probe_interval / 2);
   if (auto next = data_.watches.next_deadline())
@@ -360,8 +373,16 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
 
 // -- sending ------------------------------------------------------------------
 
+void host::effect_returned(sequence number,
+                           std::optional<std::string_view> error) {
+  if (!mirrors_.finished(number, error.value_or("it is paused")))
+    outbox_.put_back(number, error.has_value());
+}
+
 void host::effect_finished(sequence number, std::string_view type,
                            std::string_view result) {
+  if (mirrors_.finished(number, std::nullopt))
+    return;
   if (auto entry = outbox_.finish(number); entry && !type.empty())
     inboxes_.deliver({.key = entry->key,
                       .type = type,

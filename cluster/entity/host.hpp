@@ -11,6 +11,8 @@
 #include <troupe/cluster/entity/split_pacer.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/entity/survey.hpp>
+#include <troupe/cluster/entity/views/mirror_sender.hpp>
+#include <troupe/cluster/entity/views/view_builder.hpp>
 
 namespace troupe::entities {
 
@@ -47,6 +49,7 @@ public:
   /// are due.
   void start(epoch owner_epoch, const region_growth& growth);
   splitter& splits() { return splitter_; }
+  void declare_mirror(std::string_view name) { views_.declare_mirror(name); }
   /// The last batch had more calls than one step could run.
   bool is_backlogged() const { return is_backlogged_; }
 
@@ -60,6 +63,8 @@ public:
 
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
+  /// Answers an IndexQuery.
+  failure run_query(std::string_view request, std::string& reply);
   /// A call that arrived outside a channel, and is not deduplicated here. The
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
@@ -85,6 +90,8 @@ public:
   /// Delivers the result of an effect to its entity, once.
   void effect_finished(sequence number, std::string_view type,
                        std::string_view result);
+  /// The effect is to run again. Without an error, it was paused.
+  void effect_returned(sequence number, std::optional<std::string_view> error);
 
 private:
   bool is_writable() const { return writability_ == write_access::open; }
@@ -105,6 +112,8 @@ private:
   static bool is_query(const batch_item& item);
   outcome run_control(const batch_item& item);
   outcome run_pending(const proto::ScanEntities& request);
+  outcome run_view_command(const proto::ViewCommand& command);
+  outcome control_result(failure why, const google::protobuf::Message& reply);
   outcome retry_parked(std::string_view key, std::uint64_t skip);
   outcome skip_job(std::string_view key, std::string_view id);
   std::string inspect(std::string_view key);
@@ -120,6 +129,8 @@ private:
   inbox_runner inboxes_{context_, executor_, limiter_};
   timer_runner timers_{context_, executor_, inboxes_};
   scheduler scheduler_{context_, inboxes_, timers_, outbox_, limiter_};
+  view_builder views_{context_, executor_};
+  mirror_sender mirrors_{context_, outbox_};
   survey survey_{context_};
   splitter splitter_{context_, outbox_, config_.split_limits};
   split_pacer split_pacer_{config_.split_limits.page_records};

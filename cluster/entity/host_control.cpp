@@ -5,6 +5,7 @@
 #include <troupe/cluster/entity/host.hpp>
 #include <troupe/cluster/entity/pages.hpp>
 #include <troupe/cluster/entity/pending_walk.hpp>
+#include <troupe/cluster/entity/views/view_report.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {
@@ -59,7 +60,8 @@ void list_items(queue_table& queues, queue& from, item_list& to) {
 bool host::is_query(const batch_item& item) {
   return item.kind == item_kind::control
          && (item.type == scan_type || item.type == inspect_type
-             || item.type == read_pending_type);
+             || item.type == read_pending_type || item.type == read_map_type
+             || item.type == read_views_type);
 }
 
 outcome host::run_control(const batch_item& item) {
@@ -83,6 +85,14 @@ outcome host::run_control(const batch_item& item) {
                  && scan.pending().action()
                         <= proto::PendingCommand::ACTION_COUNT)) {
     return run_pending(scan);
+  } else if (proto::ReadMap map; is(read_map_type, map)) {
+    proto::EntityPage page;
+    return control_result(read_map(data_, item.key, map, page), page);
+  } else if (proto::ViewCommand views;
+             is(change_views_type, views)
+             || (is(read_views_type, views)
+                 && views.action() == views.ACTION_UNSPECIFIED)) {
+    return run_view_command(views);
   } else if (proto::ScrubReplies scrub; is(scrub_type, scrub)) {
     if (!splitter_.is_settled()) // it may have copies of erased entities
       return is_being_split;
@@ -105,6 +115,27 @@ outcome host::run_control(const batch_item& item) {
     return {errc::unknown_type, {}, "the owner's release lacks this command"};
   }
   return {errc::none, {}, control_reply_};
+}
+
+outcome host::control_result(failure why,
+                             const google::protobuf::Message& reply) {
+  control_reply_ = why ? std::move(why.detail) : reply.SerializeAsString();
+  return {why.code, {}, control_reply_};
+}
+
+// The report of a change has only the views of that name.
+outcome host::run_view_command(const proto::ViewCommand& command) {
+  proto::ViewReport report;
+  if (command.modulus() > splitter_.modulus())
+    return is_being_split;
+  report.set_is_split(command.modulus() < splitter_.modulus());
+  if (report.is_split())
+    return control_result({}, report);
+  auto why = command.action() == command.ACTION_UNSPECIFIED
+                 ? failure{}
+                 : views_.obey(command);
+  return control_result(why,
+                        report_views(data_, now_.wall, command.view().name()));
 }
 
 outcome host::run_pending(const proto::ScanEntities& request) {

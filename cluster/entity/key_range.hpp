@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/views/view_keys.hpp>
 #include <troupe/cluster/entity/write_format.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 
@@ -12,6 +13,8 @@ namespace troupe::entities {
 /// The hash of the entity key that a paged record belongs to. Cursors of
 /// clients belong to none.
 inline std::uint64_t entity_hash(table in, std::string_view key) {
+  if (in == table::views)
+    return hash_of(entity_in(key));
   if (std::string_view line; in == table::lines)
     read_fields(key, line);
   if (in == table::timers || in == table::expiries || in == table::lines)

@@ -67,6 +67,12 @@ struct size_limits {
 inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,
                                               .backlog_bytes = 4u << 20,
                                               .pending_bytes = 64u << 20};
+inline constexpr std::size_t indexes_max = 16; // per entity type
+inline constexpr std::size_t index_fields_max = 8;
+inline constexpr std::size_t mirrors_max = 16;     // per entity type
+inline constexpr std::size_t migrations_max = 256; // that a region remembers
+inline constexpr std::size_t migration_bytes_max = 4096; // of its message
+inline constexpr std::uint32_t migration_rate_default = 10'000;
 inline constexpr std::size_t pauses_max = 64; // per partition
 
 inline failure limit_exceeded(errc code, std::string_view subject,

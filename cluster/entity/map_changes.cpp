@@ -37,15 +37,17 @@ record_value map_changes::get(const map_type& map, std::string_view key) {
                                    : record_value{changed->second};
 }
 
-auto map_changes::range(const map_type& map, std::string_view from,
+auto map_changes::range(const map_type& map, const map_range& keys,
                         std::size_t count_max) -> entries {
   entries found;
   if (size(map) == 0)
     return found;
   auto prefix = prefix_of(map.name);
   auto& floor = summary_of(map).floor;
-  auto first = prefix + std::max(floor, std::string{from});
-  auto end = prefix_end(prefix);
+  auto first = prefix + std::max(floor, keys.from);
+  auto end = keys.until.empty() ? prefix_end(prefix) : prefix + keys.until;
+  if (end <= first)
+    return found;
   std::size_t bytes = 0;
   auto add = [&](std::string_view key, record_value value) {
     if (!value || found.size() == count_max)
@@ -54,21 +56,26 @@ auto map_changes::range(const map_type& map, std::string_view from,
     check_limit(errc::message_too_large, "the range", bytes, output_bytes_max);
     found.emplace_back(key.substr(prefix.size()), *value);
   };
-  auto changed = changes_.lower_bound(first);
-  auto add_changes_before = [&](std::string_view key) {
-    for (; found.size() < count_max && changed != changes_.end()
-           && changed->first < key;
-         ++changed)
-      add(changed->first, changed->second);
+  auto low = changes_.lower_bound(first), high = changes_.lower_bound(end);
+  auto add_changes_up_to = [&](std::string_view key) {
+    while (found.size() < count_max && low != high
+           && (keys.descends ? std::prev(high)->first >= key
+                             : low->first <= key)) {
+      auto& changed = keys.descends ? *--high : *low++;
+      add(changed.first, changed.second);
+    }
   };
-  data_.map_entries().scan(first, end, [&](auto key, auto value) {
-    add_changes_before(key);
-    if (changed == changes_.end() || changed->first != key)
+  auto merge = [&](std::string_view key, std::string_view value) {
+    add_changes_up_to(key);
+    if (!changes_.contains(key))
       add(key, value);
     return found.size() < count_max;
-  });
-  add_changes_before(end);
-  if (from <= floor && !found.empty())
+  };
+  data_.map_entries().scan(first, end, merge,
+                           keys.descends ? scan_order::descending
+                                         : scan_order::ascending);
+  add_changes_up_to(keys.descends ? first : end);
+  if (!keys.descends && keys.from <= floor && !found.empty())
     floor = found.front().first;
   return found;
 }
@@ -145,7 +152,7 @@ void map_changes::commit() {
   if (data_.maps().find(entity_) != bytes)
     data_.maps().write(entity_, bytes);
   if (!data_.states().find(entity_)) // so that scans list the entity
-    data_.states().write(entity_, "");
+    data_.replace_state(entity_, std::nullopt, "");
 }
 
 } // namespace troupe::entities

@@ -31,7 +31,7 @@ public:
     return summary_of(map).size;
   }
   record_value get(const map_type& map, std::string_view key) override;
-  entries range(const map_type& map, std::string_view from,
+  entries range(const map_type& map, const map_range& keys,
                 std::size_t count_max) override;
   void put(const map_type& map, std::string_view key,
            std::optional<std::string> value) override;

@@ -22,9 +22,11 @@ record_value paged_table::find(std::string_view key) try {
 }
 
 void paged_table::scan(std::string_view from, std::string_view until,
-                       const record_visitor& visit) {
+                       const record_visitor& visit, scan_order order) {
   constexpr std::size_t gap_records_min = 32;
   std::size_t skipped = 0; // since `empty_from`
+  if (order == scan_order::descending)
+    return void(scan_range(from, until, visit, order, skipped));
   std::string next{from}, empty_from{from};
   auto end_gap = [&](std::string_view key) {
     if (std::exchange(skipped, 0) >= gap_records_min)
@@ -38,40 +40,48 @@ void paged_table::scan(std::string_view from, std::string_view until,
   for (auto gap = gaps_.next(next);
        gap && (until.empty() || gap->first < until); gap = gaps_.next(next)) {
     if (next < gap->first
-        && !scan_range(next, gap->first, std::ref(watch), skipped))
+        && !scan_range(next, gap->first, std::ref(watch), order, skipped))
       return;
     next = std::move(gap->second);
     skipped += gap_records_min;
   }
-  if (scan_range(next, until, std::ref(watch), skipped))
+  if (scan_range(next, until, std::ref(watch), order, skipped))
     end_gap(until);
 }
 
 bool paged_table::scan_range(std::string_view from, std::string_view until,
-                             const record_visitor& visit,
+                             const record_visitor& visit, scan_order order,
                              std::size_t& skipped) try {
   if (!until.empty() && until <= from)
     return true;
   auto& cached = cache_.ordered();
-  auto next = cached.lower_bound(from);
+  auto first = cached.lower_bound(from);
   auto end = until.empty() ? cached.end() : cached.lower_bound(until);
-  bool continues = true;
+  bool ascends = order == scan_order::ascending, continues = true;
+  // Negative if the next cached record comes before this key.
+  auto compare_next = [&](std::string_view key) {
+    if (first == end)
+      return 1;
+    return ascends ? first->first.compare(key)
+                   : key.compare(std::prev(end)->first);
+  };
   auto visit_next = [&] {
-    skipped += next->is_absent;
-    continues = next->is_absent || visit(next->first, next->second);
-    ++next;
+    auto& next = ascends ? *first++ : *--end;
+    skipped += next.is_absent;
+    continues = next.is_absent || visit(next.first, next.second);
+  };
+  auto merge = [&](std::string_view key, std::string_view value) {
+    while (continues && compare_next(key) < 0)
+      visit_next();
+    if (continues && compare_next(key) == 0)
+      visit_next();
+    else if (continues)
+      continues = visit(key, value);
+    return continues;
   };
   if (!is_complete_)
-    context_.source->scan(letter_, from, until, [&](auto key, auto value) {
-      while (continues && next != end && next->first < key)
-        visit_next();
-      if (continues && next != end && next->first == key)
-        visit_next();
-      else if (continues)
-        continues = visit(key, value);
-      return continues;
-    });
-  while (continues && next != end)
+    context_.source->scan(letter_, from, until, std::ref(merge), order);
+  while (continues && first != end)
     visit_next();
   return continues;
 } catch (const storage_error&) {

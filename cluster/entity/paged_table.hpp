@@ -48,7 +48,7 @@ public:
   record_value find(std::string_view key);
   /// As `record_source::scan`. The visitor must not use this table.
   void scan(std::string_view from, std::string_view until,
-            const record_visitor& visit);
+            const record_visitor& visit, scan_order order = {});
 
   /// Changes or erases a record, and logs the change.
   void write(std::string_view key, record_value value) {
@@ -81,7 +81,8 @@ private:
   using record = state_table::record;
 
   bool scan_range(std::string_view from, std::string_view until,
-                  const record_visitor& visit, std::size_t& skipped);
+                  const record_visitor& visit, scan_order order,
+                  std::size_t& skipped);
   record& remember(std::string_view key, record_value value);
   void forget(record& cached);
   bool is_clean(const record& cached) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/map_changes.hpp>
 
 namespace troupe::entities {
@@ -160,6 +161,44 @@ proto::EntityPage page_of(store& data, const entity_type& type, key_range own,
   else
     builder.list_keys();
   return std::move(builder.page);
+}
+
+// The cursor is the bound of the next page, which is never empty.
+failure read_map(store& data, std::string_view entity,
+                 const proto::ReadMap& request, proto::EntityPage& page) {
+  auto summary = maps_of(data, entity)[request.map()];
+  auto prefix = joined_fields(entity, request.map()), bound = prefix;
+  if (!from_hex(request.cursor(), bound))
+    return {errc::malformed_message, "the cursor is not valid", {}};
+  if (summary.keys != key_kind::text && !request.prefix().empty())
+    return {errc::malformed_message,
+            "the keys of this map are numbers, which have no prefix",
+            {}};
+  auto from = prefix + request.prefix(), until = prefix_end(from);
+  if (!request.descending())
+    from = std::max(from, bound);
+  else if (!request.cursor().empty())
+    until = std::min(until, bound);
+  auto left = std::clamp(request.limit(), 1u, page_keys_max);
+  std::size_t bytes = 0;
+  auto add = [&](std::string_view key, std::string_view value) {
+    key.remove_prefix(prefix.size());
+    if (left-- == 0 || bytes >= value_bytes_max) {
+      page.set_next(to_hex(key) + (request.descending() ? "00" : ""));
+      return false;
+    }
+    auto& record = *page.add_records();
+    record.set_type(summary.value_type);
+    bytes += key.size() + record.mutable_value()->assign(value).size();
+    record.mutable_entry()->set_key_kind(
+        static_cast<std::uint32_t>(summary.keys));
+    record.mutable_entry()->mutable_key()->assign(key);
+    return true;
+  };
+  data.map_entries().scan(from, until, add,
+                          request.descending() ? scan_order::descending
+                                               : scan_order::ascending);
+  return {};
 }
 
 errc import_record(turn& current, std::string_view request) {

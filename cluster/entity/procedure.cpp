@@ -15,6 +15,11 @@ namespace troupe::entities {
 
 namespace {
 
+// A scan, a find or a command for views. Repeating it does no harm.
+bool is_builtin(const call& request) {
+  return request.procedure && request.kind == item_kind::control;
+}
+
 /// Lives as long as one of its calls is open.
 class procedure_run final : public procedure_port,
                             public std::enable_shared_from_this<procedure_run> {
@@ -52,6 +57,9 @@ public:
         return finish({errc::handler_failed, {}, blocked_message_text});
       frame_ = request_.procedure(*this, request_.payload);
     };
+    // A procedure that calls this one may depend on the same replies again.
+    if (is_builtin(request_) || (request_.is_read_only && depth_ == 0))
+      request_.idempotency_key.clear();
     if (depth_ > 0 || request_.idempotency_key.empty())
       return run({});
     send({.kind = item_kind::control,
@@ -68,6 +76,11 @@ public:
     return environment_.layout_of(request_.region);
   }
 
+  std::shared_ptr<procedure_environment> environment() override {
+    return {shared_from_this(), &environment_};
+  }
+  std::chrono::nanoseconds deadline() const override { return deadline_; }
+
   void finish(const outcome& result) override {
     if (auto done = std::exchange(request_.done, nullptr))
       done(result);
@@ -79,7 +92,7 @@ public:
                              "key and timeout from the procedure's caller"};
     if (inner.kind == item_kind::call)
       inner.kind = item_kind::internal_call;
-    if (request_.type != scan_type && inner.type != scan_type)
+    if (!is_builtin(request_) && !is_builtin(inner))
       ++calls_;
     send(std::move(inner));
     return errc::none;
@@ -147,8 +160,9 @@ private:
     bool is_hidden =
         result.code == errc::handler_failed && inner->region != request_.region;
     std::string cause{is_hidden ? "see the log of its owner" : result.bytes};
-    bool is_only_call = calls_ == 1 && inner->type != scan_type;
-    finish({is_only_call ? result.code : code_after(result.code),
+    bool is_only_call = calls_ == 1 && !is_builtin(*inner);
+    finish({is_only_call || request_.is_read_only ? result.code
+                                                  : code_after(result.code),
             {},
             for_people(std::string{inner->type} + " to '"
                        + std::string{inner->region} + "' failed: " + cause)});
@@ -172,7 +186,7 @@ private:
   call request_; // `done` is empty once the procedure has ended
   unsigned depth_;
   std::chrono::nanoseconds deadline_;
-  std::uint64_t calls_ = 0; // without scans, which are not recorded
+  std::uint64_t calls_ = 0; // without scans and finds, which are not recorded
   // By receiver and type, so that the order among receivers does not matter.
   std::map<std::string, std::uint64_t> ordinals_;
   std::shared_ptr<void> frame_;
@@ -182,7 +196,7 @@ private:
 
 void run_procedure(procedure_environment& environment, call&& request,
                    unsigned depth) {
-  if (depth >= procedure_depth_max && request.type != scan_type)
+  if (depth >= procedure_depth_max && !is_builtin(request))
     return request.done({errc::handler_failed,
                          {},
                          "procedures are nested more than "

@@ -23,6 +23,16 @@ public:
   virtual errc submit(call&& request, unsigned depth) = 0;
   virtual void after(std::chrono::nanoseconds delay,
                      std::function<void()> task) = 0;
+  /// The node that runs the partition, as far as this one knows; none if it
+  /// does not run.
+  virtual node_id owner_of(std::string_view region, partition_id partition) = 0;
+  /// Sends one request outside the channels, without retries. `version` is one
+  /// of those in batch.hpp.
+  virtual void ask(std::string_view region, partition_id partition,
+                   std::uint8_t version, std::string bytes,
+                   completion done) = 0;
+  /// No request can succeed any more, and `after` does not wait.
+  virtual bool has_stopped() { return false; }
   /// The current `user_code` must not run, because it has crashed before.
   virtual bool is_blocked() { return false; }
   /// As `user_call::node`.

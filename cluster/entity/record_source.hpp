@@ -19,6 +19,8 @@ struct storage_error : std::runtime_error {
 /// Takes a key and its value, and returns whether the scan continues.
 using record_visitor = std::function<bool(std::string_view, std::string_view)>;
 
+enum class scan_order : std::uint8_t { ascending, descending };
+
 /// One partition in the node's store, which has committed log entries only.
 /// Reads block, and throw `storage_error`.
 class record_source {
@@ -31,7 +33,7 @@ public:
   virtual bool get(table in, std::string_view key, std::string& value) = 0;
   /// Visits the keys in [from, until). An empty `until` is the table's end.
   virtual void scan(table in, std::string_view from, std::string_view until,
-                    const record_visitor& visit) = 0;
+                    const record_visitor& visit, scan_order order = {}) = 0;
 };
 
 /// The node's store, as its entity partitions see it.

@@ -6,11 +6,11 @@
 // hexadecimal, so that the cursor is safe in any text.
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <memory>
 #include <vector>
 
 #include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/pause_list.hpp>
 #include <troupe/cluster/entity/pending_report.hpp>
 #include <troupe/proto/entity.pb.h>
@@ -18,13 +18,6 @@
 namespace troupe::entities {
 
 namespace {
-
-template <class Number>
-bool parse_whole(std::string_view text, Number& to, int base) {
-  auto* end = text.data() + text.size();
-  auto parsed = std::from_chars(text.data(), end, to, base);
-  return parsed.ec == std::errc{} && parsed.ptr == end;
-}
 
 std::string_view take_until(std::string_view& text, char separator) {
   auto field = text.substr(0, text.find(separator));
@@ -50,11 +43,7 @@ struct scan_cursor {
     if (!parse_whole(take_until(text, '.'), one.modulus, 10)
         || !parse_whole(take_until(text, '.'), one.partition, 10))
       return false;
-    for (unsigned char byte = 0;
-         text.size() >= 2 && parse_whole(text.substr(0, 2), byte, 16);
-         text.remove_prefix(2))
-      one.from.push_back(static_cast<char>(byte));
-    return text.empty() && one.partition < one.modulus
+    return from_hex(text, one.from) && one.partition < one.modulus
            && one.modulus <= 2 * now.count && one.modulus % now.base == 0
            && std::has_single_bit(one.modulus / now.base);
   }
@@ -73,14 +62,10 @@ struct scan_cursor {
   }
 
   std::string text() const {
-    constexpr std::string_view digits = "0123456789abcdef";
     auto out = std::to_string(count) + '.' + std::to_string(next);
-    for (auto& one : open) {
+    for (auto& one : open)
       out += '-' + std::to_string(one.modulus) + '.'
-             + std::to_string(one.partition) + '.';
-      for (unsigned char byte : one.from)
-        out += {digits[byte >> 4], digits[byte & 15]};
-    }
+             + std::to_string(one.partition) + '.' + to_hex(one.from);
     return out;
   }
 };
@@ -90,23 +75,14 @@ public:
   explicit scan_procedure(procedure_port& port) : port_(port) {}
 
   void start(const std::string& request) {
-    if (port_.layout().base > 0)
-      return begin(request);
-    // The region is new to this node. Any call waits until the map has it.
-    port_.start({.kind = item_kind::control,
-                 .region = port_.region(),
-                 .key = "-",
-                 .type = inspect_type,
-                 .done = [this, request](const outcome&) { begin(request); }});
+    await_layout(port_,
+                 [this, request](key_layout known) { begin(request, known); });
   }
 
 private:
-  void begin(const std::string& request) {
-    layout_ = port_.layout();
+  void begin(const std::string& request, key_layout known) {
+    layout_ = known;
     cursor_ = {layout_.count};
-    if (layout_.base == 0)
-      return port_.finish(
-          {errc::unknown_region, {}, "the region has no entities"});
     if (!request_.ParseFromString(request)
         || !(request_.from().empty() || cursor_.read(request_.from(), layout_)))
       return port_.finish(
@@ -218,6 +194,23 @@ private:
 };
 
 } // namespace
+
+// Any call waits until the map has the region.
+void await_layout(procedure_port& port,
+                  const std::function<void(key_layout)>& proceed) {
+  auto check = [&port, proceed](const outcome&) {
+    if (auto layout = port.layout(); layout.base > 0)
+      return proceed(layout);
+    port.finish({errc::unknown_region, {}, "the region has no entities"});
+  };
+  if (port.layout().base > 0)
+    return check({});
+  port.start({.kind = item_kind::control,
+              .region = port.region(),
+              .key = "-",
+              .type = inspect_type,
+              .done = check});
+}
 
 std::shared_ptr<void> start_scan(procedure_port& port,
                                  std::string_view request) {

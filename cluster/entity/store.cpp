@@ -60,6 +60,8 @@ void store::replace_record(table in, std::string_view key, record_value before,
     queues_.replace_head(key, before, value);
   else if (in == table::lines)
     queues_.replace_turn(key, before, value);
+  else if (in == table::views)
+    views_.replace(key, before, value);
   else
     paged(in).replace(key, before, value);
 }

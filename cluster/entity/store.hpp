@@ -14,6 +14,7 @@
 #include <troupe/cluster/entity/queue_table.hpp>
 #include <troupe/cluster/entity/reply_table.hpp>
 #include <troupe/cluster/entity/timer_table.hpp>
+#include <troupe/cluster/entity/views/view_table.hpp>
 #include <troupe/cluster/entity/watch_table.hpp>
 
 namespace troupe::entities {
@@ -83,8 +84,8 @@ public:
   }
   /// Applies and logs a list of another partition's writes.
   void inherit(std::string_view list);
-  /// The records that a child needs to deduplicate and pause as this partition
-  /// does, except for the clients' cursors.
+  /// The records that a child needs to deduplicate, pause and maintain views as
+  /// this partition does, except for the clients' cursors.
   void copy_cursors(write_list& to);
   /// The inherited feed positions since the last call, as StreamPlaces.
   std::vector<std::string> take_feed_positions() {
@@ -97,6 +98,13 @@ public:
   work_counts& counts() { return context_.counts; }
 
   paged_table& states() { return states_; }
+  /// As `paged_table::replace`, and updates the views.
+  void replace_state(std::string_view key, record_value before,
+                     record_value value) {
+    views_.changed(key, before, value);
+    states_.replace(key, before, value);
+  }
+  view_table& views() { return views_; }
   timer_table& timers() { return timers_; }
   const timer_table& timers() const { return timers_; }
   paged_table& maps() { return maps_; }
@@ -172,6 +180,7 @@ private:
   paged_table map_entries_{table::map_entries, context_};
   queue_table queues_{context_};
   client_table clients_{context_};
+  view_table views_{context_};
   /// In the order of `paged_tables`.
   std::array<paged_table*, paged_tables.size()> paged_{
       &states_,
@@ -185,7 +194,8 @@ private:
       &queues_.items,
       &queues_.turns,
       &recorded_.usage,
-      &clients_.cursors};
+      &clients_.cursors,
+      &views_.records};
   std::string logged_meta_;
   table_context in_memory_{nullptr};
   queue_table resident_{in_memory_, &context_.writes};

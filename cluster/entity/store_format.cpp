@@ -96,6 +96,7 @@ void store::copy_cursors(write_list& to) {
   for (auto& [id, last] : sources_)
     to.put_source(id, last);
   put_pauses(to);
+  views_.write_for_child(to); // [INV-VIEW-2]
 }
 
 std::string store::take_writes() {
@@ -104,6 +105,7 @@ std::string store::take_writes() {
     writes().put_record(table::meta, {}, current);
     logged_meta_ = std::move(current);
   }
+  views_.write_changes();
   return writes().take();
 }
 
@@ -125,6 +127,7 @@ std::string store::snapshot() {
   for (auto& [id, last] : sources_)
     all.put_source(id, last);
   put_pauses(all);
+  views_.write_all(all);
   return all.take();
 }
 
@@ -155,9 +158,9 @@ void store::inherit(std::string_view list) {
       read_added_fields(rest, running, timers_.latest_time);
       return read_added_fields(rest, retry_lead);
     }
-    if (in == table::meta)
+    if (in == table::meta && key == pauses_key)
       return inherit_pauses(rest);
-    if (in == table::places)
+    if (in == table::places || in == table::meta)
       writes().put_record(in, key, rest);
     apply_put(in, key, rest);
   });
@@ -209,6 +212,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
   } else if (in == table::meta && key == pauses_key) {
     if (!pauses_.stored.ParseFromString(std::string{value}))
       throw malformed_data{};
+  } else if (in == table::meta && view_table::has_key(key)) {
+    views_.apply(key, value);
   } else if (in == table::meta) {
     read_fields(value, clients_.watermark, last_item_, context_.stored_bytes,
                 timers_.schedule.count, recorded_.expiries.count, split.modulus,
@@ -241,6 +246,8 @@ void store::apply_erase(table in, std::string_view key) {
   } else if (in == table::outbox) {
     read_fields(key, number.epoch, number.counter);
     window_.take(number);
+  } else if (in == table::meta && view_table::has_key(key)) {
+    views_.apply(key, std::nullopt);
   } else {
     throw malformed_data{};
   }

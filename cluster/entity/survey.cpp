@@ -1,4 +1,5 @@
 #include <troupe/cluster/entity/survey.hpp>
+#include <troupe/cluster/entity/views/view_report.hpp>
 
 #include <algorithm>
 
@@ -7,7 +8,7 @@ namespace troupe::entities {
 bool survey::has_subject() {
   auto next_timer = data_.timers().schedule.earliest();
   return !data_.queues().empty() || !data_.window().empty()
-         || !data_.pauses().empty()
+         || !data_.pauses().empty() || has_view_news(data_)
          || (next_timer && *next_timer < context_.now.wall - timer_late_after)
          || data_.recorded().keys_over_quota(context_.own(),
                                              data_.reply_quota())
@@ -91,6 +92,7 @@ void survey::publish(bool is_complete) {
   published_queues_ = queues_;
   *current_.report.mutable_pauses() = data_.pauses().stored.filters();
   auto& queues = data_.queues();
+  current_.views = report_views(data_, context_.now.wall);
   current_.backlog_bytes_max = data_.backlog_bytes_max();
   current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
   current_.keys_over_quota =

@@ -8,6 +8,7 @@ namespace troupe::entities {
 /// What an operator needs to know about the pending work of one partition.
 struct survey_result {
   proto::PendingReport report;
+  proto::ViewReport views;
   /// Since when the oldest item that is neither paused nor parked has waited.
   std::map<queue_kind, wall_time> oldest;
   text_map<wall_time> oldest_effects; // by type

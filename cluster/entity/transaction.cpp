@@ -84,9 +84,9 @@ bool transaction::grows() const {
 
 void transaction::commit(std::uint64_t timer_seed) {
   if (edited)
-    data_.states().replace(key, stored_, new_state);
+    data_.replace_state(key, stored_, new_state);
   else if (erased_)
-    data_.states().replace(key, stored_, std::nullopt);
+    data_.replace_state(key, stored_, std::nullopt);
   if (edited || erased_)
     data_.watches.changed(key);
   if (maps_)

@@ -2,15 +2,26 @@
 
 #include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/cluster/replication/wire_fields.hpp>
+#include <troupe/runtime/store/state_format.hpp>
 
 namespace troupe::backup {
 
-static bool holds_data(const replication::chunked_snapshot& first) {
+// An empty partition of entities may have stored the definitions of its views.
+static bool holds_data(const replication::chunked_snapshot& first) try {
   std::string_view state = *first.bytes();
-  for (replication::wire_field field; take_field(state, field);)
-    if (!field.bytes.empty() && field.bytes != entities::list_header)
-      return true;
-  return !first.is_whole();
+  bool has_data = !first.is_whole();
+  for (replication::wire_field field; take_field(state, field);) {
+    bool is_harmless =
+        field.bytes.empty() || field.bytes == entities::list_header;
+    if (!is_harmless)
+      storage::each_write_in(field, [&](entities::table in, auto, auto) {
+        (in == entities::table::meta ? is_harmless : has_data) = true;
+      });
+    has_data = has_data || !is_harmless;
+  }
+  return has_data;
+} catch (const std::runtime_error&) { // the state of a partition actor
+  return true;
 }
 
 void check_empty(const local_node& node, const proto::StorageRequest& request) {

@@ -30,7 +30,7 @@ export const token = {
  */
 export function queryString(query) {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
-    value == null || value === '' ? [] : `${name}=${encodeURIComponent(value)}`);
+    value == null || value === '' ? [] : [name, value].map(encodeURIComponent).join('='));
   return pairs.length ? `?${pairs.join('&')}` : '';
 }
 

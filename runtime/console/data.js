@@ -96,6 +96,17 @@ export const schema = region =>
 export const keys = (region, query) => read(url(['regions', region, 'entities'], query), 0);
 
 /**
+ * A page of an index or of an entity's map.
+ * @param {string} region @param {string[]} path @param {import('./api.js').Query} query
+ * @returns {Resource<import('./types.js').ValuePage>}
+ */
+export const values = (region, path, query) => read(url(['regions', region, ...path], query), 0);
+
+/** @param {string} region @returns {Resource<import('./types.js').ViewList>} */
+export const views = region =>
+  read(url(['regions', region, 'views']), Math.floor(session.tick / SURVEY_TICKS));
+
+/**
  * All pages of the survey. It asks every partition, so it is polled less often.
  * @param {string} region @returns {Resource<import('./types.js').PendingPage[]>}
  */

@@ -6,8 +6,10 @@ import {entityPanels} from './entity.js';
 import {distinct} from './format.js';
 import {messagePanel} from './message_form.js';
 import {pendingPanel} from './pending.js';
+import {findPanel} from './queries.js';
 import {href, hrefWith, parameter, setParameters} from './route.js';
 import {may, mayIn, session} from './session.js';
+import {viewPanel} from './views.js';
 import {button, empty, field, form, heading, input, loaded, panel, select} from './widgets.js';
 
 const PAGE_KEYS = 15;
@@ -51,6 +53,8 @@ function workspace(region, schema) {
       empty(obstacle ? 'Enter a key above.' : 'Enter a key above, or choose one from the list.')),
     key && !obstacle && entityPanels(region, key),
     key && mayIn('send', region) && messagePanel(region, key, schema),
+    !obstacle && schema.indexes && findPanel(region, schema.indexes),
+    schema.kind === 'entities' && may('read') && viewPanel(region),
     !obstacle && pendingPanel(region));
   return obstacle ? details : h('div.aside-right', {}, details, keyList(region));
 }

@@ -6,6 +6,7 @@ import {commandButton} from './dialog.js';
 import {h} from './dom.js';
 import * as format from './format.js';
 import {nodeLink, partitionLink} from './names.js';
+import {mapPanel} from './queries.js';
 import {may} from './session.js';
 import {badge, button, facts, failure, loaded, muted, paged, panel, table} from './widgets.js';
 
@@ -107,5 +108,6 @@ export const entityPanels = (region, key) => loaded(data.entity(region, key), en
   h('div.stack', {},
     entity.parked.length > 0 && parkedPanel(region, key, entity),
     statePanel(region, key, entity),
+    entity.maps.length > 0 && mapPanel(region, key, entity.maps.map(map => map.name)),
     entity.timers.length > 0 && timerPanel(entity),
     entity.effects.length > 0 && effectPanel(region, key, entity)));

@@ -134,6 +134,8 @@ int run(int argc, char** argv) {
   add_raft_commands(app);
   add_region_commands(app, with);
   add_entity_commands(app, with);
+  add_find_commands(app, with);
+  add_view_commands(app, with);
   add_pending(app, with);
   add_export_commands(app, with);
   add_backup_commands(app, with);

@@ -45,6 +45,7 @@ struct typed_effect;
 class call_port;
 struct effect;
 struct entity_type;
+struct find_request;
 
 /// `Self` has `call_port& entity_port()`.
 template <class Self>
@@ -66,6 +67,19 @@ public:
   auto scan(std::string_view prefix = {}, std::string_view cursor = {}) {
     return typed_api<E>::scan(port(), prefix, cursor);
   }
+  /// Reads one `scan_page` of the entities that match an `index_query`.
+  template <class E>
+  auto find(const find_request& query, std::string_view cursor = {}) {
+    return typed_api<E>::find(port(), query, cursor);
+  }
+
+  /// Starts sending the message to every stored entity, unless the region has a
+  /// migration of this name already. Yields its `migration_progress` at once.
+  template <class E, class M>
+  auto migrate(std::string_view name, const M& message) {
+    return typed_api<E>::migrate(port(), name, message);
+  }
+
   /// Deletes the state and the timers of one entity.
   template <class E>
   auto erase(std::string_view key) {
@@ -78,7 +92,7 @@ private:
 
 enum class presence { host, proxy };
 
-/// `Self` also has `add_entity` and `add_effect`.
+/// `Self` also has `add_entity`, `add_effect` and `add_mirror`.
 template <class Self>
 class host_access : public caller_access<Self> {
 public:
@@ -92,6 +106,14 @@ public:
   auto proxy(const entity_options& options = {}) {
     return self().add_entity(typed_api<E>::type(), options, presence::proxy);
   }
+  /// Calls `f(const mirror_batch<State>&)` with all stored states of `E`, and
+  /// then with each change. `f` may block, runs on several threads, and throws
+  /// to get the keys again. Call this on every node that hosts `E`.
+  template <class E, class F>
+  void mirror(std::string_view name, F f) {
+    self().add_mirror(E::name, name, typed_api<E>::mirror(std::move(f)));
+  }
+
   /// Runs `f` instead of an effect function: a closure, or a fake in a test.
   template <auto Function, class F>
   void provide(F f) {

@@ -1,9 +1,13 @@
 #include <troupe/runtime/entity/codec.hpp>
 
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
+#include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
+#include <troupe/proto/client.pb.h>
 #include <troupe/proto/entity.pb.h>
+#include <troupe/proto/view.pb.h>
+#include <troupe/runtime/entity/indexes.hpp>
 
 namespace troupe::entities {
 
@@ -38,6 +42,40 @@ std::string encode(const google::protobuf::Message& message) {
 void decode(std::string_view bytes, google::protobuf::Message& to) {
   if (!parse_protobuf(bytes, to))
     throw std::runtime_error{"the bytes are not a valid " + type_name_of(to)};
+}
+
+migration_progress decode_progress(std::string_view bytes) {
+  proto::ViewReport report;
+  decode(bytes, report);
+  migration_progress out;
+  for (auto& one : report.views())
+    if (one.kind() == proto::ViewDefinition::KIND_MIGRATION)
+      out = {one.complete() == report.partitions(), one.visited(),
+             one.rejected(), one.error()};
+  if (!report.missed().empty())
+    out.error = "partition " + std::to_string(report.missed(0))
+                + " did not answer: repeat the call";
+  return out;
+}
+
+call find_call(std::string_view region, const find_request& request,
+               std::string_view cursor) {
+  v1::Find find;
+  find.set_index(request.index);
+  find.mutable_equal()->Add(request.equal.begin(), request.equal.end());
+  if (request.at_least)
+    find.set_at_least(*request.at_least);
+  if (request.below)
+    find.set_below(*request.below);
+  if (request.prefix)
+    find.set_prefix(*request.prefix);
+  find.set_descending(request.descending);
+  find.set_limit(request.limit);
+  find.mutable_cursor()->assign(cursor);
+  return {.kind = item_kind::control,
+          .region = region,
+          .type = find_type,
+          .payload = find.SerializeAsString()};
 }
 
 scan_page<std::string> decode_page(std::string_view bytes) {

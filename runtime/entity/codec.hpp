@@ -36,6 +36,7 @@ std::string encode(const google::protobuf::Message& message);
 /// Keeps unknown fields. Throws if the bytes are not such a message.
 void decode(std::string_view bytes, google::protobuf::Message& to);
 scan_page<std::string> decode_page(std::string_view bytes);
+migration_progress decode_progress(std::string_view bytes);
 
 template <class T>
 reply<T> decode_reply(const outcome& result) try {
@@ -47,6 +48,8 @@ reply<T> decode_reply(const outcome& result) try {
       throw std::runtime_error{"its type is '" + std::string{result.type}
                                + "', not " + std::string{name_of<T>()}};
     decode(result.bytes, value);
+  } else if constexpr (std::same_as<T, migration_progress>) {
+    value = decode_progress(result.bytes);
   } else if constexpr (!std::is_void_v<T>) {
     auto page = decode_page(result.bytes);
     for (auto& [key, state] : page.entries) {

@@ -8,34 +8,52 @@
 
 namespace troupe {
 
-/// The first parameter of a procedure. Cheap to copy; valid until the procedure
-/// ends.
-class context {
+/// The first parameter of a procedure that only reads, and therefore records
+/// nothing. Cheap to copy; valid until the procedure ends.
+class read_context {
 public:
-  explicit context(entities::procedure_port& port) : port_(&port) {}
+  explicit read_context(entities::procedure_port& port) : port_(&port) {}
 
   /// The key that the procedure was called with.
   const std::string& key() const { return port_->key(); }
   /// The trace context of the procedure. Its calls inherit it.
   const trace_context& trace() const { return port_->trace(); }
 
-  /// Yields a value or a rejection. Any other failure ends the procedure.
+  /// Only for const handlers, and for procedures that take a `read_context`.
   template <class E, class M>
   auto call(std::string_view key, const M& message) const {
-    return entities::typed_api<E>::call_any(*port_, key, message);
+    return entities::typed_api<E>::call_reader(*port_, key, message);
   }
-  /// Unlike a call, a scan is read again when the procedure is repeated.
+
+  /// Unlike a call, these two are read again when the procedure is repeated.
   template <class E>
   auto scan(std::string_view prefix = {}, std::string_view cursor = {}) const {
     return entities::typed_api<E>::scan(*port_, prefix, cursor);
   }
   template <class E>
+  auto find(const entities::find_request& query,
+            std::string_view cursor = {}) const {
+    return entities::typed_api<E>::find(*port_, query, cursor);
+  }
+
+protected:
+  entities::procedure_port* port_;
+};
+
+/// The first parameter of any other procedure.
+class context : public read_context {
+public:
+  using read_context::read_context;
+
+  /// Yields a value or a rejection. Any other failure ends the procedure.
+  template <class E, class M>
+  auto call(std::string_view key, const M& message) const {
+    return entities::typed_api<E>::call_any(*port_, key, message);
+  }
+  template <class E>
   auto erase(std::string_view key) const {
     return entities::typed_api<E>::erase(*port_, key);
   }
-
-private:
-  entities::procedure_port* port_;
 };
 
 } // namespace troupe

@@ -29,31 +29,32 @@ struct map_of {
   std::string_view name; // it is stored, so it must not change
 };
 
-/// Reads a map, including the handler's own changes. Valid in that handler.
+/// Reads the entries of a map in order: all, or those with one prefix.
 template <class Key, class Value>
-class map_reader {
+class map_slice {
 public:
   using entries = std::vector<std::pair<Key, Value>>;
 
-  map_reader(entities::map_access& access, map_of<Key, Value> map)
-      : access_(access), type_{map.name, kind, entities::name_of<Value>()} {}
+  map_slice(entities::map_access& access, map_of<Key, Value> map,
+            std::string prefix = {})
+      : access_(access),
+        type_{map.name, kind, entities::name_of<Value>()},
+        prefix_(std::move(prefix)) {}
 
-  std::size_t size() const { return access_.size(type_); }
-  bool contains(const Key& key) const {
-    return access_.get(type_, encode_key(key)).has_value();
-  }
-  /// Returns a copy. It is const, because only `put` changes the map.
-  std::optional<const Value> get(const Key& key) const {
-    auto bytes = access_.get(type_, encode_key(key));
-    if (!bytes)
-      return std::nullopt;
-    return decode_value(*bytes);
-  }
   /// Up to `count` entries in ascending order, from the least key.
   entries first(std::size_t count) const { return read({}, count); }
   /// The same, from the least key that is not less than `from`.
   entries range(const Key& from, std::size_t count) const {
-    return read(encode_key(from), count);
+    return read({encode_key(from)}, count);
+  }
+  /// Up to `count` entries in descending order, from the greatest key.
+  entries last(std::size_t count) const {
+    return read({.descends = true}, count);
+  }
+  /// The same, from the greatest key that is less than `key`.
+  entries before(const Key& key, std::size_t count) const {
+    auto until = encode_key(key);
+    return until.empty() ? entries{} : read({{}, until, true}, count);
   }
 
 protected:
@@ -62,6 +63,12 @@ protected:
       return entities::ordered_key(key);
     else
       return key;
+  }
+
+  static Value decode_value(std::string_view bytes) {
+    Value value;
+    entities::decode(bytes, value);
+    return value;
   }
 
   entities::map_access& access_;
@@ -73,21 +80,46 @@ private:
                                    ? entities::key_kind::signed_number
                                    : entities::key_kind::unsigned_number;
 
-  static Value decode_value(std::string_view bytes) {
-    Value value;
-    entities::decode(bytes, value);
-    return value;
-  }
-
-  entries read(std::string_view from, std::size_t count) const {
+  entries read(entities::map_range keys, std::size_t count) const {
+    keys.from = std::max(keys.from, prefix_);
+    if (auto end = entities::prefix_end(prefix_);
+        keys.until.empty() || (!end.empty() && end < keys.until))
+      keys.until = end;
     entries found;
-    for (auto& [key, bytes] : access_.range(type_, from, count))
+    for (auto& [key, bytes] : access_.range(type_, keys, count))
       if constexpr (std::integral<Key>)
         found.emplace_back(entities::ordered_number<Key>(key),
                            decode_value(bytes));
       else
         found.emplace_back(std::move(key), decode_value(bytes));
     return found;
+  }
+
+  std::string prefix_;
+};
+
+/// Reads a map, including the handler's own changes. Valid in that handler.
+template <class Key, class Value>
+class map_reader : public map_slice<Key, Value> {
+public:
+  map_reader(entities::map_access& access, map_of<Key, Value> map)
+      : map_slice<Key, Value>(access, map) {}
+
+  std::size_t size() const { return this->access_.size(this->type_); }
+  bool contains(const Key& key) const {
+    return this->access_.get(this->type_, this->encode_key(key)).has_value();
+  }
+  /// Returns a copy. It is const, because only `put` changes the map.
+  std::optional<const Value> get(const Key& key) const {
+    auto bytes = this->access_.get(this->type_, this->encode_key(key));
+    if (!bytes)
+      return std::nullopt;
+    return this->decode_value(*bytes);
+  }
+  map_slice<Key, Value> with_prefix(std::string_view prefix) const {
+    static_assert(std::same_as<Key, std::string>,
+                  "only a map with string keys has prefixes");
+    return {this->access_, {this->type_.name}, std::string{prefix}};
   }
 };
 

@@ -18,12 +18,22 @@ void node::add_effect(const entities::effect& function) {
   runtime_of(*impl_).jobs().replace_effect(function);
 }
 
+void node::add_mirror(std::string_view region, std::string_view name,
+                      const entities::effect& function) {
+  runtime_of(*impl_).add_mirror(region, name, function.run);
+}
+
 void node::add_outlet(const std::string& name, caf::actor outlet) {
   runtime_of(*impl_).jobs().add_outlet(name, std::move(outlet));
 }
 
 entities::call_port& program::entity_port() {
   return node().entity_port();
+}
+
+void program::add_mirror(std::string_view region, std::string_view name,
+                         const entities::effect& function) {
+  node().add_mirror(region, name, function);
 }
 
 void program::add_effect(const entities::effect& function) {

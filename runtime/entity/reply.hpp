@@ -68,7 +68,15 @@ private:
   std::variant<value_type, call_error> content_;
 };
 
-/// One page of a scan.
+struct migration_progress {
+  bool is_complete = false;
+  std::uint64_t entities = 0; // that have handled the message
+  std::uint64_t rejected = 0; // of these
+  /// Why some partition cannot continue; empty if all can.
+  std::string error;
+};
+
+/// One page of a scan or find.
 template <class State>
 struct scan_page {
   std::vector<std::pair<std::string, State>> entries; // key and state

@@ -7,6 +7,7 @@
 
 #include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/runtime/entity/context.hpp>
+#include <troupe/runtime/entity/indexes.hpp>
 
 namespace troupe {
 
@@ -43,6 +44,25 @@ template <class E, class M>
 concept has_procedure = requires(context cx, const M& message) {
   E::on(cx, message);
 };
+
+/// A template accepts any context, and so declares nothing.
+template <class E, class M>
+concept has_read_procedure = !requires(const M& message) {
+  E::on(std::monostate{}, message);
+}
+&&requires(read_context cx, const M& message) {
+  E::on(cx, message);
+};
+
+template <class E, class M>
+concept only_reads = has_handler<const E, M> || has_read_procedure<E, M>;
+
+template <class E>
+std::vector<index_type> indexes_of() {
+  if constexpr (requires { E::indexes::index_types(); })
+    return E::indexes::index_types();
+  return {};
+}
 
 template <class R>
 struct result_traits {

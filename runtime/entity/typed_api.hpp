@@ -7,8 +7,10 @@
 #include <string_view>
 #include <utility>
 
+#include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/runtime/entity/entity_base.hpp>
+#include <troupe/runtime/entity/mirrors.hpp>
 
 namespace troupe::entities {
 
@@ -65,6 +67,15 @@ struct typed_api {
   }
 
   template <class M>
+  static auto call_reader(call_port& port, std::string_view key,
+                          const M& message) {
+    static_assert(only_reads<E, M> || !accepts<E, M>,
+                  "a troupe::read_context can call only const handlers and "
+                  "read-only procedures");
+    return call_any(port, key, message);
+  }
+
+  template <class M>
   static errc tell(call_port& port, std::string_view key, const M& message) {
     check_public<E, M>();
     return port.start(make_call(key, message));
@@ -73,6 +84,29 @@ struct typed_api {
   static pending_call<scan_page<state_type>>
   scan(call_port& port, std::string_view prefix, std::string_view cursor) {
     return {port, scan_call(E::name, prefix, cursor)};
+  }
+
+  static pending_call<scan_page<state_type>>
+  find(call_port& port, const find_request& query, std::string_view cursor) {
+    auto request = find_call(E::name, query, cursor);
+    request.procedure = start_typed_find;
+    return {port, std::move(request)};
+  }
+
+  template <class M>
+  static pending_call<migration_progress>
+  migrate(call_port& port, std::string_view name, const M& message) {
+    check_accepts<E, M>();
+    static_assert(has_handler<E, M>,
+                  "a migration needs a handler, not a procedure");
+    return {port,
+            migration_call(E::name, name, name_of<M>(),
+                           canonical_bytes(name_of<M>(), encode(message)))};
+  }
+
+  template <class F>
+  static effect mirror(F f) {
+    return {{}, {}, nullptr, mirror_function<state_type>(std::move(f))};
   }
 
   static pending_call<void> erase(call_port& port, std::string_view key) {
@@ -87,6 +121,7 @@ private:
     encode_unchecked(message, request.payload); // the port checks the limits
     if constexpr (!has_handler<E, M> && has_procedure<E, M>)
       request.procedure = start_procedure<M>;
+    request.is_read_only = has_read_procedure<E, M>;
     return request;
   }
 
@@ -98,7 +133,9 @@ private:
     return {E::name,
             name_of<state_type>(),
             {method_for<Public>(false)..., method_for<Internal>(true)...},
-            {effect_for<Fs>()...}};
+            {effect_for<Fs>()...},
+            indexes_of<E>(),
+            start_typed_find};
   }
 
   template <class M>
@@ -114,8 +151,7 @@ private:
     static_assert(std::is_void_v<value> || protobuf_message<value>,
                   "a handler must return void, a protobuf message or a "
                   "troupe::reply of either");
-    method out{name_of<M>(), name_of<value>(), internal,
-               has_handler<const E, M>};
+    method out{name_of<M>(), name_of<value>(), internal, only_reads<E, M>};
     if constexpr (has_procedure<E, M>)
       out.procedure = start_procedure<M>;
     else if constexpr (has_handler<E, M> && !result::is_task)
@@ -168,6 +204,14 @@ private:
   }
 
   // -- procedures -------------------------------------------------------------
+
+  // A caller need not link the handlers.
+  static std::shared_ptr<void> start_typed_find(procedure_port& port,
+                                                std::string_view request) {
+    static const entity_type outline{
+        E::name, name_of<state_type>(), {}, {}, indexes_of<E>()};
+    return start_find(outline, port, request);
+  }
 
   // Owns the arguments, so that a procedure may take them by reference.
   template <class M>

@@ -422,6 +422,21 @@ TROUPE_CONDITION(
     "its entities, whose recorded replies have reached the quota",
     "use smaller replies or fewer idempotency keys per entity; space is freed "
     "as they expire");
+TROUPE_CONDITION(mirror_lagging, urgent,
+                 "on {node}, mirror {target} of region {region} is {time} "
+                 "behind, with {count} keys unsent",
+                 "check its destination; calls are not affected, and it "
+                 "catches up by itself; see troupectl views {region}");
+TROUPE_CONDITION(
+    migration_stalled, warning,
+    "on {node}, migration {target} of region {region} cannot continue",
+    "correct the handler or the entity, and it continues; or end it: troupectl "
+    "views {region} --drop {target}");
+TROUPE_CONDITION(view_undeclared, remark,
+                 "on {node}, region {region} maintains the view {target}, "
+                 "which the program does not declare",
+                 "unless an upgrade is under way, remove it: troupectl views "
+                 "{region} --drop {target}");
 TROUPE_CONDITION(work_paused, remark,
                  "on {node}, region {region} has paused work",
                  "list the pauses with: troupectl pending {region}");

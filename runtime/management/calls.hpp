@@ -74,6 +74,12 @@ struct type_definition {
   TROUPE_FIELD(names, values, .if_default = omit){};
 };
 
+struct index_view {
+  TROUPE_MESSAGE(index_view, "Index");
+  TROUPE_FIELD(std::string, name){};
+  TROUPE_FIELD(names, fields){};
+};
+
 struct region_schema {
   TROUPE_MESSAGE(region_schema, "RegionSchema");
   TROUPE_FIELD(std::string, region){};
@@ -81,6 +87,7 @@ struct region_schema {
   TROUPE_FIELD(std::string, state, .if_default = null){};
   TROUPE_FIELD(std::vector<method_view>, messages){};
   TROUPE_FIELD(std::vector<named<type_definition>>, types){};
+  TROUPE_FIELD(std::vector<index_view>, indexes, .if_default = omit){};
 };
 
 } // namespace troupe::management

@@ -194,6 +194,14 @@ basic_result<sender, failure> client::publisher(const outlet_options& options) {
       open_publisher(std::make_shared<outlet_tally>()), options)};
 }
 
+basic_result<stream_mirror, failure>
+client::mirror(const outlet_options& options) {
+  if (auto why = letter_writer::problem_of(options))
+    return why;
+  return stream_mirror{connection_,
+                       std::make_shared<letter_writer>(nullptr, options)};
+}
+
 errc sender::send(const std::string& key,
                   const google::protobuf::Message& what) {
   outgoing_message content;

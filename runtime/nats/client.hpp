@@ -13,6 +13,7 @@
 
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/runtime/config/result.hpp>
+#include <troupe/runtime/nats/stream_mirror.hpp>
 #include <troupe/runtime/node.hpp>
 
 namespace troupe {
@@ -139,6 +140,11 @@ public:
   /// The same for a program without a node.
   [[nodiscard]] basic_result<sender, failure>
   publisher(const outlet_options& options);
+
+  /// A function for `node::mirror`, which publishes entities' states to a
+  /// stream. It ignores the option `patience`, and may outlive this client.
+  [[nodiscard]] basic_result<stream_mirror, failure>
+  mirror(const outlet_options& options);
 
   /// Has the region's keys named by a bucket, as by region::set_keys. On every
   /// node that hosts the region. A second call replaces the first.

@@ -15,8 +15,8 @@ public:
     return current_->get(key, value);
   }
   void scan(std::string_view from, std::string_view until,
-            const record_visitor& visit) const override {
-    snapshot()->scan(from, until, visit);
+            const record_visitor& visit, scan_order order = {}) const override {
+    snapshot()->scan(from, until, visit, order);
   }
   std::shared_ptr<const ordered_view> snapshot() const override {
     return current_;
@@ -97,9 +97,11 @@ private:
       return found != records.end();
     }
     void scan(std::string_view from, std::string_view until,
-              const record_visitor& visit) const override {
-      for (auto next = records.lower_bound(from);
-           next != records.end() && next->first < until; ++next) {
+              const record_visitor& visit, scan_order order) const override {
+      auto first = records.lower_bound(from);
+      auto end = records.lower_bound(std::max(from, until));
+      while (first != end) {
+        auto next = order == scan_order::ascending ? first++ : --end;
         bad->check(next->first);
         if (!visit(next->first, next->second))
           break;

@@ -14,6 +14,7 @@ namespace troupe::storage {
 
 using entities::record_value;
 using entities::record_visitor;
+using entities::scan_order;
 using entities::storage_error;
 
 /// Errors:  all functions of this file throw `storage_error`.
@@ -24,7 +25,8 @@ public:
   virtual bool get(std::string_view key, std::string& value) const = 0;
   /// Visits all keys in [from, until), or fails. [INV-STORE-5]
   virtual void scan(std::string_view from, std::string_view until,
-                    const record_visitor& visit) const = 0;
+                    const record_visitor& visit,
+                    scan_order order = {}) const = 0;
 };
 
 struct change {

@@ -79,9 +79,9 @@ public:
   }
 
   void scan(entities::table in, std::string_view from, std::string_view until,
-            const record_visitor& visit) override {
+            const record_visitor& visit, scan_order order) override {
     auto before = from_.status_of(key_);
-    record_store::scan(from_.store(), key_, in, from, until, visit);
+    record_store::scan(from_.store(), key_, in, from, until, visit, order);
     check(before);
   }
 
@@ -118,14 +118,17 @@ std::string record_store::key_of(partition_key partition, entities::table in,
 
 void record_store::scan(const ordered_view& view, partition_key partition,
                         entities::table in, std::string_view from,
-                        std::string_view until, const record_visitor& visit) {
+                        std::string_view until, const record_visitor& visit,
+                        scan_order order) {
   auto prefix = key_of(partition, in, {});
-  view.scan(key_of(partition, in, from),
-            until.empty() ? entities::prefix_end(prefix)
-                          : key_of(partition, in, until),
-            [&](auto key, auto value) {
-              return visit(key.substr(prefix.size()), value);
-            });
+  view.scan(
+      key_of(partition, in, from),
+      until.empty() ? entities::prefix_end(prefix)
+                    : key_of(partition, in, until),
+      [&](auto key, auto value) {
+        return visit(key.substr(prefix.size()), value);
+      },
+      order);
 }
 
 entry_id record_store::applied_in(const ordered_view& view, partition_key key) {

@@ -25,7 +25,8 @@ public:
                             std::string_view key);
   static void scan(const ordered_view& view, partition_key partition,
                    entities::table in, std::string_view from,
-                   std::string_view until, const record_visitor& visit);
+                   std::string_view until, const record_visitor& visit,
+                   scan_order order = {});
   static entry_id applied_in(const ordered_view& view, partition_key key);
 
   ordered_store& store() const { return *store_; }

@@ -256,6 +256,8 @@ private:
   region add_entity(const entities::entity_type& type,
                     const entity_options& options, entities::presence role);
   void add_effect(const entities::effect& function);
+  void add_mirror(std::string_view region, std::string_view name,
+                  const entities::effect& function);
   proto::EntityDetails inspect_entity(std::string_view region,
                                       std::string_view key);
   region host(const std::string& name, region_options options,

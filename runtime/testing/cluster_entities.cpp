@@ -126,6 +126,14 @@ void cluster::add_effect(const entities::effect& function) {
   });
 }
 
+void cluster::add_mirror(std::string_view region, std::string_view name,
+                         const entities::effect& function) {
+  prepare_all(*impl_,
+              [region, name = std::string{name}, function](process& node) {
+                entities_of(node).add_mirror(region, name, function.run);
+              });
+}
+
 proto::EntityDetails cluster::inspect_entity(std::string_view region,
                                              std::string_view key) {
   return run_control<proto::EntityDetails>(

@@ -53,6 +53,12 @@ void add_feed_commands(CLI::App& app, session& with);
 /// entities, entity
 void add_entity_commands(CLI::App& app, session& with);
 
+/// find, entries
+void add_find_commands(CLI::App& app, session& with);
+
+/// views, migrate
+void add_view_commands(CLI::App& app, session& with);
+
 /// pending
 void add_pending(CLI::App& app, session& with);
 

@@ -42,6 +42,10 @@ std::string show_schema(const json& schema, bool colours) {
   else
     out += ": partition actors, which do not declare their messages.\n"
            "The node's program has these types:\n";
+  for (auto& one : schema.value("indexes", json::array()))
+    out += printable("index " + text_of(one, "name") + ": "
+                     + text_of(one, "fields"))
+           + '\n';
   out += '\n';
   auto types = schema.value("types", json::object());
   for (auto& type : types.items())

@@ -7,6 +7,7 @@
 #include <troupe/runtime/ctl/data/restored_feed.hpp>
 #include <troupe/runtime/ctl/data/storage_client.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/http/uri.hpp>
 
 namespace troupe::ctl {
 
@@ -68,12 +69,30 @@ private:
     for (auto& saved : files_.manifest.regions())
       if (options_.holds && saved.has_growth())
         notices_.push_back(held_work_notice(with_, saved.name()));
+    for (auto& saved : files_.manifest.regions())
+      if (saved.has_growth())
+        note_mirrors(saved.name());
     for (auto& one : feeds_)
       notices_.push_back(one.notice(with_));
   } catch (failure& error) {
     error.hint = "the data is restored, and all feeds are paused; check "
                  "troupectl health and troupectl feeds";
     throw;
+  }
+
+  void note_mirrors(const std::string& region) try {
+    auto report =
+        with_.get("/v1/regions/" + http::percent_encode(region) + "/views");
+    for (auto& one : rows_of(report, "views"))
+      if (auto name = text_of(one, "name"); text_of(one, "kind") == "mirror")
+        notices_.push_back("the destination of mirror " + name
+                           + " may have newer data than the backup: empty it, "
+                             "then run: troupectl views "
+                           + region + " --rebuild " + name);
+  } catch (const failure&) { // this node does not know the entity type
+    notices_.push_back(
+        "if region " + region
+        + " has mirrors, empty their destinations and rebuild them");
   }
 
   const region_record& region_at(int index) const {

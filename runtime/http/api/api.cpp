@@ -29,6 +29,13 @@ bool matches(std::string_view pattern, const std::vector<std::string>& path,
   return i == path.size();
 }
 
+bool takes_parameter(const route& to, std::string_view name) {
+  return std::ranges::any_of(to.params, [&](std::string_view one) {
+    return one.ends_with('*') ? name.starts_with(one.substr(0, one.size() - 1))
+                              : name == one;
+  });
+}
+
 api_error unknown_parameter(const std::string& name, const route& where) {
   std::string known;
   for (auto param : where.params)
@@ -65,7 +72,8 @@ std::vector<route> all_routes() {
   for (auto& group :
        {console_routes(), status_routes(), region_routes(), message_routes(),
         admin_routes(), event_routes(), feed_routes(), entity_routes(),
-        pending_routes(), data_routes(), client_routes()})
+        pending_routes(), view_routes(), query_routes(), data_routes(),
+        client_routes()})
     out.insert(out.end(), group.begin(), group.end());
   return out;
 }
@@ -198,8 +206,7 @@ api_verdict api::handle(api_request request, respond done) {
                 std::move(where->query),
                 std::move(request.body)};
   for (auto& [name, value] : call.query)
-    if (std::find(to->params.begin(), to->params.end(), name)
-        == to->params.end())
+    if (!takes_parameter(*to, name))
       return refuse(unknown_parameter(name, *to), to->pattern);
   if (needs_map(*to) && backend_.view().map_version() == 0)
     if (auto x = backend_.view().health(); !x.has_map) {

@@ -91,10 +91,11 @@ void add_schemas(const v1::Schema& region, json& to) {
 // -- operations ---------------------------------------------------------------
 
 json parameter(std::string_view name, const char* in, bool is_required) {
-  static const std::set<std::string_view> numbers{
-      "first_line", "last", "limit", "partition", "since", "timeout_ms"};
-  static const std::set<std::string_view> flags{"all", "follow", "local",
-                                                "parked", "reprocess"};
+  static const std::set<std::string_view> numbers{"first_line", "last", "limit",
+                                                  "partition",  "rate", "since",
+                                                  "timeout_ms"};
+  static const std::set<std::string_view> flags{
+      "all", "descending", "follow", "local", "parked", "reprocess"};
   return {{"name", name},
           {"in", in},
           {"required", is_required},
@@ -144,7 +145,8 @@ json builtin_operation(const route& one, json& schemas) {
         parameter(rest.substr(0, rest.find('}')), "path", true));
   }
   for (auto name : one.params)
-    out["parameters"].push_back(parameter(name, "query", false));
+    if (!name.ends_with('*'))
+      out["parameters"].push_back(parameter(name, "query", false));
   if (one.needs == role::send)
     out["parameters"].push_back(parameter("Idempotency-Key", "header", false));
   if (!one.request.media.empty())
@@ -188,6 +190,26 @@ json call_operation(const std::string& region, const v1::Schema::Method& method,
   return out;
 }
 
+json find_operation(const std::string& region, const std::string& state_type,
+                    const v1::Schema::Index& index, const std::string& id) {
+  auto out = operation(
+      id, "Finds entities of " + region + " by the index " + index.name() + '.',
+      region, role::data, 200);
+  for (auto& field : index.fields())
+    out["parameters"].push_back(parameter("where." + field, "query", false));
+  for (auto* name : {"at_least", "below", "prefix", "descending", "limit",
+                     "cursor", "timeout_ms"})
+    out["parameters"].push_back(parameter(name, "query", false));
+  auto entry = typed("object"), page = typed("object");
+  entry["properties"] = {{"key", typed("string")},
+                         {"value", schema_reference(state_type)},
+                         {"detail", typed("string")}};
+  page["properties"]["entries"] = {{"type", "array"}, {"items", entry}};
+  page["properties"]["next"] = {{"type", "string"}, {"nullable", true}};
+  out["responses"]["200"]["content"] = json_content(page);
+  return out;
+}
+
 } // namespace
 
 json openapi_document(api_backend& backend, const caller& who) {
@@ -207,6 +229,11 @@ json openapi_document(api_backend& backend, const caller& who) {
         || backend.clients()->schema(row.region, schema))
       continue;
     add_schemas(schema, schemas);
+    for (auto& index : schema.indexes())
+      paths["/v1/regions/" + percent_encode(row.region) + "/find/"
+            + index.name()]["get"] =
+          find_operation(row.region, schema.state_type(), index,
+                         operation_id(row.region, "find_" + index.name(), ids));
     for (auto& method : schema.methods())
       paths["/v1/regions/" + percent_encode(row.region) + "/call/"
             + method.type()]["post"] =

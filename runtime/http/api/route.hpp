@@ -103,6 +103,7 @@ struct body_type {
 /// demand further roles for parts of a request.
 struct route {
   /// The `line` has the form "GET /v1/regions/{region}/ping?key&partition".
+  /// A parameter that ends with * stands for all names with that prefix.
   route(std::string_view line, role needed, std::string_view id, auto handler,
         std::string_view text, int success = 200)
       : needs(needed), operation(id), summary(text), status(success) {
@@ -169,6 +170,8 @@ std::vector<route> event_routes();
 std::vector<route> feed_routes();
 std::vector<route> entity_routes();
 std::vector<route> pending_routes();
+std::vector<route> view_routes();
+std::vector<route> query_routes();
 std::vector<route> data_routes();
 std::vector<route> client_routes();
 

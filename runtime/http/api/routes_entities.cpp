@@ -2,7 +2,7 @@
 #include <troupe/cluster/entity/limits.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
-#include <troupe/runtime/http/api/redaction.hpp>
+#include <troupe/runtime/http/api/entity_control.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -10,20 +10,6 @@
 namespace troupe::http {
 
 namespace {
-
-template <class T>
-pending ask_host(api_call& call, result<std::string> key,
-                 const google::protobuf::Message& request, callback<T> done,
-                 T (*view)(const send_reply&)) {
-  if (!key)
-    return key.error();
-  auto timeout = call.limits.message_timeout;
-  call.backend.messages().control_entity(
-      {call.args[0], std::move(*key), type_name_of(request),
-       request.SerializeAsString(), send_mode::ask, timeout},
-      converting(redacting(call, std::move(done)), view));
-  return timeout;
-}
 
 empty_body empty_view(const send_reply&) {
   return {};
@@ -77,17 +63,17 @@ pending get_entities(api_call& call, callback<entity_page> done) {
   request.set_limit(
       std::clamp<std::uint64_t>(*limit, 1, entities::page_keys_max));
   request.set_parked(*parked);
-  return ask_host(call, std::string{}, request, done, page_view);
+  return control_entities(call, std::string{}, request, done, page_view);
 }
 
 pending get_entity(api_call& call, callback<entity_view> done) {
-  return ask_host(call, parse_key(call), proto::InspectEntity{}, done,
-                  details_view);
+  return control_entities(call, parse_key(call), proto::InspectEntity{}, done,
+                          details_view);
 }
 
 template <class Request>
 pending post_entity(api_call& call, callback<empty_body> done) {
-  return ask_host(call, parse_key(call), Request{}, done, empty_view);
+  return control_entities(call, parse_key(call), Request{}, done, empty_view);
 }
 
 pending post_entity_skip(api_call& call, callback<empty_body> done) {
@@ -101,7 +87,7 @@ pending post_entity_skip(api_call& call, callback<empty_body> done) {
     request.set_skip(*number);
   else
     request.set_skip_id(id);
-  return ask_host(call, parse_key(call), request, done, empty_view);
+  return control_entities(call, parse_key(call), request, done, empty_view);
 }
 
 } // namespace

@@ -2,7 +2,7 @@
 #include <troupe/cluster/entity/limits.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
-#include <troupe/runtime/http/api/redaction.hpp>
+#include <troupe/runtime/http/api/entity_control.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -91,9 +91,8 @@ pending_page without_data(pending_page page,
 template <PendingCommand::Action Action>
 pending run_pending(api_call& call, callback<pending_page> done) {
   auto filter = parse_filter(call, Action);
-  auto timeout = parse_timeout(call);
-  if (!filter || !timeout)
-    return filter ? timeout.error() : filter.error();
+  if (!filter)
+    return filter.error();
   proto::ScanEntities request;
   request.set_from(call.query["cursor"]);
   request.mutable_pending()->set_action(Action);
@@ -103,11 +102,7 @@ pending run_pending(api_call& call, callback<pending_page> done) {
     return sees_data ? pending_view(reply)
                      : without_data(pending_view(reply), key);
   };
-  call.backend.messages().control_entity(
-      {call.args[0], std::string{}, type_name_of(request),
-       request.SerializeAsString(), send_mode::ask, *timeout},
-      converting(redacting(call, std::move(done)), view));
-  return timeout;
+  return control_entities(call, std::string{}, request, std::move(done), view);
 }
 
 } // namespace

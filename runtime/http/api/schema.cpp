@@ -134,6 +134,8 @@ management::region_schema view_of(const std::string& region,
   for (auto& x : schema.methods())
     out.messages.push_back(
         {x.type(), x.reply_type(), x.read_only(), x.procedure()});
+  for (auto& x : schema.indexes())
+    out.indexes.push_back({x.name(), {x.fields().begin(), x.fields().end()}});
   auto used = types_of(schema);
   for (auto* type : used.messages)
     out.types.emplace_back(type->full_name(), definition_of(*type));

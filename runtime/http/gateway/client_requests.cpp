@@ -43,9 +43,11 @@ void hide_exception(v1::Result& result) {
 }
 
 role role_for(const v1::Call& call) {
-  return call.type() == protocol::erase_type  ? role::admin
-         : call.type() == protocol::scan_type ? role::data
-                                              : role::send;
+  return call.type() == protocol::erase_type ? role::admin
+         : call.type() == protocol::scan_type
+                 || call.type() == entities::find_type
+             ? role::data
+             : role::send;
 }
 
 // An EntityPage with keys and states has the encoding of a Page.
@@ -278,6 +280,8 @@ failure client_requests::invoke(const v1::Request& request,
   if (asked.type() == protocol::scan_type) {
     if (auto why = make_scan(call))
       return why;
+  } else if (asked.type() == entities::find_type) {
+    call.kind = entities::item_kind::control;
   } else if (asked.type() == protocol::erase_type) {
     return {errc::unknown_type,
             "only entities can be erased, and only in a batch",

@@ -56,17 +56,10 @@ struct record_writer {
       add_hex(name, record.value());
   }
   void add_entry(const proto::EntityRecord::Entry& entry) {
-    auto kind = static_cast<key_kind>(entry.key_kind());
     add_text("map", entry.map());
     add_text("entry_type", std::string{key_kind_names.at(entry.key_kind())});
     // Numbers are quoted, because many tools round large ones.
-    add_text("entry",
-             kind == key_kind::text ? entry.key()
-             : kind == key_kind::signed_number
-                 ? std::to_string(
-                     entities::ordered_number<std::int64_t>(entry.key()))
-                 : std::to_string(
-                     entities::ordered_number<std::uint64_t>(entry.key())));
+    add_text("entry", key_text(entry));
   }
 
   std::string line;
@@ -178,6 +171,16 @@ private:
 };
 
 } // namespace
+
+std::string key_text(const proto::EntityRecord::Entry& entry) {
+  auto kind = static_cast<key_kind>(entry.key_kind());
+  return kind == key_kind::text ? entry.key()
+         : kind == key_kind::signed_number
+             ? std::to_string(
+                 entities::ordered_number<std::int64_t>(entry.key()))
+             : std::to_string(
+                 entities::ordered_number<std::uint64_t>(entry.key()));
+}
 
 std::string line_of(const proto::EntityRecord& record) {
   record_writer out;

@@ -10,6 +10,9 @@
 /// JSON form is written in hexadecimal, and its name gets the suffix `_hex`.
 namespace troupe::http {
 
+/// The key of a map's entry; a number is written in decimal.
+std::string key_text(const proto::EntityRecord::Entry& entry);
+
 /// Ends with a line break.
 std::string line_of(const proto::EntityRecord& record);
 

@@ -100,6 +100,12 @@ failure client_service::schema(const std::string& region, v1::Schema& out) {
                                               : explain_unserved(region);
   }
   out.set_state_type(std::string{type->state_type});
+  for (auto& one : type->indexes) {
+    auto& index = *out.add_indexes();
+    index.mutable_name()->assign(one.name);
+    for (auto& field : one.fields)
+      index.add_fields()->assign(field.name);
+  }
   for (auto& one : type->methods)
     if (!one.internal) {
       auto& method = *out.add_methods();

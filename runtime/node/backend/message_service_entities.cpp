@@ -112,9 +112,10 @@ void message_service::call_entity(const entities::entity_type& type,
         http::api_error{to_api(code), "the message is refused: "
                                           + std::string{to_string(code)}});
   }
-  auto only = request.type == entities::scan_type
-                  ? std::nullopt
-                  : std::optional{reply.partition};
+  auto only =
+      request.type == entities::scan_type || request.type == entities::find_type
+          ? std::nullopt
+          : std::optional{reply.partition};
   call.done = [this, &region, reply, only, done = std::move(done)](
                   const entities::outcome& result) mutable {
     if (result.code != errc::none) {

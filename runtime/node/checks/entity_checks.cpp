@@ -43,10 +43,33 @@ static void check_totals(const std::string& node, const std::string& region,
                          sum.bytes_max >> 20);
 }
 
+static void check_view(const std::string& node, const std::string& region,
+                       const proto::ViewStatus& view, problems& found) {
+  auto add_error = [&](problem& one) {
+    if (!view.error().empty())
+      quoting(one, view.error(), region).what += ": " + view.error();
+  };
+  std::chrono::milliseconds lag(view.lag_ms());
+  bool is_loading = view.building() > 0 && view.error().empty();
+  if (view.undeclared() > 0)
+    add<view_undeclared>(found, node, region, view.name());
+  if (view.paused() > 0)
+    return;
+  if (lag > std::chrono::seconds{30} && !is_loading)
+    add_error(add<mirror_lagging>(found, node, view.name(), region,
+                                  seconds_of(lag), view.records()));
+  if (view.kind() == proto::ViewDefinition::KIND_MIGRATION
+      && !view.error().empty())
+    add_error(add<migration_stalled>(found, node, view.name(), region));
+}
+
 void check_backlog(const std::string& node,
                    const entities::entity_backlog& backlog, problems& found) {
-  for (auto& [region, sum] : backlog.regions)
+  for (auto& [region, sum] : backlog.regions) {
     check_totals(node, region, backlog, found);
+    for (auto& view : sum.views.views())
+      check_view(node, region, view, found);
+  }
   for (auto& [region, error] : backlog.messages)
     add<messages_stalled>(found, node, region, error);
   for (auto& target : backlog.effects)

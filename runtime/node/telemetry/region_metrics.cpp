@@ -72,6 +72,24 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
         backlog.paused_partitions);
 }
 
+static void add_mirror_metrics(metrics::registry& to, const std::string& region,
+                               const std::string& mirror,
+                               const proto::ViewReport& report) {
+  proto::ViewStatus status;
+  for (auto& one : report.views())
+    if (one.name() == mirror
+        && one.kind() == proto::ViewDefinition::KIND_MIRROR)
+      status = one;
+  to.level("troupe_mirror_lag_seconds",
+           "No change of a local entity that the mirror lacks is older.",
+           {{"region", region}, {"mirror", mirror}})
+      .set(static_cast<double>(status.lag_ms()) / 1000);
+  to.level("troupe_mirror_unsent_keys",
+           "Local entities whose latest state the mirror lacks.",
+           {{"region", region}, {"mirror", mirror}})
+      .set(static_cast<double>(status.records()));
+}
+
 void add_region_metrics(metrics::registry& to, const region_plane& region,
                         const entities::entity_backlog::totals& backlog) {
   auto counter = [&](const char* name, const char* help, std::uint64_t value) {
@@ -114,6 +132,8 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
   if (!region.gateway)
     return;
   add_backlog_metrics(to, region, backlog);
+  for (auto& mirror : backlog.mirrors)
+    add_mirror_metrics(to, region.name, mirror, backlog.views);
   gauge("troupe_entity_outbox_messages",
         "Unacknowledged messages and unfinished effects of local entities.",
         meter.outbox_messages);

@@ -6,7 +6,7 @@ import dataclasses
 import math
 import os
 from collections.abc import AsyncGenerator, Mapping
-from typing import Any, TypeVar, overload
+from typing import Any, NamedTuple, TypeVar, overload
 
 from google.protobuf.message import Message
 
@@ -14,7 +14,7 @@ from troupe import _dicts
 from troupe._engine import Engine, now_ms
 from troupe._errors import CallError, OutcomeUnknown
 from troupe._options import Credentials, Options
-from troupe._protocol import ERASE, GET_SCHEMA, SCAN, UNKNOWN, Call, Reply
+from troupe._protocol import ERASE, FIND, GET_SCHEMA, SCAN, UNKNOWN, Call, Reply
 from troupe._schema import Schema, imported_class
 from troupe._trace import Headers, Trace, trace_in
 from troupe.proto import client_pb2 as wire
@@ -22,9 +22,15 @@ from troupe.proto import client_pb2 as wire
 M = TypeVar("M", bound=Message)
 Key = str | bytes
 Fields = Mapping[str, Any]
+Value = str | bytes | int | float
 
 TIMEOUT = 30.0
 SCHEMA_LIFETIME = 60_000
+
+
+class Page(NamedTuple):
+    entries: list[tuple[str, Any]]  # keys and states
+    next: str  # the cursor of the next page; empty on the last page
 
 
 def _bytes_of(key: Key) -> bytes:
@@ -33,6 +39,16 @@ def _bytes_of(key: Key) -> bytes:
     if not isinstance(key, bytes):
         raise TypeError(f"a key must be str or bytes, not {type(key).__name__}")
     return key
+
+
+def _text_of(value: Value) -> bytes:
+    if isinstance(value, bool):
+        return b"true" if value else b"false"
+    if isinstance(value, (int, float)):
+        return repr(int(value) if isinstance(value, int) else float(value)).encode()
+    if not isinstance(value, (str, bytes)):
+        raise TypeError(f"an index has no values of type {type(value).__name__}")
+    return _bytes_of(value)
 
 
 def deadline_after(timeout: float) -> int:
@@ -117,17 +133,28 @@ class AsyncClient:
         class. The timeout applies to each page."""
         request = wire.Scan(prefix=_bytes_of(prefix))
         while True:
-            deadline = deadline_after(timeout)
-            answer = await self._engine().call(
-                Call(region, b"", SCAN, request.SerializeToString(), b"", deadline))
-            page = wire.Page.FromString(answer.payload)
-            name = (await self._schema(region, deadline)).state_type
-            for key, payload in zip(page.keys, page.states):
-                yield key.decode(errors="surrogateescape"), await self._decode(
-                    region, Reply(name, payload), state, as_dict=True)
+            page = await self._page(region, SCAN, request, state, timeout)
+            for entry in page.entries:
+                yield entry
             if not page.next:
                 return
-            request.cursor = page.next
+            request.cursor = page.next.encode()
+
+    async def find(self, region: str, index: str, *values: Value,
+                   at_least: Value | None = None, below: Value | None = None,
+                   prefix: Key | None = None, descending: bool = False,
+                   limit: int = 100, cursor: str = "",
+                   state: type[Message] | None = None,
+                   timeout: float = TIMEOUT) -> Page:
+        """Returns one page of the entities whose leading indexed fields have these
+        values. `at_least`, `below` and `prefix` restrict the next field. An enum's
+        value is its name or number."""
+        request = wire.Find(index=index, equal=[_text_of(x) for x in values],
+                            descending=descending, limit=limit, cursor=cursor.encode())
+        for name, bound in ("at_least", at_least), ("below", below), ("prefix", prefix):
+            if bound is not None:
+                setattr(request, name, _text_of(bound))
+        return await self._page(region, FIND, request, state, timeout)
 
     async def watch(self, region: str, key: Key, *, state: type[Message] | None = None,
                     timeout: float | None = None) -> AsyncGenerator[Any, None]:
@@ -166,6 +193,18 @@ class AsyncClient:
         finally:
             self._calls.remove(ended)
             ended.set_result(None)
+
+    async def _page(self, region: str, kind: str, request: Message,
+                    state: type[Message] | None, timeout: float) -> Page:
+        deadline = deadline_after(timeout)
+        answer = await self._engine().call(
+            Call(region, b"", kind, request.SerializeToString(), b"", deadline))
+        page = wire.Page.FromString(answer.payload)
+        name = (await self._schema(region, deadline)).state_type
+        return Page([
+            (key.decode(errors="surrogateescape"),
+             await self._decode(region, Reply(name, payload), state, as_dict=True))
+            for key, payload in zip(page.keys, page.states)], page.next.decode())
 
     async def _send(self, region: str, key: Key, request: Message,
                     reply: type[Message] | None, as_dict: bool, idempotency_key: Key,

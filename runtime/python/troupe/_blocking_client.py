@@ -11,7 +11,8 @@ from typing import Any, TypeVar, overload
 
 from google.protobuf.message import Message
 
-from troupe._async_client import TIMEOUT, AsyncClient, Fields, Key, M, deadline_after
+from troupe._async_client import (TIMEOUT, AsyncClient, Fields, Key, M, Page, Value,
+                                  deadline_after)
 from troupe._engine import now_ms
 from troupe._errors import CallError
 from troupe._options import Options
@@ -103,6 +104,17 @@ class Client:
              timeout: float = TIMEOUT) -> Generator[tuple[str, Any], None, None]:
         return self._iterate(
             self._client.scan(region, prefix, state=state, timeout=timeout))
+
+    def find(self, region: str, index: str, *values: Value,
+             at_least: Value | None = None, below: Value | None = None,
+             prefix: Key | None = None, descending: bool = False,
+             limit: int = 100, cursor: str = "",
+             state: type[Message] | None = None,
+             timeout: float = TIMEOUT) -> Page:
+        return self._wait(self._client.find(
+            region, index, *values, at_least=at_least, below=below, prefix=prefix,
+            descending=descending, limit=limit, cursor=cursor, state=state,
+            timeout=timeout))
 
     def watch(self, region: str, key: Key, *, state: type[Message] | None = None,
               timeout: float | None = None) -> Generator[Any, None, None]:

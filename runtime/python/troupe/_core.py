@@ -7,7 +7,7 @@ from google.protobuf.message import DecodeError
 
 from troupe._channels import Channels
 from troupe._links import Links, LostRequests, OpenRequest
-from troupe._protocol import (GET_SCHEMA, SCAN, UNKNOWN, Call, Failure, Ports,
+from troupe._protocol import (FIND, GET_SCHEMA, SCAN, UNKNOWN, Call, Failure, Ports,
                               failure_of, outcome_of)
 from troupe._regions import Regions
 from troupe._singles import Singles
@@ -32,7 +32,7 @@ class Core:
         region.used_at = now
         if not region.is_known():
             self._regions.hold(call)
-        elif call.type in (SCAN, GET_SCHEMA):
+        elif call.type in (SCAN, FIND, GET_SCHEMA):
             self._singles.add(now, call, "read")
         elif region.layout.base == 0:
             self._singles.add(now, call, "actor")

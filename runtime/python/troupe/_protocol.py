@@ -10,6 +10,7 @@ from troupe.proto import client_pb2 as wire
 PATH = "/v1/connect"
 SUBPROTOCOL = "troupe.v1"
 ERASE, SCAN, GET_SCHEMA = "troupe.v1.Erase", "troupe.v1.Scan", "troupe.v1.GetSchema"
+FIND = "troupe.v1.Find"
 
 NAME_BYTES_MAX = 255
 KEY_BYTES_MAX = 1024

@@ -83,16 +83,19 @@ bool rocks_database::get(const rocksdb::Snapshot* at, std::string_view key,
 // rest of a level if it cannot read the first block of a file. Point reads
 // apply them correctly. [INV-STORE-5]
 void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
-                          std::string_view until,
-                          const record_visitor& visit) const {
-  rocksdb::Slice bound{until};
+                          std::string_view until, const record_visitor& visit,
+                          scan_order order) const {
+  bool ascends = order == scan_order::ascending;
+  rocksdb::Slice first{from}, bound{until};
   auto options = read_options(at);
+  options.iterate_lower_bound = ascends ? nullptr : &first;
   options.iterate_upper_bound = &bound;
   options.ignore_range_deletions = true;
   std::unique_ptr<rocksdb::Iterator> next{db().NewIterator(options)};
   std::string unused;
   std::uint64_t live = 0, before = tombstones_skipped();
-  for (next->Seek(from); next->Valid(); next->Next(), ++live) {
+  for (ascends ? next->Seek(from) : next->SeekToLast(); next->Valid();
+       ascends ? next->Next() : next->Prev(), ++live) {
     auto key = next->key().ToStringView();
     bool is_deleted = has_range_deletions_ && !get(at, key, unused);
     if (!is_deleted && !visit(key, next->value().ToStringView()))
@@ -100,9 +103,10 @@ void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
   }
   check(next->status());
   auto skipped = tombstones_skipped() - before;
+  if (next->Valid())
+    (ascends ? until : from) = next->key().ToStringView();
   if (!at && tombstone_ranges::is_dense(skipped, live))
-    tombstones_.skipped(
-        from, next->Valid() ? next->key().ToStringView() : until, skipped);
+    tombstones_.skipped(from, until, skipped);
 }
 
 std::uint64_t rocks_database::disk_bytes() const {

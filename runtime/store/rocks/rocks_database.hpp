@@ -29,7 +29,8 @@ public:
   bool get(const rocksdb::Snapshot* at, std::string_view key,
            std::string& value) const;
   void scan(const rocksdb::Snapshot* at, std::string_view from,
-            std::string_view until, const record_visitor& visit) const;
+            std::string_view until, const record_visitor& visit,
+            scan_order order) const;
 
   void write(std::span<const change> changes);
   void flush();

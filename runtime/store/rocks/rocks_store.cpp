@@ -60,8 +60,8 @@ public:
     return of_->get(at_, key, value);
   }
   void scan(std::string_view from, std::string_view until,
-            const record_visitor& visit) const override {
-    of_->scan(at_, from, until, visit);
+            const record_visitor& visit, scan_order order) const override {
+    of_->scan(at_, from, until, visit, order);
   }
 
 private:
@@ -91,8 +91,8 @@ public:
     return current()->get(nullptr, key, value);
   }
   void scan(std::string_view from, std::string_view until,
-            const record_visitor& visit) const override {
-    current()->scan(nullptr, from, until, visit);
+            const record_visitor& visit, scan_order order) const override {
+    current()->scan(nullptr, from, until, visit, order);
   }
   std::shared_ptr<const ordered_view> snapshot() const override {
     return std::make_shared<rocks_snapshot>(current());

@@ -1,0 +1,46 @@
+#include <troupe/actors/entity/find_service.hpp>
+
+#include <troupe/cluster/entity/views/index_pages.hpp>
+
+namespace troupe::entities {
+
+void find_service::gather(std::string_view region, std::string query,
+                          completion done) {
+  constexpr std::size_t waiting_max = 1024;
+  requester_.loop().post(
+      [this, region, query = std::move(query), done = std::move(done)] {
+        auto& waiting = regions_[region].waiting;
+        if (waiting.size() == waiting_max)
+          return done({errc::overloaded, {}, too_many_finds});
+        waiting.emplace_back(query, done);
+        start_next(region);
+      });
+}
+
+void find_service::start_next(std::string_view region) {
+  constexpr std::size_t running_max = 8;
+  auto& queries = regions_[region];
+  if (queries.waiting.empty() || queries.running == running_max)
+    return;
+  ++queries.running;
+  auto next = std::move(queries.waiting.front());
+  queries.waiting.pop_front();
+  auto ask = [this, region](partition_id p, std::string bytes,
+                            completion done) {
+    requester_.request(region, p, index_version, std::move(bytes),
+                       std::move(done));
+  };
+  gather_index(ask, next.first,
+               [this, region, &queries,
+                done = std::move(next.second)](const outcome& result) {
+                 --queries.running;
+                 done(result);
+                 // They need the same partitions, and their callers try again.
+                 if (result.code != errc::none)
+                   for (auto& other : std::exchange(queries.waiting, {}))
+                     other.second(result);
+                 start_next(region);
+               });
+}
+
+} // namespace troupe::entities

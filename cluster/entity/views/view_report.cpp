@@ -1,0 +1,76 @@
+#include <troupe/cluster/entity/views/view_report.hpp>
+
+#include <troupe/cluster/entity/views/mirror_batch.hpp>
+
+namespace troupe::entities {
+
+bool is_paused(const store& data, const view& one) {
+  if (one.is_migration())
+    return one.is_building() && one.stored.rate() == 0;
+  return one.is_mirror() && !data.pauses().empty()
+         && data.pauses().holds(queue_kind::jobs, {}, mirror_type(one.name()));
+}
+
+static bool is_undeclared(const view& one) {
+  return !one.is_declared && !one.is_migration() && !one.is_dropping();
+}
+
+bool has_view_news(store& data) {
+  return std::ranges::any_of(data.views().all(), [&](auto& entry) {
+    auto& one = entry.second;
+    return !one.is_complete() || is_undeclared(one)
+           || (one.is_mirror() && data.views().count_of(one) > 0);
+  });
+}
+
+proto::ViewReport report_views(store& data, wall_time now,
+                               std::string_view name) {
+  proto::ViewReport report;
+  report.set_partitions(1);
+  for (auto& [id, one] : data.views().all()) {
+    if (!name.empty() && one.name() != name)
+      continue;
+    auto& status = *report.add_views();
+    status.set_id(id);
+    status.set_name(one.name());
+    status.set_kind(one.kind());
+    status.set_complete(one.is_complete());
+    status.set_building(one.is_building());
+    status.set_dropping(one.is_dropping());
+    status.set_undeclared(is_undeclared(one));
+    status.set_paused(is_paused(data, one));
+    status.set_visited(one.stored.visited());
+    status.set_rejected(one.stored.rejected());
+    status.set_records(data.views().count_of(one));
+    status.set_error(one.error);
+    if (one.is_mirror() && !one.is_dropping() && status.records() > 0)
+      status.set_lag_ms(std::max<std::int64_t>(
+          0, now.time_since_epoch().count() - one.stored.behind_since_ms()));
+  }
+  return report;
+}
+
+void add_report(proto::ViewReport& to, const proto::ViewReport& part) {
+  to.set_partitions(to.partitions() + part.partitions());
+  auto& all = *to.mutable_views();
+  for (auto& one : part.views()) {
+    auto sum = std::find_if(all.begin(), all.end(),
+                            [&](auto& x) { return x.id() == one.id(); });
+    if (sum == all.end()) {
+      *all.Add() = one;
+      continue;
+    }
+    sum->set_complete(sum->complete() + one.complete());
+    sum->set_building(sum->building() + one.building());
+    sum->set_dropping(sum->dropping() + one.dropping());
+    sum->set_undeclared(sum->undeclared() + one.undeclared());
+    sum->set_paused(sum->paused() + one.paused());
+    sum->set_visited(sum->visited() + one.visited());
+    sum->set_rejected(sum->rejected() + one.rejected());
+    sum->set_records(sum->records() + one.records());
+    sum->set_lag_ms(std::max(sum->lag_ms(), one.lag_ms()));
+    sum->set_error(std::max(sum->error(), one.error()));
+  }
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string_view>
+
+#include <troupe/cluster/entity/store.hpp>
+
+namespace troupe::entities {
+
+inline constexpr std::string_view views_need_level =
+    "indexes, mirrors and migrations need map level 15: upgrade all nodes, "
+    "then run troupectl upgrade finish";
+
+/// A mirror obeys a pause of all effects, and a migration a rate of 0.
+bool is_paused(const store& data, const view& one);
+
+/// An operator may want to know more than that the views exist.
+bool has_view_news(store& data);
+/// Without a name, of all views.
+proto::ViewReport report_views(store& data, wall_time now,
+                               std::string_view name = {});
+void add_report(proto::ViewReport& to, const proto::ViewReport& part);
+
+} // namespace troupe::entities
