@@ -141,7 +141,9 @@ node_id node_reports::missing_link(const shard_map& map, partition_key key,
   if (!a.replicas || of(to).outages.empty())
     return {};
   auto missing = a.replicas->nodes;
-  auto disks = missing.size() + (a.replicas->has(to) ? 0 : 1);
+  if (missing.size() < map.replicas_min(region)) // it needs further replicas
+    missing.assign(region.hosts.begin(), region.hosts.end());
+  auto disks = missing.size() + 1 - std::ranges::count(missing, to);
   std::erase_if(missing, [&](node_id id) { return !are_disconnected(id, to); });
   return missing.empty() || disks - missing.size() >= map.replicas_min(region)
              ? node_id{}

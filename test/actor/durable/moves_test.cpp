@@ -165,12 +165,15 @@ TEST_CASE("durable moves: a node that gets no copy in time gets the state",
     c.run_for(2s);
   }
   REQUIRE((c.leader() != from && c.leader() != to && !r.keeps(to, 0)));
-  c.cut(from, to);
+  c.slow_disk(to, 4s);
   r.bank.move(0, to);
-  c.run_for(1s);
-  CHECK(r.bank.stage(0) == stage::pausing);
-  c.heal();
-  c.run_until([&] { return r.bank.owner(0) == to; }, 2s);
+  CHECK_FALSE(r.keeps(to, 0));
+  c.slow_disk(to, 0s);
+  c.run_until(
+      [&] {
+        return r.bank.owner(0) == to && r.bank.stage(0) == stage::running;
+      },
+      10s);
   CHECK(r.has(to, 0) == 2);
   CHECK(count_of(c, proto::EVENT_KIND_PARTITION_FAILED) == 0);
 }
@@ -207,12 +210,18 @@ TEST_CASE("durable moves: what before_stop records is kept",
   partition_id p = 0;
   while (bank.owner(p) != from)
     ++p;
+  for (auto next : {to, from}) { // the link is then known to work
+    bank.move(p, next);
+    c.run_until([&] {
+      return bank.owner(p) == next && bank.stage(p) == stage::running;
+    });
+  }
   c.cut(from, to); // the map is faster than the event
   bank.move(p, to);
   c.run_for(100ms);
   c.heal();
   c.run_until([&] { return bank.owner(p) == to; }, 100ms);
-  CHECK(bank.ask<Total>(to, to_partition{p, "stops"}, Total{}).value() == 1);
+  CHECK(bank.ask<Total>(to, to_partition{p, "stops"}, Total{}).value() == 3);
 }
 
 TEST_CASE("durable: a learner that its owner does not reach makes room for "
