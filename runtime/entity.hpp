@@ -4,6 +4,7 @@
 /// header is enough to write them and a `main` that runs them. It includes no
 /// CAF, Boost or spdlog header. See runtime/docs/reference/entity-api.md.
 
+#include <troupe/runtime/entity/atomically.hpp>
 #include <troupe/runtime/entity/context.hpp>
 #include <troupe/runtime/entity/entity_base.hpp>
 #include <troupe/runtime/entity/typed_api.hpp>

@@ -288,12 +288,37 @@ void entity_client::measure(const finished_call& finished,
   meter.request.histogram.add(now - began, meter.request.begin_sample(now));
 }
 
+// It counts as a procedure, so that a node that stops waits for it.
+void entity_client::await_result(finished_call deferred) {
+  lock guard{mutex_};
+  auto id = *procedures_.insert(++last_procedure_).first;
+  guard.unlock();
+  auto waiting = std::make_shared<finished_call>(std::move(deferred));
+  auto& request = waiting->item->request;
+  std::string{}.swap(request.payload);
+  results_.add(request.region, request.key, waiting->result.bytes,
+               waiting->item->deadline,
+               [this, id, waiting](const outcome& result) {
+                 auto& made = waiting->item->request;
+                 waiting->result = result;
+                 if (made.kind != item_kind::control)
+                   measure(*waiting, *plane_.find(made.region)->meter);
+                 complete(made, result);
+                 lock again{mutex_};
+                 procedures_.erase(id);
+               });
+}
+
 // Each call is freed at once, so that the next callback's call gets its memory
 // from the allocator's thread cache.
 void entity_client::complete(finished_calls calls) {
   std::string_view name;
   region_plane* region = nullptr;
   for (auto& one : calls) {
+    if (one.result.type == deferred_type) [[unlikely]] {
+      await_result(std::move(one));
+      continue;
+    }
     if (auto next = one.item->request.region; next.data() != name.data())
       region = plane_.find(name = next);
     if (region && one.item->request.kind != item_kind::control)
@@ -301,6 +326,7 @@ void entity_client::complete(finished_calls calls) {
     complete(one.item->request, one.result);
     one.item.reset();
   }
+  results_.flush();
 }
 
 std::function<bool()> entity_client::barrier() {

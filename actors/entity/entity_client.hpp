@@ -7,9 +7,11 @@
 #include <string_view>
 
 #include <troupe/actors/entity/event_loop.hpp>
+#include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/entity/partition_requester.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/cluster/entity/atomic/result_waiter.hpp>
 #include <troupe/cluster/entity/dispatcher.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
 
@@ -42,6 +44,9 @@ public:
   std::function<bool()> barrier();
   text_map<std::string> stalled_since(boot_time before);
   void stop();
+  mistake_list& mistakes() { return mistakes_; }
+  /// Only for tasks of the loop.
+  result_waiter& results() { return results_; }
   event_loop& loop() { return loop_; }
 
   boot_time steady_now() override { return plane_.now(); }
@@ -55,6 +60,10 @@ private:
   void ask(std::string_view region, partition_id partition,
            std::uint8_t version, std::string bytes, completion done) override;
   bool has_stopped() override { return stopped_; }
+  void report_mistake(std::string_view region,
+                      const std::string& text) override {
+    mistakes_.add(region, text);
+  }
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
   const void* node() override { return &plane_; }
 
@@ -72,13 +81,16 @@ private:
   partition_id partition_of_call(const call& request);
   void report(const call& request, const char* role, std::string error);
   void complete(const call& request, const outcome& result);
+  void await_result(finished_call deferred);
   void complete(finished_calls calls);
 
   data_plane& plane_;
   partition_requester& requester_;
-  std::mutex mutex_;                     // guards all but `loop_`
+  mistake_list mistakes_;
+  result_waiter results_{*this};
+  std::mutex mutex_;                     // guards the rest, but for `loop_`
   std::optional<dispatcher> dispatcher_; // from the first use after the start
-  std::set<std::uint64_t> procedures_;
+  std::set<std::uint64_t> procedures_;   // and deferred calls
   std::uint64_t last_procedure_ = 0;
   std::size_t procedure_bytes_ = 0;
   bool flush_posted_ = false;

@@ -66,7 +66,7 @@ public:
     set_default_handler(
         [this](caf::scheduled_actor*,
                caf::message_view& x) -> caf::result<caf::message> {
-          if (is_in_other_half(x.content())) {
+          if (needs_channel(x.content())) {
             make_response_promise().delegate(region_.router,
                                              x.move_content_to_message());
             return caf::delegated<caf::message>{};
@@ -78,11 +78,11 @@ public:
                const std::string& bytes) -> caf::result<caf::message> {
           if (version == gather_version)
             return gather(bytes);
-          if (version != watch_version)
+          if (version != watch_version && version != results_version)
             return step([&] { return run_batch(version, bytes); });
           polls_.emplace(++last_poll_, make_response_promise());
           step([&] {
-            host_->data().watches.poll(step_began_, last_poll_, bytes);
+            host_->poll(last_poll_, version, bytes);
             return caf::message{};
           });
           return caf::delegated<caf::message>{};
@@ -191,7 +191,7 @@ private:
     data.check_reads();
     if (data.writes().is_urgent())
       write();
-    if (!data.watches.is_idle())
+    if (!polls_.empty() || !data.watches.is_idle())
       answer_polls();
     if (!queries_.empty() && is_moving())
       for (auto& [ticket, promise] : std::exchange(queries_, {}))
@@ -229,13 +229,10 @@ private:
   // The answers wait for the commit like any response. [INV-WATCH-1] A move
   // would wait for the polls, so they end when it begins.
   void answer_polls() {
-    auto& data = host_->data();
-    for (auto& one : data.watches.take_answers(
-             step_began_, is_moving() ? 0 : host_->splits().modulus(),
-             data.states())) {
+    for (auto& one : host_->take_answers(is_moving())) {
       auto promise = std::move(polls_.extract(one.ticket).mapped());
       if (one.is_refused)
-        promise.deliver(make_error(errc::moved, "the watch must begin again"));
+        promise.deliver(make_error(errc::moved, "the poll must begin again"));
       else
         promise.deliver(std::move(one.reply));
     }
@@ -286,14 +283,15 @@ private:
                    .growth = growth_});
   }
 
-  // A node that does not know the entity type neither retries nor regroups, so
-  // this node turns its message into a call.
-  bool is_in_other_half(const caf::type_erased_tuple& content) {
+  // A node that does not know the entity type neither retries, regroups nor
+  // polls, so this node turns its message into a call.
+  bool needs_channel(const caf::type_erased_tuple& content) {
     if (!host_ || place() || !request_in(content))
       return false;
     auto& key = content.get_as<std::string>(0);
     auto base = growth_.layout.base;
-    return (host_->splits().modulus() == 0 || !host_->splits().owns(key))
+    return (host_->splits().modulus() == 0 || !host_->splits().owns(key)
+            || host_->must_wait(key))
            && partition_of(key, base) == number() % base;
   }
 
@@ -408,6 +406,33 @@ private:
     return kind == target_kind::actor && layout.base > 0
                ? partition_of(key, layout.base)
                : layout.partition_for(key);
+  }
+
+  // The child of a split sends nothing until the split has finished.
+  failure check_participant(std::string_view target,
+                            std::string_view key) override {
+    auto* found = plane_.find(target);
+    if (!found || found->deleted)
+      return {errc::unknown_region,
+              "no node hosts the entity '" + std::string{target} + "'",
+              {}};
+    if (found->id != 0 && !found->durable)
+      return {errc::invalid_setting,
+              "the entities of a transaction must be durable, but '"
+                  + std::string{target} + "' is not",
+              {}};
+    auto growth = found->growth();
+    auto p = growth.layout.partition_for(key);
+    if (found->known_route(p).open()
+        && !(growth.is_splitting() && p == growth.child()))
+      return {};
+    return {errc::overloaded,
+            "partition " + source_name(target, p) + " is not running",
+            {}};
+  }
+
+  void report_mistake(const std::string& text) override {
+    runtime_.mistakes().add(type_.name, text);
   }
 
   bool is_outlet(std::string_view target) override {

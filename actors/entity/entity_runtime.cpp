@@ -38,6 +38,8 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
     sum.backlog_bytes = found.longest_bytes;
     sum.backlog_key = found.longest_key;
   }
+  sum.overdue_holds += found.overdue_holds;
+  sum.held_key = std::max(sum.held_key, found.held_key);
   add_report(sum.views, found.views);
   sum.backlog_bytes_max = found.backlog_bytes_max;
   sum.congested_partitions += found.is_congested;
@@ -58,12 +60,13 @@ entity_runtime& entity_runtime::of(member& node, threads kind) {
 
 entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
                                threads kind)
-    : system_(system),
+    : is_simulated(kind == threads::simulated),
+      system_(system),
       plane_(plane),
       requester_(system, plane),
       client_(system, plane, requester_),
       watches_(plane, requester_),
-      jobs_(system, plane, client_.loop(), kind == threads::real) {
+      jobs_(system, plane, client_.loop(), *this, kind == threads::real) {
 }
 
 partition_factory entity_runtime::add_type(const entity_type& type,
@@ -79,6 +82,10 @@ partition_factory entity_runtime::add_type(const entity_type& type,
     throw std::logic_error{"two entity classes have the name '" + known->first
                            + "'"};
   if (is_new) {
+    for (auto* name : type.facts->unlisted_handlers)
+      mistakes().add(type.name, "the handler of " + std::string{name()}
+                                    + " is in neither `api` nor `internal`, so "
+                                      "no message reaches it");
     gateways_.push_back(
         make_plain_actor<entity_gateway>(system_, *this, plane_, type));
     region.gateway = static_cast<entity_gateway*>(gateways_.back()->get());
@@ -138,6 +145,14 @@ void entity_runtime::start_and_wait(call&& request) {
 
 errc entity_runtime::start_external(const entity_type& type, call&& request) {
   request.region = type.name;
+  if (request.kind == item_kind::control && request.type == deferred_type) {
+    client_.loop().post([this, request = std::move(request)] {
+      client_.results().add(request.region, request.key, request.payload,
+                            plane_.now() + request.timeout, request.done);
+      client_.results().flush();
+    });
+    return errc::none;
+  }
   auto* to = type.find_method(request.type);
   if (to && to->internal) {
     request.type = to->request_type;
@@ -164,8 +179,19 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
 }
 
 void entity_runtime::run_batch(const entity_type& type, partition_id partition,
-                               std::string batch, completion done) {
+                               std::string batch, bool takes_deferred,
+                               completion done) {
   done = observe_relayed_batch(plane_, type, batch, std::move(done));
+  if (!takes_deferred)
+    done = [this, &type, batch, done = std::move(done)](const outcome& result) {
+      if (result.code != errc::none
+          || result.bytes.find(deferred_type) == std::string_view::npos)
+        return done(result);
+      client_.loop().post([=, this, &type, reply = std::string{result.bytes}] {
+        client_.results().complete_reply(type.name, batch, reply,
+                                         plane_.now() + hold_patience, done);
+      });
+    };
   requester_.request(type.name, partition, batch_version, std::move(batch),
                      std::move(done));
 }
@@ -191,6 +217,26 @@ void entity_runtime::dispatch(const outbox_link_ptr& source,
   std::erase(entries, nullptr);
   if (!entries.empty())
     client_.send(source, entries);
+}
+
+bool entity_runtime::is_idle() {
+  if (!client_.barrier()())
+    return false;
+  std::lock_guard guard{mutex_};
+  return std::ranges::all_of(links_, [](auto& one) {
+    auto link = one.second.lock();
+    return !link || !link->is_open() || link->is_idle;
+  });
+}
+
+void entity_runtime::add_unhosted(entity_backlog& to) {
+  std::lock_guard guard{mutex_};
+  for (auto& [region, sum] : to.regions)
+    for (auto* name : types_.at(region)->facts->receivers)
+      if (auto* known = plane_.find(name()); !known || known->deleted)
+        to.mistakes.emplace(region, "it sends to the entity type '"
+                                        + std::string{name()}
+                                        + "', which no node hosts");
 }
 
 entity_backlog entity_runtime::backlog() {
@@ -227,6 +273,8 @@ entity_backlog entity_runtime::backlog() {
     else
       out.external_messages.push_back(to.name);
   std::erase_if(effects, is_mirror_type); // their lag is reported
+  out.mistakes = mistakes().all();
+  add_unhosted(out);
   out.effects.assign(effects.begin(), effects.end());
   return out;
 }

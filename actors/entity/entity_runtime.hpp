@@ -38,6 +38,10 @@ public:
                              std::size_t effect_threads);
   void add_mirror(std::string_view region, std::string_view name,
                   effect_function function);
+  mistake_list& mistakes() { return client_.mistakes(); }
+  /// For simulations, whose partitions alone say whether they are idle.
+  bool is_idle();
+  const bool is_simulated;
   job_runner& jobs() { return jobs_; }
   /// Must be called once before a durable partition starts.
   void use_store(std::shared_ptr<record_provider> records,
@@ -64,7 +68,8 @@ public:
   errc start_external(const entity_type& type, call&& request) override;
   void flush() override { client_.flush(); }
   void run_batch(const entity_type& type, partition_id partition,
-                 std::string batch, completion done) override;
+                 std::string batch, bool takes_deferred,
+                 completion done) override;
   std::unique_ptr<key_watch> watch(const entity_type& type, std::string key,
                                    watch_callback callback) override;
   std::function<bool()> barrier() override { return client_.barrier(); }
@@ -73,6 +78,7 @@ public:
   void join() override { jobs_.join(); }
 
 private:
+  void add_unhosted(entity_backlog& to);
   errc submit(call&& request);
 
   caf::actor_system& system_;

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include <troupe/actors/entity/caf_messages.hpp>
+#include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/views/mirror_batch.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/trace/span.hpp>
@@ -41,8 +43,13 @@ caf::error error_in(const caf::message& answer) {
 } // namespace
 
 job_runner::job_runner(caf::actor_system& system, data_plane& plane,
-                       event_loop& loop, bool use_threads)
-    : system_(system), plane_(plane), loop_(loop), use_threads_(use_threads) {
+                       event_loop& loop, entity_service& caller,
+                       bool use_threads)
+    : system_(system),
+      plane_(plane),
+      loop_(loop),
+      caller_(caller),
+      use_threads_(use_threads) {
 }
 
 void job_runner::add_effects(const entity_type& type, std::size_t threads) {
@@ -186,6 +193,8 @@ void job_runner::run(const std::string& lane, const job& next) {
   try {
     if (entry->to.kind != target_kind::effect)
       return send_message(next, *entry, done);
+    if (entry->type == job_type)
+      return run_call(next, *entry, done);
     run_effect(next, *entry);
     done({});
   } catch (...) {
@@ -226,7 +235,7 @@ void job_runner::finished(const std::string& lane, const job& done,
       {std::string{done.source->type.name},
        done.source->partition,
        {},
-       is_effect ? "the effect " + entry.type
+       is_effect ? "the effect " + entry.to.name
                  : "sending " + entry.type + " to '" + entry.to.name + "'",
        (is_mirror_type(entry.type)
             ? ""
@@ -273,6 +282,19 @@ void job_runner::run_effect(const job& next, const outgoing& entry) {
   }
   if (span)
     span->end(errc::none);
+}
+
+void job_runner::run_call(const job& next, const outgoing& entry,
+                          const report& done) {
+  call_job(caller_, entry, id_of(next.source->id(), entry), now_of(plane_).wall,
+           [source = next.source, number = entry.number,
+            done](const outcome& result) {
+             if (result.code != errc::none)
+               return done(make_error(result.code, std::string{result.bytes}));
+             source->add_result({number, outbox_link::effect_result::succeeded,
+                                 result.type, std::string{result.bytes}});
+             done({});
+           });
 }
 
 void job_runner::send_message(const job& next, const outgoing& entry,

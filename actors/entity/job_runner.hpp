@@ -11,6 +11,7 @@
 
 #include <troupe/actors/entity/effect_pool.hpp>
 #include <troupe/actors/entity/event_loop.hpp>
+#include <troupe/actors/entity/job_call.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/entity/job_queue.hpp>
@@ -29,7 +30,7 @@ public:
   /// Without `use_threads`, effects run on the event loop, as a simulation
   /// needs.
   job_runner(caf::actor_system& system, data_plane& plane, event_loop& loop,
-             bool use_threads);
+             entity_service& caller, bool use_threads);
 
   void add_effects(const entity_type& type, std::size_t threads);
   void replace_effect(const effect& replacement);
@@ -67,11 +68,13 @@ private:
   void finished(const std::string& lane, const job& done,
                 const caf::error& error);
   void run_effect(const job& next, const outgoing& entry);
+  void run_call(const job& next, const outgoing& entry, const report& done);
   void send_message(const job& next, const outgoing& entry, report done);
 
   caf::actor_system& system_;
   data_plane& plane_;
   event_loop& loop_;
+  entity_service& caller_;
   const bool use_threads_;
   std::atomic<bool> stopped_{false};
   std::atomic<std::size_t> mirror_count_{0};

@@ -55,6 +55,8 @@ std::optional<sequence> outbox_driver::end_step() {
 void outbox_driver::publish() {
   constexpr auto relaxed = std::memory_order_relaxed;
   auto& data = host_.data();
+  if (runtime_.is_simulated)
+    link_->is_idle = host_.is_idle();
   link_->takes_failures.store(data.pages_queues(), relaxed);
   link_->stored_bytes.store(data.bytes(), relaxed);
   link_->stored_bytes_max.store(data.bytes_max(), relaxed);

@@ -130,6 +130,7 @@ public:
   std::atomic<std::size_t> parked_entities{0};
   std::atomic<std::size_t> stored_bytes{0};
   std::atomic<std::size_t> stored_bytes_max{SIZE_MAX};
+  std::atomic<bool> is_idle{false}; // only in simulations
   bool needs_lease = true;
   /// The partition schedules the retries of its effects.
   std::atomic<bool> takes_failures{false};

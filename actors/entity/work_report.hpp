@@ -25,7 +25,8 @@ public:
     auto& window = data.window();
     auto& queues = data.queues();
     auto all = queues.total_of();
-    auto inbox = queues.total_of(queue_kind::inbox).items;
+    auto inbox = queues.total_of(queue_kind::inbox).items
+                 + queues.total_of(queue_kind::calls).items;
     auto timers = queues.total_of(queue_kind::timers).items;
     auto outbox = all.items - inbox - timers + window.entries().size()
                   - window.queued().size();

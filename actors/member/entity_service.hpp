@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ struct entity_backlog {
     /// Keys whose recorded replies have reached their quota.
     std::size_t keys_over_quota = 0;
     std::size_t paused_partitions = 0; // that have any pause
+    std::size_t overdue_holds = 0;
+    std::string held_key; // of one of them; users' data
     /// Lacks the partitions whose views are all up to date.
     proto::ViewReport views;
     std::vector<std::string> mirrors; // that the program declares
@@ -41,6 +44,8 @@ struct entity_backlog {
   std::map<std::string, std::string> messages;
   std::vector<std::string> effects;
   std::vector<std::string> external_messages;
+  /// In the program: a region and a text.
+  std::set<std::pair<std::string, std::string>> mistakes;
 };
 
 /// A node's entities, as the rest of the node sees them. The implementation is
@@ -58,7 +63,8 @@ public:
   virtual void flush() = 0;
   /// Sends a client's batch once. The outcome's bytes are the host's reply.
   virtual void run_batch(const entity_type& type, partition_id partition,
-                         std::string batch, completion done) = 0;
+                         std::string batch, bool takes_deferred,
+                         completion done) = 0;
   /// For a started node. The watch must not outlive the service.
   virtual std::unique_ptr<key_watch>
   watch(const entity_type& type, std::string key, watch_callback callback) = 0;

@@ -81,6 +81,7 @@ void client_core::send_batch(time now,
                       link, {open_request::kind::batch, region.name, batch.id})
                   .mutable_batch();
   to.set_partition(batch.partition);
+  to.set_takes_deferred(true);
   protocol::from_dispatcher_batch(batch.bytes, to);
 }
 
@@ -108,7 +109,16 @@ void client_core::handle(time now, const open_request& request,
   using kind = open_request::kind;
   if (request.is == kind::batch && response.has_results()) {
     auto reply = protocol::to_dispatcher_reply(response.results());
-    finish(dispatcher_.answered(moment_of(now), request.subject, reply));
+    auto calls = dispatcher_.answered(moment_of(now), request.subject, reply);
+    std::erase_if(calls, [&](entities::finished_call& one) {
+      bool is_deferred = one.result.type == entities::deferred_type;
+      if (is_deferred)
+        singles_.add(now, {std::move(one.item->request), one.item->deadline},
+                     single_calls::kind::deferred,
+                     std::string{one.result.bytes});
+      return is_deferred;
+    });
+    finish(std::move(calls));
   } else if (request.is == kind::single && response.has_result()) {
     singles_.answered(now, request.subject,
                       protocol::outcome_of(response.result()));

@@ -12,7 +12,7 @@ single_calls::single_calls(link_table& links, region_directory& regions,
     : links_(links), regions_(regions), out_(out) {
 }
 
-void single_calls::add(time now, timed_call call, kind is) {
+void single_calls::add(time now, timed_call call, kind is, std::string ticket) {
   auto id = ++last_id_;
   auto& region = regions_.find(call.request.region);
   lane_key key{region.name, region.layout.partition_for(call.request.key)};
@@ -20,7 +20,8 @@ void single_calls::add(time now, timed_call call, kind is) {
   waiting_.insert(key);
   next_deadline_ = std::min(next_deadline_, call.deadline);
   calls_.emplace_hint(calls_.end(), id,
-                      single{std::move(call), links_.node_time(now), is, key});
+                      single{std::move(call), links_.node_time(now), is, key,
+                             is == kind::deferred, std::move(ticket)});
 }
 
 void single_calls::flush(time now) {
@@ -61,6 +62,10 @@ void single_calls::send(time now, link_id link, std::uint64_t id) {
     invoke.set_made_at_ms(one.made_at.time_since_epoch().count());
   }
   call.set_key(request.key);
+  if (one.is == kind::deferred) {
+    call.set_type(std::string{entities::deferred_type});
+    return call.set_payload(one.ticket);
+  }
   call.set_type(std::string{request.type});
   call.set_payload(request.payload);
   protocol::set_trace(request.trace, call);
@@ -88,6 +93,12 @@ void single_calls::answered(time now, std::uint64_t id,
     return;
   }
   in.failures = 0;
+  if (v1::Result nested; one.is == kind::deferred && result.code == errc::none)
+    return finish(id, nested.ParseFromString(std::string{result.bytes})
+                          ? protocol::outcome_of(nested)
+                          : entities::outcome{errc::outcome_unknown,
+                                              {},
+                                              "the result is malformed"});
   if (one.may_have_run && one.is != kind::read && result.code != errc::none
       && result.code != errc::rejected)
     return finish(id, {errc::outcome_unknown, {}, result.bytes});

@@ -21,11 +21,12 @@ public:
     read,      // it is repeated
     procedure, // it is repeated with the same number or idempotency key
     actor,     // it ends
+    deferred,  // it has left its batch with a ticket, and waits again
   };
 
   single_calls(link_table& links, region_directory& regions, ports& out);
 
-  void add(time now, timed_call call, kind is);
+  void add(time now, timed_call call, kind is, std::string ticket = {});
   void flush(time now);
   /// An id of a call that has ended is ignored.
   void answered(time now, std::uint64_t id, const entities::outcome& result);
@@ -41,6 +42,7 @@ private:
     kind is;
     lane_key lane;
     bool may_have_run = false; // an earlier attempt
+    std::string ticket{};
   };
   /// The calls to one partition. They change their link only while none is
   /// open, and so keep their order.

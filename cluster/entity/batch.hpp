@@ -17,6 +17,8 @@ inline constexpr std::uint8_t watch_version = 128;
 /// Likewise for an IndexQuery, to one partition or to its node.
 inline constexpr std::uint8_t index_version = 129;
 inline constexpr std::uint8_t gather_version = 130;
+/// Likewise for a poll for the results of deferred calls.
+inline constexpr std::uint8_t results_version = 131;
 
 /// Orders the items of one source. A client's epoch is 0. [INV-ENTITY-5]
 struct sequence {

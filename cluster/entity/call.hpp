@@ -22,6 +22,8 @@ struct outcome {
   errc code = errc::none;
   std::string_view type{};  // of the reply; empty: there is none
   std::string_view bytes{}; // the reply, or the text of the error
+  /// Of a rejection in a procedure: to be set once its code has looked at it.
+  const std::shared_ptr<bool>* is_examined = nullptr;
 };
 
 using completion = std::function<void(const outcome&)>;

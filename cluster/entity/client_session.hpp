@@ -32,6 +32,7 @@ public:
 
   /// The calls may have run under a cursor that is gone. [INV-ENTITY-7]
   bool is_expired() const { return expired_; }
+  std::string_view client() const { return id_; }
   bool has_seen(std::uint64_t counter) const { return counter <= last_; }
 
   /// The stored reply to a call that it `has_seen`. Counters must ascend.

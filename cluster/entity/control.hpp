@@ -20,6 +20,8 @@ inline constexpr std::string_view scrub_type = "troupe.proto.ScrubReplies";
 /// them, instead of listing keys.
 inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
 inline constexpr std::string_view change_pending_type = "troupe.ChangePending";
+inline constexpr std::string_view resolve_hold_type =
+    "troupe.proto.ResolveHold";
 inline constexpr std::string_view read_map_type = "troupe.proto.ReadMap";
 /// These two take a ViewCommand.
 inline constexpr std::string_view read_views_type = "troupe.ReadViews";
@@ -27,6 +29,8 @@ inline constexpr std::string_view change_views_type =
     "troupe.proto.ViewCommand";
 /// Only for `start_find`.
 inline constexpr std::string_view find_type = "troupe.v1.Find";
+/// Not a call, but the type of an effect that makes one.
+inline constexpr std::string_view job_type = "troupe.proto.Job";
 /// The batch's client has closed, so its stored replies can go. It has no
 /// number, key or payload.
 inline constexpr std::string_view release_type = "troupe.ReleaseReplies";

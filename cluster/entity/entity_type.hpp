@@ -108,6 +108,8 @@ public:
   virtual void cancel_timer(std::string_view name) = 0;
   virtual void erase() = 0;
   virtual map_access& maps() = 0;
+  /// The handler uses the constant `map_of` in this source line.
+  virtual void note_map(std::string_view name, unsigned line) = 0;
 
   std::string key;
   wall_time now;
@@ -160,6 +162,14 @@ struct index_type {
   std::vector<field> fields;
 };
 
+/// What the compiler has found in the code of an entity class. It is complete
+/// when `main` begins.
+struct code_facts {
+  using names = std::vector<std::string_view (*)()>;
+  names unlisted_handlers; // their message types
+  names receivers;         // the regions of `send` and of jobs
+};
+
 /// An entity class without its C++ types. It has static storage.
 struct entity_type {
   std::string_view name;
@@ -168,6 +178,7 @@ struct entity_type {
   std::vector<effect> effects;
   std::vector<index_type> indexes{};
   procedure_function* find = nullptr; // takes a v1::Find
+  const code_facts* facts = nullptr;
 
   const method* find_method(std::string_view request_type) const {
     return find_in(methods, request_type);

@@ -1,5 +1,7 @@
 #include <troupe/cluster/entity/executor.hpp>
 
+#include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/timer_firing.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -33,6 +35,8 @@ turn& executor::begin(std::string_view key) {
 }
 
 void executor::commit() {
+  TROUPE_ASSERT(!data_.holds().has(current_.key),
+                "[INV-TX-3] a held entity is used");
   current_.commit(firing_.empty() ? ++context_.last_timer_seed
                                   : seed_after(firing_));
   if (!firing_.empty()
@@ -94,12 +98,8 @@ outcome executor::refuse(errc code, std::string text) {
   return {code, {}, current_.reply};
 }
 
-outcome executor::call(const batch_item& item, const method* to) {
-  if (!to)
-    return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
-  auto measured = measure(item.key);
-  begin(item.key);
-  auto code = run(*to, item.payload, item.trace);
+// Whether the output of a call may be committed.
+inline outcome executor::judge(const batch_item& item, errc code) {
   if (code == errc::handler_failed)
     environment_.handler_failed(item.key, item.type, current_.reply);
   if (data_.bytes() > data_.bytes_max()
@@ -116,8 +116,49 @@ outcome executor::call(const batch_item& item, const method* to) {
         excess.count > 0)
       return refuse(errc::overloaded,
                     limiter_.of_backlog(excess.backlog).cause);
+  return {};
+}
+
+outcome executor::call(const batch_item& item, const method* to) {
+  if (!to)
+    return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
+  auto measured = measure(item.key);
+  begin(item.key);
+  if (auto result = judge(item, run(*to, item.payload, item.trace));
+      result.code != errc::none)
+    return result;
   commit();
   return {errc::none, to->reply_type, current_.reply};
+}
+
+outcome executor::run_step(const batch_item& step, std::string& replies) {
+  auto measured = measure(step.key);
+  begin(step.key);
+  auto rest = step.payload;
+  auto code = errc::none;
+  step_call next;
+  while (code == errc::none && next.read(rest)) {
+    current_.carry_on();
+    auto* to = handler_for(item_kind::internal_call, next.type);
+    if (next.type == erase_type)
+      current_.erase();
+    else if (to)
+      code = run(*to, next.payload, step.trace);
+    else
+      return refuse(errc::unknown_type, explain_unaccepted(type_, next.type));
+    step_reply{next.position, to ? to->reply_type : "", current_.reply}.write(
+        replies);
+    if (replies.size() > value_bytes_max)
+      return refuse(errc::message_too_large,
+                    "the replies of the transaction have more than 1 MiB");
+  }
+  return judge({.key = step.key, .type = next.type}, code);
+}
+
+void executor::commit_saved(std::string_view key, std::string_view output) {
+  begin(key);
+  current_.load(output);
+  commit();
 }
 
 void executor::erase(std::string_view key) {

@@ -36,6 +36,12 @@ public:
   /// The result is valid until the next handler runs.
   outcome call(const batch_item& item, const method* to);
   void erase(std::string_view key);
+  /// Runs a transaction's `step_call` list, which is the item's payload, and
+  /// appends the replies. After a success, the caller commits or saves the
+  /// output.
+  outcome run_step(const batch_item& step, std::string& replies);
+  std::string save_output() const { return current_.save(); }
+  void commit_saved(std::string_view key, std::string_view output);
 
   /// Begins a transaction for one of the following two.
   turn& begin(std::string_view key);
@@ -51,6 +57,7 @@ private:
   errc run_traced(const method& to, std::string_view payload,
                   std::string_view trace);
   bool run_one_way(const batch_item& message);
+  outcome judge(const batch_item& item, errc code);
   outcome refuse(errc code, std::string text);
 
   host_context& context_;

@@ -78,6 +78,8 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
   outbox_.start(owner_epoch);
   limiter_.forget_marks();
   data_.queues().start();
+  data_.holds().now = std::chrono::floor<uptime>(environment_.read_clock());
+  data_.holds().start();
   splitter_.follow(growth);
 }
 
@@ -99,6 +101,7 @@ void host::begin_step(moment now) {
   counted_until_ = since + elapsed;
   context_.clock = data_.running + data_.retry_lead
                    + std::chrono::floor<uptime>(now.steady - *counted_until_);
+  data_.holds().now = std::chrono::floor<uptime>(now.steady);
   data_.views().now = now.wall;
   if (takes_results())
     views_.adopt();
@@ -144,7 +147,7 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
     data_.clients().drop_replies(header.client);
   executor_.trim();
   std::string{}.swap(control_reply_);
-  std::string{}.swap(repeated_.bytes);
+  results_.trim();
   if (reply.empty() && is_lagging())
     return {errc::overloaded, std::string{is_catching_up}, {}};
   return {};
@@ -153,6 +156,26 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
 failure host::run_query(std::string_view request, std::string& reply) {
   return read_index(data_, {config_.partition, splitter_.modulus()}, request,
                     reply);
+}
+
+void host::poll(std::uint64_t ticket, std::uint8_t version,
+                std::string_view request) {
+  if (version == watch_version)
+    data_.watches.poll(now_.steady, ticket, request);
+  else
+    results_.poll(ticket, request);
+}
+
+std::vector<watch_table::answer> host::take_answers(bool is_moving) {
+  auto modulus = is_moving ? 0 : splitter_.modulus();
+  std::vector<watch_table::answer> answers;
+  if (results_.has_polls())
+    answers = results_.take_answers({config_.partition, modulus});
+  if (!data_.watches.is_idle())
+    for (auto& one :
+         data_.watches.take_answers(now_.steady, modulus, data_.states()))
+      answers.push_back(std::move(one));
+  return answers;
 }
 
 void host::receive_transfers(std::string_view items, std::string& reply) {
@@ -182,7 +205,10 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
     if (!is_writable())
       return disk_is_full;
     source_cursor_ = item.number;
-    inboxes_.deliver(item, others_wait);
+    if (is_transaction_type(item.type))
+      gate_.deliver(item);
+    else
+      inboxes_.deliver(item, others_wait);
   }
   reported_ = limiter_.of_message(item.key, item.type);
   return {.pressure = reported_.level,
@@ -193,65 +219,50 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
 item_result host::receive_call(const batch_item& item,
                                client_session& session) {
   auto* to = executor_.handler_for(item.kind, item.type);
-  if (is_query(item) || (to && to->read_only && item.idempotency_key.empty()))
+  bool is_gated = needs_gate(item);
+  bool is_read = to && to->read_only && item.idempotency_key.empty();
+  if (is_query(item) || (is_read && !is_gated))
     return {.result = run(item, to)};
+  // A read that ran at once before has left no reply, and may run again.
   if (session.has_seen(item.number.counter))
-    return {.result = session.repeat(item.number.counter)};
+    if (auto known = session.repeat(item.number.counter);
+        !is_read || known.code != errc::outcome_unknown)
+      return {.result = known};
   if (session.is_expired())
     return call_is_too_old;
   if (!is_writable())
     return disk_is_full;
-  auto result =
-      item.idempotency_key.empty() ? run(item, to) : run_once(item, to);
+  auto result = !item.idempotency_key.empty() ? run_once(item, to)
+                : is_gated ? run_gated(item, session.client())
+                           : run(item, to);
   session.record(item.number.counter, result);
   return {.result = result};
 }
 
-std::optional<recorded_reply> host::find_recorded(batch_item call) {
-  auto find = [&] {
-    auto known = data_.recorded().find(reply_table::id_of(call));
-    if (known && !known->is_valid(now_.wall, data_.running))
-      known.reset();
-    return known;
-  };
-  if (auto known = find())
-    return known;
-  auto other = other_spelling(call.idempotency_key);
-  call.idempotency_key = other;
-  return other.empty() ? std::nullopt : find();
+bool host::needs_gate(const batch_item& item) {
+  if (item.kind == item_kind::control && item.type != erase_type
+      && item.type != import_type)
+    return item.type == atomic_type;
+  return gate_.must_wait(item.key); // [INV-TX-3]
+}
+
+outcome host::run_gated(batch_item item, std::string_view client) {
+  auto key = deferral_scope(client) + joined_fields(item.number.counter);
+  item.idempotency_key = key;
+  auto refusal = results_.check_quota(item.key);
+  return refusal ? *refusal : gate_.admit(item);
 }
 
 outcome host::run_once(const batch_item& item, const method* to) {
-  if (auto known = find_recorded(item)) {
-    if (!is_same_request(known->fingerprint, item.fingerprint))
-      return {errc::conflict,
-              {},
-              "the idempotency key was already used for a different request"};
-    if (known->code == errc::outcome_unknown)
-      return {known->code,
-              {},
-              "the call took effect, but its reply was erased with its entity"};
-    repeated_ = std::move(*known);
-    return {repeated_.code, repeated_.type, repeated_.bytes};
-  }
-  if (data_.recorded().is_over_quota(item.key, data_.reply_quota()))
-    return {
-        errc::overloaded,
-        {},
-        "the entity's recorded replies have reached their quota: it takes new "
-        "idempotency keys when earlier ones have expired"};
-  auto result = run(item, to);
-  auto lifetime = is_temporary_key(item.idempotency_key) ? cursor_lifetime
-                                                         : idempotency_lifetime;
-  auto held_until = is_procedure_key(item.idempotency_key)
-                        ? data_.running + retry_window
-                        : uptime{}; // [INV-ENTITY-7]
+  if (auto known = results_.find(item))
+    return *known;
+  if (auto refusal = results_.check_quota(item.key))
+    return *refusal;
+  auto result = needs_gate(item) ? gate_.admit(item) : run(item, to);
   // After any other error nothing has happened, and a repetition may succeed.
-  if (result.code == errc::none || result.code == errc::rejected)
-    data_.recorded().put(reply_table::id_of(item),
-                         {now_.wall + lifetime, item.fingerprint, result.code,
-                          std::string{result.type}, std::string{result.bytes},
-                          std::string{item.key}, held_until});
+  if ((result.code == errc::none && result.type != deferred_type)
+      || result.code == errc::rejected)
+    results_.record(item, result);
   return result;
 }
 
@@ -268,6 +279,8 @@ outcome host::run_single(std::string_view key, std::string_view type,
     return writability_ != write_access::failed
                ? outcome{errc::overloaded, {}, is_catching_up}
                : disk_is_full.result;
+  if (gate_.must_wait(key))
+    return {errc::overloaded, {}, "a transaction holds the entity"};
   return executor_.call({.key = key, .type = type, .payload = payload}, to);
 }
 
@@ -323,6 +336,7 @@ void host::run_maintenance() {
     if (views_.time_to_work().count() <= 0)
       views_.work();
     mirrors_.work();
+    gate_.sweep();
     work_in_pages([this] {
       return data_.recorded().expire(now_.wall, data_.running, context_.own());
     });
@@ -332,6 +346,16 @@ void host::run_maintenance() {
     });
   }
   executor_.trim();
+}
+
+bool host::is_idle() {
+  constexpr auto never = std::chrono::nanoseconds::max();
+  auto queued = data_.queues().total_of();
+  auto timer = data_.timers().schedule.earliest();
+  return data_.window().empty() && data_.holds().keys().empty()
+         && queued.items == queued.parked_items
+         && (!timer || *timer > now_.wall) && views_.time_to_work() == never
+         && mirrors_.time_to_work() == never;
 }
 
 // The wall clock may be set forward, so waits for it are limited.
@@ -357,7 +381,10 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
     wake_in(std::min<uptime>(next - data_.running, 1min));
   if (has_keys)
     wake_in(std::min({scheduler_.time_to_turn(), survey_.time_to_work(),
-                      views_.time_to_work(), mirrors_.time_to_work()}));
+                      views_.time_to_work(), mirrors_.time_to_work(),
+                      gate_.time_to_sweep()}));
+  if (results_.has_polls())
+    wake_in(1s);
   if (limiter_.has_marks())
     wake_in(backpressure::probe_interval / 2);
   if (auto next = data_.watches.next_deadline())

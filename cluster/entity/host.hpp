@@ -65,6 +65,13 @@ public:
   failure run_batch(std::string_view batch, std::string& reply);
   /// Answers an IndexQuery.
   failure run_query(std::string_view request, std::string& reply);
+  /// Takes a request with `watch_version` or `results_version`.
+  void poll(std::uint64_t ticket, std::uint8_t version,
+            std::string_view request);
+  /// The polls to answer after the commit. If the partition is moving, all end.
+  std::vector<watch_table::answer> take_answers(bool is_moving);
+  /// A transaction holds the entity, or earlier calls wait for it.
+  bool must_wait(std::string_view key) { return gate_.must_wait(key); }
   /// A call that arrived outside a channel, and is not deduplicated here. The
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
@@ -72,6 +79,8 @@ public:
   /// Runs due timers, gives the queues their turns, expires old records and
   /// advances a split.
   void run_due();
+  /// Nothing but later timers and parked messages is left.
+  bool is_idle();
   /// When `run_due` should be called next.
   std::optional<std::chrono::nanoseconds> time_to_wake();
 
@@ -100,8 +109,9 @@ private:
   item_result receive_message(const batch_item& item, bool others_wait);
   void switch_source(std::string_view next);
   item_result receive_call(const batch_item& item, client_session& session);
-  std::optional<recorded_reply> find_recorded(batch_item call);
+  bool needs_gate(const batch_item& item);
   outcome run_once(const batch_item& item, const method* to);
+  outcome run_gated(batch_item item, std::string_view client);
   outcome run(const batch_item& item, const method* to);
   void run_maintenance();
   std::chrono::nanoseconds time_to_split_page() const;
@@ -116,6 +126,7 @@ private:
   outcome control_result(failure why, const google::protobuf::Message& reply);
   outcome retry_parked(std::string_view key, std::uint64_t skip);
   outcome skip_job(std::string_view key, std::string_view id);
+  void inspect_hold(std::string_view key, proto::EntityDetails& to);
   std::string inspect(std::string_view key);
 
   const entity_type& type_;
@@ -128,7 +139,13 @@ private:
   executor executor_{context_, outbox_, limiter_};
   inbox_runner inboxes_{context_, executor_, limiter_};
   timer_runner timers_{context_, executor_, inboxes_};
-  scheduler scheduler_{context_, inboxes_, timers_, outbox_, limiter_};
+  call_results results_{context_};
+  step_runner steps_{context_, executor_, outbox_, results_};
+  entity_gate gate_{
+      context_, steps_, inboxes_, results_, [this](const batch_item& item) {
+        return run(item, executor_.handler_for(item.kind, item.type));
+      }};
+  scheduler scheduler_{context_, inboxes_, timers_, outbox_, limiter_, gate_};
   view_builder views_{context_, executor_};
   mirror_sender mirrors_{context_, outbox_};
   survey survey_{context_};
@@ -146,7 +163,6 @@ private:
   std::string_view source_;
   sequence source_cursor_;
   std::string control_reply_;
-  recorded_reply repeated_;
 };
 
 } // namespace troupe::entities

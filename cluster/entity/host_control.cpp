@@ -108,6 +108,8 @@ outcome host::run_control(const batch_item& item) {
                                    .reply_type = {},
                                    .handler = import_record};
     return executor_.call(item, &import);
+  } else if (proto::ResolveHold decision; is(resolve_hold_type, decision)) {
+    return gate_.resolve(item.key, decision);
   } else if (proto::RetryParked retry; is(retry_type, retry)) {
     return retry.skip_id().empty() ? retry_parked(item.key, retry.skip())
                                    : skip_job(item.key, retry.skip_id());
@@ -218,6 +220,21 @@ outcome host::skip_job(std::string_view key, std::string_view id) {
       errc::conflict, {}, "the entity has no unfinished effect with this id"};
 }
 
+void host::inspect_hold(std::string_view key, proto::EntityDetails& to) {
+  if (!data_.holds().has(key))
+    return;
+  auto held = hold::from(data_.holds().records.find(key).value());
+  auto plan = transaction_plan::from(held.plan);
+  auto& shown = *to.mutable_hold();
+  shown.mutable_transaction()->assign(plan.id);
+  shown.set_age_ms(std::max(now_.wall - held.since, uptime{}).count());
+  for (auto& step : plan.steps) {
+    auto& party = *shown.add_entities();
+    party.mutable_region()->assign(step.region);
+    party.mutable_key()->assign(step.key);
+  }
+}
+
 std::string host::inspect(std::string_view key) {
   proto::EntityDetails details;
   details.mutable_state()->set_type(std::string{type_.state_type});
@@ -225,6 +242,7 @@ std::string host::inspect(std::string_view key) {
     details.set_stored(true);
     details.mutable_state()->set_payload(std::string{*state});
   }
+  inspect_hold(key, details);
   item_list timers{details.mutable_timers()};
   for (auto& [name, fires_at] : data_.timers().of(key)) {
     auto one = data_.timers().get(key, name, fires_at);

@@ -22,6 +22,13 @@ public:
   locate(target_kind kind, std::string_view target, std::string_view key) = 0;
   /// This target of `send_to` is no region.
   virtual bool is_outlet(std::string_view) { return false; }
+  /// Why a transaction must not set out for this entity now. [INV-TX-7]
+  virtual failure check_participant(std::string_view /*region*/,
+                                    std::string_view /*key*/) {
+    return {};
+  }
+  /// The program works, but not as its author meant.
+  virtual void report_mistake(const std::string&) {}
   virtual write_access writability() { return write_access::open; }
   /// All nodes know `map_level_queues`.
   virtual bool may_page_queues() { return true; }

@@ -10,7 +10,8 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait) {
   others_wait = others_wait && data_.pages_queues(); // or it would fill memory
   bool is_bulk = others_wait && budget.has_used_share(message.flow);
   executor::verdict result;
-  if (!inbox && !is_bulk && !(others_wait && budget.has_used_share(message.key))
+  if (!inbox && !is_bulk && !data_.holds().has(message.key)
+      && !(others_wait && budget.has_used_share(message.key))
       && !data_.pauses().holds(queue_kind::inbox, message.key, message.type)) {
     executor_.begin(message.key);
     result = executor_.run_message(message, 0);
@@ -64,6 +65,10 @@ void inbox_runner::hold(queue& inbox, const executor::verdict& result) const {
 bool inbox_runner::run_first(queue& inbox, queue_item& item) {
   auto& pauses = data_.pauses();
   auto& key = inbox.id.key;
+  if (data_.holds().has(key)) { // [INV-TX-3]
+    inbox.wait_in(line_name(line_kind::held), {});
+    return false;
+  }
   if (pauses.holds(queue_kind::inbox, key, item.type)
       || (!item.name.empty()
           && pauses.holds(queue_kind::timers, key, item.type))) {

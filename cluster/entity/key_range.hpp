@@ -23,7 +23,8 @@ inline std::uint64_t entity_hash(table in, std::string_view key) {
       || in == table::reply_usage)
     return ordered_number<std::uint64_t>(key);
   auto entity = key;
-  if (in != table::states && in != table::timer_names && in != table::maps)
+  if (in != table::states && in != table::timer_names && in != table::maps
+      && in != table::holds)
     read_fields(key, entity);
   return hash_of(entity);
 }

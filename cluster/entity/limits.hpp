@@ -41,6 +41,15 @@ inline constexpr std::chrono::hours idempotency_lifetime{24};
 /// A scrub leaves younger replies in place, because their callers may retry.
 inline constexpr std::chrono::seconds scrub_age{3};
 
+inline constexpr std::size_t transaction_entities_max = 16;
+/// Calls do not wait behind a hold that is older.
+inline constexpr std::chrono::seconds hold_patience{5};
+/// Of the result of a deferred call without an idempotency key.
+inline constexpr std::chrono::minutes result_lifetime{1};
+/// A job is not repeated later, because its records may have expired.
+inline constexpr auto job_lifetime =
+    idempotency_lifetime - std::chrono::hours{1};
+
 /// The limits of one partition. Simulations make them small enough to reach.
 struct size_limits {
   /// Above this size it refuses calls that would make it grow; see
@@ -62,6 +71,10 @@ struct size_limits {
   std::size_t page_records = 64;
   /// The congested receivers that it remembers, and the keys that feed them.
   std::size_t pressure_marks = 1024;
+  /// All holds, with their output and their messages to the next entity.
+  std::size_t hold_bytes = 16u << 20;
+  /// A transaction does not wait behind more calls at one entity.
+  std::size_t waiting_steps = 256;
 };
 
 inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,

@@ -2,9 +2,9 @@
 
 namespace troupe::entities {
 
-text_map<map_summary> maps_of(store& data, std::string_view entity) {
+static text_map<map_summary> decode_summaries(std::string_view rest) {
   text_map<map_summary> all;
-  for (auto rest = data.maps().find(entity).value_or(""); !rest.empty();) {
+  while (!rest.empty()) {
     std::string_view name;
     map_summary one;
     read_fields(rest, name, one.keys, one.value_type, one.size, one.key_bytes,
@@ -12,6 +12,10 @@ text_map<map_summary> maps_of(store& data, std::string_view entity) {
     all.emplace(name, std::move(one));
   }
   return all;
+}
+
+text_map<map_summary> maps_of(store& data, std::string_view entity) {
+  return decode_summaries(data.maps().find(entity).value_or(""));
 }
 
 map_summary& map_changes::summary_of(const map_type& map) {
@@ -137,16 +141,37 @@ void map_changes::check_limits() const {
                            {}}};
 }
 
-void map_changes::commit() {
-  if (changes_.empty())
-    return;
-  for (auto& [key, value] : changes_)
-    data_.map_entries().write(key, value);
+std::string map_changes::encode_summaries() const {
   std::string bytes;
   for (auto& [name, one] : summaries_)
     if (one.size > 0)
       put_fields(bytes, name, one.keys, one.value_type, one.size, one.key_bytes,
                  one.floor);
+  return bytes;
+}
+
+void map_changes::save(std::string& out) const {
+  put_fields(out, encode_summaries());
+  for (auto& [key, value] : changes_)
+    put_fields(out, key, value.has_value(), record_value{value}.value_or(""));
+}
+
+void map_changes::load(std::string_view saved) {
+  std::string_view summaries, key, value;
+  read_fields(saved, summaries);
+  summaries_ = decode_summaries(summaries);
+  for (bool exists = false; !saved.empty();) {
+    read_fields(saved, key, exists, value);
+    changes_.emplace(key, exists ? record_value{value} : std::nullopt);
+  }
+}
+
+void map_changes::commit() {
+  if (changes_.empty())
+    return;
+  for (auto& [key, value] : changes_)
+    data_.map_entries().write(key, value);
+  auto bytes = encode_summaries();
   if (bytes.empty())
     return data_.maps().write(entity_, std::nullopt);
   if (data_.maps().find(entity_) != bytes)

@@ -44,12 +44,16 @@ public:
   /// Throws `handler_refusal` if the entity would exceed a limit.
   void check_limits() const;
   void commit();
+  /// For `transaction::save` and `load`.
+  void save(std::string& out) const;
+  void load(std::string_view saved);
 
 private:
   map_summary& summary_of(const map_type& map);
   std::string prefix_of(std::string_view name) const {
     return joined_fields(entity_, name);
   }
+  std::string encode_summaries() const;
   void clear_named(const std::string& name);
 
   store& data_;

@@ -209,7 +209,7 @@ void outbox::discard(queue& from, const queue_item& item) {
 outgoing_ptr outbox::finish(sequence number) {
   auto entry = withdraw(number);
   if (entry)
-    failures_in_a_row_.erase(entry->type);
+    failures_in_a_row_.erase(entry->to.name);
   if (entry && entry->queued_at) {
     auto& queues = data_.queues();
     auto from = queues.get(queue_for(entry->sender, *entry));

@@ -29,6 +29,8 @@ public:
         bytes_ += page.add_states()->assign(state).size();
       return true;
     };
+    if (request_.held())
+      return data_.holds().records.scan(from, {}, add);
     if (!request_.parked())
       return data_.states().scan(from, prefix_end(request_.prefix()), add);
     list_parked();

@@ -66,7 +66,7 @@ void pending_walk::walk_window() {
 
 // Returns whether it has reached the end.
 bool pending_walk::walk_items(queue& in, item_position& at) {
-  if (in.id.kind == queue_kind::timers || !selects(filter_, in.id.kind)
+  if (in.id.kind >= queue_kind::timers || !selects(filter_, in.id.kind)
       || !context_.own().has(in.id.key))
     return true;
   auto& queues = data_.queues();

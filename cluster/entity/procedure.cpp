@@ -82,6 +82,14 @@ public:
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
   void finish(const outcome& result) override {
+    for (auto& [type, is_examined] : std::exchange(rejections_, {}))
+      if (result.code == errc::none && !*is_examined)
+        environment_.report_mistake(
+            request_.region,
+            "the procedure " + std::string{request_.type}
+                + " has succeeded without examining the rejection of "
+                + std::string{type}
+                + "; test the reply, or call value() or ignore() on it");
     if (auto done = std::exchange(request_.done, nullptr))
       done(result);
   }
@@ -144,7 +152,12 @@ private:
     if (result.code == errc::none || result.code == errc::rejected
         || is_missed) {
       auto running = as_user_code();
-      return inner->done(result);
+      auto shown = result;
+      if (result.code == errc::rejected)
+        shown.is_examined =
+            &rejections_.emplace_back(inner->type, std::make_shared<bool>())
+                 .second;
+      return inner->done(shown);
     }
     auto pause = backoff(number, std::chrono::milliseconds{10},
                          std::chrono::milliseconds{500});
@@ -189,6 +202,7 @@ private:
   std::uint64_t calls_ = 0; // without scans and finds, which are not recorded
   // By receiver and type, so that the order among receivers does not matter.
   std::map<std::string, std::uint64_t> ordinals_;
+  std::vector<std::pair<std::string_view, std::shared_ptr<bool>>> rejections_;
   std::shared_ptr<void> frame_;
 };
 

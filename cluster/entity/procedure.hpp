@@ -33,6 +33,9 @@ public:
                    completion done) = 0;
   /// No request can succeed any more, and `after` does not wait.
   virtual bool has_stopped() { return false; }
+  /// As `host_environment::report_mistake`.
+  virtual void report_mistake(std::string_view /*region*/, const std::string&) {
+  }
   /// The current `user_code` must not run, because it has crashed before.
   virtual bool is_blocked() { return false; }
   /// As `user_call::node`.

@@ -11,6 +11,7 @@ enum class queue_kind : std::uint8_t {
   unsent = 2, // messages to entities
   jobs = 3,
   timers = 4, // one item, which stands for the timers that wait in its line
+  calls = 5,  // and steps of transactions, which wait behind a hold
 };
 
 inline queue_kind kind_of(const destination& to) {
@@ -71,6 +72,7 @@ enum class line_kind : char {
   destination = 'd', // the destination: for room in the window
   slowed = 's',      // see `backpressure::throttle`
   blocked = 't',     // the backlog: until it is below its limit
+  held = 'h',        // for the end of a transaction
   paused = 'p',      // the generation of the pauses: for a resumption
 };
 

@@ -30,6 +30,8 @@ auto scheduler::time_to_open(const std::string& line) -> time {
     return open_if(limiter_.of_backlog(detail).level == 0);
   case line_kind::paused:
     return open_if(line != data_.pauses().line());
+  case line_kind::held:
+    return time::max();
   default:
     return {};
   }
@@ -58,6 +60,8 @@ bool scheduler::take_turn(const std::string& party) {
     inboxes_.take_turn(std::move(*first));
   else if (first->id.kind == queue_kind::timers)
     timers_.release(first->id.key);
+  else if (first->id.kind == queue_kind::calls)
+    gate_.take_turn(std::move(*first));
   else
     outbox_.admit(std::move(*first), true);
   return true;

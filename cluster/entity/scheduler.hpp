@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/entity/atomic/entity_gate.hpp>
 #include <troupe/cluster/entity/timer_runner.hpp>
 
 namespace troupe::entities {
@@ -14,13 +15,14 @@ public:
   using time = std::chrono::nanoseconds;
 
   scheduler(host_context& context, inbox_runner& inboxes, timer_runner& timers,
-            outbox& sender, backpressure& limiter)
+            outbox& sender, backpressure& limiter, entity_gate& gate)
       : context_(context),
         data_(context.data),
         inboxes_(inboxes),
         timers_(timers),
         outbox_(sender),
-        limiter_(limiter) {}
+        limiter_(limiter),
+        gate_(gate) {}
 
   /// Works until the step's budget is spent, or nothing is due.
   void run();
@@ -38,6 +40,7 @@ private:
   timer_runner& timers_;
   outbox& outbox_;
   backpressure& limiter_;
+  entity_gate& gate_;
   std::string party_; // that had the last turn
 };
 

@@ -62,6 +62,8 @@ void store::replace_record(table in, std::string_view key, record_value before,
     queues_.replace_turn(key, before, value);
   else if (in == table::views)
     views_.replace(key, before, value);
+  else if (in == table::holds)
+    holds_.replace(key, before, value);
   else
     paged(in).replace(key, before, value);
 }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/cluster/entity/atomic/hold_table.hpp>
 #include <troupe/cluster/entity/client_table.hpp>
 #include <troupe/cluster/entity/outbox_window.hpp>
 #include <troupe/cluster/entity/pause_list.hpp>
@@ -105,6 +106,7 @@ public:
     states_.replace(key, before, value);
   }
   view_table& views() { return views_; }
+  hold_table& holds() { return holds_; }
   timer_table& timers() { return timers_; }
   const timer_table& timers() const { return timers_; }
   paged_table& maps() { return maps_; }
@@ -181,6 +183,7 @@ private:
   queue_table queues_{context_};
   client_table clients_{context_};
   view_table views_{context_};
+  hold_table holds_{context_};
   /// In the order of `paged_tables`.
   std::array<paged_table*, paged_tables.size()> paged_{
       &states_,
@@ -195,7 +198,8 @@ private:
       &queues_.turns,
       &recorded_.usage,
       &clients_.cursors,
-      &views_.records};
+      &views_.records,
+      &holds_.records};
   std::string logged_meta_;
   table_context in_memory_{nullptr};
   queue_table resident_{in_memory_, &context_.writes};

@@ -8,7 +8,8 @@ namespace troupe::entities {
 bool survey::has_subject() {
   auto next_timer = data_.timers().schedule.earliest();
   return !data_.queues().empty() || !data_.window().empty()
-         || !data_.pauses().empty() || has_view_news(data_)
+         || !data_.pauses().empty() || !data_.holds().keys().empty()
+         || has_view_news(data_)
          || (next_timer && *next_timer < context_.now.wall - timer_late_after)
          || data_.recorded().keys_over_quota(context_.own(),
                                              data_.reply_quota())
@@ -51,6 +52,10 @@ void survey::add_resident() {
       add(queue_for(x->sender, *x), 1, x->bytes(), x->since,
           data_.pauses().holds(queue_kind::jobs, x->sender, x->type));
   }
+  for (auto& [key, one] : data_.holds().keys())
+    if (data_.holds().is_overdue(one) && context_.own().has(key)
+        && current_.overdue_holds++ == 0)
+      current_.held_key = key;
   for (auto& one : data_.timers().schedule.due(
            context_.now.wall - timer_late_after, data_.limits.page_records)) {
     queue_id id{{}, queue_kind::timers};
@@ -71,7 +76,7 @@ void survey::work() {
   auto& queues = data_.queues();
   auto page = queues.list({}, next_, page_queues);
   for (auto& one : page)
-    if (context_.own().has(one.id.key)) {
+    if (context_.own().has(one.id.key) && one.id.kind != queue_kind::calls) {
       auto since = one.failing_since != wall_time{}
                        ? one.failing_since
                        : queues.read(one, 1).at(0).since;

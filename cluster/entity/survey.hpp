@@ -15,6 +15,8 @@ struct survey_result {
   std::string longest_key;            // that has the longest single queue
   std::size_t longest_bytes = 0;
   std::size_t backlog_bytes_max = 0;
+  std::size_t overdue_holds = 0;
+  std::string held_key; // of one of them
   bool is_congested = false;
   std::size_t keys_over_quota = 0;
 };

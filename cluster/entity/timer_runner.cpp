@@ -45,7 +45,8 @@ void timer_runner::fire(const named_timer& due) {
   if (repeats) // periods that were missed are skipped
     next.due += next.period * ((now - next.due) / next.period + 1);
   auto inbox = data_.queues().get({key});
-  bool runs = !inbox.is_parked && !inbox.was_parked && inbox.named_count == 0;
+  bool runs = !inbox.is_parked && !inbox.was_parked && inbox.named_count == 0
+              && !data_.holds().has(key);
   executor::verdict result;
   if (runs) {
     // The timer is consumed in the handler's transaction. [INV-ENTITY-1]

@@ -77,9 +77,59 @@ std::size_t transaction::timer_count() const {
 }
 
 bool transaction::grows() const {
-  return (edited && (state.empty() || new_state.size() > state.size()))
+  return (edited
+          && (!stored_ || stored_->empty()
+              || new_state.size() > stored_->size()))
          || (maps_ && maps_->grows())
          || timer_count() > data_.timers().of(key).size();
+}
+
+void transaction::carry_on() {
+  if (edited || erased_)
+    state = carried_state_ = edited ? new_state : "";
+  reply.clear();
+}
+
+std::string transaction::save() const {
+  auto out =
+      joined_fields(edited, erased_, edited ? new_state : std::string_view{},
+                    timers_.size(), sends_.size());
+  for (auto& [name, change] : timers_) {
+    put_fields(out, name, change.has_value());
+    if (change)
+      put_fields(out, change->due, change->period, change->type,
+                 change->payload);
+  }
+  for (auto& x : sends_)
+    put_fields(out, x.to.text(), x.key, x.type, x.payload, x.sender,
+               x.trace.packed());
+  if (maps_)
+    maps_->save(out);
+  return out;
+}
+
+void transaction::load(std::string_view saved) {
+  std::size_t timers = 0, sends = 0;
+  read_fields(saved, edited, erased_, new_state, timers, sends);
+  while (timers-- > 0) {
+    std::string name;
+    bool is_set = false;
+    read_fields(saved, name, is_set);
+    if (auto& change = timers_[name]; is_set) {
+      change.emplace();
+      read_fields(saved, change->due, change->period, change->type,
+                  change->payload);
+    }
+  }
+  while (sends-- > 0) {
+    auto& x = sends_.emplace_back();
+    std::string_view to;
+    read_fields(saved, to, x.key, x.type, x.payload, x.sender);
+    x.to = destination::from(to);
+    x.trace = read_trace(saved);
+  }
+  if (!saved.empty())
+    maps().load(saved);
 }
 
 void transaction::commit(std::uint64_t timer_seed) {
@@ -163,6 +213,19 @@ void transaction::cancel_timer(std::string_view name) {
 
 map_changes& transaction::maps() {
   return maps_ ? *maps_ : maps_.emplace(data_, key, output_bytes_);
+}
+
+void transaction::note_map(std::string_view name, unsigned line) {
+  auto known = map_lines_.find(name);
+  if (known == map_lines_.end())
+    return void(map_lines_.emplace(name, line));
+  if (known->second == line || known->second == 0)
+    return;
+  auto other = std::exchange(known->second, 0);
+  environment_.report_mistake(
+      "the maps in the source lines " + std::to_string(std::min(line, other))
+      + " and " + std::to_string(std::max(line, other)) + " are both named '"
+      + for_people(name, 100) + "', and so share their entries");
 }
 
 void transaction::erase() {

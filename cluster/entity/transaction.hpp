@@ -22,6 +22,11 @@ public:
   /// Runs the handler and checks the limits. After a failure, `reply` has the
   /// text of the error.
   errc run(const method& to, std::string_view request);
+  /// The next handler sees the changes so far, and commits with them.
+  void carry_on();
+  /// All changes, which `load` restores after `begin`. The format is stored.
+  std::string save() const;
+  void load(std::string_view saved);
   /// Stores all changes but the `sends`.
   void commit(std::uint64_t timer_seed);
 
@@ -40,6 +45,7 @@ public:
   void cancel_timer(std::string_view name) override;
   void erase() override;
   map_changes& maps() override;
+  void note_map(std::string_view name, unsigned line) override;
 
 private:
   void add_output(std::string_view name, std::string_view payload);
@@ -55,6 +61,8 @@ private:
   text_map<std::optional<timer>> timers_; // none: cancelled
   std::vector<outgoing> sends_;
   std::size_t output_bytes_ = 0;
+  std::string carried_state_;
+  text_map<unsigned> map_lines_; // where the program declares each map
 };
 
 } // namespace troupe::entities

@@ -31,6 +31,7 @@ enum class table : std::uint8_t {
   lines = 'W',
   reply_usage = 'R', // by the hash of the entity
   views = 'V',       // index entries and mirrors' marks
+  holds = 'G',       // by entity
   // Resident: an owner loads all records.
   parked = 'Q', // the inboxes before `map_level_queues`
   outbox = 'O',
@@ -48,7 +49,7 @@ inline constexpr std::array paged_tables{
     table::states,      table::timer_names, table::timers,      table::recorded,
     table::expiries,    table::maps,        table::map_entries, table::queues,
     table::queue_items, table::lines,       table::reply_usage, table::clients,
-    table::views};
+    table::views,       table::holds};
 /// Before `map_level_queues`, a split passes over only so many of them.
 inline constexpr std::size_t first_paged_tables = 7;
 inline constexpr std::array resident_tables{table::meta, table::parked,

@@ -84,6 +84,16 @@ failure read_idempotency_key(const v1::Invoke& invoke,
   return {};
 }
 
+bool owns_ticket(std::string_view text, const batch_origin& origin) {
+  entities::ticket named;
+  auto& key = named.idempotency_key;
+  return named.read(text)
+         && (key.starts_with(entities::deferral_scope(cursor_name(origin)))
+             || key
+                    == entities::scoped_idempotency_key(
+                        entities::idempotency_text(key), origin.caller));
+}
+
 void set_trace(const trace_context& trace, v1::Call& to) {
   if (!trace)
     return;

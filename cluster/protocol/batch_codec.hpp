@@ -33,6 +33,10 @@ bool from_host_reply(std::string_view reply, v1::Results& to);
 failure read_idempotency_key(const v1::Invoke& invoke,
                              const batch_origin& origin, std::string& to);
 
+/// For a node: whether the deferred call of this ticket was the caller's own.
+/// [INV-CLIENT-1]
+bool owns_ticket(std::string_view text, const batch_origin& origin);
+
 inline trace_context trace_of(const v1::Call& call) {
   return trace_context{call.traceparent(), call.tracestate()};
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include <troupe/cluster/entity/atomic/deferral.hpp>
 #include <troupe/cluster/entity/call.hpp>
 #include <troupe/proto/client.pb.h>
 

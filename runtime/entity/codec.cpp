@@ -58,6 +58,22 @@ migration_progress decode_progress(std::string_view bytes) {
   return out;
 }
 
+std::string encode_job(std::string_view region, std::string_view key,
+                       const google::protobuf::Message& request,
+                       wall_time now) {
+  constexpr std::size_t reason_bytes = 8192; // a JobFailed has the request too
+  proto::Job job;
+  job.mutable_region()->assign(region);
+  job.mutable_key()->assign(key);
+  job.set_type(type_name_of(request));
+  job.set_request(encode(request));
+  job.set_made_at_ms(now.time_since_epoch().count());
+  check_limit(errc::key_too_long, "the job's key", key.size(), key_bytes_max);
+  check_limit(errc::message_too_large, "the job", job.request().size(),
+              value_bytes_max - reason_bytes);
+  return encode(job);
+}
+
 call find_call(std::string_view region, const find_request& request,
                std::string_view cursor) {
   v1::Find find;

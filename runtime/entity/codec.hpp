@@ -38,10 +38,19 @@ void decode(std::string_view bytes, google::protobuf::Message& to);
 scan_page<std::string> decode_page(std::string_view bytes);
 migration_progress decode_progress(std::string_view bytes);
 
+inline call_error error_in(const outcome& result) {
+  return {result.code, std::string{result.bytes},
+          result.is_examined ? *result.is_examined : nullptr};
+}
+
+/// The payload of the effect that runs a job.
+std::string encode_job(std::string_view region, std::string_view key,
+                       const google::protobuf::Message& request, wall_time now);
+
 template <class T>
 reply<T> decode_reply(const outcome& result) try {
   if (result.code != errc::none)
-    return call_error{result.code, std::string{result.bytes}};
+    return error_in(result);
   typename reply<T>::value_type value;
   if constexpr (protobuf_message<T>) {
     if (result.type != name_of<T>())

@@ -6,6 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/entity/control.hpp>
+#include <troupe/proto/job.pb.h>
+#include <troupe/runtime/entity/code_checks.hpp>
 #include <troupe/runtime/entity/maps.hpp>
 #include <troupe/runtime/entity/traits.hpp>
 
@@ -52,11 +55,11 @@ protected:
   }
   template <class Key, class Value>
   map_reader<Key, Value> state(map_of<Key, Value> map) const {
-    return {turn_->maps(), map};
+    return {entities::open_map(*turn_, map), map};
   }
   template <class Key, class Value>
   map_editor<Key, Value> edit(map_of<Key, Value> map) {
-    return {turn_->maps(), map};
+    return {entities::open_map(*turn_, map), map};
   }
   /// Deletes the state, all maps and all timers.
   void erase() {
@@ -69,6 +72,7 @@ protected:
   template <class E, class M>
   void send(std::string_view to, const M& message) {
     entities::check_one_way<E, M>();
+    (void)&entities::notes_receiver<Self, E>;
     post(entities::target_kind::entity, E::name, to, message);
   }
 
@@ -88,6 +92,25 @@ protected:
                   "exactly one function in the entity's `effects` list must "
                   "take this request type");
     post(entities::target_kind::effect, entities::name_of<M>(), key(), request);
+  }
+
+  /// Starts a job: after the commit, calls a procedure or handler of `E`, and
+  /// resumes it after any crash. Its reply, if it has one, or else a
+  /// `JobFailed` arrives exactly once, as a message to this entity.
+  template <class E, class M>
+  void perform(std::string_view to, const M& request) {
+    using result = typename entities::result_of<E, M>::value;
+    entities::check_accepts<E, M>();
+    static_assert(entities::accepts<Self, JobFailed>,
+                  "an entity that starts jobs must have troupe::JobFailed in "
+                  "its `internal` list");
+    entities::check_one_way<Self, JobFailed>();
+    if constexpr (!std::is_void_v<result>)
+      entities::check_one_way<Self, result>();
+    (void)&entities::notes_receiver<Self, E>;
+    turn_->send(entities::target_kind::effect, entities::name_of<M>(), key(),
+                entities::job_type,
+                entities::encode_job(E::name, to, request, now()));
   }
 
   /// Sends the message to this entity once, at or after that time. Replaces

@@ -13,6 +13,20 @@
 
 namespace troupe {
 
+namespace entities {
+
+constexpr unsigned if_constant(unsigned line) {
+  return std::is_constant_evaluated() ? line : 0;
+}
+
+map_access& open_map(turn& current, const auto& map) {
+  if (map.line != 0)
+    current.note_map(map.name, map.line);
+  return current.maps();
+}
+
+} // namespace entities
+
 /// Declares an ordered map that each entity of a class has beside its state.
 /// A change logs only the entries that it touches.
 ///
@@ -27,6 +41,8 @@ struct map_of {
   static_assert(entities::protobuf_message<Value>,
                 "the value of a map must be a protobuf message");
   std::string_view name; // it is stored, so it must not change
+  /// Tells two constants with the same name apart.
+  unsigned line = entities::if_constant(__builtin_LINE());
 };
 
 /// Reads the entries of a map in order: all, or those with one prefix.

@@ -17,6 +17,8 @@ namespace troupe {
 
 namespace entities {
 
+struct call_group;
+
 /// Awaits `count` calls. `start(result, arrive)` starts them; each stores its
 /// part of the result and then calls `arrive`.
 template <class Result, class Start>
@@ -128,6 +130,8 @@ public:
   }
 
 private:
+  friend struct entities::call_group;
+
   entities::call_port* port_;
   entities::call request_;
 };

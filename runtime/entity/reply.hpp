@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <type_traits>
@@ -14,19 +15,34 @@ namespace troupe {
 /// The reason why a call has no value.
 class call_error : public std::runtime_error {
 public:
-  call_error(errc code, const std::string& text)
-      : runtime_error(text), code_(code) {}
+  call_error(errc code, const std::string& text,
+             std::shared_ptr<bool> is_examined = {})
+      : runtime_error(text),
+        code_(code),
+        is_examined_(std::move(is_examined)) {}
   errc code() const { return code_; }
 
 private:
+  template <class>
+  friend class reply;
+  template <class>
+  friend class task;
+
+  void set_examined(bool value) const {
+    if (is_examined_)
+      *is_examined_ = value;
+  }
+
   errc code_;
+  std::shared_ptr<bool> is_examined_; // of a rejection in a procedure
 };
 
 /// A business error, such as an insufficient balance. A handler that returns or
 /// throws it has changed nothing, and its caller gets `errc::rejected`.
 class reject : public call_error {
 public:
-  explicit reject(const std::string& reason)
+  [[nodiscard("return or throw the rejection")]] explicit reject(
+      const std::string& reason)
       : call_error(errc::rejected, reason) {}
 };
 
@@ -40,13 +56,24 @@ public:
   reply(value_type value) : content_(std::move(value)) {}
   reply(call_error error) : content_(std::move(error)) {}
 
-  explicit operator bool() const { return content_.index() == 0; }
+  explicit operator bool() const {
+    ignore();
+    return content_.index() == 0;
+  }
+  /// A procedure means to go on whether or not the call was rejected.
+  void ignore() const {
+    if (auto* failure = std::get_if<1>(&content_))
+      failure->set_examined(true);
+  }
   /// `errc::none` after a success.
   errc code() const { return *this ? errc::none : error().code(); }
   /// The text of the error; empty after a success.
   std::string why() const { return *this ? "" : error().what(); }
   /// Only after a failure. Converts to a `reply` of any type.
-  const call_error& error() const { return std::get<1>(content_); }
+  const call_error& error() const {
+    ignore();
+    return std::get<1>(content_);
+  }
 
   /// These throw the `call_error` after a failure. In a procedure, that passes
   /// a rejection on to the procedure's caller.

@@ -27,7 +27,7 @@ struct task_result<void> {
 
 /// The return type of a procedure, and of a coroutine that a procedure awaits.
 /// It starts when it is awaited, and yields a `reply<T>`. It can await only
-/// calls, `when_all` and other tasks.
+/// calls, `when_all`, `atomically` and other tasks.
 template <class T>
 class [[nodiscard]] task {
 public:
@@ -92,6 +92,8 @@ public:
       std::rethrow_exception(promise.exception);
     if (!promise.result)
       throw std::logic_error{"a troupe::task has ended without co_return"};
+    if (!*promise.result) // it was only passed on
+      promise.result->error().set_examined(false);
     return std::move(*promise.result);
   }
 

@@ -135,7 +135,8 @@ private:
             {method_for<Public>(false)..., method_for<Internal>(true)...},
             {effect_for<Fs>()...},
             indexes_of<E>(),
-            start_typed_find};
+            start_typed_find,
+            checked_facts<E>()};
   }
 
   template <class M>

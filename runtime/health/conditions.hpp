@@ -437,6 +437,15 @@ TROUPE_CONDITION(view_undeclared, remark,
                  "which the program does not declare",
                  "unless an upgrade is under way, remove it: troupectl views "
                  "{region} --drop {target}");
+TROUPE_CONDITION(entities_held, urgent,
+                 "on {node}, transactions have held {count} entities of region "
+                 "{region} for over 5 s",
+                 "they finish once all their partitions run, unless data was "
+                 "lost; list them with: troupectl entities {region} --held");
+TROUPE_CONDITION(
+    program_mistake, remark,
+    "on {node}, entity type {region} probably has a bug: {mistakes}",
+    "correct the program");
 TROUPE_CONDITION(work_paused, remark,
                  "on {node}, region {region} has paused work",
                  "list the pauses with: troupectl pending {region}");

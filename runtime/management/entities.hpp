@@ -41,6 +41,19 @@ struct entity_map {
   TROUPE_FIELD(std::uint64_t, size){};
 };
 
+struct entity_address {
+  TROUPE_MESSAGE(entity_address, "EntityAddress");
+  TROUPE_FIELD(std::string, region){};
+  TROUPE_FIELD(std::string, key){};
+};
+
+struct entity_hold {
+  TROUPE_MESSAGE(entity_hold, "EntityHold");
+  TROUPE_FIELD(std::string, transaction){};
+  TROUPE_FIELD(std::uint64_t, age_ms){};
+  TROUPE_FIELD(std::vector<entity_address>, entities){}; // the last one decides
+};
+
 struct entity_view {
   TROUPE_MESSAGE(entity_view, "Entity");
   TROUPE_FIELD(bool, stored){};
@@ -55,6 +68,7 @@ struct entity_view {
   TROUPE_FIELD(std::uint64_t, waiting_count, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, unsent_count, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, effect_count, .if_default = omit){};
+  TROUPE_FIELD(std::optional<entity_hold>, hold, .if_default = omit){};
 };
 
 /// In the order of `proto::PendingKind`, from 1 on.

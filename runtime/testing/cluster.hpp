@@ -144,6 +144,11 @@ public:
   proto::EntityDetails inspect(std::string_view key) {
     return inspect_entity(E::name, key);
   }
+  /// RUNS until all calls, messages, effects, jobs and transactions have
+  /// finished, and all indexes, mirrors and migrations are up to date. Later
+  /// timers do not count. Throws `entity_bug` for a parked message or an
+  /// ignored rejection.
+  void run_until_idle();
   /// The time that entities see as `now()`.
   wall_time wall_clock() const;
   /// Sets the wall clock of all nodes forward, and RUNS for two seconds so that

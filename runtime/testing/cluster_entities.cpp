@@ -80,6 +80,24 @@ Reply run_control(entities::call_port& port, entities::call&& request) {
   return reply;
 }
 
+std::string describe_parked(entities::call_port& port,
+                            std::string_view region) {
+  proto::ScanEntities request;
+  request.set_parked(true);
+  request.set_limit(1);
+  auto scan = entities::scan_call(region, {}, {});
+  scan.payload = request.SerializeAsString();
+  auto text = "entity type " + std::string{region} + " has a parked message";
+  auto page = run_control<proto::EntityPage>(port, std::move(scan));
+  for (auto& key : page.keys())
+    text += " for key '" + key + "': "
+            + run_control<proto::EntityDetails>(
+                  port, {entities::item_kind::control, region, key,
+                         entities::inspect_type})
+                  .error();
+  return text;
+}
+
 } // namespace
 
 node_caller cluster::via(std::size_t node) {
@@ -139,6 +157,29 @@ proto::EntityDetails cluster::inspect_entity(std::string_view region,
   return run_control<proto::EntityDetails>(
       entity_port(), {entities::item_kind::control, region, std::string{key},
                       entities::inspect_type});
+}
+
+void cluster::run_until_idle() {
+  auto is_idle = [](auto& machine) {
+    return !machine->running || entities_of(*machine->running).is_idle();
+  };
+  do { // a partition that starts may have work
+    impl_->run_until(
+        [&] { return std::ranges::all_of(impl_->machines_, is_idle); },
+        impl_->options_.patience, "the work of the entities did not finish");
+    settle();
+  } while (!std::ranges::all_of(impl_->machines_, is_idle));
+  for (auto& machine : impl_->machines_) {
+    if (!machine->running)
+      continue;
+    auto& node = entities_of(*machine->running);
+    for (auto& [region, text] : node.mistakes().all())
+      throw entity_bug{"entity type " + region + ": " + text};
+    for (auto& [region, sum] : node.backlog().regions)
+      if (sum.parked_entities > 0)
+        throw entity_bug{
+            describe_parked(entity_port(), node.find_type(region)->name)};
+  }
 }
 
 void cluster::advance_clock(std::chrono::milliseconds span) {

@@ -25,6 +25,12 @@ private:
   errc code_; // none: an error that is not troupe's
 };
 
+/// A message is parked, or a node has noticed a mistake in an entity class.
+class entity_bug : public std::runtime_error {
+public:
+  using runtime_error::runtime_error;
+};
+
 /// A durable partition's state differs from the replay of its log.
 class replay_mismatch : public std::runtime_error {
 public:

@@ -179,6 +179,8 @@ auto view_builder::migrate_page(view& one) -> time {
   time rest{};
   for (auto& [key, unused] : page) {
     if (context_.own().has(key)) {
+      if (data_.holds().has(key))
+        return rest + 10ms;
       auto result = executor_.call(
           {.key = key, .type = message.type(), .payload = message.payload()},
           executor_.handler_for(item_kind::message, message.type()));

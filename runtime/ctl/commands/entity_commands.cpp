@@ -15,9 +15,12 @@ struct entity_arguments {
   std::string region;
   std::string key; // or the prefix of a list
   bool parked = false;
+  bool held = false;
   bool retry = false;
   bool erase = false;
   std::optional<std::string> skip;
+  std::optional<std::string> commit;
+  std::optional<std::string> abort;
 
   std::string path(const std::string& rest) const {
     return "/v1/regions/" + http::percent_encode(region) + rest
@@ -27,7 +30,8 @@ struct entity_arguments {
 
 void list_entities(session& with, const entity_arguments& args) {
   auto target = args.path("/entities?prefix=")
-                + (args.parked ? "&parked=true" : "") + "&cursor=";
+                + (args.parked ? "&parked=true" : "")
+                + (args.held ? "&held=true" : "") + "&cursor=";
   json cursor = "";
   while (cursor.is_string()) {
     auto text =
@@ -61,6 +65,21 @@ std::string backlog_line(const json& entity) {
   return parts.empty() ? "" : "pending: " + list_of(parts) + '\n';
 }
 
+std::string hold_lines(const json& entity) {
+  if (!entity.contains("hold"))
+    return "";
+  auto& hold = entity["hold"];
+  auto out = printable("held for "
+                       + seconds_of(
+                           std::chrono::milliseconds(number_of(hold, "age_ms")))
+                       + " by transaction " + text_of(hold, "transaction"))
+             + ", whose last entity decides:\n";
+  for (auto& one : rows_of(hold, "entities"))
+    out += printable("  " + text_of(one, "region") + ' ' + text_of(one, "key"))
+           + '\n';
+  return out;
+}
+
 std::string show_entity(const json& entity) {
   auto out = entity_line(entity.value("stored", false) ? "state"
                                                        : "state (not stored)",
@@ -87,7 +106,7 @@ std::string show_entity(const json& entity) {
                      + text_of(entity, "attempts")
                      + " of the first failed: " + text_of(entity, "last_error"))
            + "\nrun them now with --retry, or discard one with --skip NUMBER\n";
-  return out + backlog_line(entity);
+  return out + backlog_line(entity) + hold_lines(entity);
 }
 
 void run_entity_command(session& with, const entity_arguments& args) {
@@ -100,6 +119,12 @@ void run_entity_command(session& with, const entity_arguments& args) {
          "the state, maps and timers are erased\n");
   else if (args.retry)
     post(args.path("/entity/retry?key="), "the parked messages are retried\n");
+  else if (auto id = args.commit ? args.commit : args.abort)
+    post(args.path("/entity/resolve?key=")
+             + "&transaction=" + http::percent_encode(*id)
+             + (args.commit ? "&outcome=commit" : "&outcome=abort"),
+         "if its outcome is lost, the transaction ends that way once its "
+         "partitions run\n");
   else if (args.skip)
     post(args.path("/entity/skip?key=")
              + "&id=" + http::percent_encode(*args.skip),
@@ -118,6 +143,8 @@ void add_entity_commands(CLI::App& app, session& with) {
   list->add_option("REGION", args->region, "The region's name")->required();
   list->add_option("--prefix", args->key, "Only keys that start with this");
   list->add_flag("--parked", args->parked, "Only keys with parked messages");
+  list->add_flag("--held", args->held, "Only keys that a transaction holds")
+      ->excludes("--parked");
   list->callback([&with, args] { list_entities(with, *args); });
 
   auto* one = add_command(app, "entity",
@@ -134,6 +161,12 @@ void add_entity_commands(CLI::App& app, session& with) {
   one->add_flag("--erase", args->erase, "Delete its state, maps and timers")
       ->excludes(retry)
       ->excludes(skip);
+  one->add_option("--commit", args->commit,
+                  "After a data loss, commit the transaction with this id")
+      ->excludes("--retry", "--skip", "--erase");
+  one->add_option("--abort", args->abort,
+                  "After a data loss, abort the transaction with this id")
+      ->excludes("--retry", "--skip", "--erase", "--commit");
   one->callback([&with, args] { run_entity_command(with, *args); });
 }
 

@@ -32,7 +32,8 @@ public:
   /// The outcome's bytes are the host's reply. After a failure, `done` is not
   /// called.
   virtual failure run_batch(const std::string& region, partition_id partition,
-                            std::string batch, entities::completion done) = 0;
+                            std::string batch, bool takes_deferred,
+                            entities::completion done) = 0;
   /// Runs the call as one of this node. Its `type` need not have static
   /// storage. `hides_exceptions`: the caller lacks the role `data`.
   virtual void invoke(const std::string& region, entities::call request,

@@ -95,7 +95,7 @@ json parameter(std::string_view name, const char* in, bool is_required) {
                                                   "partition",  "rate", "since",
                                                   "timeout_ms"};
   static const std::set<std::string_view> flags{
-      "all", "descending", "follow", "local", "parked", "reprocess"};
+      "all", "descending", "follow", "held", "local", "parked", "reprocess"};
   return {{"name", name},
           {"in", in},
           {"required", is_required},

@@ -29,7 +29,7 @@ entity_item item_of(const proto::EntityDetails::Item& item, entity_item out) {
   return out;
 }
 
-entity_view details_view(const send_reply& reply) {
+entity_view details_view(const caller& who, const send_reply& reply) {
   proto::EntityDetails details;
   std::ignore = details.ParseFromString(reply.payload);
   entity_view out{.stored = details.stored(),
@@ -40,6 +40,13 @@ entity_view details_view(const send_reply& reply) {
                   .waiting_count = details.waiting_count(),
                   .unsent_count = details.unsent_count(),
                   .effect_count = details.effect_count()};
+  if (auto& hold = details.hold(); details.has_hold()) {
+    out.hold = {hold.transaction(), hold.age_ms()};
+    for (auto& x : hold.entities()) {
+      out.hold->entities.push_back({x.region(), x.key()});
+      redact(who, x.region(), out.hold->entities.back().key);
+    }
+  }
   for (auto& x : details.maps())
     out.maps.push_back({x.name(), x.type(), x.number()});
   for (auto& x : details.timers())
@@ -57,7 +64,11 @@ pending get_entities(api_call& call, callback<entity_page> done) {
   auto parked = parse_flag("parked", call.param("parked", "false"));
   if (!limit || !parked)
     return limit ? parked.error() : limit.error();
+  auto held = parse_flag("held", call.param("held", "false"));
+  if (!held)
+    return held.error();
   proto::ScanEntities request;
+  request.set_held(*held);
   request.set_prefix(call.query["prefix"]);
   request.set_from(call.query["cursor"]);
   request.set_limit(
@@ -68,7 +79,7 @@ pending get_entities(api_call& call, callback<entity_page> done) {
 
 pending get_entity(api_call& call, callback<entity_view> done) {
   return control_entities(call, parse_key(call), proto::InspectEntity{}, done,
-                          details_view);
+                          std::bind_front(details_view, call.who));
 }
 
 template <class Request>
@@ -90,11 +101,21 @@ pending post_entity_skip(api_call& call, callback<empty_body> done) {
   return control_entities(call, parse_key(call), request, done, empty_view);
 }
 
+pending post_entity_resolve(api_call& call, callback<empty_body> done) {
+  auto outcome = call.param("outcome", "");
+  if (outcome != "commit" && outcome != "abort")
+    return api_error{api_errc::malformed, "'outcome' must be commit or abort"};
+  proto::ResolveHold request;
+  request.set_transaction(call.query["transaction"]);
+  request.set_commits(outcome == "commit");
+  return control_entities(call, parse_key(call), request, done, empty_view);
+}
+
 } // namespace
 
 std::vector<route> entity_routes() {
   return {
-      route("GET /v1/regions/{region}/entities?prefix&cursor&limit&parked",
+      route("GET /v1/regions/{region}/entities?prefix&cursor&limit&parked&held",
             role::data, "listEntities", get_entities,
             "One page of the keys of an entity region."),
       route(
@@ -107,6 +128,10 @@ std::vector<route> entity_routes() {
       route("POST /v1/regions/{region}/entity/skip?key&id", role::operate,
             "skipParked", post_entity_skip,
             "Discards one parked message or unfinished effect."),
+      route("POST /v1/regions/{region}/entity/resolve?key&transaction&outcome",
+            role::admin, "resolveTransaction", post_entity_resolve,
+            "Ends the transaction that holds an entity, but only if its "
+            "outcome was lost with a partition's data."),
       route("POST /v1/regions/{region}/entity/erase?key", role::admin,
             "eraseEntity", post_entity<proto::EraseEntity>,
             "Deletes an entity's state, maps and timers."),

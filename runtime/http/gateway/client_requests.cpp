@@ -50,6 +50,16 @@ role role_for(const v1::Call& call) {
              : role::send;
 }
 
+// The call's own error is nested, so that it differs from an error of the wait.
+void pass_deferred_result(const entities::completion& done,
+                          const outcome& result) {
+  if (result.bytes == entities::no_result_yet || result.code == errc::no_quorum)
+    return done(result);
+  v1::Result nested;
+  protocol::write_result(result, nested);
+  done({errc::none, "troupe.v1.Result", nested.SerializeAsString()});
+}
+
 // An EntityPage with keys and states has the encoding of a Page.
 failure make_scan(entities::call& request) {
   v1::Scan asked;
@@ -195,6 +205,7 @@ client_requests::run_batch(const v1::Request& request,
     why = node_.run_batch(
         request.region(), batch.partition(),
         protocol::to_host_batch(batch, count, origin(client_id)),
+        batch.takes_deferred(),
         [out = out_, id = request.id(), memory, holders = holders_,
          place = std::pair{request.region(), batch.partition()},
          modulus = batch.modulus(),
@@ -241,7 +252,7 @@ void client_requests::release_replies(const std::string& client_id) {
   guard.unlock();
   for (auto& [place, modulus] : moduli)
     node_.run_batch(place.first, place.second,
-                    protocol::release_batch(modulus, origin(client_id)),
+                    protocol::release_batch(modulus, origin(client_id)), true,
                     [](const outcome&) {});
 }
 
@@ -252,8 +263,10 @@ failure client_requests::invoke(const v1::Request& request,
                                 const std::shared_ptr<memory_lease>& memory) {
   auto& asked = request.invoke().call();
   bool is_schema = asked.type() == protocol::schema_type;
-  if (auto why =
-          check(is_schema ? role::any : role_for(asked), request.region()))
+  if (auto why = check(is_schema || asked.type() == entities::deferred_type
+                           ? role::any
+                           : role_for(asked),
+                       request.region()))
     return why;
   entities::call call{
       .key = asked.key(),
@@ -282,6 +295,13 @@ failure client_requests::invoke(const v1::Request& request,
       return why;
   } else if (asked.type() == entities::find_type) {
     call.kind = entities::item_kind::control;
+  } else if (asked.type() == entities::deferred_type) {
+    if (!protocol::owns_ticket(asked.payload(), origin(client_id)))
+      return {errc::forbidden, "the deferred call is not this client's", {}};
+    if (!note_region(request.region()))
+      return {errc::unknown_type, "this node does not serve such entities", {}};
+    call.kind = entities::item_kind::control;
+    call.done = std::bind_front(pass_deferred_result, std::move(call.done));
   } else if (asked.type() == protocol::erase_type) {
     return {errc::unknown_type,
             "only entities can be erased, and only in a batch",

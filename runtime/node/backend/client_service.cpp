@@ -119,12 +119,13 @@ failure client_service::schema(const std::string& region, v1::Schema& out) {
 
 failure client_service::run_batch(const std::string& region,
                                   partition_id partition, std::string batch,
+                                  bool takes_deferred,
                                   entities::completion done) {
   auto* type = messages_.entity_type_of(region);
   if (!type)
     return explain_unserved(region);
   node_.actors->entities()->run_batch(*type, partition, std::move(batch),
-                                      std::move(done));
+                                      takes_deferred, std::move(done));
   return {};
 }
 

@@ -17,7 +17,8 @@ public:
   failure describe(const std::string& region, v1::Region& out) override;
   failure schema(const std::string& region, v1::Schema& out) override;
   failure run_batch(const std::string& region, partition_id partition,
-                    std::string batch, entities::completion done) override;
+                    std::string batch, bool takes_deferred,
+                    entities::completion done) override;
   void invoke(const std::string& region, entities::call request,
               bool hides_exceptions) override;
   std::unique_ptr<entities::key_watch>

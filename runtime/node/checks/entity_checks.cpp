@@ -16,6 +16,11 @@ static void check_totals(const std::string& node, const std::string& region,
     auto quote = "key '" + for_people(sum.backlog_key, 200) + "'";
     quoting(one, quote, region).what += "; largest backlog: " + quote;
   };
+  if (auto quote = "key '" + for_people(sum.held_key, 200) + "'";
+      sum.overdue_holds > 0)
+    quoting(add<entities_held>(found, node, sum.overdue_holds, region), quote,
+            region)
+        .what += ", such as " + quote;
   if (sum.parked_entities > 0)
     add<messages_parked>(found, node, region, sum.parked_entities);
   if (sum.oldest_message > overdue_after)
@@ -70,6 +75,11 @@ void check_backlog(const std::string& node,
     for (auto& view : sum.views.views())
       check_view(node, region, view, found);
   }
+  std::map<std::string, std::string> mistakes;
+  for (auto& [region, text] : backlog.mistakes)
+    mistakes[region] += (mistakes[region].empty() ? "" : "; ") + text;
+  for (auto& [region, texts] : mistakes)
+    add<program_mistake>(found, node, region, texts);
   for (auto& [region, error] : backlog.messages)
     add<messages_stalled>(found, node, region, error);
   for (auto& target : backlog.effects)

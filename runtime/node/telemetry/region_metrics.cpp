@@ -67,6 +67,9 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
   gauge("troupe_entity_keys_over_quota",
         "Local entities whose recorded replies have reached their quota.",
         backlog.keys_over_quota);
+  gauge("troupe_entity_overdue_holds",
+        "Local entities that a transaction has held for over 5 s.",
+        backlog.overdue_holds);
   gauge("troupe_entity_paused_partitions",
         "Local partitions that have a pause of pending work.",
         backlog.paused_partitions);

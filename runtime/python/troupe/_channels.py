@@ -8,9 +8,10 @@ from dataclasses import dataclass, field
 
 from troupe._call_queue import CallQueue
 from troupe._links import Links, OpenRequest
-from troupe._protocol import (FULL_BYTES, NEVER, NOT_RUN, UNKNOWN, Call, Failure,
-                              Layout, Ports, backoff, outcome_of, timed_out)
+from troupe._protocol import (DEFERRED, FULL_BYTES, NEVER, NOT_RUN, UNKNOWN, Call,
+                              Failure, Layout, Ports, backoff, outcome_of, timed_out)
 from troupe._regions import Regions
+from troupe._singles import Singles
 from troupe.proto import client_pb2 as wire
 
 BATCH_TIMEOUT = 5000
@@ -35,7 +36,9 @@ class Channel:
 
 
 class Channels:
-    def __init__(self, links: Links, regions: Regions, out: Ports) -> None:
+    def __init__(self, links: Links, regions: Regions, singles: Singles,
+                 out: Ports) -> None:
+        self._singles = singles
         self._links = links
         self._regions = regions
         self._out = out
@@ -104,6 +107,7 @@ class Channels:
         batch = self._links.add_request(
             link, OpenRequest("batch", region.name, channel.batch)).batch
         batch.partition, batch.modulus = channel.partition, channel.modulus
+        batch.takes_deferred = True
         batch.oldest_call_ms = min(
             now + self._links.clock_offset, *(call.made_at for call in calls))
         for call in calls:
@@ -128,7 +132,11 @@ class Channels:
             else:
                 channel.flight[index] = None
                 keys.append(call.key)
-                self._out.finished(call, outcome)
+                if result.type == DEFERRED:
+                    call.ticket, call.may_have_run = result.payload, True
+                    self._singles.add(now, call, "deferred")
+                else:
+                    self._out.finished(call, outcome)
         self._end_flight(channel, may_have_run=False)
         if obstacle:
             self._pause(now, channel, obstacle)

@@ -23,8 +23,8 @@ class Core:
                  may_dial: Callable[[str], bool], out: Ports) -> None:
         self._links = Links(client_id, seeds, may_dial, out)
         self._regions = Regions(self._links, out)
-        self._channels = Channels(self._links, self._regions, out)
         self._singles = Singles(self._links, self._regions, out)
+        self._channels = Channels(self._links, self._regions, self._singles, out)
         self.watches = Watches(self._links, self._regions, out)
 
     def add_call(self, now: int, call: Call) -> None:

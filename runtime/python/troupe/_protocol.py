@@ -10,7 +10,7 @@ from troupe.proto import client_pb2 as wire
 PATH = "/v1/connect"
 SUBPROTOCOL = "troupe.v1"
 ERASE, SCAN, GET_SCHEMA = "troupe.v1.Erase", "troupe.v1.Scan", "troupe.v1.GetSchema"
-FIND = "troupe.v1.Find"
+FIND, DEFERRED = "troupe.v1.Find", "troupe.v1.Deferred"
 
 NAME_BYTES_MAX = 255
 KEY_BYTES_MAX = 1024
@@ -74,6 +74,7 @@ class Call:
     made_at: int = 0  # by the nodes' clocks, because they expire its cursor
     may_have_run: bool = False  # an attempt has had an unknown outcome
     trace: Trace = NO_TRACE
+    ticket: bytes = b""  # once it is deferred
 
     def size(self) -> int:
         scoped_key = len(self.idempotency_key) + bool(self.idempotency_key)

@@ -2,17 +2,21 @@
 
 After an attempt with an unknown outcome, a read is repeated, a procedure is repeated
 with the same number or idempotency key, and a call to a partition actor ends.
+A deferred call has left its batch with a ticket, and waits for its result again.
 """
 
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from troupe._links import Links, OpenRequest
-from troupe._protocol import (NEVER, TRANSIENT, UNKNOWN, Call, Failure, Outcome, Ports,
-                              backoff, timed_out)
-from troupe._regions import Regions
+from google.protobuf.message import DecodeError
 
-Kind = Literal["read", "procedure", "actor"]
+from troupe._links import Links, OpenRequest
+from troupe._protocol import (DEFERRED, NEVER, TRANSIENT, UNKNOWN, Call, Failure,
+                              Outcome, Ports, backoff, outcome_of, timed_out)
+from troupe._regions import Regions
+from troupe.proto import client_pb2 as wire
+
+Kind = Literal["read", "procedure", "actor", "deferred"]
 
 
 class Single(NamedTuple):
@@ -77,7 +81,11 @@ class Singles:
             invoke.timeout_ms = max(call.deadline - now, 1)
             if kind == "procedure" and not call.idempotency_key:
                 invoke.call.number, invoke.made_at_ms = number, call.made_at
-            invoke.call.key, invoke.call.type = call.key, call.type
+            invoke.call.key = call.key
+            if kind == "deferred":
+                invoke.call.type, invoke.call.payload = DEFERRED, call.ticket
+                continue
+            invoke.call.type = call.type
             invoke.call.payload = call.payload
             invoke.call.idempotency_key = call.idempotency_key
             invoke.call.traceparent, invoke.call.tracestate = call.trace
@@ -99,6 +107,11 @@ class Singles:
                 return
             if call.may_have_run and outcome.code != "rejected":
                 outcome = Failure(UNKNOWN, outcome.text)
+        elif kind == "deferred":
+            try:
+                outcome = outcome_of(wire.Result.FromString(outcome.payload))
+            except (DecodeError, UnicodeDecodeError):
+                outcome = Failure(UNKNOWN, "the result is malformed")
         lane.failures = 0
         self._finish(number, outcome)
 

@@ -103,6 +103,7 @@ const std::map<std::string, std::string> needed = {
     {"POST /v1/regions/{region}/views/{name}/rebuild", "operate"},
     {"POST /v1/regions/{region}/views/{name}/drop", "admin"},
     {"POST /v1/regions/{region}/views/{name}/migrate/{type}", "admin"},
+    {"POST /v1/regions/{region}/entity/resolve", "admin"},
     {"GET /v1/regions/{region}/pending", "data"},
     {"GET /v1/regions/{region}/pending/count", "data"},
     {"POST /v1/regions/{region}/pending/pause", "operate"},
