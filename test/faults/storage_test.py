@@ -131,6 +131,36 @@ class Storage(LedgerCase):
         self.assertEqual(self.export()[:100], expected)
         self.assertEqual(len(self.export()), 102)
 
+    def test_a_node_with_a_full_disk_hands_over_and_starts_again(self) -> None:
+        disk = self.folder / "n3"
+        disk.mkdir()
+        if subprocess.run(["mount", "-t", "tmpfs", "-osize=600m", "none", disk],
+                          stderr=subprocess.DEVNULL).returncode != 0:
+            self.skipTest("this machine allows no mounts")
+        self.addCleanup(subprocess.run, ["umount", "-l", disk])
+        self.found(3)
+        expected = self.fill(100)
+        subprocess.run(["cp", "/dev/zero", disk / "ballast"], stderr=subprocess.DEVNULL)
+        self.eventually(lambda: "disk full" in self.events() and all(
+            self.send(f"probe{i}", "Write")[0] == 200 for i in range(40)))
+        self.kill(3)
+        self.start(3)
+        self.eventually(lambda: self.request("/readyz", via=3)[0] == 200)
+        (disk / "ballast").unlink()
+        self.await_health()
+        self.kill(1)
+        self.assertEqual(self.export()[:100], expected)
+
+    def test_a_node_is_ready_only_when_the_next_one_may_stop(self) -> None:
+        self.found(3)
+        self.kill(3)
+        expected = self.fill(3000)
+        self.start(3)
+        self.eventually(lambda: self.request("/readyz", via=3)[0] == 200)
+        self.assertEqual(self.metric("troupe_partitions_underreplicated", via=3), 0)
+        self.kill(1)
+        self.assertEqual(self.export(), expected)
+
     def test_compact_removes_erased_keys_and_deleted_regions(self) -> None:
         self.found(3)
         note = base64.b64encode(b"SECRET note").decode()

@@ -147,7 +147,7 @@ TEST_CASE(
   CHECK(eventually(seconds{20}, [&] { return old.ready(); }));
 }
 
-TEST_CASE("a node that only the leader does not reach is said to run",
+TEST_CASE("a node that only the leader does not reach keeps serving",
           "[chaos][cluster]") {
   cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
   c.start();
@@ -158,41 +158,30 @@ TEST_CASE("a node that only the leader does not reach is said to run",
   c.net().cut(leader->host(), others[0]->host());
   c.net().cut(others[0]->host(), leader->host());
   CHECK(eventually(seconds{30}, [&] {
-    return others[1]->get("/v1/health").text.find(" runs and has a link to ")
-           != std::string::npos;
+    return others[1]
+                   ->get("/v1/health")
+                   .text.find("communicate through " + others[1]->name)
+               != std::string::npos
+           && others[0]->ready();
   }));
 }
 
-TEST_CASE("every node names two others that have no link", "[chaos][cluster]") {
+TEST_CASE("every node names two others that have no direct link",
+          "[chaos][cluster]") {
   cluster c{{.nodes = 3, .partitions = 12, .flags = {}, .proxied = true}};
   c.start();
   auto all_say = [&](bool it) {
     for (std::size_t i = 0; i < 3; ++i)
       if (it
-          != (c[i].get("/v1/health").text.find("are up, but have no link")
+          != (c[i].get("/v1/health").text.find("have no direct link")
               != std::string::npos))
         return false;
     return true;
   };
   CHECK(all_say(false));
-  // A leader that stalls is followed by one of the two, to which the other one
-  // is down. Then two others are cut.
-  bool said = false;
-  for (int tries = 0; tries < 3 && !said; ++tries) {
-    c.wait_settled();
-    auto* leader = c.leader();
-    REQUIRE(leader);
-    std::vector<std::string> others;
-    for (std::size_t i = 0; i < 3; ++i)
-      if (&c[i] != leader)
-        others.push_back(c[i].host());
-    c.net().cut(others[0], others[1]);
-    c.net().cut(others[1], others[0]);
-    said = eventually(seconds{30}, [&] { return all_say(true); });
-    INFO(c[0].get("/v1/health").text);
-    REQUIRE((said || c.leader() != leader));
-    c.net().heal();
-    REQUIRE(eventually(seconds{30}, [&] { return all_say(false); }));
-  }
-  CHECK(said);
+  c.net().cut(c[1].host(), c[2].host());
+  c.net().cut(c[2].host(), c[1].host());
+  CHECK(eventually(seconds{30}, [&] { return all_say(true); }));
+  c.net().heal();
+  CHECK(eventually(seconds{30}, [&] { return all_say(false); }));
 }

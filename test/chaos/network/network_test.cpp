@@ -77,7 +77,9 @@ TEST_CASE("one way between two owners is cut while partitions move between "
           return false;
       return leader->status()["leader"] == leader->name;
     }));
-    CHECK_FALSE(owns(*leader, there, *to));
+    CHECK(eventually(seconds{5}, [&, to = to] {
+      return owns(*leader, there, *to);
+    })); // over a detour
     auto took = c.healed_ms();
     REQUIRE(took);
     measured("healed, until all answer", *took, "ms");
@@ -145,12 +147,14 @@ TEST_CASE("one way between the leader and others is cut: what they own goes on "
       c.cut(*one, *leader);
   }
   // Whoever still has a majority on its side serves everything.
-  auto& lost = alone ? *leader : a;
   bool served = eventually(seconds{8}, [&] {
     for (auto& p : b.partitions())
-      if (p.stage != "running" || p.owner == lost.name)
+      if (p.stage != "running" || (alone && p.owner == leader->name))
         return false;
-    return true;
+    return alone
+           || (a.ready()
+               && b.get("/v1/health").text.find("communicate through")
+                      != std::string::npos);
   });
   INFO(c.story());
   CHECK(served);

@@ -173,7 +173,9 @@ TEST_CASE("[AR-9] ten nodes that join at once get the lowest free ids",
 
 TEST_CASE("[AR-12] of ten nodes eight die one after another, and two serve",
           "[sim][scenario]") {
-  cluster c{10, 20};
+  auto options = cluster::with(10, 20, false);
+  options.settings.voter_grace = 2s; // each loss lasts longer
+  cluster c{options};
   for (std::uint64_t id = 1; id <= 8; ++id) {
     c.w.node(id).crash();
     REQUIRE(c.until(
