@@ -30,6 +30,8 @@ troupe_sample_test(counter counter.cpp)
 troupe_sample(wallet troupe_entities)
 troupe_sample(tickets troupe_entities)
 troupe_sample_test(tickets provider.cpp)
+troupe_sample(shop troupe_entities)
+troupe_sample_test(shop shop.cpp)
 
 troupe_sample(bank)
 target_link_libraries(bank PRIVATE CLI11::CLI11)
@@ -42,6 +44,8 @@ troupe_sample(testing troupe_testing)
 find_package(PostgreSQL QUIET)
 if(PostgreSQL_FOUND)
   troupe_sample(fencing troupe_runtime CLI11::CLI11 PostgreSQL::PostgreSQL)
+  target_link_libraries(shop PRIVATE PostgreSQL::PostgreSQL)
+  target_compile_definitions(shop PRIVATE SHOP_HAS_POSTGRESQL)
 endif()
 
 # Gets its messages from NATS, and is built where libnats-dev is there.

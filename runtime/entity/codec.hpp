@@ -9,6 +9,7 @@
 #include <google/protobuf/message.h>
 
 #include <troupe/cluster/entity/call.hpp>
+#include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/runtime/entity/reply.hpp>
 
 /// Converts between users' protobuf types and the bytes that the runtime moves.

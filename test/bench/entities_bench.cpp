@@ -4,17 +4,16 @@
 //   bench_entities memory|replicated [--partitions 64] [--rounds 3]
 //                  [--seconds 1] [--outstanding N]
 #include <cstdio>
-#include <filesystem>
 #include <thread>
 #include <unordered_map>
 
 #include <caf/scoped_actor.hpp>
 
-#include <test/free_port.hpp>
 #include <troupe/cluster/entity/fields.hpp>
 
 #include "compare/entity_load.hpp"
 #include "envelope.pb.h"
+#include "three_nodes.hpp"
 
 namespace {
 
@@ -108,11 +107,6 @@ void measure_actors(troupe::node& node, load& all, const Envelope& request,
   self->wait_for(actors);
 }
 
-double median(std::vector<double> values) {
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
-}
-
 void report(troupe::node& node, const arguments& args,
             std::size_t outstanding) {
   Envelope request;
@@ -125,7 +119,7 @@ void report(troupe::node& node, const arguments& args,
       if (kind == 0) {
         measure_actors(node, all, request, outstanding, result);
       } else {
-        entity_load<counter, Envelope> calls{node, all, request, outstanding};
+        auto calls = entity_load<counter>(node, all, request, outstanding);
         all.measure(result, [] {});
       }
       if (result.failed > 0 || result.messages == 0)
@@ -148,38 +142,19 @@ int main(int argc, char** argv) {
   auto durability = args.role() == "replicated" ? troupe::durability::replicated
                                                 : troupe::durability::none;
   auto partitions = static_cast<std::uint32_t>(args.count("partitions", 64));
-  auto folder = std::filesystem::temp_directory_path()
-                / ("troupe-bench-" + std::to_string(::getpid()));
-  troupe::node_options options;
-  options.expect = 3;
-  options.log = "error";
-  options.settings = *troupe::settings_preset("wan"); // no move under load
-  for (int i = 0; i < 3; ++i)
-    options.join.push_back("127.0.0.1:" + troupe::test::free_port("127.0.0.1"));
-  {
-    std::deque<troupe::node> nodes;
-    std::vector<std::jthread> starts;
-    for (auto& address : options.join) {
-      options.listen = address;
-      options.data = folder / address;
-      auto& node = nodes.emplace_back(options);
-      node.host<counter>({partitions, durability});
-      node.spawn_region("actors", counter_partition,
-                        {.partitions = partitions, .durability = durability});
-      starts.emplace_back([&node] {
-        if (auto why = node.start())
-          fail(why.detail);
-      });
-    }
-    starts.clear();
-    nodes[0].scan<counter>().get().value();
+  auto set_up = [&](troupe::node& node) {
+    node.host<counter>({partitions, durability});
+    node.spawn_region("actors", counter_partition,
+                      {.partitions = partitions, .durability = durability});
+  };
+  with_three_nodes(set_up, [&](troupe::node& node) {
+    node.scan<counter>().get().value();
     std::this_thread::sleep_for(3s); // for placement and the third replicas
     std::puts("| outstanding | actor, CPU us | entity, CPU us | gain "
               "| actor, p50 us | entity, p50 us | ratio |\n"
               "|---:|---:|---:|---:|---:|---:|---:|");
     for (std::size_t outstanding : {16384, 1024, 1})
       if (args.count("outstanding", outstanding) == outstanding)
-        report(nodes[0], args, outstanding);
-  }
-  std::filesystem::remove_all(folder);
+        report(node, args, outstanding);
+  });
 }

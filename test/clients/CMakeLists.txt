@@ -13,7 +13,9 @@ endforeach()
 long_only(clients_network) # needs namespaces
 long_only(clients_generated) # installs tools from npm
 if(TROUPE_BUILD_SAMPLES)
-  add_cluster_test(clients_package package_test.py ${launch})
-  long_only(clients_package)
+  foreach(script package shop transactions)
+    add_cluster_test(clients_${script} ${script}_test.py ${launch})
+    long_only(clients_${script})
+  endforeach()
 endif()
 set_tests_properties(clients_transcripts PROPERTIES LABELS transcript)

@@ -141,7 +141,7 @@ class Network(Loads):
         self.await_health()
 
 
-if __name__ == "__main__":
+def main():
     if "TROUPE_IN_NAMESPACE" in os.environ:
         create_network()
         unittest.main()
@@ -150,5 +150,9 @@ if __name__ == "__main__":
     else:
         subprocess.run([ROOT / ".ci/prepare", "iproute2", "nftables"], check=True)
         os.environ["TROUPE_IN_NAMESPACE"] = "1"
-        os.execvp("unshare", ["unshare", "-rnm", sys.executable, "-B", __file__,
+        os.execvp("unshare", ["unshare", "-rnm", sys.executable, "-B", sys.argv[0],
                               BUILD, *sys.argv[1:]])
+
+
+if __name__ == "__main__":
+    main()

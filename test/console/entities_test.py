@@ -34,6 +34,22 @@ class Entities(ConsoleCase):
         self.send("faults.Get")
         self.assertEqual(self.orders("k", "entity"), 1)
 
+    def test_indexes_maps_and_mirrors_are_shown(self) -> None:
+        self.program = [str(BUILD / "test/entity/entity_node")]
+        (self.folder / "outage").touch()
+        self.found(1, PATIENT, articles=2, mirror=True)
+        for i in range(12):
+            self.request(f"/v1/regions/article/call/probe.Article?key=k{i}",
+                         {"owner": KEY, "rank": i, "tags": [KEY]})
+        self.open("entities?region=article")
+        self.fill("owner equals", KEY)
+        self.see("rank at least", panel("Find"))
+        self.click("Next page", panel("Find"))
+        self.click("k11", panel("Find"))
+        self.see(re.escape(KEY), panel("Map entries"))
+        self.see("12 unsent", panel("Indexes, mirrors and migrations"))
+        self.check_layout("views")
+
     @quick
     def test_forms_follow_the_schema(self) -> None:
         self.program = [str(BUILD / "test/clients/client_node")]

@@ -5,6 +5,7 @@ target_link_libraries(entity_node PRIVATE troupe_entities troupe_test_protos)
 add_dependencies(entity_node troupectl)
 add_cluster_test(entity_process process_test.py ${launch})
 add_cluster_test(entity_pending pending_test.py ${launch})
+add_cluster_test(entity_catalog catalog_test.py ${launch})
 
 add_test(NAME entity_compile_errors
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.py ${CMAKE_CXX_COMPILER}
@@ -14,7 +15,9 @@ set_tests_properties(entity_compile_errors PROPERTIES LABELS unit TIMEOUT ${time
 
 if(TROUPE_BUILD_SAMPLES)
   add_test(NAME tickets_simulated COMMAND ${launch} $<TARGET_FILE:tickets_test>)
-  set_tests_properties(tickets_simulated PROPERTIES LABELS actor TIMEOUT ${time_limit})
+  add_test(NAME shop_simulated COMMAND ${launch} $<TARGET_FILE:shop_test>)
+  set_tests_properties(tickets_simulated shop_simulated PROPERTIES
+    LABELS actor TIMEOUT ${time_limit})
   add_test(NAME tickets
     COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/tickets/run ${PROJECT_BINARY_DIR} 60)
   set_tests_properties(tickets PROPERTIES

@@ -10,15 +10,17 @@ from pathlib import Path
 SOURCE = Path(__file__).with_name("misuse.cpp")
 
 
-def compile_with(flag: str) -> subprocess.CompletedProcess[str]:
-    command = [*sys.argv[1:], "-std=c++20", "-fsyntax-only", flag, str(SOURCE)]
+def compile_with(*flags: str) -> subprocess.CompletedProcess[str]:
+    command = [*sys.argv[1:], "-std=c++20", "-fsyntax-only", *flags, str(SOURCE)]
     return subprocess.run(command, capture_output=True, text=True)
 
 
 def main() -> None:
-    valid = compile_with("-H")
+    valid = compile_with("-H", "-DSLIPS")
     assert valid.returncode == 0, valid.stderr[-3000:]
     assert "troupe/entity.hpp" in valid.stderr
+    for text in re.findall(r"// warning: (.*)", SOURCE.read_text()):
+        assert re.search(f"warning: .*{text}", valid.stderr), text
     heavy = re.findall(r"include/(?:caf|boost|spdlog)/.*", valid.stderr)
     assert not heavy, f"<troupe/entity.hpp> includes {heavy[0]}"
 

@@ -1,12 +1,35 @@
-// A node of recorders for process_test.py.
+// A node of recorders and articles for the scripts of this folder.
+#include <filesystem>
 #include <iostream>
 
+#include <test/entity_catalog.hpp>
 #include <test/entity_probe.hpp>
+
+struct absent : troupe::entity<absent, probe::Record> {
+  static constexpr auto name = "absent";
+  using api = troupe::messages<probe::Note>;
+  void on(const probe::Note&) {}
+};
+
+struct sender : troupe::entity<sender, probe::Record> {
+  static constexpr auto name = "sender";
+  using api = troupe::messages<probe::Note>;
+  void on(const probe::Note& note) { send<absent>(key(), note); }
+};
 
 int main(int argc, char** argv) {
   std::optional<probe::broken_handlers> broken;
   return troupe::run(argc, argv, [&](troupe::program& app) {
     app.host<probe::recorder>({app.setting("region.partitions", 4u)});
+    if (auto partitions = app.setting("articles", 0u); partitions > 0)
+      app.host<probe::article>({partitions});
+    if (app.setting("mirror", false))
+      app.mirror<probe::article>("copy", [](auto&) {
+        if (std::filesystem::exists("outage"))
+          throw std::runtime_error{"the destination is down"};
+      });
+    if (app.setting("sender", false))
+      app.host<sender>({1});
     if (app.setting("broken", false))
       broken.emplace();
     app.on_event([](const troupe::event& event) {

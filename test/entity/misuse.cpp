@@ -1,5 +1,6 @@
 // Each mistake must fail to compile with the text in its comment. Without
-// MISTAKES the file is valid. Run by compile_errors.py.
+// MISTAKES the file is valid, and SLIPS adds only warnings. Run by
+// compile_errors.py.
 #include <test/protos/probe.pb.h>
 #include <troupe/entity.hpp>
 
@@ -41,8 +42,34 @@ struct awaiting : troupe::entity<awaiting, Record> {
   troupe::task<Count> on(const Step&);
 };
 
+struct careless : troupe::entity<careless, Record> {
+  static constexpr auto name = "careless";
+  using api = troupe::messages<Step, Read>;
+  // Its body must not be checked with another type.
+  static auto on(auto cx, const Read&) -> troupe::task<void> {
+    (co_await cx.template erase<correct>("k")).ignore();
+  }
+#ifdef SLIPS
+  void on(const Note&) {
+  } // warning: neither its `api` nor
+#endif
+  troupe::reply<void> on(const Step&) {
+#ifdef SLIPS
+    troupe::reject{"no"}; // warning: return or throw the rejection
+#endif
+    return {};
+  }
+};
+
+#ifdef MISTAKES
+auto write_through(troupe::read_context cx) {
+  return cx.call<correct>("k", Step{}); // error: only const handlers
+}
+#endif
+
 void set_up(troupe::program& app) {
   app.host<correct>();
+  app.host<careless>();
 #ifdef MISTAKES
   app.tell<correct>("k", Count{}); // error: does not accept this message type
   app.tell<correct>("k", Note{});  // error: `internal` list

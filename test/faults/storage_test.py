@@ -157,7 +157,8 @@ class Storage(LedgerCase):
         expected = self.fill(3000)
         self.start(3)
         self.eventually(lambda: self.request("/readyz", via=3)[0] == 200)
-        self.assertEqual(self.metric("troupe_partitions_underreplicated", via=3), 0)
+        for series, count in self.series("troupe_durable_partitions", via=3).items():
+            self.assertEqual(count > 0, 'disks="3"' in series, series)
         self.kill(1)
         self.assertEqual(self.export(), expected)
 

@@ -23,7 +23,9 @@ struct stadium : troupe::entity<stadium, Count> {
     Seats found;
     found.set_size(state(seats).size());
     for (auto& [seat, value] :
-         state(seats).range(request.from(), request.count()))
+         request.descends()
+             ? state(seats).before(request.from(), request.count())
+             : state(seats).range(request.from(), request.count()))
       found.add_seats(state(seats).get(seat).value().from());
     return found;
   }
@@ -48,6 +50,7 @@ TEST_CASE("maps: they equal a std::set through rejections, moves and erasure",
     request.set_reject(random() % 5 == 0);
     request.set_from(any_seat());
     request.set_count(random() % 12);
+    request.set_descends(random() % 2 == 0);
     auto next = request.clear() ? std::set<int>{} : expected[key];
     for (int i = 0; i < 3; ++i)
       request.add_put(*next.insert(any_seat()).first);
@@ -57,6 +60,9 @@ TEST_CASE("maps: they equal a std::set through rejections, moves and erasure",
     REQUIRE(reply.code() == (request.reject() ? errc::rejected : errc::none));
     if (reply) {
       std::vector<int> range{next.lower_bound(request.from()), next.end()};
+      if (request.descends())
+        range.assign(std::reverse_iterator{next.lower_bound(request.from())},
+                     next.rend());
       range.resize(std::min<std::size_t>(range.size(), request.count()));
       REQUIRE(std::ranges::equal(reply.value().seats(), range));
       REQUIRE(reply.value().size() == next.size());
@@ -72,6 +78,34 @@ TEST_CASE("maps: they equal a std::set through rejections, moves and erasure",
   CHECK(c.scan<stadium>().get().value().entries.size() == 3);
   CHECK_THAT(c.call<stadium>("k", Read{}).get().why(),
              has_text("another key or value type"));
+}
+
+struct folder : troupe::entity<folder, Count> {
+  static constexpr auto name = "folder";
+  static constexpr troupe::map_of<std::string, Read> files{"files"};
+  using api = troupe::messages<Read>;
+
+  Note on(const Read&) {
+    for (auto* path : {"a", "b/", "b/1", "b/2", "b0"})
+      edit(files).put(path, {});
+    auto inside = state(files).with_prefix("b/");
+    Note found;
+    for (auto& page : {inside.first(9), inside.last(2), inside.before("z", 1),
+                       inside.before("b/1", 9), inside.range("c", 9),
+                       inside.before("", 9)}) {
+      for (auto& [path, value] : page)
+        found.mutable_from()->append(path + ' ');
+      found.mutable_from()->append("|");
+    }
+    return found;
+  }
+};
+
+TEST_CASE("maps: a prefix limits both directions", "[actor][entity]") {
+  troupe::testing::cluster c{1};
+  c.host<folder>({1});
+  CHECK(c.call<folder>("k", Read{}).get()->from()
+        == "b/ b/1 b/2 |b/2 b/1 |b/2 |b/ |||");
 }
 
 TEST_CASE("maps: one of 50,000 entries is logged and loaded alone",

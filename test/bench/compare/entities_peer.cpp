@@ -47,7 +47,7 @@ void measure_calls(troupe::node& node, const arguments& args, Request request,
                    std::size_t outstanding) {
   node.scan<echo>().get().value();
   load all{args};
-  entity_load<echo, Request> calls{node, all, std::move(request), outstanding};
+  auto calls = entity_load<echo>(node, all, std::move(request), outstanding);
   all.run();
 }
 

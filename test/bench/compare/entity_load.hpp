@@ -16,28 +16,27 @@ namespace compare {
 inline constexpr unsigned entity_keys = 65536;
 
 /// Keeps calls to random keys outstanding until the load is over.
-template <class Entity, class Request>
-class entity_load {
+/// `make(key, random)` returns a `pending_call`.
+template <class Make>
+class call_load {
 public:
-  entity_load(troupe::node& node, load& all, Request request,
-              std::size_t outstanding)
-      : node_(node),
-        all_(all),
+  call_load(load& all, Make make, std::size_t outstanding)
+      : all_(all),
         recorder_(all.add_recorder()),
-        request_(std::move(request)),
+        make_(std::move(make)),
         open_(outstanding) {
     // From a callback, so that one thread at a time uses the members.
-    node.call<Entity>("0", request_).then([this, outstanding](const auto&) {
+    make_("0", random_).then([this, outstanding](const auto&) {
       for (std::size_t i = 0; i < outstanding; ++i)
         call();
     });
   }
 
-  ~entity_load() { ended_.get_future().wait(); }
+  ~call_load() { ended_.get_future().wait(); }
 
 private:
   void call() {
-    node_.call<Entity>(std::to_string(random_() % entity_keys), request_)
+    make_(std::to_string(random_() % entity_keys), random_)
         .then([this, sent = steady_clock::now()](const auto& reply) {
           if (reply)
             recorder_.done_since(sent);
@@ -50,13 +49,22 @@ private:
         });
   }
 
-  troupe::node& node_;
   load& all_;
   recorder& recorder_;
-  Request request_;
+  Make make_;
   std::size_t open_;
   std::minstd_rand random_;
   std::promise<void> ended_;
 };
+
+template <class Entity, class Request>
+auto entity_load(troupe::node& node, load& all, Request request,
+                 std::size_t outstanding) {
+  return call_load{all,
+                   [&node, request](const std::string& key, auto&) {
+                     return node.call<Entity>(key, request);
+                   },
+                   outstanding};
+}
 
 } // namespace compare

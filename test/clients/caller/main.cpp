@@ -157,6 +157,13 @@ int main(int argc, char** argv) try {
                       cluster.call<counter>("t", AddTwice{}),
                       cluster.call<Total>("actor", "t", add(1))})
       expect(bool{std::move(call).trace(args.at(1), args.at(2)).get()});
+  } else if (args[0]
+             == "find") { // any state parses as a message without fields
+    troupe::index_of<std::string> index{"by_owner", {"owner"}};
+    auto page =
+        cluster.find<Get>("article", index.where(args.at(1)).limit(2)).get();
+    for (auto& [key, state] : page->entries)
+      std::cout << key << '\n';
   } else if (args[0] == "watch") {
     follow(cluster, args.at(1));
   } else {

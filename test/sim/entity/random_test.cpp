@@ -2,22 +2,11 @@
 
 #include "backups.hpp"
 #include "outsiders.hpp"
+#include "random_faults.hpp"
 
 namespace probe {
 
 using namespace std::chrono_literals;
-
-// Some runs have tiny limits, and some are upgraded halfway.
-static world_options options_for(std::uint64_t seed) {
-  world_options options{.pages_queues = seed % 3 > 0};
-  if (seed % 2 == 1)
-    options.split = {1, 1000, 2000};
-  if (seed % 4 >= 2) {
-    options.sizes = tiny_limits;
-    options.batch_bytes = 400;
-  }
-  return options;
-}
 
 static void run_until_done(world& w, const ledger& calls,
                            const auto& run_a_second) {
@@ -36,47 +25,6 @@ static void choose_time_faults(world& w) {
   }
 }
 
-static void disturb_time(world& w) {
-  if (w.idle_cursors == 0)
-    w.stall(2h); // cursors expire while calls are stalled
-  else
-    w.shift_wall_clock(w.random.below(2) == 0 ? 49h : -49h);
-}
-
-static void inject_fault(world& w, std::optional<broken_handlers>& broken) {
-  auto partition = static_cast<unsigned>(w.random.below(w.partitions()));
-  auto choice = w.random.below(45);
-  if (choice == 44)
-    w.set_lagging(partition, true);
-  else if (choice == 43)
-    w.raise_level(partition % world::nodes);
-  else if (choice >= 40)
-    w.service = [choice](auto&) {
-      return static_cast<effect_fate>(choice - 40);
-    };
-  else if (choice < 8)
-    w.restart(partition);
-  else if (choice < 10)
-    w.restart_node(partition % world::nodes);
-  else if (choice < 12)
-    w.lose_any();
-  else if (choice < 22)
-    w.delay_any();
-  else if (choice < 24)
-    w.deliver_late();
-  else if (choice < 28)
-    w.refuse_any();
-  else if (choice < 35)
-    w.set_writable(partition, choice > 29);
-  else if (choice < 38)
-    broken.reset();
-  // A timer that was parked before the time went back would look early.
-  else if (choice < 39 && w.idle_cursors == 0)
-    broken.emplace();
-  else
-    disturb_time(w);
-}
-
 template <class Caller>
 static void issue_call(world& w, Caller& caller, ledger& calls) {
   auto& entry = calls.draw(w.random);
@@ -88,18 +36,6 @@ static void issue_call(world& w, Caller& caller, ledger& calls) {
         REQUIRE(result.why() != "the reply is no longer stored");
         entry.result = std::move(result);
       });
-}
-
-static void step_split(world& w) {
-  auto choice = w.random.below(40);
-  if (choice < 3)
-    w.begin_split();
-  else if (choice < 4)
-    w.random.below(2) == 0 ? w.lose_copy() : w.abort_copy();
-  else if (choice < 20)
-    w.apply_map(choice % world::nodes);
-  else
-    w.pass_time(5ms);
 }
 
 static void finish_and_audit(world& w, const ledger& calls) {

@@ -43,6 +43,7 @@ public:
                   static_cast<host_environment&>(*this));
     owner->data().limits = world_.options_.sizes;
     load();
+    world_.prepare(*owner, *world_.type_);
     epoch_ = troupe::epoch{++world_.starts_};
     log_.emplace_back(epoch_,
                       list_header); // each owner begins with an empty entry
@@ -80,9 +81,7 @@ public:
     for (; applied_ < committed_ && world_.random.below(3) > 0; ++applied_)
       stored_.apply(log_[applied_].second,
                     {log_[applied_].first, applied_ + 1});
-    for (auto& one : owner->data().watches.take_answers(
-             world_.now_.steady, owner->splits().modulus(),
-             owner->data().states()))
+    for (auto& one : owner->take_answers(false))
       when_committed([this, one, done = polls_.extract(one.ticket).mapped()] {
         world_.send_reply(done, one.is_refused ? errc::moved : errc::none,
                           one.reply);
@@ -97,11 +96,9 @@ public:
     });
   }
 
-  void poll(const std::string& request, completion done) {
+  void poll(std::uint8_t version, const std::string& request, completion done) {
     polls_[++last_ticket_] = std::move(done);
-    step([&] {
-      owner->data().watches.poll(world_.now_.steady, last_ticket_, request);
-    });
+    step([&] { owner->poll(last_ticket_, version, request); });
   }
 
   void when_committed(std::function<void()> f) {
@@ -178,7 +175,7 @@ private:
           || (fate == effect_fate::fails && !owner->data().pages_queues()))
         return false;
       if (fate == effect_fate::fails)
-        owner->sender().put_back(entry.number, true);
+        owner->effect_returned(entry.number, "injected");
       else
         for (int i = 0; i < 2; ++i) // at least once
           owner->effect_finished(
@@ -316,11 +313,14 @@ void world::request(troupe::partition_id partition, std::uint8_t version,
   timeouts_.emplace_back(now_.steady + 10s, once);
   auto arrive = [=, this] {
     auto& to = *replicas_[partition];
-    if (version == watch_version)
-      return to.poll(bytes, once);
+    if (version == watch_version || version == results_version)
+      return to.poll(version, bytes, once);
     std::string reply;
     troupe::failure refused;
-    to.step([&] { refused = to.owner->run_batch(bytes, reply); });
+    to.step([&] {
+      refused = version == index_version ? to.owner->run_query(bytes, reply)
+                                         : to.owner->run_batch(bytes, reply);
+    });
     to.when_committed([=, this] { send_reply(once, refused.code, reply); });
   };
   network_.push_back({arrive, [once](errc code) { once({code}); }, true});
@@ -449,9 +449,17 @@ void world::lose_copy() {
   auto next = growth();
   ++next.attempt;
   map_.push_back(next);
-  replicas_.back()->close();
-  replicas_.back() = std::make_unique<replica>(*this, next.child());
-  replicas_.back()->restart();
+  lose_data(next.child());
+}
+
+void world::lose_data(unsigned partition) {
+  replicas_[partition]->close();
+  replicas_[partition] = std::make_unique<replica>(*this, partition);
+  restart(partition);
+}
+
+unsigned world::node_of(unsigned partition) const {
+  return replicas_[partition]->node;
 }
 
 void world::abort_copy() {
@@ -532,7 +540,7 @@ bool world::is_quiet() const {
   return !growth().is_splitting()
          && std::all_of(replicas_.begin(), replicas_.end(), [](auto& one) {
               auto& data = one->owner->data();
-              return one->owner->splits().is_settled() && data.window().empty()
+              return one->owner->splits().is_settled() && one->owner->is_idle()
                      && data.queues().empty() && !data.is_migrating()
                      && data.timers().schedule.count == 0;
             });

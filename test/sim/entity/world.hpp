@@ -62,6 +62,11 @@ public:
       [](auto&) { return effect_fate::succeeds; };
   /// Sees the store after each step, and its log entry, which may be empty.
   std::function<void(troupe::entities::store&, std::string_view)> observer;
+  /// Sees each new owner before it starts.
+  std::function<void(troupe::entities::host&,
+                     const troupe::entities::entity_type&)>
+      prepare = [](auto&, auto&) {};
+
   troupe::entities::call_port& entity_port() { return *this; }
 
   // Single steps.
@@ -135,6 +140,12 @@ public:
   /// Restarts all partitions with another release of the entity.
   void deploy(const troupe::entities::entity_type& type);
 
+  /// Only for owners that start from now on.
+  void set_type(const troupe::entities::entity_type& type) { type_ = &type; }
+  /// The partition starts empty, as after an accepted loss of its data.
+  void lose_data(unsigned partition);
+
+  unsigned node_of(unsigned partition) const;
   bool is_quiet() const;
   Record record_of(const std::string& key);
   troupe::entities::host& host_of(const std::string& key);

@@ -6,7 +6,7 @@ set_tests_properties(unit_nats PROPERTIES LABELS unit TIMEOUT ${time_limit})
 
 find_program(NATS_SERVER nats-server)
 if(NATS_SERVER)
-  add_executable(actor_nats consumer_test.cpp
+  add_executable(actor_nats consumer_test.cpp mirror_test.cpp
     feed_test.cpp keys_test.cpp mistakes_test.cpp outlet_test.cpp
     queue_test.cpp replicas_test.cpp servers_test.cpp static_test.cpp streams_test.cpp)
   target_compile_definitions(actor_nats PRIVATE NATS_SERVER="${NATS_SERVER}")

@@ -8,16 +8,18 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class Batch(_message.Message):
-    __slots__ = ["calls", "modulus", "oldest_call_ms", "partition"]
+    __slots__ = ["calls", "modulus", "oldest_call_ms", "partition", "takes_deferred"]
     CALLS_FIELD_NUMBER: _ClassVar[int]
     MODULUS_FIELD_NUMBER: _ClassVar[int]
     OLDEST_CALL_MS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TAKES_DEFERRED_FIELD_NUMBER: _ClassVar[int]
     calls: _containers.RepeatedCompositeFieldContainer[Call]
     modulus: int
     oldest_call_ms: int
     partition: int
-    def __init__(self, partition: _Optional[int] = ..., modulus: _Optional[int] = ..., oldest_call_ms: _Optional[int] = ..., calls: _Optional[_Iterable[_Union[Call, _Mapping]]] = ...) -> None: ...
+    takes_deferred: bool
+    def __init__(self, partition: _Optional[int] = ..., modulus: _Optional[int] = ..., oldest_call_ms: _Optional[int] = ..., calls: _Optional[_Iterable[_Union[Call, _Mapping]]] = ..., takes_deferred: bool = ...) -> None: ...
 
 class Call(_message.Message):
     __slots__ = ["idempotency_key", "key", "number", "payload", "traceparent", "tracestate", "type"]
@@ -66,6 +68,26 @@ class Error(_message.Message):
     code: str
     text: str
     def __init__(self, code: _Optional[str] = ..., text: _Optional[str] = ...) -> None: ...
+
+class Find(_message.Message):
+    __slots__ = ["at_least", "below", "cursor", "descending", "equal", "index", "limit", "prefix"]
+    AT_LEAST_FIELD_NUMBER: _ClassVar[int]
+    BELOW_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    DESCENDING_FIELD_NUMBER: _ClassVar[int]
+    EQUAL_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    at_least: bytes
+    below: bytes
+    cursor: bytes
+    descending: bool
+    equal: _containers.RepeatedScalarFieldContainer[bytes]
+    index: str
+    limit: int
+    prefix: bytes
+    def __init__(self, index: _Optional[str] = ..., equal: _Optional[_Iterable[bytes]] = ..., at_least: _Optional[bytes] = ..., below: _Optional[bytes] = ..., prefix: _Optional[bytes] = ..., descending: bool = ..., limit: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class GetSchema(_message.Message):
     __slots__ = []
@@ -195,7 +217,14 @@ class Scan(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class Schema(_message.Message):
-    __slots__ = ["files", "methods", "state_type"]
+    __slots__ = ["files", "indexes", "methods", "state_type"]
+    class Index(_message.Message):
+        __slots__ = ["fields", "name"]
+        FIELDS_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        fields: _containers.RepeatedScalarFieldContainer[str]
+        name: str
+        def __init__(self, name: _Optional[str] = ..., fields: _Optional[_Iterable[str]] = ...) -> None: ...
     class Method(_message.Message):
         __slots__ = ["procedure", "read_only", "reply_type", "type"]
         PROCEDURE_FIELD_NUMBER: _ClassVar[int]
@@ -208,12 +237,14 @@ class Schema(_message.Message):
         type: str
         def __init__(self, type: _Optional[str] = ..., reply_type: _Optional[str] = ..., read_only: bool = ..., procedure: bool = ...) -> None: ...
     FILES_FIELD_NUMBER: _ClassVar[int]
+    INDEXES_FIELD_NUMBER: _ClassVar[int]
     METHODS_FIELD_NUMBER: _ClassVar[int]
     STATE_TYPE_FIELD_NUMBER: _ClassVar[int]
     files: _containers.RepeatedScalarFieldContainer[bytes]
+    indexes: _containers.RepeatedCompositeFieldContainer[Schema.Index]
     methods: _containers.RepeatedCompositeFieldContainer[Schema.Method]
     state_type: str
-    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ...) -> None: ...
 
 class State(_message.Message):
     __slots__ = ["payload", "stored", "type"]

@@ -1,0 +1,191 @@
+// Indexes, mirrors and transactions beside plain calls, in alternating slices.
+// Three nodes run in this process, with three replicas.
+//
+//   bench_catalog updates|pages|transfers [--rounds 3] [--seconds 2]
+//                 [--outstanding 1024] [--entities 100000] [--only TEXT]
+#include <cstdio>
+#include <latch>
+
+#include <test/protos/catalog.pb.h>
+
+#include "compare/entity_load.hpp"
+#include "three_nodes.hpp"
+
+namespace {
+
+using namespace compare;
+using namespace probe;
+using namespace std::chrono_literals;
+
+enum variety { plain, mirrored, indexed, large, wide };
+constexpr troupe::index_of<std::int64_t> by_rank{"by_rank", {"rank"}};
+
+Add addition(std::int64_t amount) {
+  Add add;
+  add.set_amount(amount);
+  return add;
+}
+
+template <variety V>
+struct item : troupe::entity<item<V>, Article> {
+  static constexpr auto name =
+      std::array{"plain", "mirrored", "indexed", "large", "wide"}[V];
+  using indexes = std::conditional_t<V >= indexed, troupe::index_list<by_rank>,
+                                     troupe::index_list<>>;
+  using api = troupe::messages<Add, Article, Shift>;
+
+  void on(const Add& m) {
+    this->edit().set_rank(this->state().rank() + m.amount());
+    this->edit().mutable_box()->mutable_label()->resize(100, 'x');
+  }
+  // A transfer by `send`.
+  void on(const Article& to) {
+    on(addition(-1));
+    this->template send<item>(to.owner(), addition(1));
+  }
+  static troupe::task<void> on(troupe::context cx, Shift m) {
+    auto both =
+        co_await troupe::atomically(cx.call<item>(cx.key(), addition(-1)),
+                                    cx.call<item>(m.to(), addition(1)));
+    both.value();
+  }
+};
+
+class comparison {
+public:
+  comparison(troupe::node& node, const arguments& args)
+      : node_(node), args_(args) {}
+
+  template <variety V>
+  void add_updates(std::size_t outstanding) {
+    fill<V>(entity_keys);
+    add(std::string{"calls, "} + item<V>::name, outstanding,
+        [this](const std::string& key, auto& random) {
+          return node_.call<item<V>>(key, addition(1 + random() % 1000));
+        });
+  }
+
+  template <variety V>
+  void add_pages(std::size_t entities) {
+    fill<V>(entities);
+    add(std::string{"pages of 50, "} + item<V>::name, 1,
+        [this](const std::string&, auto& random) {
+          return node_.find<item<V>>(
+              by_rank.all().at_least(random()).limit(50));
+        });
+  }
+
+  void add_transfers(std::size_t outstanding) {
+    add_updates<plain>(1);
+    add("transfers by send", outstanding,
+        [this](const std::string& key, auto& random) {
+          Article to;
+          to.set_owner(std::to_string(random() % entity_keys));
+          return node_.call<item<plain>>(key, to);
+        });
+    auto atomic = [this](const char* hot, const std::string& key,
+                         std::minstd_rand& random) {
+      Shift shift;
+      shift.set_to(hot ? hot : std::to_string(random() % entity_keys));
+      return node_.call<item<plain>>(key, shift);
+    };
+    add("atomic transfers", outstanding, std::bind_front(atomic, nullptr));
+    add("atomic transfers", 1, std::bind_front(atomic, nullptr));
+    add("hot account, first in order", 64, std::bind_front(atomic, "!"));
+    add("hot account, last in order", 64, std::bind_front(atomic, "~"));
+  }
+
+  void run() {
+    std::this_thread::sleep_for(5s); // for the replicas and their stores
+    for (auto round = args_.count("rounds", 3); round > 0; --round)
+      for (auto& one : workloads_) {
+        load all{1s, load::seconds{args_.number("seconds", 2)}};
+        load::result result;
+        one.run(all, result);
+        if (result.failed > 0 || result.messages == 0)
+          fail(one.name + ": calls have failed");
+        auto count = static_cast<double>(result.messages);
+        one.rates.push_back(count / result.wall.count());
+        one.cpu.push_back(result.cpu / 1us / count);
+        one.p50.push_back(result.times.quantile(0.5));
+      }
+    std::puts("| workload | outstanding | per second | CPU us | p50 us |\n"
+              "|---|---:|---:|---:|---:|");
+    for (auto& one : workloads_)
+      std::printf("| %s | %.0f | %.1f | %.0f |\n", one.name.c_str(),
+                  median(one.rates), median(one.cpu), median(one.p50));
+  }
+
+private:
+  struct workload {
+    std::string name;
+    std::function<void(load&, load::result&)> run;
+    std::vector<double> rates{}, cpu{}, p50{};
+  };
+
+  void add(std::string name, std::size_t outstanding, auto make) {
+    name += " | " + std::to_string(outstanding);
+    if (name.find(args_.text("only")) == name.npos)
+      return;
+    workloads_.push_back({name, [=](load& all, load::result& to) {
+                            call_load calls{all, make, outstanding};
+                            all.measure(to, [] {});
+                          }});
+  }
+
+  template <variety V>
+  void fill(std::size_t entities) {
+    std::minstd_rand random;
+    for (std::size_t next = 0; next < entities;) {
+      auto count = std::min<std::size_t>(10'000, entities - next);
+      auto done = std::make_shared<std::latch>(count);
+      for (; count > 0; --count)
+        node_
+            .call<item<V>>(std::to_string(next++),
+                           addition(static_cast<std::int64_t>(random())))
+            .then([done](const auto& reply) {
+              if (!reply)
+                fail(reply.why());
+              done->count_down();
+            });
+      done->wait();
+    }
+  }
+
+  troupe::node& node_;
+  const arguments& args_;
+  std::vector<workload> workloads_;
+};
+
+void set_up(troupe::node& node) {
+  node.host<item<plain>>({16});
+  node.host<item<mirrored>>({16});
+  node.host<item<indexed>>({16});
+  node.host<item<large>>({16});
+  node.host<item<wide>>({256});
+  node.mirror<item<mirrored>>(
+      "down", [](auto&) { throw std::runtime_error{"it is down"}; });
+}
+
+} // namespace
+
+int main(int argc, char** argv) {
+  arguments args{argc, argv};
+  with_three_nodes(set_up, [&](troupe::node& node) {
+    comparison all{node, args};
+    auto outstanding = args.count("outstanding", 1024);
+    if (args.role() == "updates") {
+      all.add_updates<plain>(outstanding);
+      all.add_updates<indexed>(outstanding);
+      all.add_updates<mirrored>(outstanding);
+    } else if (auto entities = args.count("entities", 100'000);
+               args.role() == "pages") {
+      all.add_pages<indexed>(entities);
+      all.add_pages<large>(10 * entities);
+      all.add_pages<wide>(entities);
+    } else {
+      all.add_transfers(outstanding);
+    }
+    all.run();
+  });
+}

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <deque>
+#include <filesystem>
+#include <thread>
+
+#include <test/free_port.hpp>
+#include <troupe/troupe.hpp>
+
+#include "compare/load.hpp"
+
+namespace compare {
+
+inline double median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  return values[values.size() / 2];
+}
+
+/// Runs a cluster in this process, and passes its first node to `work`.
+void with_three_nodes(auto set_up, auto work) {
+  auto folder = std::filesystem::temp_directory_path()
+                / ("troupe-bench-" + std::to_string(::getpid()));
+  troupe::node_options options;
+  options.expect = 3;
+  options.log = "error";
+  options.settings = *troupe::settings_preset("wan"); // no move under load
+  for (int i = 0; i < 3; ++i)
+    options.join.push_back("127.0.0.1:" + troupe::test::free_port("127.0.0.1"));
+  {
+    std::deque<troupe::node> nodes;
+    std::vector<std::jthread> starts;
+    for (auto& address : options.join) {
+      options.listen = address;
+      options.data = folder / address;
+      auto& node = nodes.emplace_back(options);
+      set_up(node);
+      starts.emplace_back([&node] {
+        if (auto why = node.start())
+          fail(why.detail);
+      });
+    }
+    starts.clear();
+    work(nodes[0]);
+  }
+  std::filesystem::remove_all(folder);
+}
+
+} // namespace compare

@@ -1,0 +1,106 @@
+"""Indexes, mirrors, migrations and transactions, from outside real processes."""
+
+import json
+import os
+import subprocess
+import unittest
+
+from harness import BUILD, ClusterCase, quick
+
+import troupe
+
+REGION = "/v1/regions/article"
+
+
+class Catalog(ClusterCase):
+    program = [str(BUILD / "test/entity/entity_node")]
+
+    def fill(self, nodes=1, **app):
+        self.found(nodes, articles=4, **app)
+        self.client = self.enterContext(troupe.Client(f"{self.host}:8101"))
+        for i in range(12):
+            self.put(str(i), owner="é&=" if i % 2 else "", rank=i, tags=["", "a", "b"])
+
+    def put(self, key, **fields):
+        self.client.call("article", key, "probe.Article", fields)
+
+    def keys(self, *words):
+        return [line.split(" ")[0] for line in self.ctl(*words).splitlines()]
+
+    def view(self, name):
+        views = self.get(REGION + "/views")["views"]
+        return next((one for one in views if one["name"] == name), None)
+
+    @quick
+    def test_indexes_and_maps_are_read_in_pages(self):
+        self.fill()
+        self.kill(1)
+        self.start(1)
+        query = dict(below=9, descending=True, limit=3)
+        page = self.client.find("article", "by_owner", "é&=", **query)
+        self.assertEqual([state["rank"] for _, state in page.entries], [7, 5, 3])
+        page = self.client.find("article", "by_owner", "é&=", cursor=page.next, **query)
+        self.assertEqual((len(page.entries), page.next), (1, ""))
+        self.assertEqual(subprocess.check_output(
+            [BUILD / "test/clients/client_caller", "find", ""],
+            env={**os.environ, "TROUPE_ADDR": f"{self.host}:8101"}), b"0\n2\n")
+        find = "find", "article", "by_owner"
+        self.assertEqual(self.keys(*find, "owner=", "--at-least", 7), ["8", "10"])
+        self.assertEqual(self.keys(*find, "--prefix", "é", "--limit", 2), ["1", "3"])
+        self.refuses("not a leading field", *find, "rank=1")
+        self.refuses("no value of the sint64 field", *find, "owner=", "rank=x")
+        self.assertIn(REGION + "/find/by_owner", self.get("/v1/openapi.json")["paths"])
+        self.assertEqual(self.keys("entries", "article", "1", "tags"), ["", "a", "b"])
+        path = REGION + "/entity/map?key=1&map=tags&descending=true&limit=2&cursor="
+        self.assertEqual(self.get(path + self.get(path)["next"]),
+                         {"entries": [{"key": "", "value": {}}], "next": None})
+
+    @quick
+    def test_a_migration_pauses_stalls_and_finishes(self):
+        self.fill(sender=True)
+        self.put("5", owner="poison")
+        migrate = "migrate", "article", "first", "probe.Migrate"
+        self.assertIn("paused", self.ctl(*migrate, "--rate", 0))
+        self.ctl(*migrate, "--rate", 1000)
+        self.eventually(lambda: "key '5': cannot convert" in self.health())
+        self.assertIn("'absent', which no node hosts", self.health())
+        self.put("5")
+        self.assertIn("complete", self.ctl(*migrate, "--rate", 1000, "--wait"))
+        self.assertEqual({x["migrations"] for _, x in self.client.scan("article")}, {1})
+        self.refuses("has no handler", "migrate", "article", "other", "probe.Step")
+        self.ctl("views", "article", "--drop", "first", "--wait")
+        self.assertIsNone(self.view("first"))
+
+    def test_a_mirror_is_reported_rebuilt_and_dropped(self):
+        (self.folder / "outage").touch()
+        self.fill(mirror=True)
+        self.eventually(lambda: "the destination is down" in self.health())
+        self.assertEqual(self.metric("troupe_mirror_unsent_keys"), 12)
+        self.assertGreater(self.metric("troupe_mirror_lag_seconds"), 30)
+        (self.folder / "outage").unlink()
+        self.refuses("still declares", "views", "article", "--drop", "copy")
+        self.refuses("no view named", "views", "article", "--rebuild", "cpy")
+        self.ctl("views", "article", "--rebuild", "copy", "--wait")
+        self.assertEqual(self.view("copy")["visited"], 12)
+        self.await_health()
+        self.ctl("backup", "create", "saved")
+        self.destroy()
+        self.found(1, articles=4)
+        self.assertIn("--rebuild copy", self.ctl("backup", "restore", "saved"))
+        self.assertEqual(len(self.keys("find", "article", "by_owner")), 12)
+        self.eventually(lambda: "does not declare" in self.health())
+        self.ctl("views", "article", "--drop", "copy", "--wait")
+        self.assertIsNone(self.view("copy"))
+
+    def test_a_find_needs_the_role_data(self):
+        self.allow(root='roles = ["admin"]', app='roles = ["send"]')
+        self.found(1, 'http.access = "access.toml"', articles=1)
+        with troupe.Client(f"{self.host}:8101", token="app") as client:
+            with self.assertRaisesRegex(troupe.CallError, "forbidden"):
+                client.find("article", "by_owner")
+        self.assertEqual(json.loads(self.request(REGION + "/find/by_owner")[1]),
+                         {"entries": [], "next": None})
+
+
+if __name__ == "__main__":
+    unittest.main()

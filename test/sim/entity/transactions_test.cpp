@@ -1,0 +1,318 @@
+#include <test/sim/seeds.hpp>
+
+#include "backups.hpp"
+#include "caller.hpp"
+#include "random_faults.hpp"
+
+namespace probe {
+
+namespace {
+
+using raw_call = troupe::entities::call;
+
+template <class M>
+raw_call call_to(const std::string& key, const M& message) {
+  return {.region = recorder::name,
+          .key = key,
+          .type = troupe::entities::name_of<M>(),
+          .payload = message.SerializeAsString()};
+}
+
+void resolve_hold(world& w, const std::string& key, bool commits) {
+  auto stored = w.host_of(key).data().holds().records.find(key);
+  if (!stored)
+    return;
+  troupe::proto::ResolveHold command;
+  command.mutable_transaction()->assign(
+      troupe::entities::transaction_plan::from(
+          troupe::entities::hold::from(*stored).plan)
+          .id);
+  command.set_commits(commits);
+  auto request = call_to(key, command);
+  request.kind = troupe::entities::item_kind::control;
+  request.done = [](auto&) {};
+  w.entity_port().start(std::move(request));
+}
+
+/// Transactions and single calls that append to the entities' lists of steps,
+/// or read their lengths. The final lists give the order at each entity.
+class transaction_history {
+public:
+  void issue(world& w, sim_caller& caller) {
+    auto& op = operations_.emplace_back(operation{&caller, ++clock_});
+    std::vector<raw_call> parts;
+    auto reads = w.random.below(3) == 0 ? 1 + w.random.below(3) : 0;
+    for (auto writes = w.random.below(3) + (reads == 0); writes > 0; --writes) {
+      auto& one = *op.writes.emplace_back(&calls.draw(w.random));
+      if (w.random.below(2) == 0)
+        one.request.set_ending(Step::COMMIT);
+      parts.push_back(call_to(one.key, one.request));
+    }
+    for (; reads > 0; --reads)
+      parts.push_back(call_to(
+          op.reads.emplace_back(ledger::key_of(w.random.below(ledger::keys)), 0)
+              .first,
+          Read{}));
+    auto request = parts.size() == 1 ? parts[0] : atomic_call(parts);
+    request.done =
+        std::bind_front(&transaction_history::ended, this, std::ref(op));
+    if (w.random.below(4) == 0) {
+      request.set_idempotency_key(std::to_string(op.began));
+      op.open = 2;
+      op.caller = nullptr;
+      caller.start(raw_call{request});
+    }
+    caller.start(std::move(request));
+  }
+
+  bool is_answered() const {
+    return std::ranges::all_of(operations_,
+                               [](auto& op) { return op.open == 0; });
+  }
+
+  void check_atomic(const std::map<std::string, Record>& records) const {
+    for (auto& op : operations_)
+      for (auto* one : op.writes)
+        REQUIRE(has_run(records, *one) == has_run(records, *op.writes[0]));
+  }
+
+  /// Removes operations without predecessors, until none is left.
+  void check_strictly_serializable(
+      const std::map<std::string, Record>& records) const {
+    std::list<const operation*> left;
+    for (auto& op : operations_)
+      if (op.has_committed()
+          || (!op.writes.empty() && has_run(records, *op.writes[0])))
+        left.push_back(&op);
+    std::map<std::string, int> lengths;
+    while (!left.empty()) {
+      auto next = std::ranges::find_if(left, [&](auto* op) {
+        return may_be_next(*op, left, records, lengths);
+      });
+      REQUIRE(next != left.end());
+      for (auto* one : (*next)->writes)
+        ++lengths[one->key];
+      left.erase(next);
+    }
+  }
+
+  ledger calls;
+  std::size_t committed = 0;
+
+private:
+  struct operation {
+    const sim_caller* caller; // null if it was sent twice
+    std::uint64_t began;
+    std::uint64_t committed_by = UINT64_MAX;
+    std::vector<ledger::entry*> writes{};
+    std::vector<std::pair<std::string, int>> reads{}; // after its writes
+    int open = 1;
+    bool is_unknown = false;
+
+    bool has_committed() const { return committed_by != UINT64_MAX; }
+    bool is_single() const { return writes.size() + reads.size() == 1; }
+    bool is_ordered_write() const {
+      return caller && is_single() && reads.empty() && has_committed();
+    }
+  };
+
+  static bool has_run(const std::map<std::string, Record>& records,
+                      const ledger::entry& one) {
+    return std::ranges::count(records.at(one.key).steps(), one.request.id())
+           > 0;
+  }
+
+  static bool may_be_next(const operation& op,
+                          const std::list<const operation*>& left,
+                          const std::map<std::string, Record>& records,
+                          std::map<std::string, int> lengths) {
+    for (auto* one : op.writes)
+      if (records.at(one->key).steps(lengths[one->key]++) != one->request.id())
+        return false;
+    return std::ranges::all_of(left, [&](auto* other) {
+      for (auto& [key, length] : other->reads)
+        if (other->has_committed()
+            && (other == &op ? lengths[key] != length : lengths[key] > length))
+          return false;
+      bool was_sent_first = other->is_ordered_write() && op.is_ordered_write()
+                            && other->caller == op.caller
+                            && other->began < op.began
+                            && other->writes[0]->key == op.writes[0]->key;
+      return other->committed_by > op.began && !was_sent_first;
+    });
+  }
+
+  void ended(operation& op, const troupe::entities::outcome& result) {
+    REQUIRE_FALSE(result.bytes.starts_with("an operator")); // [INV-TX-8]
+    --op.open;
+    op.is_unknown |= result.code == troupe::errc::outcome_unknown;
+    if (op.has_committed())
+      return;
+    if (result.code != troupe::errc::none) {
+      for (auto* one : op.writes)
+        if (op.open == 0)
+          one->result.emplace(troupe::call_error{
+              op.is_unknown ? troupe::errc::outcome_unknown : result.code,
+              std::string{result.bytes}});
+      return;
+    }
+    op.committed_by = ++clock_;
+    if (op.is_single())
+      return take_reply(op, 0, result);
+    ++committed;
+    auto rest = result.bytes;
+    for (troupe::entities::step_reply one; one.read(rest);)
+      take_reply(op, one.position, {{}, one.type, one.payload});
+  }
+  static void take_reply(operation& op, std::size_t position,
+                         const troupe::entities::outcome& result) {
+    if (position < op.writes.size())
+      op.writes[position]->result = decode_reply<Count>(result);
+    else
+      op.reads.at(position - op.writes.size()).second =
+          decode_reply<Record>(result)->steps_size();
+  }
+
+  std::deque<operation> operations_;
+  std::uint64_t clock_ = 0;
+};
+
+std::map<std::string, Record> final_records(world& w) {
+  run_until_quiet(w, 600);
+  std::map<std::string, Record> records;
+  for (unsigned i = 0; i < ledger::keys; ++i)
+    records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
+  return records;
+}
+
+/// Three keys that ascend, each in a partition of its own.
+struct three_parties {
+  three_parties() { std::ranges::sort(keys); }
+
+  unsigned partition(int i) { return w.growth().layout.partition_for(keys[i]); }
+  bool is_held(int i) { return w.host_of(keys[i]).data().holds().has(keys[i]); }
+  troupe::pending_call<void>
+  transaction(const std::vector<std::string>& parties) {
+    std::vector<raw_call> parts(parties.size());
+    std::ranges::transform(parties, parts.begin(),
+                           [](auto& key) { return call_to(key, step(1)); });
+    return {caller, atomic_call(parts)};
+  }
+  void run_for(int seconds) {
+    for (int i = 0; i < 10 * seconds; ++i, caller.run())
+      w.run_for(100ms);
+  }
+
+  world w{1};
+  sim_caller caller{w, 0};
+  std::vector<std::string> keys{key_in(0), key_in(1), key_in(2)};
+};
+
+} // namespace
+
+TEST_CASE("transactions: they are strictly serializable through faults, splits "
+          "and restores [INV-TX-1..8]",
+          "[sim][entity]") {
+  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_TRANSACTION", 5000, 300);
+  std::size_t committed = 0;
+  for (auto seed : seeds) {
+    INFO("replay with TROUPE_SIM_TRANSACTION_SEED=" << seed);
+    world w{seed, options_for(seed)};
+    w.idle_cursors = 0; // lets handlers break
+    sim_caller callers[]{{w, 0}, {w, 1}};
+    transaction_history history;
+    std::optional<broken_handlers> broken;
+    std::optional<backup_taker> backups{std::in_place, w, history.calls};
+    for (int i = 0; i < 1200; ++i) {
+      if (i > 900)
+        backups->step();
+      if (auto choice = w.random.below(100); choice < 6)
+        history.issue(w, callers[choice % 2]);
+      else if (choice < 10)
+        resolve_hold(w, ledger::key_of(w.random.below(ledger::keys)),
+                     choice % 2 == 0);
+      else
+        step_at_random(w, broken);
+      callers[i % 2].run();
+    }
+    committed += history.committed;
+    auto cuts = backups->cuts;
+    backups.reset();
+    broken.reset();
+    end_faults(w);
+    w.service = [](auto&) { return effect_fate::succeeds; };
+    for (int i = 0; !history.is_answered(); callers[++i % 2].run())
+      w.run_for(200ms);
+    auto records = final_records(w);
+    history.calls.audit(records);
+    history.check_atomic(records);
+    history.check_strictly_serializable(records);
+    if (cuts.empty())
+      continue;
+    world restored{seed};
+    restored.restore(cuts[0].growth, cuts[0].logs);
+    restored.shift_wall_clock(1h); // beyond the time of the cut
+    records = final_records(restored);
+    cuts[0].calls.audit(records);
+    history.check_atomic(records);
+  }
+  CHECK(committed + 3 >= 3 * seeds.size());
+}
+
+TEST_CASE_METHOD(three_parties,
+                 "transactions: they pass parked messages [INV-TX-5]",
+                 "[sim][entity]") {
+  broken_handlers broken;
+  for (auto& key : keys)
+    REQUIRE(w.call<recorder>(key, step(2, {key})).get());
+  CHECK(transaction(keys).get());
+}
+
+TEST_CASE_METHOD(three_parties,
+                 "transactions: a silent partition blocks only those on their "
+                 "way [INV-TX-4] [INV-TX-7]",
+                 "[sim][entity]") {
+  w.set_writable(partition(2), false);
+  transaction({keys[1], keys[2]}).then([](auto) {});
+  run_for(1);
+  CHECK(w.call<recorder>(key_in(partition(1), 1), step(2)).timeout(10ms).get());
+  CHECK_THAT(transaction({keys[0], keys[1]}).get().why(),
+             troupe::test::has_text("for over 5 s"));
+  CHECK_FALSE(is_held(0));
+  std::string neighbour = "a";
+  while (w.growth().layout.partition_for(neighbour) != partition(1))
+    neighbour += 'a';
+  CHECK_THAT(transaction({neighbour, keys[2]}).get().why(),
+             troupe::test::has_text("takes no messages"));
+  resolve_hold(w, keys[1], false);
+  run_for(120);
+  CHECK(is_held(1));
+  w.set_writable(partition(2), true);
+  run_for(2);
+  for (int i = 0; i < 3; ++i)
+    CHECK(w.record_of(keys[i]).steps_size() == (i > 0));
+}
+
+TEST_CASE_METHOD(
+    three_parties,
+    "transactions: an operator ends one whose outcome is lost [INV-TX-8]",
+    "[sim][entity]") {
+  bool commits = GENERATE(false, true);
+  std::optional<troupe::errc> result;
+  transaction(keys).then([&](const auto& end) { result = end.code(); });
+  while (!is_held(1))
+    w.run_round(1ms);
+  w.set_writable(partition(1), false); // the outcome cannot return
+  run_for(1);
+  w.lose_data(partition(2));
+  w.set_writable(partition(1), true);
+  run_for(10);
+  REQUIRE((is_held(0) && is_held(1)));
+  resolve_hold(w, keys[0], commits);
+  run_for(2);
+  CHECK(result == troupe::errc::outcome_unknown);
+  for (int i = 0; i < 2; ++i)
+    CHECK(w.record_of(keys[i]).steps_size() == commits);
+}
+
+} // namespace probe

@@ -1,0 +1,288 @@
+#include <test/entity_catalog.hpp>
+#include <test/sim/seeds.hpp>
+#include <troupe/cluster/entity/audit.hpp>
+
+#include "backups.hpp"
+#include "caller.hpp"
+#include "random_faults.hpp"
+
+namespace probe {
+
+namespace {
+
+using troupe::entities::entity_type;
+
+const entity_type& with_views() {
+  return troupe::entities::typed_api<article>::type();
+}
+const entity_type& without_views() {
+  static auto older = with_views();
+  older.indexes.clear();
+  return older;
+}
+
+/// A world whose newer program has an index and a mirror, with its destination.
+struct catalog_world {
+  using rows = std::map<std::string, std::string>; // serialized states
+
+  catalog_world(std::uint64_t seed, world_options options,
+                const entity_type& type)
+      : w{seed, options} {
+    w.prepare = [](auto& owner, auto& program) {
+      if (!program.indexes.empty())
+        owner.declare_mirror("copy");
+    };
+    w.deploy(type);
+    connect();
+  }
+
+  void store(std::string_view batch) {
+    std::uint64_t version = 0;
+    troupe::entities::read_fields(batch, version);
+    for (troupe::entities::mirror_row row; row.read(batch);) {
+      std::string key{row.key};
+      if (versions[key] >= version)
+        continue;
+      versions[key] = version;
+      copy.erase(key);
+      if (row.is_stored)
+        copy[key] = row.state;
+    }
+  }
+  void connect() {
+    w.service = [this](auto& entry) {
+      late.push_back(entry.payload);
+      auto result = fate(entry.payload);
+      if (result == effect_fate::succeeds)
+        store(entry.payload);
+      return result;
+    };
+  }
+  void run_for(int rounds) {
+    for (; rounds > 0; --rounds, caller.run())
+      w.run_for(100ms);
+  }
+  void settle() {
+    for (int rounds = 0; run_for(3), !w.is_quiet() || open > 0; ++rounds)
+      REQUIRE(rounds < 1000);
+  }
+  auto rebuild(const std::string& name) {
+    troupe::proto::ViewCommand command;
+    command.set_action(command.ACTION_REBUILD);
+    command.mutable_view()->set_name(name);
+    auto request = troupe::entities::migration_call(article::name, {}, {}, {});
+    request.payload = command.SerializeAsString();
+    return troupe::pending_call<void>{caller, std::move(request)};
+  }
+  static rows rows_of(const troupe::scan_page<Article>& page) {
+    rows all;
+    for (auto& [key, state] : page.entries)
+      REQUIRE(all.emplace(key, state.SerializeAsString()).second);
+    return all;
+  }
+  void audit() {
+    settle();
+    auto states = rows_of(*caller.scan<article>().get());
+    REQUIRE(rows_of(*caller.find<article>(article::by_owner.all()).get())
+            == states);
+    for (auto& batch : late)
+      store(batch);
+    REQUIRE(copy == states);
+    for (auto& [key, state] : states)
+      REQUIRE(troupe::entities::audit(w.host_of(key).data().snapshot(),
+                                      w.growth().layout.partition_for(key))
+              == "");
+  }
+
+  world w;
+  sim_caller caller{w, 0};
+  std::function<effect_fate(const std::string&)> fate = [](auto&) {
+    return effect_fate::succeeds;
+  };
+  rows copy;
+  std::map<std::string, std::uint64_t> versions;
+  std::vector<std::string> late;
+  int open = 0; // calls
+};
+
+/// Changes and queries at random, and checks each query against the keys that
+/// have not changed meanwhile.
+struct catalog_run : catalog_world {
+  using catalog_world::catalog_world;
+
+  static constexpr unsigned key_count = 24;
+  static constexpr unsigned permanent_keys = 12;
+
+  struct known_key {
+    std::optional<Article> state;
+    std::uint64_t since = 0; // the maximum: a change is under way, or in doubt
+  };
+  struct query {
+    std::string owner;
+    std::int64_t least;
+    bool descends;
+    std::uint64_t began;
+    std::multiset<std::string> found{};
+  };
+
+  void change(unsigned number) {
+    auto key = std::to_string(number);
+    if (std::exchange(keys[key].since, UINT64_MAX) == UINT64_MAX)
+      return;
+    std::optional next = article_of(std::string(w.random.below(2), 'o'),
+                                    static_cast<int>(w.random.below(6)) - 3);
+    next->set_stamp(++clock);
+    if (number >= permanent_keys && w.random.below(3) == 0)
+      next.reset();
+    ++open;
+    (next ? caller.call<article>(key, *next) : caller.erase<article>(key))
+        .then([=, this](const auto& result) {
+          --open;
+          if (result.code() != troupe::errc::outcome_unknown)
+            keys[key] = {result ? next : keys[key].state, ++clock};
+        });
+  }
+
+  void find(query q, const std::string& cursor = {}) {
+    auto asked = article::by_owner.where(q.owner).at_least(q.least).limit(
+        1 + w.random.below(6));
+    ++open;
+    caller.find<article>(q.descends ? asked.descending() : asked, cursor)
+        .then([=, this](const auto& page) mutable {
+          --open;
+          if (!page)
+            return;
+          REQUIRE(std::ranges::is_sorted(page->entries, {}, [&](auto& x) {
+            return x.second.rank() * (q.descends ? -1 : 1);
+          }));
+          for (auto& [key, state] : page->entries) {
+            REQUIRE((state.owner() == q.owner && state.rank() >= q.least));
+            REQUIRE((keys[key].since > q.began
+                     || keys[key].state.value().stamp() == state.stamp()));
+            q.found.insert(key);
+          }
+          page->next.empty() ? check(q) : find(q, page->next);
+        });
+  }
+  void check(const query& q) {
+    ++checked;
+    for (auto& [key, x] : keys)
+      if (x.since < q.began)
+        REQUIRE(q.found.count(key)
+                == (x.state && x.state->owner() == q.owner
+                    && x.state->rank() >= q.least));
+  }
+
+  void step() {
+    auto choice = w.random.below(300);
+    auto ended = [this](const auto&) { --open; };
+    if (choice < 25) {
+      change(w.random.below(key_count));
+    } else if (choice < 33) {
+      find({std::string(choice % 2, 'o'), -static_cast<int>(choice % 3),
+            choice < 29, ++clock});
+    } else if (choice < 37) {
+      w.set_type(choice == 33 ? without_views() : with_views());
+      w.restart(w.random.below(w.partitions()));
+    } else if (choice == 37) {
+      ++open;
+      rebuild(w.random.below(2) == 0 ? "copy" : "by_owner").then(ended);
+    } else if (choice == 38) {
+      ++open;
+      caller.migrate<article>("once", Migrate{}).then(ended);
+    } else if (choice == 39 && w.random.below(2) == 0) {
+      w.deploy(with_views());
+    } else if (choice == 39) {
+      w.shift_wall_clock(-5min);
+    } else {
+      step_at_random(w, broken);
+    }
+    connect();
+    caller.run();
+  }
+
+  std::map<std::string, known_key> keys;
+  std::optional<broken_handlers> broken;
+  std::uint64_t clock = 0;
+  std::size_t checked = 0;
+};
+
+} // namespace
+
+TEST_CASE("views: they follow the states through faults, splits, upgrades and "
+          "restores [INV-VIEW-1..7]",
+          "[sim][entity]") {
+  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_VIEW", 1500, 300);
+  std::size_t checked = 0, restored = 0;
+  for (auto seed : seeds) {
+    INFO("replay with TROUPE_SIM_VIEW_SEED=" << seed);
+    catalog_run run{seed, options_for(seed), without_views()};
+    for (unsigned i = 0; i < run.key_count; ++i)
+      run.change(i);
+    run.settle();
+    auto healthy = std::exchange(run.fate, [&](auto&) {
+      return static_cast<effect_fate>(run.w.random.below(3));
+    });
+    ledger no_calls;
+    std::optional<backup_taker> backups{std::in_place, run.w, no_calls};
+    for (int i = 0; i < 1200; ++i) {
+      if (i > 900)
+        backups->step();
+      run.step();
+    }
+    auto cuts = backups->cuts;
+    backups.reset();
+    checked += run.checked;
+    run.fate = healthy;
+    end_faults(run.w);
+    run.w.deploy(with_views());
+    run.settle();
+    REQUIRE(run.caller.migrate<article>("once", Migrate{}).get());
+    run.audit();
+    for (unsigned i = 0; i < run.permanent_keys; ++i)
+      REQUIRE(run.caller.call<article>(std::to_string(i), Look{})
+                  .get()
+                  ->migrations()
+              == 1);
+    if (cuts.empty())
+      continue;
+    catalog_world second{seed, {}, with_views()};
+    second.w.restore(cuts[0].growth, cuts[0].logs);
+    second.w.restart_node(0); // its first client id is in the backup
+    second.settle();
+    REQUIRE(second.rebuild("copy").get());
+    second.audit();
+    ++restored;
+  }
+  CHECK(checked + 3 >= 3 * seeds.size());
+  CHECK(2 * restored + 1 >= seeds.size());
+}
+
+TEST_CASE("mirrors: hot and refused keys hold up no other [INV-VIEW-5]",
+          "[sim][entity]") {
+  catalog_world c{1, {.sizes = {.window_bytes = 100}}, with_views()};
+  c.fate = [](auto& batch) {
+    return batch.find("poison") == batch.npos ? effect_fate::succeeds
+                                              : effect_fate::fails;
+  };
+  c.w.observer = [](auto& data, auto) {
+    REQUIRE(data.window().entries().size() <= 1);
+  };
+  std::set<std::string> keys;
+  for (unsigned i = 0; i < 30; ++i)
+    keys.insert(key_in(0, i));
+  for (int i = 0; auto& key : keys)
+    c.w.call<article>(key, article_of(++i % 3 == 0 ? "poison" : "", 0))
+        .then([](auto) {});
+  for (int i = 0; i < 1000; ++i)
+    REQUIRE(
+        c.w.call<article>(*keys.begin(), article_of(std::string(30, 'h'), i))
+            .get());
+  c.run_for(1);
+  CHECK(c.copy.size() == 20);
+  c.fate = [](auto&) { return effect_fate::succeeds; };
+  c.late.clear();
+  c.audit();
+}
+
+} // namespace probe
