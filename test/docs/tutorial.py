@@ -1,7 +1,8 @@
 #!/usr/bin/env -S python3 -B
 """Follows runtime/docs/tutorial in an empty folder, against an installed troupe.
 
-A code block after "Create `FILE`:" or "Append to `FILE`:" is written to that file.
+A code block after "Create `FILE`:", "Replace `FILE`:" or "Append to `FILE`:" is written
+to that file.
 Commands in console blocks must succeed, unless they end with "# fails", and must
 print the lines quoted below them.
 """
@@ -19,7 +20,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "readme"))
 import transcript  # noqa: E402
 
-BLOCK = re.compile(r"^(?:(?P<verb>Create|Append to) `(?P<file>[\w.]+)`:\n\n)?"
+BLOCK = re.compile(r"^(?:(?P<verb>Create|Replace|Append to) `(?P<file>[\w.]+)`:\n\n)?"
                    r"```(?P<language>\w+)\n(?P<text>.*?)^```", re.M | re.S)
 BACKGROUND = re.compile(r"(?P<command>.*) &>(?P<name>\w+)\.log & (?P=name)=\$!")
 # Commands that are safe to repeat until the cluster is ready for them.
@@ -68,7 +69,8 @@ def run(command: str, quoted: list[str], nodes: transcript.Terminals) -> None:
 def follow(page: str, nodes: transcript.Terminals) -> None:
     for block in BLOCK.finditer(page):
         if block["file"]:
-            with open(block["file"], "w" if block["verb"] == "Create" else "a") as file:
+            mode = "a" if block["verb"] == "Append to" else "w"
+            with open(block["file"], mode) as file:
                 file.write(block["text"])
         elif block["language"] == "console":
             for command, quoted in transcript.parse_console(block[0]):
