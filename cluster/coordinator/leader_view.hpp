@@ -35,9 +35,11 @@ struct leader_view {
   /// Whether a move between the two may begin. Earlier releases cannot prove a
   /// link.
   bool has_link(boot_time now, node_id owner, node_id target) {
-    return owner == target
-           || std::min(reports.level_of(owner), reports.level_of(target))
-                  < map_level_link_checks
+    auto is_old = [&](node_id id) {
+      return reports.by_node().contains(id)
+             && reports.level_of(id) < map_level_link_checks;
+    };
+    return owner == target || is_old(owner) || is_old(target)
            || links.is_proven(now, {owner, target});
   }
 

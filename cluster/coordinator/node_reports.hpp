@@ -88,6 +88,11 @@ public:
   bool lacks_disk_space(node_id node, const region_record& for_region) const {
     return for_region.settings.durable() && of(node).full;
   }
+  bool is_exhausted(node_id node, const region_record& for_region) const {
+    return lacks_disk_space(node, for_region)
+           || of(node).memory.is_near_limit();
+  }
+  /// The same, and after a full disk until it has ample space again.
   bool lacks_disk_or_memory(node_id node,
                             const region_record& for_region) const {
     return (for_region.settings.durable() && of(node).stays_tight)

@@ -43,21 +43,25 @@ std::set<node_id>
 ownership_planner::without_capacity(const region_record& region,
                                     const shard_map& map,
                                     const std::set<node_id>& keyless) const {
-  std::vector<const node_record*> full;
-  std::vector<const node_record*> others;
+  auto& reports = view_.reports;
+  std::vector<const node_record*> hosts;
   for (auto id : region.hosts)
     if (auto* node = map.node(id);
         node && takes_more(region, *node) && !keyless.contains(id))
-      (view_.reports.lacks_disk_or_memory(id, region) ? full : others)
-          .push_back(node);
+      hosts.push_back(node);
+  auto shortage = [&](const node_record* node) {
+    return reports.lacks_disk_or_memory(node->id, region)
+           + reports.is_exhausted(node->id, region);
+  };
   std::set<node_id> out;
-  for (auto* node : full) {
+  for (auto* node : hosts) {
     auto has_peer = [&](std::string_view wants) {
-      return std::ranges::any_of(others, [&](auto* other) {
-        return fit_of(*other, wants) <= fit_of(*node, wants);
+      return std::ranges::any_of(hosts, [&](auto* other) {
+        return shortage(other) < shortage(node)
+               && fit_of(*other, wants) <= fit_of(*node, wants);
       });
     };
-    if (has_peer({})
+    if (shortage(node) > 0 && has_peer({})
         && std::ranges::all_of(region.settings.wants, has_peer,
                                &partition_wish::label))
       out.insert(node->id);

@@ -40,7 +40,7 @@ void split_planner::add_begin(entry_builder& b,
   auto& parent = region.partitions[growth.parent()];
   auto* owner = b.map.node(parent.owner);
   if (parent.stage != stage::running || !owner || owner->intent != intent::none
-      || view_.reports.lacks_disk_or_memory(owner->id, region)
+      || view_.reports.is_exhausted(owner->id, region)
       || !b.claim({region.id, growth.parent()}))
     return;
   auto& command = *b.add().mutable_split();

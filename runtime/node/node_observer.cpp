@@ -79,8 +79,9 @@ void node_observer::follow_storage(const node_core& core, boot_time now) {
   if (!core.joined())
     return;
   auto& self = *core.map().node(node_.identity.node);
-  bool hangs =
-      now - node_.disk->writes_since().value_or(now) > std::chrono::seconds{2};
+  if (now - node_.disk->writes_since().value_or(now) > std::chrono::seconds{2})
+    hangs_until_ = now + std::chrono::seconds{3}; // spans slow writes in a row
+  bool hangs = now < hangs_until_;
   auto wish = self_drain_.tick(now, hangs || node_.store.is_failing(), self);
   if (!wish)
     return;

@@ -72,6 +72,7 @@ private:
   boot_time awake_since_{0};    // after a pause; coordinator's thread
   drain_watch drain_;           // the same
   self_drain self_drain_;       // the same
+  boot_time hangs_until_{};     // the same
   bool warned_founder_ = false; // the same
 };
 

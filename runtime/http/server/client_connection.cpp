@@ -113,6 +113,8 @@ private:
       input_memory_ = std::make_shared<memory_lease>(account_);
     if (!input_memory_->grow(bytes))
       return no_memory;
+    if (!socket_.is_message_done()) // a slow upload is no silence
+      await_tick();
     if (!socket_.is_message_done() || !check_caller())
       return {};
     google::protobuf::Arena arena;
@@ -240,7 +242,7 @@ private:
 
   void await_tick() {
     auto due = next_heartbeat_;
-    if (requests_->open() > 0)
+    if (requests_->open() > 0 || input_.size() > 0)
       due = std::min(due, steady::now() + protocol::busy_heartbeat_period);
     if (due >= next_tick_)
       return;
