@@ -290,8 +290,10 @@ private:
       return false;
     auto& key = content.get_as<std::string>(0);
     auto base = growth_.layout.base;
+    // Later messages must not overtake this one.
+    has_delegated_ = has_delegated_ || host_->must_wait(key);
     return (host_->splits().modulus() == 0 || !host_->splits().owns(key)
-            || host_->must_wait(key))
+            || has_delegated_)
            && partition_of(key, base) == number() % base;
   }
 
@@ -491,6 +493,7 @@ private:
   boot_time report_split_at_{};
   std::uint32_t feed_modulus_ = 0;
   bool is_backlogged_ = false;
+  bool has_delegated_ = false;
   std::size_t measured_bytes_ = 0;
   std::optional<host> host_;            // none after the actor has ended
   std::optional<outbox_driver> outbox_; // of the current epoch

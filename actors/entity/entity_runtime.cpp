@@ -262,8 +262,12 @@ entity_backlog entity_runtime::backlog() {
         }
       }
   }
-  for (auto& [region, sum] : out.regions)
+  for (auto& [region, sum] : out.regions) {
     sum.mirrors = jobs_.mirrors_of(region);
+    sum.views_await_level =
+        plane_.level() < map_level_queues
+        && !(sum.mirrors.empty() && find_type(region)->indexes.empty());
+  }
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))
     out.messages.emplace(region, error);

@@ -38,6 +38,10 @@ void call_job(entity_service& node, const outgoing& entry,
   auto finish = [job, to, done](const outcome& result) {
     if (result.code == errc::rejected || result.code == errc::conflict)
       return fail_job(job, result, done);
+    // An event of the job's own region must not quote another region's data.
+    if (result.code == errc::handler_failed)
+      return done(
+          {result.code, {}, "see the errors of region '" + job.region() + "'"});
     done({result.code, to->reply_type, result.bytes});
   };
   node.start({.kind = item_kind::internal_call,

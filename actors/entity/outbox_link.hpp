@@ -105,7 +105,8 @@ public:
 
   bool is_paused(const outgoing& job) {
     std::lock_guard guard{mutex_};
-    return pauses_.holds(queue_kind::jobs, job.sender, job.type);
+    return pauses_.holds(queue_kind::jobs, job.sender,
+                         job.to.shown_type(job.type));
   }
 
   void set_findings(std::shared_ptr<const survey_result> found) {

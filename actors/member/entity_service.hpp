@@ -33,6 +33,7 @@ struct entity_backlog {
     /// Keys whose recorded replies have reached their quota.
     std::size_t keys_over_quota = 0;
     std::size_t paused_partitions = 0; // that have any pause
+    bool views_await_level = false;
     std::size_t overdue_holds = 0;
     std::string held_key; // of one of them; users' data
     /// Lacks the partitions whose views are all up to date.

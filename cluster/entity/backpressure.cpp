@@ -138,8 +138,8 @@ auto backpressure::check(std::string_view sender,
         || !data_.window().has_room(to, flow_of(sender)))
       consider(own_target + to.text());
     if (auto* declared = context_.type.find_effect(entry.type);
-        is_new_work && to.kind == target_kind::effect && declared
-        && !declared->result_type.empty()) {
+        is_new_work && to.kind == target_kind::effect
+        && (!declared || !declared->result_type.empty())) {
       consider(own_queue + queue_id{std::string{sender}}.text());
       consider({own_inboxes});
     }

@@ -118,6 +118,8 @@ public:
   /// The procedure lives at least as long as the result.
   virtual std::shared_ptr<procedure_environment> environment() = 0;
   virtual std::chrono::nanoseconds deadline() const = 0;
+  /// The result is to be set once the procedure has examined this rejection.
+  virtual std::shared_ptr<bool> watch_rejection(std::string_view of) = 0;
   virtual void finish(const outcome& result) = 0;
 };
 

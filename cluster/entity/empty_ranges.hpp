@@ -20,6 +20,17 @@ public:
     return range{found->second, found->first};
   }
 
+  /// The last one that begins before this key.
+  std::optional<range> previous(std::string_view key) const {
+    auto found = by_end_.lower_bound(key);
+    if (found == by_end_.end() || key <= found->second) {
+      if (found == by_end_.begin())
+        return std::nullopt;
+      --found;
+    }
+    return range{found->second, found->first};
+  }
+
   void add(std::string from, std::string until) {
     if (from >= until)
       return;

@@ -157,6 +157,9 @@ struct index_type {
   struct field {
     std::string_view name;
     value_kind kind;
+    // As in `std::numeric_limits`.
+    int digits = 0;
+    bool is_signed = false;
   };
   std::string_view name;
   std::vector<field> fields;

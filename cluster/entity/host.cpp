@@ -279,7 +279,7 @@ outcome host::run_single(std::string_view key, std::string_view type,
     return writability_ != write_access::failed
                ? outcome{errc::overloaded, {}, is_catching_up}
                : disk_is_full.result;
-  if (gate_.must_wait(key))
+  if (!data_.holds().reserve(key, gate_.must_wait(key)))
     return {errc::overloaded, {}, "a transaction holds the entity"};
   return executor_.call({.key = key, .type = type, .payload = payload}, to);
 }
@@ -402,14 +402,16 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
 
 void host::effect_returned(sequence number,
                            std::optional<std::string_view> error) {
-  if (!mirrors_.finished(number, error.value_or("it is paused")))
+  if (!mirrors_.has_batch(number))
     outbox_.put_back(number, error.has_value());
+  else if (outbox_.withdraw(number) && error)
+    mirrors_.finished(number, error);
 }
 
 void host::effect_finished(sequence number, std::string_view type,
                            std::string_view result) {
-  if (mirrors_.finished(number, std::nullopt))
-    return;
+  if (mirrors_.has_batch(number) && outbox_.withdraw(number))
+    return mirrors_.finished(number, std::nullopt);
   if (auto entry = outbox_.finish(number); entry && !type.empty())
     inboxes_.deliver({.key = entry->key,
                       .type = type,

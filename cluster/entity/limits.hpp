@@ -42,10 +42,12 @@ inline constexpr std::chrono::hours idempotency_lifetime{24};
 inline constexpr std::chrono::seconds scrub_age{3};
 
 inline constexpr std::size_t transaction_entities_max = 16;
+/// All output of one entity in a transaction. A hold is a single record.
+inline constexpr std::size_t step_output_bytes_max = 4u << 20;
 /// Calls do not wait behind a hold that is older.
 inline constexpr std::chrono::seconds hold_patience{5};
 /// Of the result of a deferred call without an idempotency key.
-inline constexpr std::chrono::minutes result_lifetime{1};
+inline constexpr auto result_lifetime = timeout_max;
 /// A job is not repeated later, because its records may have expired.
 inline constexpr auto job_lifetime =
     idempotency_lifetime - std::chrono::hours{1};

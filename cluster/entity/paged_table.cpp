@@ -2,6 +2,8 @@
 
 namespace troupe::entities {
 
+static constexpr std::size_t gap_records_min = 32;
+
 record_value paged_table::find(std::string_view key) try {
   auto* cached = cache_.find(key);
   if (letter_ != table::clients) // a cursor is no record of an entity
@@ -23,10 +25,9 @@ record_value paged_table::find(std::string_view key) try {
 
 void paged_table::scan(std::string_view from, std::string_view until,
                        const record_visitor& visit, scan_order order) {
-  constexpr std::size_t gap_records_min = 32;
   std::size_t skipped = 0; // since `empty_from`
   if (order == scan_order::descending)
-    return void(scan_range(from, until, visit, order, skipped));
+    return scan_down(from, std::string{until}, visit);
   std::string next{from}, empty_from{from};
   auto end_gap = [&](std::string_view key) {
     if (std::exchange(skipped, 0) >= gap_records_min)
@@ -47,6 +48,30 @@ void paged_table::scan(std::string_view from, std::string_view until,
   }
   if (scan_range(next, until, std::ref(watch), order, skipped))
     end_gap(until);
+}
+
+void paged_table::scan_down(std::string_view from, std::string until,
+                            const record_visitor& visit) {
+  std::size_t skipped = 0; // below `empty_until`
+  auto empty_until = until;
+  auto watch = [&](std::string_view key, std::string_view value) {
+    if (std::exchange(skipped, 0) >= gap_records_min)
+      gaps_.add(std::string{key} + '\0', empty_until);
+    empty_until = key;
+    return visit(key, value);
+  };
+  for (auto gap = gaps_.previous(until); gap && from < gap->second;
+       gap = gaps_.previous(until)) {
+    if (!scan_range(gap->second, until, std::ref(watch), scan_order::descending,
+                    skipped)
+        || gap->first <= from)
+      return;
+    until = std::move(gap->first);
+    skipped += gap_records_min;
+  }
+  if (scan_range(from, until, std::ref(watch), scan_order::descending, skipped)
+      && skipped >= gap_records_min)
+    gaps_.add(std::string{from}, empty_until);
 }
 
 bool paged_table::scan_range(std::string_view from, std::string_view until,

@@ -80,6 +80,8 @@ public:
 private:
   using record = state_table::record;
 
+  void scan_down(std::string_view from, std::string until,
+                 const record_visitor& visit);
   bool scan_range(std::string_view from, std::string_view until,
                   const record_visitor& visit, scan_order order,
                   std::size_t& skipped);

@@ -54,11 +54,11 @@ void pending_walk::walk_window() {
     if (x->is_job() && !x->queued_at
         && (context_.own().has(
                 x->sender) // otherwise the other half of a split counts it
-                ? take(queue_kind::jobs, x->sender, x->type, x->bytes(),
-                       x->since)
+                ? take(queue_kind::jobs, x->sender, x->to.shown_type(x->type),
+                       x->bytes(), x->since)
                 : drops_
                       && selects(filter_, queue_kind::jobs, x->sender,
-                                 x->type)))
+                                 x->to.shown_type(x->type))))
       dropped.push_back(number);
   for (auto number : dropped)
     outbox_.withdraw(number);
@@ -76,7 +76,8 @@ bool pending_walk::walk_items(queue& in, item_position& at) {
     has_more = !items.empty();
     for (auto& item : items) {
       at = item.position.next();
-      if (!take(in.id.kind, in.id.key, item.type, item.bytes, item.since))
+      if (!take(in.id.kind, in.id.key, in.id.to.shown_type(item.type),
+                item.bytes, item.since))
         continue;
       if (in.id.kind == queue_kind::inbox)
         inboxes_.discard(in, item);

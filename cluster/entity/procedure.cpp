@@ -81,6 +81,10 @@ public:
   }
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
+  std::shared_ptr<bool> watch_rejection(std::string_view of) override {
+    return rejections_.emplace_back(of, std::make_shared<bool>()).second;
+  }
+
   void finish(const outcome& result) override {
     for (auto& [type, is_examined] : std::exchange(rejections_, {}))
       if (result.code == errc::none && !*is_examined)
@@ -152,12 +156,9 @@ private:
     if (result.code == errc::none || result.code == errc::rejected
         || is_missed) {
       auto running = as_user_code();
-      auto shown = result;
-      if (result.code == errc::rejected)
-        shown.is_examined =
-            &rejections_.emplace_back(inner->type, std::make_shared<bool>())
-                 .second;
-      return inner->done(shown);
+      auto flag = result.code == errc::rejected ? watch_rejection(inner->type)
+                                                : nullptr;
+      return inner->done({result.code, result.type, result.bytes, &flag});
     }
     auto pause = backoff(number, std::chrono::milliseconds{10},
                          std::chrono::milliseconds{500});

@@ -65,6 +65,12 @@ struct destination {
 
   static constexpr partition_id retry_partition = 1;
 
+  /// The type by which an operator selects an item. A job has that of its
+  /// request.
+  const std::string& shown_type(const std::string& type) const {
+    return kind == target_kind::effect ? name : type;
+  }
+
   std::string text() const { return joined_fields(kind, name, partition); }
   static destination from(std::string_view text) {
     destination to;

@@ -50,7 +50,8 @@ void survey::add_resident() {
       break;
     if (x->is_job() && !x->queued_at)
       add(queue_for(x->sender, *x), 1, x->bytes(), x->since,
-          data_.pauses().holds(queue_kind::jobs, x->sender, x->type));
+          data_.pauses().holds(queue_kind::jobs, x->sender,
+                               x->to.shown_type(x->type)));
   }
   for (auto& [key, one] : data_.holds().keys())
     if (data_.holds().is_overdue(one) && context_.own().has(key)

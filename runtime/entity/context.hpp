@@ -8,8 +8,8 @@
 
 namespace troupe {
 
-/// The first parameter of a procedure that only reads, and therefore records
-/// nothing. Cheap to copy; valid until the procedure ends.
+/// The first parameter of a procedure that only reads, so that its replies need
+/// no records. Cheap to copy; valid until the procedure ends.
 class read_context {
 public:
   explicit read_context(entities::procedure_port& port) : port_(&port) {}

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <charconv>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -134,8 +135,9 @@ struct index_of {
   entities::index_type type() const {
     std::size_t next = 0;
     return {name,
-            {entities::index_type::field{fields[next++],
-                                         entities::kind_of_value<Ts>()}...}};
+            {entities::index_type::field{
+                fields[next++], entities::kind_of_value<Ts>(),
+                std::numeric_limits<Ts>::digits, std::is_signed_v<Ts>}...}};
   }
 
 private:

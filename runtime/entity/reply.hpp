@@ -25,13 +25,6 @@ public:
 private:
   template <class>
   friend class reply;
-  template <class>
-  friend class task;
-
-  void set_examined(bool value) const {
-    if (is_examined_)
-      *is_examined_ = value;
-  }
 
   errc code_;
   std::shared_ptr<bool> is_examined_; // of a rejection in a procedure
@@ -62,8 +55,9 @@ public:
   }
   /// A procedure means to go on whether or not the call was rejected.
   void ignore() const {
-    if (auto* failure = std::get_if<1>(&content_))
-      failure->set_examined(true);
+    if (auto* failure = std::get_if<1>(&content_);
+        failure && failure->is_examined_)
+      *failure->is_examined_ = true;
   }
   /// `errc::none` after a success.
   errc code() const { return *this ? errc::none : error().code(); }

@@ -65,17 +65,23 @@ public:
     }
     template <class U>
     task<U> await_transform(task<U> other) {
+      other.belongs_to(port);
       return other;
     }
 
     std::coroutine_handle<> parent = std::noop_coroutine();
     std::exception_ptr exception;
+    entities::procedure_port* port = nullptr;
   };
 
   task(task&& other) noexcept : frame_(std::exchange(other.frame_, {})) {}
   ~task() {
     if (frame_)
       frame_.destroy();
+  }
+
+  void belongs_to(entities::procedure_port* port) {
+    frame_.promise().port = port;
   }
 
   /// Runs the task up to its first wait.
@@ -92,8 +98,9 @@ public:
       std::rethrow_exception(promise.exception);
     if (!promise.result)
       throw std::logic_error{"a troupe::task has ended without co_return"};
-    if (!*promise.result) // it was only passed on
-      promise.result->error().set_examined(false);
+    if (promise.port && promise.result->code() == errc::rejected)
+      return call_error{errc::rejected, promise.result->why(),
+                        promise.port->watch_rejection("a task")};
     return std::move(*promise.result);
   }
 

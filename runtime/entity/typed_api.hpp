@@ -238,6 +238,7 @@ private:
   static std::shared_ptr<void> start_procedure(procedure_port& port,
                                                std::string_view request) {
     auto frame = std::make_shared<task<void>>(drive<M>(port, request));
+    frame->belongs_to(&port);
     frame->await_ready();
     return frame;
   }

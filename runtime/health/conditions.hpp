@@ -446,6 +446,10 @@ TROUPE_CONDITION(
     program_mistake, remark,
     "on {node}, entity type {region} probably has a bug: {mistakes}",
     "correct the program");
+TROUPE_CONDITION(views_await_upgrade, remark,
+                 "on {node}, the indexes and mirrors of region {region} do not "
+                 "work before map level 15",
+                 "upgrade all nodes, then: troupectl upgrade finish");
 TROUPE_CONDITION(work_paused, remark,
                  "on {node}, region {region} has paused work",
                  "list the pauses with: troupectl pending {region}");

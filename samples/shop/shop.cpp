@@ -36,6 +36,8 @@ troupe::task<Order> order::on(troupe::context cx, Checkout m) {
     reserve.set_count(item.count());
     reservations.push_back(cx.call<stock>(item.product(), reserve));
   }
+  if (charge.cents() == 0 || charge.cents() > UINT32_MAX)
+    co_return troupe::reject{"the order is empty or too expensive"};
   Place place;
   place.mutable_order()->set_customer(m.customer());
   place.mutable_order()->set_cents(charge.cents());

@@ -157,12 +157,16 @@ private:
   std::vector<workload> workloads_;
 };
 
-void set_up(troupe::node& node) {
+void set_up(const std::string& role, troupe::node& node) {
   node.host<item<plain>>({16});
+  if (role == "transfers")
+    return;
   node.host<item<mirrored>>({16});
   node.host<item<indexed>>({16});
-  node.host<item<large>>({16});
-  node.host<item<wide>>({256});
+  if (role == "pages") {
+    node.host<item<large>>({16});
+    node.host<item<wide>>({256});
+  }
   node.mirror<item<mirrored>>(
       "down", [](auto&) { throw std::runtime_error{"it is down"}; });
 }
@@ -171,21 +175,22 @@ void set_up(troupe::node& node) {
 
 int main(int argc, char** argv) {
   arguments args{argc, argv};
-  with_three_nodes(set_up, [&](troupe::node& node) {
-    comparison all{node, args};
-    auto outstanding = args.count("outstanding", 1024);
-    if (args.role() == "updates") {
-      all.add_updates<plain>(outstanding);
-      all.add_updates<indexed>(outstanding);
-      all.add_updates<mirrored>(outstanding);
-    } else if (auto entities = args.count("entities", 100'000);
-               args.role() == "pages") {
-      all.add_pages<indexed>(entities);
-      all.add_pages<large>(10 * entities);
-      all.add_pages<wide>(entities);
-    } else {
-      all.add_transfers(outstanding);
-    }
-    all.run();
-  });
+  with_three_nodes(std::bind_front(set_up, args.role()),
+                   [&](troupe::node& node) {
+                     comparison all{node, args};
+                     auto outstanding = args.count("outstanding", 1024);
+                     if (args.role() == "updates") {
+                       all.add_updates<plain>(outstanding);
+                       all.add_updates<indexed>(outstanding);
+                       all.add_updates<mirrored>(outstanding);
+                     } else if (auto entities = args.count("entities", 100'000);
+                                args.role() == "pages") {
+                       all.add_pages<indexed>(entities);
+                       all.add_pages<large>(10 * entities);
+                       all.add_pages<wide>(entities);
+                     } else {
+                       all.add_transfers(outstanding);
+                     }
+                     all.run();
+                   });
 }

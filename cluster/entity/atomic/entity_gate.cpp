@@ -35,6 +35,9 @@ std::optional<outcome> entity_gate::run(const batch_item& item) {
 }
 
 std::optional<outcome> entity_gate::enter(const batch_item& item) {
+  if (is_step(item) && data_.holds().is_reserved(item.key))
+    return outcome{
+        errc::overloaded, {}, "a feed or migration is waiting for the entity"};
   // Otherwise a stream of new calls would keep the queue from emptying.
   if (auto earlier =
           data_.holds().has(item.key) ? std::nullopt : queue_of(item.key))
@@ -79,7 +82,11 @@ void entity_gate::take_turn(queue waiting) {
       if (is_blocked() || (count > 1 && context_.budget.is_spent()))
         break;
       auto item = call_in(stored);
-      auto result = data_.holds().has(key) ? check_hold(key) : run(item);
+      auto result = check_hold(key);
+      if (!result && item.kind != item_kind::message)
+        result = results_.check_quota(key);
+      if (!result)
+        result = run(item);
       if (result && item.kind == item_kind::message)
         steps_.conclude(item, *result);
       else if (result)

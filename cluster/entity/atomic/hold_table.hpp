@@ -59,6 +59,22 @@ public:
   const text_map<summary>& keys() const { return keys_; }
   std::size_t bytes() const { return bytes_; }
 
+  /// For feeds and migrations, which try again instead of queueing. If the
+  /// entity is busy, it takes no new transaction for a while. Returns whether
+  /// it is free.
+  bool reserve(std::string_view key, bool is_busy) {
+    std::erase_if(reserved_until_, [&](auto& one) {
+      return one.first == key || one.second <= now;
+    });
+    if (is_busy)
+      reserved_until_.emplace(key, now + std::chrono::seconds{1});
+    return !is_busy;
+  }
+  bool is_reserved(std::string_view key) const {
+    auto found = reserved_until_.find(key);
+    return found != reserved_until_.end() && now < found->second;
+  }
+
   /// As `paged_table::replace`.
   void replace(std::string_view key, record_value before, record_value value) {
     if (auto found = keys_.find(key); found != keys_.end()) {
@@ -83,6 +99,7 @@ private:
   }
 
   text_map<summary> keys_;
+  text_map<uptime> reserved_until_;
   std::size_t bytes_ = 0;
 };
 

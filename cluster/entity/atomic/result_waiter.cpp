@@ -24,7 +24,8 @@ void result_waiter::flush() {
     return;
   std::map<std::pair<std::string_view, partition_id>, numbers> polls;
   for (auto number : std::exchange(unsent_, {}))
-    if (auto found = calls_.find(number); found != calls_.end()) {
+    if (auto found = calls_.find(number);
+        found != calls_.end() && !node_.has_stopped()) {
       auto region = found->second.region;
       auto p = node_.layout_of(region).partition_for_hash(
           entity_hash(table::recorded, found->second.id));

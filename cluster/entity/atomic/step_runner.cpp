@@ -82,8 +82,14 @@ std::optional<outcome> step_runner::run(const batch_item& step) {
                            + " has failed: see the log of its owner";
   if (result.code != errc::none)
     return result;
+  auto output = executor_.save_output();
+  if (output.size() > step_output_bytes_max)
+    return outcome{
+        errc::message_too_large,
+        {},
+        "an entity's output in a transaction may have at most 4 MiB"};
   if (plan.next + 1 < plan.steps.size()) {
-    hold_and_pass_on(step, std::move(plan));
+    hold_and_pass_on(step, std::move(plan), output);
     return std::nullopt;
   }
   executor_.commit(); // the whole transaction is decided
@@ -92,7 +98,8 @@ std::optional<outcome> step_runner::run(const batch_item& step) {
 
 // The hold and the message share a log entry. [INV-TX-2]
 void step_runner::hold_and_pass_on(const batch_item& step,
-                                   transaction_plan plan) {
+                                   transaction_plan plan,
+                                   std::string_view output) {
   TROUPE_ASSERT(!data_.holds().has(step.key),
                 "[INV-TX-3] an entity has two holds");
   auto& own = plan.steps[plan.next];
@@ -116,10 +123,10 @@ void step_runner::hold_and_pass_on(const batch_item& step,
   plan.replies = {};
   for (auto& one : plan.steps)
     one.calls = {};
-  data_.holds().replace(step.key, std::nullopt,
-                        hold{context_.now.wall, message.size(), plan.text(),
-                             caller, executor_.save_output()}
-                            .text());
+  data_.holds().replace(
+      step.key, std::nullopt,
+      hold{context_.now.wall, message.size(), plan.text(), caller, output}
+          .text());
   send(next, prepare_type, std::move(message), step.trace);
 }
 

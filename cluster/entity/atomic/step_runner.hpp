@@ -45,7 +45,8 @@ private:
   bool is_silent(const transaction_plan::step& to) const;
   failure check_way(const transaction_plan& plan);
   destination destination_of(const transaction_plan::step& to) const;
-  void hold_and_pass_on(const batch_item& step, transaction_plan plan);
+  void hold_and_pass_on(const batch_item& step, transaction_plan plan,
+                        std::string_view output);
   /// Empty unless the hold belongs to this `transaction_end`.
   std::string read_hold(std::string_view key, std::string_view end);
 

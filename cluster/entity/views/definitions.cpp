@@ -130,6 +130,24 @@ std::string with_value(std::string prefix, const field_descriptor& field,
               + (names.empty() ? "" : "; it has " + list_of(names)));
 }
 
+// A narrower type would cut the values of queries.
+bool can_hold(const index_type::field& type, const field_descriptor& field) {
+  switch (field.cpp_type()) {
+  case field_descriptor::CPPTYPE_INT32:
+    return type.is_signed && type.digits >= 31;
+  case field_descriptor::CPPTYPE_INT64:
+    return type.is_signed && type.digits >= 63;
+  case field_descriptor::CPPTYPE_UINT32:
+    return type.digits >= 32;
+  case field_descriptor::CPPTYPE_UINT64:
+    return type.digits >= 64;
+  case field_descriptor::CPPTYPE_DOUBLE:
+    return type.digits >= 53;
+  default:
+    return true;
+  }
+}
+
 struct resolved_index {
   proto::ViewDefinition definition;
   std::vector<const field_descriptor*> fields;
@@ -144,14 +162,16 @@ resolved_index resolve_index(const entity_type& type,
   resolved_index out;
   out.definition.set_kind(proto::ViewDefinition::KIND_INDEX);
   out.definition.mutable_name()->assign(index.name);
-  for (auto [name, kind] : index.fields) {
+  for (auto& declared : index.fields) {
+    auto name = declared.name;
     if (name.empty())
       refuse_view("it needs one field name for each type in index_of<...>");
     auto& stored = *out.definition.add_fields();
     auto& field =
         *out.fields.emplace_back(&resolve_field(*state, name, stored));
     stored.set_type(field.type());
-    if (append_default(*stored.mutable_absent(), field) != kind)
+    if (append_default(*stored.mutable_absent(), field) != declared.kind
+        || !can_hold(declared, field))
       refuse_view("the field " + in_quotes(name) + " has the type "
                   + std::string{field.type_name()}
                   + ", which does not match its type in index_of<...>");

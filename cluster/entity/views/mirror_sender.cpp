@@ -66,8 +66,6 @@ std::string mirror_sender::read_rows(view& mirror, progress& at) {
 
 // The time keeps versions rising after a restore, too. [INV-VIEW-6]
 void mirror_sender::send_batch(view& mirror, progress& at) {
-  TROUPE_ASSERT(!data_.window().entries().contains(at.number),
-                "[INV-VIEW-5] a mirror has two batches");
   auto now = context_.now.wall;
   if (at.lanes[at.in].from.empty())
     at.lanes[at.in].sweep_began = now;
@@ -78,6 +76,10 @@ void mirror_sender::send_batch(view& mirror, progress& at) {
   at.first_key = *mirror.unchanged.begin();
   auto version = std::max<std::uint64_t>(mirror.stored.version() + 1,
                                          1000 * now.time_since_epoch().count());
+  TROUPE_ASSERT(context_.own().has(at.first_key),
+                "[INV-VIEW-4] a batch has a key of another partition");
+  TROUPE_ASSERT(version > mirror.stored.version(),
+                "[INV-VIEW-6] the version does not rise");
   mirror.stored.set_version(version);
   views_.save(mirror);
   auto type = mirror_type(mirror.name());
@@ -88,25 +90,20 @@ void mirror_sender::send_batch(view& mirror, progress& at) {
        .queued_at = item_position{{}, data_.next_item_number()}});
 }
 
-bool mirror_sender::finished(sequence number,
+void mirror_sender::finished(sequence number,
                              std::optional<std::string_view> error) {
   auto found = std::ranges::find(mirrors_, number,
                                  [](auto& one) { return one.second.number; });
-  if (found == mirrors_.end() || !outbox_.withdraw(number))
-    return false;
   auto& [id, at] = *found;
   auto& mirror = views_.all().at(id);
-  if (error) {
-    failed(mirror, at, *error);
-    return true;
-  }
+  if (error)
+    return failed(mirror, at, *error);
   for (auto& key : std::exchange(mirror.unchanged, {}))
     views_.set_mark(mirror, at.in, key, false);
   auto& current = at.lanes[at.in];
   current.failures = 0;
   current.rows_max = std::min<std::size_t>(2 * current.rows_max, page_keys_max);
   advance(mirror, at);
-  return true;
 }
 
 void mirror_sender::failed(view& mirror, progress& at, std::string_view error) {
@@ -115,9 +112,14 @@ void mirror_sender::failed(view& mirror, progress& at, std::string_view error) {
   mirror.unchanged.clear();
   mirror.error = for_people(error);
   current.rows_max = (at.rows + 1) / 2;
-  // Halving a full batch takes ten attempts, which should not take long.
-  auto pause = backoff(++current.failures, std::chrono::milliseconds{1},
-                       std::chrono::seconds{10});
+  // An outage looks like a long run of refused keys. Within a sweep, a region
+  // therefore goes on trying 50 keys per second.
+  time longest = std::chrono::seconds{10};
+  if (at.in == changed_keys || at.rows > 1 || !at.next.empty())
+    longest = std::min<time>(longest, std::chrono::milliseconds{20}
+                                          * data_.split.modulus);
+  auto pause =
+      backoff(++current.failures, std::chrono::milliseconds{1}, longest);
   if (at.rows == 1) {
     mirror.error = "key '" + for_people(key, 200) + "': " + mirror.error;
     at.may_have_failed_keys = true;

@@ -28,8 +28,12 @@ public:
   /// The maximum: no mirror has work, or each waits for a result.
   time time_to_work();
   void work();
-  /// Takes the result of an effect. Returns false if it is no mirror's batch.
-  bool finished(sequence number, std::optional<std::string_view> error);
+  bool has_batch(sequence number) const {
+    return std::ranges::any_of(
+        mirrors_, [&](auto& one) { return one.second.number == number; });
+  }
+  /// Takes the result of a batch that has left the window.
+  void finished(sequence number, std::optional<std::string_view> error);
 
 private:
   /// Sweeps over the marks of one `mark_lane`, again and again.

@@ -50,6 +50,8 @@ failure view_builder::obey(const proto::ViewCommand& command) {
     if (one.is_declared != rebuilds)
       continue;
     is_done = true;
+    if (command.is_trial())
+      continue;
     rests_until_.erase(id);
     views_.enter(one, rebuilds && one.is_mirror() ? one.stored.PHASE_BUILDING
                                                   : one.stored.PHASE_DROPPING);
@@ -77,6 +79,8 @@ failure view_builder::begin_migration(const proto::ViewCommand& command) {
     return {errc::conflict,
             "the region has 256 views and migrations: drop some",
             {}};
+  if (is_new && command.is_trial())
+    return {};
   auto& one = is_new ? views_.add(wanted) : found->second;
   if (one.is_dropping())
     return {
@@ -85,7 +89,7 @@ failure view_builder::begin_migration(const proto::ViewCommand& command) {
       known.type() != wanted.type() || known.payload() != wanted.payload())
     return {
         errc::conflict, "a migration with this name has another message", {}};
-  if (is_new || command.has_rate()) {
+  if (is_new || (command.has_rate() && !command.is_trial())) {
     one.stored.set_rate(command.has_rate() ? command.rate()
                                            : migration_rate_default);
     views_.save(one);
@@ -106,8 +110,8 @@ view* view_builder::next_pass() {
 }
 
 auto view_builder::time_to_work() -> time {
-  if (needs_adoption())
-    return {};
+  if (!has_adopted_) // nothing announces a higher map level
+    return needs_adoption() ? time{} : std::chrono::seconds{1};
   auto* next = next_pass();
   return next ? rests_until_[next->id] - context_.now.steady : time::max();
 }
@@ -135,15 +139,22 @@ void view_builder::work() {
     rests_until_.erase(id);
 }
 
-auto view_builder::read_states(const view& one, std::size_t count_max)
-    -> state_page {
+// A pass has an end, because new keys could arrive faster than it proceeds.
+auto view_builder::read_states(view& one, std::size_t count_max) -> state_page {
   state_page page;
   std::size_t bytes = 0;
-  data_.states().scan(one.stored.position(), {}, [&](auto key, auto state) {
-    page.emplace_back(key, one.is_index() ? state : "");
-    bytes += state.size();
-    return page.size() < count_max && bytes < batch_bytes_max;
-  });
+  auto set_end = [&](std::string_view greatest, std::string_view) {
+    one.stored.mutable_end()->assign(greatest).push_back('\0');
+    return false;
+  };
+  if (one.stored.end().empty())
+    data_.states().scan({}, {}, set_end, scan_order::descending);
+  data_.states().scan(
+      one.stored.position(), one.stored.end(), [&](auto key, auto state) {
+        page.emplace_back(key, one.is_index() ? state : "");
+        bytes += state.size();
+        return page.size() < count_max && bytes < batch_bytes_max;
+      });
   return page;
 }
 
@@ -179,8 +190,12 @@ auto view_builder::migrate_page(view& one) -> time {
   time rest{};
   for (auto& [key, unused] : page) {
     if (context_.own().has(key)) {
-      if (data_.holds().has(key))
+      if (auto& holds = data_.holds(); !holds.reserve(key, holds.has(key))) {
+        if (holds.is_overdue(holds.keys().at(key)))
+          one.error =
+              "a transaction holds the key '" + for_people(key, 200) + "'";
         return rest + 10ms;
+      }
       auto result = executor_.call(
           {.key = key, .type = message.type(), .payload = message.payload()},
           executor_.handler_for(item_kind::message, message.type()));

@@ -43,7 +43,7 @@ private:
   void add_declared();
   failure begin_migration(const proto::ViewCommand& command);
   view* next_pass();
-  state_page read_states(const view& one, std::size_t count_max);
+  state_page read_states(view& one, std::size_t count_max);
   void build_page(view& one);
   time migrate_page(view& one);
   void drop_page(view& one);

@@ -7,6 +7,7 @@ namespace troupe::entities {
 namespace {
 
 /// Sends a ViewCommand to all partitions at once, and adds up their reports.
+/// A trial precedes a change, so that a refusal means that nothing has changed.
 class view_procedure {
 public:
   explicit view_procedure(procedure_port& port) : port_(port) {}
@@ -19,11 +20,8 @@ public:
     if (command_.view().payload().size() > migration_bytes_max)
       throw std::invalid_argument{
           "the message of a migration may have at most 4 KiB"};
-    await_layout(port_, [this](key_layout layout) {
-      open_ = layout.count;
-      for (partition_id p = 0; p < layout.count; ++p)
-        ask(p, layout.modulus_of(p));
-    });
+    command_.set_is_trial(changes());
+    await_layout(port_, [this](key_layout) { ask_all(); });
   } catch (const std::invalid_argument& error) {
     port_.finish({errc::malformed_message, {}, error.what()});
   }
@@ -31,6 +29,14 @@ public:
 private:
   bool changes() const {
     return command_.action() != command_.ACTION_UNSPECIFIED;
+  }
+
+  void ask_all() {
+    auto layout = port_.layout();
+    open_ = layout.count;
+    sum_.Clear();
+    for (partition_id p = 0; p < layout.count; ++p)
+      ask(p, layout.modulus_of(p));
   }
 
   void ask(partition_id partition, std::uint32_t modulus) {
@@ -60,6 +66,10 @@ private:
     add_report(sum_, part);
     if (--open_ > 0)
       return;
+    if (command_.is_trial()) {
+      command_.clear_is_trial();
+      return ask_all();
+    }
     if (changes() && sum_.views().empty() && sum_.missed().empty())
       return port_.finish(
           {errc::conflict,

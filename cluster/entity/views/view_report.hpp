@@ -10,7 +10,8 @@ inline constexpr std::string_view views_need_level =
     "indexes, mirrors and migrations need map level 15: upgrade all nodes, "
     "then run troupectl upgrade finish";
 
-/// A mirror obeys a pause of all effects, and a migration a rate of 0.
+/// A mirror obeys a pause of all effects, and a migration a pause of all timers
+/// or a rate of 0.
 bool is_paused(const store& data, const view& one);
 
 /// An operator may want to know more than that the views exist.

@@ -34,6 +34,7 @@ view& view_table::add(const proto::ViewDefinition& definition) {
 void view_table::enter(view& one, proto::StoredView::Phase phase) {
   one.stored.set_phase(phase);
   one.stored.clear_position();
+  one.stored.clear_end();
   if (one.is_building())
     one.stored.clear_visited();
   save(one);
@@ -66,7 +67,7 @@ void view_table::update(std::string_view key, record_value before,
   for (auto* one : maintained_)
     if (one->is_mirror())
       set_mark(*one, changed_keys, key, true);
-    else if (one->is_complete() || key < one->stored.position()) // [INV-VIEW-1]
+    else if (one->is_complete() || one->is_outside_pass(key)) // [INV-VIEW-1]
       update_index(*one, key, before, after);
 }
 

@@ -30,6 +30,10 @@ struct view {
   bool is_migration() const { return !is_index() && !is_mirror(); }
   bool is_building() const { return stored.phase() == stored.PHASE_BUILDING; }
   bool is_complete() const { return stored.phase() == stored.PHASE_COMPLETE; }
+  bool is_outside_pass(std::string_view key) const {
+    return key < stored.position()
+           || (!stored.end().empty() && key >= stored.end());
+  }
   bool is_dropping() const { return stored.phase() == stored.PHASE_DROPPING; }
 };
 

@@ -53,10 +53,12 @@ std::string show_views(bool colours, const json& report) {
 
 // Empty if no view is left to wait for.
 std::string unfinished_views(const json& report, const std::string& name) {
+  if (!rows_of(report, "missed").empty())
+    return "some partitions do not answer";
   std::string text;
   for (auto& x : rows_of(report, "views"))
     if (auto state = text_of(x, "state");
-        (name.empty() ? state != "undeclared" : text_of(x, "name") == name)
+        (name.empty() || text_of(x, "name") == name) && state != "undeclared"
         && (state != "complete" || number_of(x, "lag_ms") > 1000))
       text += (text.empty() ? "" : "; ") + text_of(x, "name") + ": " + state
               + ", " + text_of(x, "visited") + " visited, " + view_detail(x)

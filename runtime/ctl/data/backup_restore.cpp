@@ -71,7 +71,7 @@ private:
         notices_.push_back(held_work_notice(with_, saved.name()));
     for (auto& saved : files_.manifest.regions())
       if (saved.has_growth())
-        note_mirrors(saved.name());
+        note_views(saved.name());
     for (auto& one : feeds_)
       notices_.push_back(one.notice(with_));
   } catch (failure& error) {
@@ -80,7 +80,7 @@ private:
     throw;
   }
 
-  void note_mirrors(const std::string& region) try {
+  void note_views(const std::string& region) try {
     auto report =
         with_.get("/v1/regions/" + http::percent_encode(region) + "/views");
     for (auto& one : rows_of(report, "views"))
@@ -89,6 +89,11 @@ private:
                            + " may have newer data than the backup: empty it, "
                              "then run: troupectl views "
                            + region + " --rebuild " + name);
+      else if (text_of(one, "kind") == "migration"
+               && text_of(one, "state") != "complete")
+        notices_.push_back(
+            "the migration " + name + " continues with the timers of " + region
+            + "; to end it: troupectl views " + region + " --drop " + name);
   } catch (const failure&) { // this node does not know the entity type
     notices_.push_back(
         "if region " + region

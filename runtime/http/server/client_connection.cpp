@@ -240,9 +240,11 @@ private:
     advance();
   }
 
+  bool is_busy() const { return requests_->open() > 0 || input_.size() > 0; }
+
   void await_tick() {
     auto due = next_heartbeat_;
-    if (requests_->open() > 0 || input_.size() > 0)
+    if (is_busy())
       due = std::min(due, steady::now() + protocol::busy_heartbeat_period);
     if (due >= next_tick_)
       return;
@@ -266,8 +268,7 @@ private:
     if (stage_ < stage::refusing)
       check_caller();
     leave_if_stranded();
-    if (auto now = steady::now();
-        now >= next_heartbeat_ || requests_->open() > 0) {
+    if (auto now = steady::now(); now >= next_heartbeat_ || is_busy()) {
       is_heartbeat_due_ = true;
       next_heartbeat_ = now + protocol::heartbeat_period;
     }

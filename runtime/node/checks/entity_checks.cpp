@@ -21,6 +21,8 @@ static void check_totals(const std::string& node, const std::string& region,
     quoting(add<entities_held>(found, node, sum.overdue_holds, region), quote,
             region)
         .what += ", such as " + quote;
+  if (sum.views_await_level)
+    add<views_await_upgrade>(found, node, region);
   if (sum.parked_entities > 0)
     add<messages_parked>(found, node, region, sum.parked_entities);
   if (sum.oldest_message > overdue_after)

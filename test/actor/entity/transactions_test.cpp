@@ -29,7 +29,10 @@ struct foreman : troupe::entity<foreman, Record> {
     auto result = co_await cx.call<recorder>("k", refused);
     if (m.id() > 0)
       result.ignore();
+    if (m.id() > 1)
+      result = co_await refuse();
   }
+  static troupe::task<Count> refuse() { co_return troupe::reject{"no"}; }
   void on(const Book&) const {
     state(first).contains(static_cast<int>(state(second).size()));
   }
@@ -158,6 +161,11 @@ TEST_CASE("run_until_idle: it fails for silent mistakes", "[actor][entity]") {
     CHECK_THROWS_WITH(
         c.run_until_idle(),
         has_text("without examining the rejection of probe.Step"));
+  }
+  SECTION("the same of a task") {
+    deliberate.set_id(2);
+    REQUIRE(c.call<foreman>("k", deliberate).get());
+    CHECK_THROWS_WITH(c.run_until_idle(), has_text("rejection of a task"));
   }
   SECTION("two maps with one name") {
     REQUIRE(c.call<foreman>("k", Book{}).get());

@@ -88,6 +88,7 @@ TEST_CASE("indexes: random bytes are read as protobuf reads them",
 }
 
 TEST_CASE("indexes: a wrong declaration names its mistake", "[sim][entity]") {
+  CHECK_THROWS(define_indexes(type_with<int>({"narrow", {"rank"}})));
   for (auto [field, text] : {std::pair{"ownr", "no field 'ownr'; it has owner"},
                              {"rank", "has the type sint64"},
                              {"tags", "is a repeated field"},

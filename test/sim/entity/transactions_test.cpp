@@ -265,7 +265,32 @@ TEST_CASE_METHOD(three_parties,
   broken_handlers broken;
   for (auto& key : keys)
     REQUIRE(w.call<recorder>(key, step(2, {key})).get());
+  REQUIRE(w.host_of(keys[0]).data().queues().total_of().parked_queues == 1);
   CHECK(transaction(keys).get());
+}
+
+TEST_CASE_METHOD(three_parties,
+                 "transactions: a series of them lets a feed's message through",
+                 "[sim][entity]") {
+  bool has_run = false;
+  for (int i = 0; i < 200 && !has_run; ++i) {
+    transaction(keys).then([](auto) {});
+    w.run_round(1ms);
+    if (i > 5)
+      has_run = w.host_of(keys[0]).run_single(keys[0], "probe.Read", {}).code
+                == troupe::errc::none;
+  }
+  CHECK(has_run);
+}
+
+TEST_CASE_METHOD(three_parties, "transactions: a hold has a bounded size",
+                 "[sim][entity]") {
+  auto large = step(1, {"far"});
+  large.set_note_bytes(1'000'000);
+  std::vector parts(5, call_to(keys[0], large));
+  parts.push_back(call_to(keys[1], step(2)));
+  CHECK(troupe::pending_call<void>{caller, atomic_call(parts)}.get().code()
+        == troupe::errc::message_too_large);
 }
 
 TEST_CASE_METHOD(three_parties,

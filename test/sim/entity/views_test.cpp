@@ -272,14 +272,14 @@ TEST_CASE("mirrors: hot and refused keys hold up no other [INV-VIEW-5]",
   for (unsigned i = 0; i < 30; ++i)
     keys.insert(key_in(0, i));
   for (int i = 0; auto& key : keys)
-    c.w.call<article>(key, article_of(++i % 3 == 0 ? "poison" : "", 0))
+    c.w.call<article>(key, article_of(++i > 3 && i < 24 ? "poison" : "", 0))
         .then([](auto) {});
-  for (int i = 0; i < 1000; ++i)
+  for (int i = 0; i < 2000; ++i)
     REQUIRE(
         c.w.call<article>(*keys.begin(), article_of(std::string(30, 'h'), i))
             .get());
   c.run_for(1);
-  CHECK(c.copy.size() == 20);
+  CHECK(c.copy.size() == 10);
   c.fate = [](auto&) { return effect_fate::succeeds; };
   c.late.clear();
   c.audit();

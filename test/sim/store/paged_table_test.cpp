@@ -8,6 +8,22 @@
 
 using namespace troupe;
 
+// In ascending order, whichever order the scan has.
+static auto scanned(entities::store& data, const std::string& from,
+                    const std::string& until, bool descends) {
+  std::deque<std::pair<const std::string, std::string>> found;
+  data.states().scan(
+      from, until,
+      [&](auto key, auto value) {
+        descends ? found.emplace_front(key, value)
+                 : found.emplace_back(key, value);
+        return true;
+      },
+      descends ? entities::scan_order::descending
+               : entities::scan_order::ascending);
+  return found;
+}
+
 TEST_CASE("paged table: it equals a std::map while the store lags") {
   std::minstd_rand random{1};
   test::stored_partition stored;
@@ -35,11 +51,7 @@ TEST_CASE("paged table: it equals a std::map while the store lags") {
     key = any_key();
     REQUIRE(data.states().find(key).value_or("none")
             == (expected.contains(key) ? expected[key] : "none"));
-    std::vector<std::pair<const std::string, std::string>> found;
-    data.states().scan(key, {}, [&](auto name, auto value) {
-      found.emplace_back(name, value);
-      return true;
-    });
+    auto found = scanned(data, key, {}, step % 2 == 0);
     REQUIRE(std::equal(found.begin(), found.end(), expected.lower_bound(key),
                        expected.end()));
   }
@@ -67,12 +79,9 @@ TEST_CASE("paged table: scans jump over erased ranges, and find new records in "
       else if (expected.erase(key) == 1)
         data.states().write(key, std::nullopt);
     auto from = key_of(random() % 300), until = key_of(300 + random() % 300);
-    std::vector<std::string> found;
-    data.states().scan(from, until, [&](auto name, auto) {
-      found.emplace_back(name);
-      return true;
-    });
+    auto found = scanned(data, from, until, step % 2 == 0);
     REQUIRE(std::equal(found.begin(), found.end(), expected.lower_bound(from),
-                       expected.lower_bound(until)));
+                       expected.lower_bound(until),
+                       [](auto& x, auto& key) { return x.first == key; }));
   }
 }
