@@ -178,8 +178,8 @@ result<void> identity_file::store(const identity& what) const {
     return refusal{errc::invalid, "a node's name is at most 255 bytes without "
                                   "control characters; choose another"};
   auto ok = replace_file(lock_->fs(), path_, encode(what));
-  if (!ok && ok.error().code == errc::no_space
-      && use_reserve(lock_->fs(), lock_->directory() + "/raft"))
+  while (!ok && ok.error().code == errc::no_space
+         && use_part_of_reserve(lock_->fs(), lock_->directory() + "/raft"))
     ok = replace_file(lock_->fs(), path_, encode(what));
   if (!ok)
     return ok;

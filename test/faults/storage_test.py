@@ -143,9 +143,11 @@ class Storage(LedgerCase):
         subprocess.run(["cp", "/dev/zero", disk / "ballast"], stderr=subprocess.DEVNULL)
         self.eventually(lambda: "disk full" in self.events() and all(
             self.send(f"probe{i}", "Write")[0] == 200 for i in range(40)))
-        self.kill(3)
-        self.start(3)
-        self.eventually(lambda: self.request("/readyz", via=3)[0] == 200)
+        for more in "ab":  # another process takes whatever becomes free
+            self.kill(3)
+            subprocess.run(["cp", "/dev/zero", disk / more], stderr=subprocess.DEVNULL)
+            self.start(3)
+            self.eventually(lambda: self.request("/readyz", via=3)[0] == 200)
         (disk / "ballast").unlink()
         self.await_health()
         self.kill(1)

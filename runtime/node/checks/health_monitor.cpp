@@ -83,6 +83,11 @@ void health_monitor::check_cluster() {
   std::lock_guard guard{cluster_checks_};
   auto found = health::check_cluster(view_);
   check_links(found);
+  if (has_lost_quorum_) // this node may be the one that is cut off
+    std::erase_if(found, [](auto& one) {
+      return one.id == health::commits_blocked.id
+             || one.id == health::replies_blocked.id;
+    });
   auto state = node_.map.state();
   auto& settings = node_.options.settings;
   if (state.joined)
