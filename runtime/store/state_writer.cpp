@@ -19,7 +19,10 @@ void write_entries(record_store& to, partition_key key,
   std::unordered_map<record_name, record_value, decltype(hash)> last;
   each_field(state, [&](auto& field) {
     each_write_in(field, [&](auto in, auto name, auto value) {
-      last[{in, name}] = value;
+      // An outbox entry is written once, so the store need not see a
+      // short-lived one.
+      if (value || in != entities::table::outbox || last.erase({in, name}) == 0)
+        last[{in, name}] = value;
     });
   });
   std::vector<change> changes;
