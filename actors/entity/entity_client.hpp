@@ -11,9 +11,9 @@
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/entity/partition_requester.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/cluster/entity/atomic/result_waiter.hpp>
 #include <troupe/cluster/entity/dispatcher.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
+#include <troupe/cluster/entity/result_waiter.hpp>
 
 namespace troupe::entities {
 

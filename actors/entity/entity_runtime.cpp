@@ -16,9 +16,9 @@
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/executor.hpp>
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/mirror_batch.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/mirror_batch.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
 namespace troupe::entities {
 

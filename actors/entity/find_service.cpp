@@ -1,6 +1,6 @@
 #include <troupe/actors/entity/find_service.hpp>
 
-#include <troupe/cluster/entity/views/index_pages.hpp>
+#include <troupe/cluster/entity/index_pages.hpp>
 
 namespace troupe::entities {
 

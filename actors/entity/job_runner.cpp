@@ -11,7 +11,7 @@
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/views/mirror_batch.hpp>
+#include <troupe/cluster/entity/mirror_batch.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/trace/span.hpp>
 

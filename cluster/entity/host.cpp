@@ -6,7 +6,7 @@
 
 #include <troupe/cluster/entity/client_session.hpp>
 #include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/views/index_pages.hpp>
+#include <troupe/cluster/entity/index_pages.hpp>
 
 namespace troupe::entities {
 

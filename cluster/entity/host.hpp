@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include <troupe/cluster/entity/mirror_sender.hpp>
 #include <troupe/cluster/entity/scheduler.hpp>
 #include <troupe/cluster/entity/split_pacer.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/entity/survey.hpp>
-#include <troupe/cluster/entity/views/mirror_sender.hpp>
-#include <troupe/cluster/entity/views/view_builder.hpp>
+#include <troupe/cluster/entity/view_builder.hpp>
 
 namespace troupe::entities {
 

@@ -5,7 +5,7 @@
 #include <troupe/cluster/entity/host.hpp>
 #include <troupe/cluster/entity/pages.hpp>
 #include <troupe/cluster/entity/pending_walk.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/ordered_keys.hpp>
-#include <troupe/cluster/entity/views/view_keys.hpp>
+#include <troupe/cluster/entity/view_keys.hpp>
 #include <troupe/cluster/entity/write_format.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/cluster/entity/atomic/entity_gate.hpp>
+#include <troupe/cluster/entity/entity_gate.hpp>
 #include <troupe/cluster/entity/timer_runner.hpp>
 
 namespace troupe::entities {

@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include <troupe/cluster/entity/atomic/hold_table.hpp>
 #include <troupe/cluster/entity/client_table.hpp>
+#include <troupe/cluster/entity/hold_table.hpp>
 #include <troupe/cluster/entity/outbox_window.hpp>
 #include <troupe/cluster/entity/pause_list.hpp>
 #include <troupe/cluster/entity/queue_table.hpp>
 #include <troupe/cluster/entity/reply_table.hpp>
 #include <troupe/cluster/entity/timer_table.hpp>
-#include <troupe/cluster/entity/views/view_table.hpp>
+#include <troupe/cluster/entity/view_table.hpp>
 #include <troupe/cluster/entity/watch_table.hpp>
 
 namespace troupe::entities {

@@ -1,5 +1,5 @@
 #include <troupe/cluster/entity/survey.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <string_view>
 
-#include <troupe/cluster/entity/atomic/deferral.hpp>
 #include <troupe/cluster/entity/call.hpp>
+#include <troupe/cluster/entity/deferral.hpp>
 #include <troupe/proto/client.pb.h>
 
 /// The parts of the client protocol that nodes and clients share. See

@@ -14,8 +14,10 @@
  * @typedef {{}} Empty
  * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
  *   effects:EntityItem[], parked:EntityItem[], parked_count:number, attempts:number,
- *   last_error:string|null, waiting_count?:number, unsent_count?:number,
- *   effect_count?:number}} Entity
+ *   last_error:string|null, waiting_count?:number, unsent_count?:number, effect_count?:number,
+ *   hold?:EntityHold}} Entity
+ * @typedef {{region:string, key:string}} EntityAddress
+ * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[]}} EntityHold
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
@@ -33,6 +35,8 @@
  * @typedef {{healthy:boolean, problems:Problem[], quorum:boolean, age_ms:number,
  *   has_map?:boolean}} Health
  * @typedef {{records:number}} Imported
+ * @typedef {{name:string, fields:string[]}} Index
+ * @typedef {{key:string, value:unknown, detail?:string}} KeyedValue
  * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[]}} Load
  * @typedef {{node:string|null, calls_per_second:number, busy:number, region?:string,
  *   partition?:number, stored_bytes?:number, key?:string}} LoadRow
@@ -86,7 +90,7 @@
  * @typedef {{regions:RegionSummary[], quorum:boolean, age_ms:number, has_map?:boolean}} RegionList
  * @typedef {{region:string, nodes:string[], owners:number[], stages:string}} RegionMap
  * @typedef {{region:string, kind:string, state:string|null, messages:Method[],
- *   types:Record<string,TypeDefinition>}} RegionSchema
+ *   types:Record<string,TypeDefinition>, indexes?:Index[]}} RegionSchema
  * @typedef {{partitions:number, strategy:string, strategy_options:Record<string,string>,
  *   roles:string[], keep_running:boolean, overrun:string, durability:string,
  *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings
@@ -105,6 +109,10 @@
  *   age_ms:number, has_map?:boolean}} Status
  * @typedef {{fields?:Field[], values?:string[]}} TypeDefinition
  * @typedef {{map_version:number}} UpgradeFinished
+ * @typedef {{entries:KeyedValue[], next:string|null}} ValuePage
+ * @typedef {{name:string, kind:string, state:string, complete_partitions:number, visited:number,
+ *   entries?:number, unsent?:number, lag_ms?:number, rejected?:number, error?:string}} View
+ * @typedef {{views:View[], partitions:number, missed:number[]}} ViewList
  */
 
 export {};

@@ -10,7 +10,8 @@ const TONES = {complete: 'good', in_progress: 'info', failing: 'bad'};
 /** @param {import('./types.js').View} view */
 function detail({entries, unsent, lag_ms: lag, rejected}) {
   if (lag != null) return `${format.count(unsent)} unsent, lag ${format.duration(lag)}`;
-  return entries == null ? `${format.count(rejected)} rejected` : `${format.count(entries)} entries`;
+  return entries == null
+    ? `${format.count(rejected)} rejected` : `${format.count(entries)} entries`;
 }
 
 /** @param {string} region */

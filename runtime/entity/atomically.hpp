@@ -3,7 +3,7 @@
 #include <tuple>
 #include <vector>
 
-#include <troupe/cluster/entity/atomic/plan.hpp>
+#include <troupe/cluster/entity/transaction_plan.hpp>
 #include <troupe/runtime/entity/pending_call.hpp>
 
 namespace troupe {

@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import unittest
+from typing import Any
 
 from harness import BUILD, ClusterCase, quick
 
@@ -15,28 +16,28 @@ REGION = "/v1/regions/article"
 class Catalog(ClusterCase):
     program = [str(BUILD / "test/entity/entity_node")]
 
-    def fill(self, nodes=1, **app):
-        self.found(nodes, articles=4, **app)
+    def fill(self, **app: Any) -> None:
+        self.found(1, articles=4, **app)
         self.client = self.enterContext(troupe.Client(f"{self.host}:8101"))
         for i in range(12):
             self.put(str(i), owner="é&=" if i % 2 else "", rank=i, tags=["", "a", "b"])
 
-    def put(self, key, **fields):
+    def put(self, key: str, **fields: Any) -> None:
         self.client.call("article", key, "probe.Article", fields)
 
-    def keys(self, *words):
+    def keys(self, *words: Any) -> list[str]:
         return [line.split(" ")[0] for line in self.ctl(*words).splitlines()]
 
-    def view(self, name):
+    def view(self, name: str) -> Any:
         views = self.get(REGION + "/views")["views"]
         return next((one for one in views if one["name"] == name), None)
 
     @quick
-    def test_indexes_and_maps_are_read_in_pages(self):
+    def test_indexes_and_maps_are_read_in_pages(self) -> None:
         self.fill()
         self.kill(1)
         self.start(1)
-        query = dict(below=9, descending=True, limit=3)
+        query: Any = dict(below=9, descending=True, limit=3)
         page = self.client.find("article", "by_owner", "é&=", **query)
         self.assertEqual([state["rank"] for _, state in page.entries], [7, 5, 3])
         page = self.client.find("article", "by_owner", "é&=", cursor=page.next, **query)
@@ -56,7 +57,7 @@ class Catalog(ClusterCase):
                          {"entries": [{"key": "", "value": {}}], "next": None})
 
     @quick
-    def test_a_migration_pauses_stalls_and_finishes(self):
+    def test_a_migration_pauses_stalls_and_finishes(self) -> None:
         self.fill(sender=True)
         self.put("5", owner="poison")
         migrate = "migrate", "article", "first", "probe.Migrate"
@@ -71,7 +72,7 @@ class Catalog(ClusterCase):
         self.ctl("views", "article", "--drop", "first", "--wait")
         self.assertIsNone(self.view("first"))
 
-    def test_a_mirror_is_reported_rebuilt_and_dropped(self):
+    def test_a_mirror_is_reported_rebuilt_and_dropped(self) -> None:
         (self.folder / "outage").touch()
         self.fill(mirror=True)
         self.eventually(lambda: "the destination is down" in self.health())
@@ -92,7 +93,7 @@ class Catalog(ClusterCase):
         self.ctl("views", "article", "--drop", "copy", "--wait")
         self.assertIsNone(self.view("copy"))
 
-    def test_a_find_needs_the_role_data(self):
+    def test_a_find_needs_the_role_data(self) -> None:
         self.allow(root='roles = ["admin"]', app='roles = ["send"]')
         self.found(1, 'http.access = "access.toml"', articles=1)
         with troupe.Client(f"{self.host}:8101", token="app") as client:

@@ -137,7 +137,7 @@ class Storage(LedgerCase):
         if subprocess.run(["mount", "-t", "tmpfs", "-osize=600m", "none", disk],
                           stderr=subprocess.DEVNULL).returncode != 0:
             self.skipTest("this machine allows no mounts")
-        self.addCleanup(subprocess.run, ["umount", "-l", disk])
+        self.addCleanup(subprocess.call, ["umount", "-l", disk])
         self.found(3)
         expected = self.fill(100)
         subprocess.run(["cp", "/dev/zero", disk / "ballast"], stderr=subprocess.DEVNULL)

@@ -154,35 +154,35 @@ set(serial "*strictly serializable*")
 mutant(view_ignores_erasure sim_entity cluster/entity/transaction.cpp
   "data_.replace_state(key, stored_, std::nullopt)"
   "data_.states().replace(key, stored_, std::nullopt)" ${views})
-mutant(view_pass_misses_changes sim_entity cluster/entity/views/view_table.cpp
+mutant(view_pass_misses_changes sim_entity cluster/entity/view_table.cpp
   "one->is_outside_pass(key)" "false" ${views})
 # INV-VIEW-2
-mutant(view_needs_its_program sim_entity cluster/entity/views/view_table.cpp
+mutant(view_needs_its_program sim_entity cluster/entity/view_table.cpp
   "    if (one->is_mirror())"
   "    if (!one->is_declared) continue; else if (one->is_mirror())" ${views})
 mutant(view_is_not_inherited sim_entity cluster/entity/store_format.cpp
   "views_.write_for_child(to);" "" ${views})
 # INV-VIEW-3
-mutant(index_answers_while_it_is_built sim_entity cluster/entity/views/index_pages.cpp
+mutant(index_answers_while_it_is_built sim_entity cluster/entity/index_pages.cpp
   "found->second.is_complete()" "true" ${views})
-mutant(index_answers_for_foreign_keys sim_entity cluster/entity/views/index_pages.cpp
+mutant(index_answers_for_foreign_keys sim_entity cluster/entity/index_pages.cpp
   "!own.has(key)" "false" ${views})
-mutant(index_page_has_gaps sim_entity cluster/entity/views/index_pages.cpp
+mutant(index_page_has_gaps sim_entity cluster/entity/index_pages.cpp
   "!precedes(query, row.first, out.page.next())" "false" ${views})
 # INV-VIEW-4
-mutant(mirror_misses_a_change_in_flight sim_entity cluster/entity/views/view_table.cpp
+mutant(mirror_misses_a_change_in_flight sim_entity cluster/entity/view_table.cpp
   "mirror.unchanged.erase(found);" ";" ${views})
 # INV-VIEW-5
-mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/views/mirror_sender.cpp
+mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/mirror_sender.cpp
   "current.from = at.next;" "" "*hot and refused keys*")
 # INV-VIEW-6
-mutant(mirror_forgets_its_version sim_entity cluster/entity/views/mirror_sender.cpp
+mutant(mirror_forgets_its_version sim_entity cluster/entity/mirror_sender.cpp
   "mirror.stored.set_version(version);" "" ${views})
 # INV-VIEW-7
-mutant(pass_does_not_log_its_position sim_entity cluster/entity/views/view_builder.cpp
+mutant(pass_does_not_log_its_position sim_entity cluster/entity/view_builder.cpp
   "views_.save(*next);" "" ${views})
 # INV-TX-1
-mutant(steps_descend sim_entity cluster/entity/atomic/plan.cpp
+mutant(steps_descend sim_entity cluster/entity/transaction_plan.cpp
   "plan.steps.push_back(" "plan.steps.insert(plan.steps.begin(), " ${serial})
 # INV-TX-2
 mutant(hold_loses_its_messages sim_entity cluster/entity/executor.cpp
@@ -196,18 +196,18 @@ mutant(call_passes_a_hold sim_entity cluster/entity/host.cpp
 mutant(timer_passes_a_hold sim_entity cluster/entity/timer_runner.cpp
   "!data_.holds().has(key)" "true" ${serial})
 # INV-TX-4
-mutant(any_finish_ends_a_hold sim_entity cluster/entity/atomic/step_runner.cpp
+mutant(any_finish_ends_a_hold sim_entity cluster/entity/step_runner.cpp
   "is_meant ? *stored" "stored ? *stored" ${serial})
 # INV-TX-5
 mutant(step_waits_in_the_inbox sim_entity cluster/entity/host.cpp
   "is_transaction_type(item.type)"
   "is_transaction_type(item.type) && !data_.queues().inbox_of(item.key)" "*pass parked messages*")
 # INV-TX-6
-mutant(pending_key_is_not_recorded sim_entity cluster/entity/atomic/call_results.cpp
+mutant(pending_key_is_not_recorded sim_entity cluster/entity/call_results.cpp
   "!is_deferral_key(call.idempotency_key)" "false" ${serial})
 # INV-TX-7
-mutant(step_waits_behind_an_old_hold sim_entity cluster/entity/atomic/entity_gate.cpp
+mutant(step_waits_behind_an_old_hold sim_entity cluster/entity/entity_gate.cpp
   "!holds.is_overdue(found->second)" "true" "*a silent partition*")
 # INV-TX-8
-mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/atomic/entity_gate.cpp
+mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/entity_gate.cpp
   "return is_found;" "return false;" ${serial})

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any
 
 from databases import PostgreSQL
 
@@ -22,7 +23,7 @@ end $$"""
 SCRIPT = "\\set a random(1, 65536)\n\\set b random(1, 65536)\nselect transfer(:a, :b);"
 
 
-def compare(build: str, server: PostgreSQL, script: Path) -> None:
+def compare(build: str, server: Any, script: Path) -> None:
     for clients in 8, 16, 32, 64:
         report = subprocess.check_output(
             [f"{server.programs}/pgbench", *server.to, "-n", "-Mprepared", "-j2", "-T3",

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <troupe/cluster/entity/atomic/result_waiter.hpp>
-#include <troupe/cluster/entity/views/index_pages.hpp>
+#include <troupe/cluster/entity/index_pages.hpp>
+#include <troupe/cluster/entity/result_waiter.hpp>
 
 #include "world.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <test/catch.hpp>
 #include <test/entity_catalog.hpp>
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/index_values.hpp>
+#include <troupe/cluster/entity/index_values.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
 
 namespace probe {
 

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/atomic/entity_gate.hpp>
+#include <troupe/cluster/entity/entity_gate.hpp>
 
 namespace troupe::entities {
 

@@ -1,8 +1,8 @@
-#include <troupe/cluster/entity/views/mirror_sender.hpp>
+#include <troupe/cluster/entity/mirror_sender.hpp>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/entity/views/mirror_batch.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/mirror_batch.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/atomic/step_runner.hpp>
+#include <troupe/cluster/entity/step_runner.hpp>
 
 #include <troupe/cluster/assert.hpp>
 

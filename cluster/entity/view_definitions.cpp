@@ -1,11 +1,11 @@
-#include <troupe/cluster/entity/views/definitions.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
 
 #include <google/protobuf/descriptor.h>
 
 #include <troupe/cluster/entity/hex_text.hpp>
+#include <troupe/cluster/entity/index_values.hpp>
 #include <troupe/cluster/entity/records.hpp>
-#include <troupe/cluster/entity/views/index_values.hpp>
-#include <troupe/cluster/entity/views/view_keys.hpp>
+#include <troupe/cluster/entity/view_keys.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {

@@ -1,8 +1,8 @@
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/hex_text.hpp>
+#include <troupe/cluster/entity/index_pages.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/index_pages.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
 
 namespace troupe::entities {
 

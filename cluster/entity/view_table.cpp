@@ -1,8 +1,8 @@
-#include <troupe/cluster/entity/views/view_table.hpp>
+#include <troupe/cluster/entity/view_table.hpp>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/index_values.hpp>
+#include <troupe/cluster/entity/index_values.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
 
 namespace troupe::entities {
 

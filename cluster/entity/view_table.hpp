@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/paged_table.hpp>
-#include <troupe/cluster/entity/views/view_keys.hpp>
+#include <troupe/cluster/entity/view_keys.hpp>
 #include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
@@ -40,7 +40,7 @@ struct view {
 /// The views of one partition, with their entries and marks. Definitions and
 /// counts are records of `table::meta`. Without views, nothing is stored.
 ///
-/// Invariants: [INV-VIEW-1..2] in ../README.md.
+/// Invariants: [INV-VIEW-1..2] in README.md.
 class view_table {
 public:
   explicit view_table(table_context& context)

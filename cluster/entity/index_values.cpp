@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/views/index_values.hpp>
+#include <troupe/cluster/entity/index_values.hpp>
 
 #include <bit>
 #include <cmath>

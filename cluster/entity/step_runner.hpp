@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include <troupe/cluster/entity/atomic/call_results.hpp>
+#include <troupe/cluster/entity/call_results.hpp>
 #include <troupe/cluster/entity/executor.hpp>
 
 namespace troupe::entities {
@@ -15,7 +15,7 @@ namespace troupe::entities {
 /// Its messages enter the outbox window directly, so no backlog or pause delays
 /// them. The limit for holds bounds them.
 ///
-/// Invariants: [INV-TX-2], [INV-TX-4..5], [INV-TX-7..8] in ../README.md.
+/// Invariants: [INV-TX-2], [INV-TX-4..5], [INV-TX-7..8] in README.md.
 class step_runner {
 public:
   step_runner(host_context& context, executor& runner, outbox& sender,

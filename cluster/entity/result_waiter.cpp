@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/atomic/result_waiter.hpp>
+#include <troupe/cluster/entity/result_waiter.hpp>
 
 #include <troupe/cluster/entity/reply_table.hpp>
 

@@ -1,9 +1,9 @@
-#include <troupe/cluster/entity/views/index_pages.hpp>
+#include <troupe/cluster/entity/index_pages.hpp>
 
 #include <cmath>
 
 #include <troupe/cluster/entity/splitter.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
 namespace troupe::entities {
 

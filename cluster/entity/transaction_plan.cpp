@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/atomic/plan.hpp>
+#include <troupe/cluster/entity/transaction_plan.hpp>
 
 #include <map>
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/entity/atomic/deferral.hpp>
+#include <troupe/cluster/entity/deferral.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
 
 namespace troupe::entities {

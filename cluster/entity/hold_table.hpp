@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include <troupe/cluster/entity/atomic/plan.hpp>
 #include <troupe/cluster/entity/paged_table.hpp>
+#include <troupe/cluster/entity/transaction_plan.hpp>
 
 namespace troupe::entities {
 

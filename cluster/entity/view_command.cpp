@@ -1,6 +1,6 @@
 #include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
 namespace troupe::entities {
 

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/atomic/call_results.hpp>
+#include <troupe/cluster/entity/call_results.hpp>
 
 namespace troupe::entities {
 

@@ -1,7 +1,7 @@
-#include <troupe/cluster/entity/views/view_builder.hpp>
+#include <troupe/cluster/entity/view_builder.hpp>
 
-#include <troupe/cluster/entity/views/definitions.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_definitions.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {

@@ -1,6 +1,6 @@
-#include <troupe/cluster/entity/views/view_report.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
-#include <troupe/cluster/entity/views/mirror_batch.hpp>
+#include <troupe/cluster/entity/mirror_batch.hpp>
 
 namespace troupe::entities {
 
