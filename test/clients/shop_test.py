@@ -91,7 +91,7 @@ class Shop(ShopLoad):
         sys.path.append(str(SAMPLES / "fencing"))
         import postgres
         programs = postgres.find_programs()
-        if not programs or not (BUILD / "samples/fencing").exists():
+        if not programs or b"libpq" not in Path(self.program[0]).read_bytes():
             self.skipTest("it needs the packages postgresql and libpq-dev")
         self.folder.chmod(0o755)
         database = postgres.Postgres(programs, str(self.folder / "sql"))

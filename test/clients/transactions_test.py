@@ -16,6 +16,9 @@ class Transactions(ShopLoad):
     def host_of(self, node):
         return f"10.9.0.{node}"
 
+    def spawn(self, name, *command):
+        return super().spawn(name, "ip", "netns", "exec", name, *command)
+
     def disturb(self):
         for ways, node in (RING, 2), (around(3), 1), (around(1), 4), (RING, 5):
             cut(ways)
