@@ -35,8 +35,11 @@ public:
       done(result);
       has_ended = true;
     };
-    for (start(std::move(request)); !has_ended; run())
+    start(std::move(request));
+    while (!has_ended) {
       world_.run_for(std::chrono::milliseconds{10});
+      run();
+    }
   }
 
 private:
