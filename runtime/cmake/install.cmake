@@ -21,6 +21,7 @@ if(TARGET troupe_nats)
   list(APPEND public_libraries troupe_nats)
   list(APPEND top_headers runtime/nats/nats.hpp)
   install(FILES runtime/nats/client.hpp DESTINATION ${headers}/nats)
+  install(FILES runtime/nats/stream_mirror.hpp DESTINATION ${headers}/runtime/nats)
 endif()
 
 troupe_link_closure(own_libraries external_libraries ${public_libraries})
