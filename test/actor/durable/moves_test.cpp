@@ -155,7 +155,7 @@ TEST_CASE("durable moves: a keeper that is lost during the pause is not waited "
 TEST_CASE("durable moves: a node that gets no copy in time gets the state",
           "[actor][durable][moves]") {
   cluster c{5};
-  heavy_region r{c, 1, false};
+  heavy_region r{c, 1, false, 48};
   auto from = *r.bank.owner(0);
   auto to = r.other(0, false);
   if (c.leader() == from || c.leader() == to) { // both must hear it
@@ -165,9 +165,10 @@ TEST_CASE("durable moves: a node that gets no copy in time gets the state",
     c.run_for(2s);
   }
   REQUIRE((c.leader() != from && c.leader() != to && !r.keeps(to, 0)));
-  c.slow_disk(to, 4s);
+  c.slow_disk(to, 300ms); // for each three MiB
   r.bank.move(0, to);
   CHECK_FALSE(r.keeps(to, 0));
+  CHECK(r.bank.stage(0) != stage::running);
   c.slow_disk(to, 0s);
   c.run_until(
       [&] {
