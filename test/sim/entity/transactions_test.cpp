@@ -1,3 +1,5 @@
+#include <list>
+
 #include <test/sim/seeds.hpp>
 
 #include "backups.hpp"
