@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include <nlohmann/json.hpp>
+
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/config/nearest_name.hpp>
 #include <troupe/runtime/http/api/schema.hpp>
