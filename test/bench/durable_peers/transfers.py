@@ -9,8 +9,6 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from databases import PostgreSQL
-
 # One round trip for each transfer. The order of the locks avoids deadlocks.
 SCHEMA = """
 create table accounts (id int primary key, cents bigint, note text)
@@ -35,6 +33,8 @@ def compare(build: str, server: Any, script: Path) -> None:
 
 
 def main(build: str, rounds: str = "3") -> None:
+    sys.path.append(str(Path(__file__).parents[1] / "raft_peers"))
+    from databases import PostgreSQL
     server = PostgreSQL(build)
     server.prepare()
     with tempfile.TemporaryDirectory() as folder:
