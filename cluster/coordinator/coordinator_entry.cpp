@@ -85,16 +85,19 @@ bool coordinator::is_early(const entry_builder& b, queued_command& what) {
   return true;
 }
 
-// An accepted move must not block others while its target gets no replica.
-static bool is_hopeless(const entry_builder& b, const queued_command& what) {
+// An accepted move must not block others while its target gets no replica, or
+// lacks a link.
+static bool is_hopeless(const entry_builder& b, const queued_command& what,
+                        const node_reports& reports) {
   if (!what.is_accepted_move())
     return false;
   auto& row = what.command.pause().rows(0);
   auto* a = b.map.find(key_of(row));
   auto* to = b.map.node(node_id{row.node()});
   return !a || !a->replicas || !to || !to->available()
-         || (!a->replicas->has(to->id) && a->replicas->learner != to->id
-             && b.now - *what.since > std::chrono::minutes{1});
+         || (b.now - *what.since > std::chrono::minutes{1}
+             && ((!a->replicas->has(to->id) && a->replicas->learner != to->id)
+                 || reports.missing_link(b.map, key_of(row), to->id)));
 }
 
 // Its asker would give up soon, without learning the cause.
@@ -130,7 +133,7 @@ void coordinator::add_requests(entry_builder& b) {
     return x.has_node_down() || x.has_node_left();
   });
   for (auto& one : std::exchange(commands_.waiting, {})) {
-    if (is_hopeless(b, one) || refuses_for_link(b, one))
+    if (is_hopeless(b, one, view_.reports) || refuses_for_link(b, one))
       continue;
     // A quarantined partition may have a state: who has it? It begins without
     // only if somebody says so.

@@ -140,9 +140,13 @@ node_id node_reports::missing_link(const shard_map& map, partition_key key,
     return a.owner;
   if (!a.replicas || of(to).outages.empty())
     return {};
+  auto is_down = [&](node_id id) { return !map.is_up(id); };
   auto missing = a.replicas->nodes;
-  if (missing.size() < map.replicas_min(region)) // it needs further replicas
+  std::erase_if(missing, is_down);
+  if (missing.size() < map.replicas_min(region)) { // it needs further replicas
     missing.assign(region.hosts.begin(), region.hosts.end());
+    std::erase_if(missing, is_down);
+  }
   auto disks = missing.size() + 1 - std::ranges::count(missing, to);
   std::erase_if(missing, [&](node_id id) { return !are_disconnected(id, to); });
   return missing.empty() || disks - missing.size() >= map.replicas_min(region)

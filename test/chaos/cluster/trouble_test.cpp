@@ -185,3 +185,26 @@ TEST_CASE("every node names two others that have no direct link",
   c.net().heal();
   CHECK(eventually(seconds{30}, [&] { return all_say(false); }));
 }
+
+TEST_CASE("a missing link is named if no member can relay it",
+          "[chaos][cluster]") {
+  cluster c{{.nodes = 4, .partitions = 12, .flags = {}, .proxied = true}};
+  c.start();
+  c.wait_settled();
+  std::vector nodes{&c[0], &c[1], &c[2], &c[3]};
+  auto leader = std::ranges::find(nodes, c.leader());
+  REQUIRE(leader != nodes.end());
+  bool leader_is_at_end = GENERATE(false, true);
+  std::iter_swap(leader, nodes.begin() + (leader_is_at_end ? 0 : 1));
+  for (auto [a, b] : {std::pair{0, 2}, {0, 3}, {1, 3}}) { // leaves a chain
+    c.net().cut(nodes[a]->host(), nodes[b]->host());
+    c.net().cut(nodes[b]->host(), nodes[a]->host());
+  }
+  CHECK(eventually(seconds{60}, [&] {
+    return nodes[2]
+               ->get("/v1/health")
+               .text.find(leader_is_at_end ? "node_not_readmitted"
+                                           : "link_down")
+           != std::string::npos;
+  }));
+}

@@ -117,6 +117,9 @@ TEST_CASE("detours: a connected majority serves through each of its nodes "
     c.hold_promises();
     served += check_service(c, group);
     taken += paths.taken;
+    c.w.net().heal_all(); // the other partitions must have lost nothing either
+    c.w.expect_uneven();  // after the moves
+    c.calm(60s);
   }
   CHECK(served >= 2 * (seeds.size() - 1));
   CHECK(taken >= seeds.size() - 1);
