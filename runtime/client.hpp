@@ -22,7 +22,7 @@ namespace troupe {
 class [[nodiscard("destroying the result ends the watch")]] watch_handle {
 public:
   watch_handle() = default;
-  explicit watch_handle(std::shared_ptr<void> watch)
+  explicit watch_handle(std::shared_ptr<const std::atomic<bool>> watch)
       : watch_(std::move(watch)) {
   }
   watch_handle(watch_handle &&) = default;
@@ -32,8 +32,14 @@ public:
     watch_.reset();
   }
 
+  /// No state has arrived yet, or later changes may be missing because of an
+  /// outage.
+  bool is_stale() const {
+    return !watch_ || *watch_;
+  }
+
 private:
-  std::shared_ptr<void> watch_;
+  std::shared_ptr<const std::atomic<bool>> watch_;
 };
 
 /// One client serves a whole program. It connects in the background, and again

@@ -1,6 +1,9 @@
 // An entity with an index, a map, a migration and transactions.
 #pragma once
 
+#include <filesystem>
+#include <thread>
+
 #include <test/protos/catalog.pb.h>
 #include <troupe/entity.hpp>
 
@@ -31,6 +34,8 @@ struct article : troupe::entity<article, Article> {
     return {};
   }
   troupe::reply<Article> on(const Add& m) {
+    while (state().owner() == "stalls" && std::filesystem::exists("stall"))
+      std::this_thread::sleep_for(std::chrono::milliseconds{10});
     edit().set_rank(state().rank() + m.amount());
     if (state().rank() < 0)
       return troupe::reject{"too little"};

@@ -113,7 +113,7 @@ errc entity_client::refuse(call&& request, failure why) {
   if (request.sender_retries && code == errc::overloaded)
     return code;
   if (auto* region = plane_.find(request.region))
-    region->meter->count_call_result(code);
+    region->meter->count_call_result(code, request.type);
   if (!request.done)
     complete(request, {code});
   else
@@ -127,7 +127,7 @@ failure entity_client::add_procedure(call& request, unsigned depth) {
   auto bytes = request.payload.size();
   // Nested procedures are admitted, since their parents wait for them.
   if (depth == 0
-      && (procedures_.size() >= procedures_max
+      && (procedures_.size() - deferred_calls_ >= procedures_max
           || procedure_bytes_ + bytes > queued_bytes_max))
     return {errc::overloaded, "this node runs too many procedures", {}};
   auto id = *procedures_.insert(++last_procedure_).first;
@@ -135,7 +135,10 @@ failure entity_client::add_procedure(call& request, unsigned depth) {
   call outer{request.kind, request.region, request.key, request.type};
   outer.done = std::move(request.done);
   outer.span = std::move(request.span);
-  request.done = [this, id, bytes, outer](const outcome& result) {
+  request.done = [this, id, bytes, outer,
+                  began = plane_.now()](const outcome& result) {
+    if (outer.kind != item_kind::control)
+      measure_procedure(outer, result.code, began);
     if (result.code == errc::handler_failed)
       report(outer, "the procedure ", std::string{result.bytes});
     complete(outer, result);
@@ -280,18 +283,34 @@ void entity_client::complete(const call& request, const outcome& result) try {
 
 void entity_client::measure(const finished_call& finished,
                             region_meter& meter) {
-  meter.count_call_result(finished.result.code);
+  meter.count_call_result(finished.result.code, finished.item->request.type);
   if (!meter.request.is_due()) [[likely]]
     return;
   auto now = plane_.now();
   auto began = finished.item->deadline - finished.item->request.timeout;
-  meter.request.histogram.add(now - began, meter.request.begin_sample(now));
+  auto weight = meter.request.begin_sample(now);
+  meter.request.histogram.add(now - began, weight);
+  meter.by_type.of(finished.item->request.type)
+      .request.add(now - began, weight);
 }
 
-// It counts as a procedure, so that a node that stops waits for it.
+// The region's own figures count only its calls.
+void entity_client::measure_procedure(const call& request, errc code,
+                                      boot_time began) {
+  auto* region = plane_.find(request.region);
+  if (!region)
+    return;
+  auto& meter = region->meter->by_type.of(request.type);
+  ++meter.procedures;
+  meter.errors += code != errc::none && code != errc::rejected;
+  meter.request.add(plane_.now() - began, 1);
+}
+
+// A node that stops waits for it. The hosts' queues bound these calls.
 void entity_client::await_result(finished_call deferred) {
   lock guard{mutex_};
   auto id = *procedures_.insert(++last_procedure_).first;
+  ++deferred_calls_;
   guard.unlock();
   auto waiting = std::make_shared<finished_call>(std::move(deferred));
   auto& request = waiting->item->request;
@@ -306,6 +325,7 @@ void entity_client::await_result(finished_call deferred) {
                  complete(made, result);
                  lock again{mutex_};
                  procedures_.erase(id);
+                 --deferred_calls_;
                });
 }
 

@@ -59,6 +59,7 @@ private:
   node_id owner_of(std::string_view region, partition_id partition) override;
   void ask(std::string_view region, partition_id partition,
            std::uint8_t version, std::string bytes, completion done) override;
+  bool supports_views() override { return plane_.level() >= map_level_queues; }
   bool has_stopped() override { return stopped_; }
   void report_mistake(std::string_view region,
                       const std::string& text) override {
@@ -72,6 +73,7 @@ private:
   failure check_running();
   void begin_span(call& request, unsigned depth);
   void measure(const finished_call& finished, region_meter& meter);
+  void measure_procedure(const call& request, errc code, boot_time began);
   failure add_procedure(call& request, unsigned depth);
   void schedule(lock guard, bool may_flush = true);
   void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender);
@@ -92,6 +94,7 @@ private:
   std::optional<dispatcher> dispatcher_; // from the first use after the start
   std::set<std::uint64_t> procedures_;   // and deferred calls
   std::uint64_t last_procedure_ = 0;
+  std::size_t deferred_calls_ = 0;
   std::size_t procedure_bytes_ = 0;
   bool flush_posted_ = false;
   bool tick_posted_ = false;

@@ -24,7 +24,8 @@ public:
 
   errc send(const caf::message& content, bool sender_retries) override {
     if (!handling_now())
-      return start(content, {.sender_retries = sender_retries});
+      return start(content, {.sender_retries = sender_retries,
+                             .trace = current_trace()});
     enqueue(
         caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, content),
         nullptr);
@@ -34,6 +35,7 @@ public:
 private:
   void leave(parcel sent) override {
     call request;
+    request.trace = std::move(sent.trace);
     if (sent.answer.waits())
       request.done = [caller = std::make_shared<asker>(std::move(sent.answer))](
                          const outcome& result) {

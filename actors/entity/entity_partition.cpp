@@ -37,7 +37,9 @@ public:
         records_(context.region->durable ? runtime_.records().open(key())
                                          : nullptr),
         region_(*plane_.find(region())),
-        probe_{plane_.meter(), key(), region_.meter->handler} {
+        probe_{plane_.meter(), key(), [this](auto type) -> latency_sink& {
+                 return region_.meter->by_type.of(type);
+               }} {
     partition_runtime::of(*this).sampler.disable(); // a batch is many calls
     probe = &probe_;
     tracer = plane_.tracer();
@@ -170,9 +172,14 @@ private:
 
   void follow_mirrors() {
     auto count = runtime_.jobs().mirror_count();
-    if (std::exchange(mirror_count_, count) != count)
-      for (auto& name : runtime_.jobs().mirrors_of(type_.name))
+    if (std::exchange(mirror_count_, count) == count)
+      return;
+    for (auto& name : runtime_.jobs().mirrors_of(type_.name))
+      if (records_)
         host_->declare_mirror(name);
+      else // a crash would leave rows behind, and an outage would fill memory
+        report_mistake("the mirror '" + name
+                       + "' does not run, because the region is not durable");
   }
 
   void follow_map() {
@@ -359,7 +366,8 @@ private:
                          "an entity is addressed by key, not by partition"});
     std::string type{request->GetDescriptor()->full_name()};
     auto result =
-        host_->run_single(key, type, request->SerializePartialAsString());
+        host_->run_single(key, type, request->SerializePartialAsString(),
+                          current_trace().packed());
     pacer_.ran_batch(step_began_, plane_.now());
     // A rejection is final. A feed would repeat an error until it succeeds.
     bool ends_here = place() && result.code == errc::rejected;
@@ -475,6 +483,7 @@ private:
 
   void handler_failed(std::string_view key, std::string_view type,
                       std::string_view error) override {
+    ++region_.meter->by_type.of(type).errors;
     plane_.listener().handler_failed(
         {region(), number(), epoch(), std::string{type},
          "key '" + for_people(key, 100) + "': " + std::string{error}});

@@ -74,6 +74,7 @@ public:
                                    watch_callback callback) override;
   std::function<bool()> barrier() override { return client_.barrier(); }
   entity_backlog backlog() override;
+  mistake_list::entries program_mistakes() override { return mistakes().all(); }
   void stop() override;
   void join() override { jobs_.join(); }
 

@@ -322,6 +322,7 @@ void job_runner::send_message(const job& next, const outgoing& entry,
                                        error_in(answer.content));
                                  }),
       caf::make_message_id(1), entry.key, std::move(message));
+  trace_scope scope{entry.trace};
   if (named) {
     caf::actor_cast<outlet*>(named)->send_committed(
         *request, id_of(next.source->id(), entry), next.entry);

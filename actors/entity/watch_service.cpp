@@ -25,6 +25,11 @@ public:
     service_.schedule(std::move(guard));
   }
 
+  bool is_stale() override {
+    lock guard{service_.mutex_};
+    return service_.hub_->is_stale(service_.plane_.now(), id_);
+  }
+
 private:
   watch_service& service_;
   watch_hub::watcher_id id_;

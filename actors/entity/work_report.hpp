@@ -31,7 +31,8 @@ public:
     auto outbox = all.items - inbox - timers + window.entries().size()
                   - window.queued().size();
     set({outbox, all.parked_items, inbox, timers, all.bytes, window.memory(),
-         data.cache_bytes()});
+         data.cache_bytes(), data.split.modulus > 0 ? data.census().count : 0,
+         data.census().uncounted_from.has_value()});
   }
 
   /// The partition has stopped.
@@ -47,7 +48,8 @@ private:
       &region_meter::outbox_messages, &region_meter::parked_messages,
       &region_meter::inbox_messages,  &region_meter::waiting_timers,
       &region_meter::pending_bytes,   &region_meter::window_bytes,
-      &region_meter::cache_bytes};
+      &region_meter::cache_bytes,     &region_meter::entities,
+      &region_meter::uncounted};
   using values = std::array<std::uint64_t, gauges.size()>;
 
   void set(const values& next) {

@@ -514,6 +514,7 @@ void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
                                                         std::string{}));
     return;
   }
+  trace_scope scope{what.trace};
   auto element = wire_element::make(home_system(), what.key(), what.payload());
   element->sender = answers_;
   element->mid = mid;

@@ -1,1 +1,1 @@
-troupe_library(troupe_json troupe_text protobuf::libprotobuf)
+troupe_library(troupe_json troupe_parse troupe_text protobuf::libprotobuf)

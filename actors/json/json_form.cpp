@@ -8,6 +8,7 @@
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
+#include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -135,7 +136,7 @@ auto print_json(const pb::Message& x, const pb::util::JsonPrintOptions& options,
   presence_resolver types{x.GetDescriptor()->file()->pool()};
   return pb::util::BinaryToJsonString(&types,
                                       "type.googleapis.com/" + type_name_of(x),
-                                      x.SerializeAsString(), &to, options);
+                                      deterministic_bytes(x), &to, options);
 }
 
 #else

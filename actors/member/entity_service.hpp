@@ -72,6 +72,8 @@ public:
   /// Returns a test for whether all calls started so far have finished.
   virtual std::function<bool()> barrier() = 0;
   virtual entity_backlog backlog() = 0;
+  /// Those that running code has revealed: a region and a text.
+  virtual std::set<std::pair<std::string, std::string>> program_mistakes() = 0;
   /// Ends all open calls, and refuses new ones.
   virtual void stop() = 0;
   /// After `stop`: waits for the effect functions that are running.

@@ -13,10 +13,12 @@
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/cluster/trace/span.hpp>
 
 namespace troupe {
 
@@ -103,9 +105,11 @@ TROUPE_IN_PLACE auto message_runner::consume() -> result {
     }};
     std::optional<load_sample> measured;
     if (self_.sampler.is_due()) [[unlikely]]
-      measured.emplace(self_.sampler, self_.plane().meter(), self_.key(),
-                       is_routed ? key_of(message_) : std::string_view{},
-                       self_.region().meter.handler);
+      measured.emplace(
+          self_.sampler, self_.plane().meter(), self_.key(),
+          is_routed ? key_of(message_) : std::string_view{},
+          self_.region().meter.by_type.of(
+              is_routed ? type_of(self_.plane().system(), message_) : ""));
     auto outcome = is_routed ? run_routed() : run_direct();
     measured.reset();
     self_.life.check_stop();
@@ -217,6 +221,12 @@ auto message_runner::run_direct() -> result {
   auto error = self_.mailbox.handle_exception(std::current_exception());
   self_.report_failure(describe_message(self_.actor().home_system(), message_),
                        error);
+  auto& content = message_.content();
+  bool has_key = content.size() > 1 && content.match_element<std::string>(0);
+  ++self_.region()
+        .meter.by_type
+        .of(has_key ? type_of(self_.plane().system(), message_) : "")
+        .errors;
   if (has_acted && retry_after(code_of(error)))
     error = after_acting(error);
   if (id_.is_request()) {
@@ -255,7 +265,7 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   bool begins = !extra || !is_refused(*extra);
   try {
     if (begins)
-      outcome = run_handler(extra);
+      outcome = extra && extra->trace ? run_traced(*extra) : run_handler(extra);
   } catch (...) {
     if (self_.roll_back(caller_, id_) || self_.policy_ends_actor()) {
       plane.counters().processed.add(1);
@@ -330,6 +340,28 @@ TROUPE_IN_PLACE auto message_runner::run_handler(const message_extra* extra)
   self_.commit();
   if (self_.place() && !id_.is_request())
     self_.feeds()->answered(caller_, id_, false);
+  return outcome;
+}
+
+// An entity records its own span.
+[[gnu::cold]] auto message_runner::run_traced(const message_extra& extra)
+    -> result {
+  auto& plane = self_.plane();
+  auto& region = self_.region().name;
+  auto context = extra.trace;
+  std::optional<tracing::span> span;
+  if (tracing::is_recorded(plane.tracer(), context)
+      && !plane.find(region)->gateway)
+    span.emplace(*plane.tracer(), context, tracing::operation::handler, region,
+                 type_of(plane.system(), message_));
+  auto code = errc::handler_failed;
+  auto end_span = caf::detail::make_scope_guard([&] {
+    if (span)
+      span->end(code);
+  });
+  trace_scope scope{context};
+  auto outcome = run_handler(&extra);
+  code = errc::none;
   return outcome;
 }
 

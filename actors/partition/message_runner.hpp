@@ -22,6 +22,7 @@ private:
   result run_direct();
   result run_routed();
   result run_handler(const message_extra* extra);
+  result run_traced(const message_extra& extra);
   bool is_refused(const message_extra& extra);
   bool is_refused_by_position(const stream_place& place);
   void refuse_blocked();

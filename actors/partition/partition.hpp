@@ -18,6 +18,7 @@
 #include <troupe/actors/plane/endpoint_actor.hpp>
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/cluster/assert.hpp>
 
 namespace troupe {

@@ -111,9 +111,13 @@ void partition_runtime::deliver(envelope&& message,
       is_local && element->sender && remote_sender::of(element->sender);
   if (message.path.size() == 1)
     message.path = {}; // the origin is implied
-  message_extra extra{
-      std::move(message.path), message.expires, is_forwarded, message.acted, 0,
-      std::move(message.place)};
+  message_extra extra{std::move(message.path),
+                      message.expires,
+                      is_forwarded,
+                      message.acted,
+                      0,
+                      std::move(message.place),
+                      std::move(message.trace)};
   auto* wire = exactly<wire_element>(*element);
   if (!wire)
     extra.large = large_payload(*element);

@@ -66,6 +66,7 @@ std::optional<message_frame> take(caf::actor_system& sys,
   auto& msg = out->msg;
   for (auto node : header.path())
     msg.path.push_back(node);
+  msg.trace = trace_context::unpack(header.trace());
   if (auto& at = header.place(); header.has_place())
     msg.place = stream_place{at.stream(),       at.series(), at.number(),
                              at.replays(),      at.after(),  at.stored(),
@@ -186,6 +187,8 @@ void write_message(proto::Message& out, partition_key key, epoch at,
     to.set_queued(msg.place->queued);
     to.set_modulus(msg.place->modulus);
   }
+  if (msg.trace)
+    out.mutable_trace()->assign(msg.trace.packed());
   auto text = key_of(*msg.element);
   out.set_key(text.data(), text.size());
 }

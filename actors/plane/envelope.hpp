@@ -13,6 +13,7 @@
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 
 namespace troupe {
 
@@ -35,6 +36,7 @@ struct envelope {
   rare<stream_place> place = {};     // none: an actor sent it
   /// A durable partition has handed it on, and may have recorded something.
   bool acted = false;
+  trace_context trace{};
 };
 
 /// What who asked hears of a refusal behind a partition that has `acted`: it

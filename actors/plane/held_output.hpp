@@ -14,6 +14,7 @@
 #include <troupe/actors/plane/node_path.hpp>
 #include <troupe/cluster/map/types.hpp>
 #include <troupe/cluster/rare.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 
 namespace troupe {
 class data_plane;
@@ -61,6 +62,7 @@ struct held_message { // to a partition
   bool acted; // see envelope
   caf::mailbox_element_ptr what;
   node_path path;
+  trace_context trace{};
 };
 
 struct held_word { // to an actor on another node

@@ -1,21 +1,27 @@
 #include <troupe/actors/plane/latency_histogram.hpp>
 
 #include <algorithm>
+#include <numeric>
 
 namespace troupe {
 
 void latency_histogram::add(boot_time duration, std::uint32_t weight) {
   auto seconds = std::max(0.0, std::chrono::duration<double>{duration}.count());
   auto& bounds = latency_bucket_bounds;
-  counts_[std::ranges::lower_bound(bounds, seconds) - bounds.begin()].fetch_add(
-      weight, std::memory_order_relaxed);
-  seconds_.fetch_add(seconds * weight, std::memory_order_relaxed);
+  auto bucket = std::ranges::lower_bound(bounds, seconds) - bounds.begin();
+  counts_[bucket].fetch_add(weight, std::memory_order_relaxed);
+  seconds_[bucket].fetch_add(seconds * weight, std::memory_order_relaxed);
 }
 
-latency_counts latency_histogram::counts() const {
-  latency_counts out;
-  std::copy(counts_.begin(), counts_.end(), out.begin());
+latency_buckets latency_histogram::buckets() const {
+  latency_buckets out;
+  std::copy(counts_.begin(), counts_.end(), out.counts.begin());
+  std::copy(seconds_.begin(), seconds_.end(), out.seconds.begin());
   return out;
+}
+
+double latency_histogram::seconds() const {
+  return std::accumulate(seconds_.begin(), seconds_.end(), 0.0);
 }
 
 } // namespace troupe

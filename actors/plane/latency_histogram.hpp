@@ -14,12 +14,13 @@ class latency_histogram final : public latency_sink {
 public:
   void add(boot_time duration, std::uint32_t weight) override;
 
-  latency_counts counts() const;
-  double seconds() const { return seconds_.load(std::memory_order_relaxed); }
+  latency_buckets buckets() const;
+  latency_counts counts() const { return buckets().counts; }
+  double seconds() const;
 
 private:
   std::array<std::atomic<std::uint64_t>, latency_counts{}.size()> counts_{};
-  std::atomic<double> seconds_{0};
+  std::array<std::atomic<double>, latency_counts{}.size()> seconds_{};
 };
 
 } // namespace troupe

@@ -10,6 +10,7 @@
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 
 namespace troupe {
 
@@ -23,10 +24,11 @@ struct message_extra {
   bool acted = false;            // see envelope
   std::size_t large = 0;         // see large_payload
   rare<stream_place> place = {}; // none: an actor sent it
+  trace_context trace{};
 
   bool any() const {
     return handed_on || acted || large > 0 || !path.empty()
-           || expires != boot_time{0} || place;
+           || expires != boot_time{0} || place || trace;
   }
 };
 

@@ -146,6 +146,7 @@ envelope message_receiver::take_back(caf::mailbox_element& x,
     handed_on = extra->handed_on;
     out.acted = extra->acted;
     out.place = std::move(extra->place);
+    out.trace = std::move(extra->trace);
   }
   auto sender = std::move(x.sender);
   auto stages = std::move(x.stages);

@@ -5,6 +5,7 @@
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/plane/to_partition.hpp>
+#include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -117,10 +118,12 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
     auto path = voucher::take_over(*what, acted);
     by->plane().counters().put_off.add(1);
     by->buffer(replication::held_message{&plane_, &to, p, acted,
-                                         std::move(what), std::move(path)});
+                                         std::move(what), std::move(path),
+                                         current_trace()});
     return errc::none;
   }
   bool plain = what->stages.empty() && expires == boot_time{0}
+               && !trace_scope::innermost()
                && !(what->sender && remote_sender::of(what->sender));
   if (plain && enter(to.slots[p], what, ctx))
     return errc::none;
@@ -195,6 +198,7 @@ errc message_sender::accept_locked(region_plane& to, partition_id p,
     msg.bytes += wire->size();
   msg.element = std::move(what);
   msg.place = std::move(place);
+  msg.trace = held ? std::move(held->trace) : current_trace();
   bool stopped = false, crowded = false;
   auto refused = errc::none;
   {

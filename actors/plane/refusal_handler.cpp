@@ -66,6 +66,10 @@ refusal_handler::fail_request(const caf::strong_actor_ptr& source,
           ? "this node is stopping, and the owner was unavailable: " + where
       : code == errc::no_quorum
           ? "no majority of the voters is reachable: " + where
+      : code == errc::quarantined
+          ? where
+                + " is suspended, quarantined or awaits a restore; see "
+                  "troupectl health"
           : where);
   // Clients retry elsewhere after `stopping`, but a handler has already run.
   bool would_repeat = code == errc::stopping && !msg.path.empty();

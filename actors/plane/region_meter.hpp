@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include <troupe/actors/plane/sampled_latency.hpp>
+#include <troupe/actors/plane/type_meters.hpp>
 #include <troupe/actors/scheduling/sharded_counter.hpp>
 #include <troupe/cluster/map/error.hpp>
 
@@ -21,6 +22,7 @@ struct region_meter {
   sampled_latency queue;
   latency_histogram handler;
   sampled_latency commit;
+  type_meters by_type{handler};
 
   // Routed messages in the mailboxes of local partitions.
   sharded_counter enqueued; // without those that were given back
@@ -41,16 +43,20 @@ struct region_meter {
   number pending_bytes{0};  // of all queues, on disk if the region is durable
   number window_bytes{0};   // of the outbox entries that are in memory
   number cache_bytes{0};    // including clients' stored replies
+  number entities{0};       // that have a stored state
+  number uncounted{0};      // partitions that are still counting them
 
   void count_errors(errc reason, std::uint64_t count = 1) {
     if (auto index = static_cast<std::size_t>(reason); index < errors.size())
       errors[index] += count;
   }
   /// The owner counts the failure of a handler, and a rejection is no error.
-  void count_call_result(errc code) {
+  void count_call_result(errc code, std::string_view type) {
     if (code != errc::none && code != errc::rejected
-        && code != errc::handler_failed) [[unlikely]]
+        && code != errc::handler_failed) [[unlikely]] {
       count_errors(code);
+      ++by_type.of(code == errc::unknown_type ? "" : type).errors;
+    }
   }
   std::uint64_t mailbox_messages() const {
     auto done = finished.value(); // first, since `enqueued` is ahead

@@ -90,7 +90,7 @@ std::optional<envelope> remote_streams::send_message(slot_env& here,
     msg.path.push_back(plane_.cfg().self.value);
   auto key = here.key();
   auto send_as = [&](link::frame_class how) {
-    if (!msg.path.is_short() || msg.place) {
+    if (!msg.path.is_short() || msg.place || msg.trace) {
       proto::Message header;
       write_message(header, key, e, msg, plane_.cfg().now);
       return plane_.send(owner, frame_kind::message, how, order_of(key), header,

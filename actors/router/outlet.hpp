@@ -8,6 +8,7 @@
 #include <caf/monitorable_actor.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/actors/router/asker.hpp>
 
 namespace troupe {
@@ -35,6 +36,7 @@ public:
     std::shared_ptr<void> brake{};
     /// If it expires, the sender has withdrawn the message.
     std::optional<std::weak_ptr<const void>> wanted{};
+    trace_context trace = current_trace();
 
     const std::string& key() const { return what.get_as<std::string>(0); }
   };

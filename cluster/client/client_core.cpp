@@ -100,6 +100,8 @@ void client_core::received(time now, link_id link, std::string_view bytes) {
         handle(now, *request, response,
                links_.is_seed(link) ? std::optional{frame.map_version()}
                                     : std::nullopt);
+  if (frame.has_stale())
+    watches_.received(link, frame.stale());
   fail(now, lost);
 }
 

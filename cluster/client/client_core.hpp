@@ -32,6 +32,8 @@ public:
   watch_list& watches() { return watches_; }
 
   void received(time now, link_id link, std::string_view frame);
+  /// A part of a frame has arrived.
+  void heard(time now, link_id link) { links_.heard(now, link); }
   /// `unauthenticated` and `forbidden` mean that a retry will not help.
   void closed(time now, link_id link, const failure& why);
   /// Should run every 10 ms while calls are open.

@@ -172,6 +172,12 @@ bool link_table::received(time now, link_id id, const v1::NodeFrame& frame,
   return true;
 }
 
+void link_table::heard(time now, link_id id) {
+  if (auto found = links_.find(id);
+      found != links_.end() && found->second.now != stage::dialing)
+    found->second.heard_at = now;
+}
+
 // An advertised address may lead to another process than it does for the nodes.
 bool link_table::welcome(time now, link_id id, const v1::Welcome& hello,
                          lost_requests& lost) {

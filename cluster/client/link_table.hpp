@@ -63,6 +63,8 @@ public:
 
   // -- receiving --------------------------------------------------------------
 
+  /// A slow download is no silence.
+  void heard(time now, link_id id);
   /// Reads all but the responses. False if the frame must be ignored.
   bool received(time now, link_id id, const v1::NodeFrame& frame,
                 lost_requests& lost);

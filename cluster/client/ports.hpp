@@ -28,6 +28,8 @@ public:
   /// An error ends the watch.
   virtual void watched(watch_id watch, bool stored,
                        const entities::outcome& state) = 0;
+  /// Its latest state may be out of date, or is current again.
+  virtual void stale_changed(watch_id, bool /*is_stale*/) {}
 
 protected:
   ~ports() = default;

@@ -39,6 +39,8 @@ void watch_list::received(watch_id id, const v1::State& state) {
     return;
   auto& one = found->second;
   one.failures = 0;
+  if (std::exchange(one.awaits_state, false))
+    out_.stale_changed(id, false);
   links_.resume_watch(one.link, one.request);
   if (one.last && one.last->first == state.stored()
       && one.last->second == state.payload())
@@ -47,12 +49,21 @@ void watch_list::received(watch_id id, const v1::State& state) {
   out_.watched(id, state.stored(), {errc::none, state.type(), state.payload()});
 }
 
+void watch_list::received(link_id from, const v1::StaleWatches& stale) {
+  std::set requests(stale.requests().begin(), stale.requests().end());
+  for (auto& [id, one] : watches_)
+    if (one.link == from && !one.awaits_state)
+      out_.stale_changed(id, requests.contains(one.request));
+}
+
 void watch_list::failed(time now, watch_id id, const failure& why) {
   auto found = watches_.find(id);
   if (found == watches_.end())
     return;
   if (protocol::is_transient(why.code) || why.code == errc::outcome_unknown) {
     found->second.link = 0;
+    found->second.awaits_state = true;
+    out_.stale_changed(id, true);
     unsent_.emplace(now + retry_pause(++found->second.failures), id);
     return;
   }

@@ -24,6 +24,7 @@ public:
   void remove(watch_id id);
   void flush(time now);
   void received(watch_id id, const v1::State& state);
+  void received(link_id from, const v1::StaleWatches& stale);
   void failed(time now, watch_id id, const failure& why);
   void fail_all(const failure& why);
 
@@ -34,6 +35,7 @@ private:
     link_id link = 0;
     std::uint64_t request = 0;
     unsigned failures = 0;
+    bool awaits_state = true; // since it was last opened
     std::optional<std::pair<bool, std::string>> last{}; // stored, and the state
   };
 

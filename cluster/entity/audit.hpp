@@ -22,6 +22,7 @@ private:
   store books_{nullptr};
   std::uint64_t bytes_ = 0;
   std::uint64_t foreign_ = 0;
+  std::uint64_t states_ = 0;
 };
 
 /// The result for a snapshot that is one list.

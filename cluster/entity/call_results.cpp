@@ -39,8 +39,11 @@ std::optional<outcome> call_results::find(batch_item call) {
   return found_.type == deferred_type ? ticket_for(call) : outcome_in(found_);
 }
 
-std::optional<outcome> call_results::check_quota(std::string_view key) const {
-  if (!data_.recorded().is_over_quota(key, data_.reply_quota()))
+// Reads leave half of the quota to other calls.
+std::optional<outcome> call_results::check_quota(const batch_item& call) const {
+  auto quota =
+      data_.reply_quota() / (is_deferred_read(call.idempotency_key) ? 2 : 1);
+  if (!data_.recorded().is_over_quota(call.key, quota))
     return std::nullopt;
   return outcome{errc::overloaded,
                  {},
@@ -55,7 +58,8 @@ void call_results::record(const batch_item& call, const outcome& result) {
   auto held_until = is_procedure_key(key) ? data_.running + retry_window
                                           : uptime{};   // [INV-ENTITY-7]
   if (is_deferral_key(key) || !is_final(result.code)) { // only for the poll
-    lifetime = result_lifetime;
+    lifetime = is_deferred_read(key) ? uptime{read_result_lifetime}
+                                     : uptime{result_lifetime};
     held_until = data_.running + lifetime / 2;
   }
   auto id = reply_table::id_of(call);

@@ -27,7 +27,7 @@ public:
   /// The result of an earlier call with this idempotency key, if there was one.
   std::optional<outcome> find(batch_item call);
   /// The refusal, if the entity may record no further result.
-  std::optional<outcome> check_quota(std::string_view key) const;
+  std::optional<outcome> check_quota(const batch_item& call) const;
   void record(const batch_item& call, const outcome& result);
   /// The reply to a call whose result will be recorded later.
   outcome defer(const batch_item& call);

@@ -27,13 +27,19 @@ struct ticket {
   }
 };
 
-/// A deferred call without an idempotency key gets this one, followed by its
-/// number.
+/// A deferred call without an idempotency key gets one with this prefix.
 inline std::string deferral_scope(std::string_view client) {
   return joined_fields('d', client);
 }
+inline std::string deferral_key(std::string_view client, std::uint64_t number,
+                                bool is_read) {
+  return deferral_scope(client) + joined_fields(number) + (is_read ? 'r' : 'w');
+}
 inline bool is_deferral_key(std::string_view key) {
   return key.starts_with('d');
+}
+inline bool is_deferred_read(std::string_view key) {
+  return is_deferral_key(key) && key.ends_with('r');
 }
 
 } // namespace troupe::entities

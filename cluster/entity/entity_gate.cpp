@@ -76,15 +76,19 @@ void entity_gate::take_turn(queue waiting) {
   auto& key = waiting.id.key;
   auto is_blocked = [&] { return data_.holds().has(key) && !check_hold(key); };
   // Often the first call takes a hold again, so the pages begin small.
-  for (std::size_t count = 1;
-       count <= data_.limits.page_records && !is_blocked(); count *= 2)
+  auto must_stop = [&](std::size_t count) {
+    return is_blocked() || (count > 1 && context_.budget.is_spent());
+  };
+  for (std::size_t count = 1; count <= data_.limits.page_records
+                              && waiting.count > 0 && !must_stop(count);
+       count *= 2)
     for (auto& stored : queues.read(waiting, count)) {
-      if (is_blocked() || (count > 1 && context_.budget.is_spent()))
+      if (must_stop(count))
         break;
       auto item = call_in(stored);
       auto result = check_hold(key);
       if (!result && item.kind != item_kind::message)
-        result = results_.check_quota(key);
+        result = results_.check_quota(item);
       if (!result)
         result = run(item);
       if (result && item.kind == item_kind::message)
@@ -163,18 +167,16 @@ void entity_gate::sweep() {
   if (context_.now.steady < sweep_at_)
     return;
   sweep_at_ = context_.now.steady + std::chrono::milliseconds{500};
-  bool has_overdue = false;
   for (auto& [key, one] : data_.holds().keys()) {
     if (!data_.holds().is_overdue(one) || !context_.own().has(key))
       continue;
-    has_overdue = true;
     if (auto waiting = queue_of(key);
         waiting && data_.writes().size() < data_.limits.step_bytes) {
       waiting->wait_in(line_name(line_kind::ready), context_.clock);
       data_.queues().save(*waiting);
     }
   }
-  steps_.check_receivers(has_overdue);
+  steps_.check_receivers();
 }
 
 } // namespace troupe::entities

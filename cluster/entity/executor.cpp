@@ -52,13 +52,14 @@ void executor::trim() {
       std::string{}.swap(*buffer);
 }
 
-std::optional<load_sample> executor::measure(std::string_view key) const {
+std::optional<load_sample> executor::measure(std::string_view key,
+                                             std::string_view type) const {
   auto* probe = environment_.probe;
   if (!probe || !probe->sampler.is_due()) [[likely]]
     return std::nullopt;
   return std::optional<load_sample>{std::in_place, probe->sampler,
                                     probe->sink,   probe->partition,
-                                    key,           probe->durations};
+                                    key,           probe->durations_of(type)};
 }
 
 inline errc executor::run(const method& to, std::string_view payload,
@@ -122,7 +123,7 @@ inline outcome executor::judge(const batch_item& item, errc code) {
 outcome executor::call(const batch_item& item, const method* to) {
   if (!to)
     return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
-  auto measured = measure(item.key);
+  auto measured = measure(item.key, item.type);
   begin(item.key);
   if (auto result = judge(item, run(*to, item.payload, item.trace));
       result.code != errc::none)
@@ -132,12 +133,12 @@ outcome executor::call(const batch_item& item, const method* to) {
 }
 
 outcome executor::run_step(const batch_item& step, std::string& replies) {
-  auto measured = measure(step.key);
   begin(step.key);
   auto rest = step.payload;
   auto code = errc::none;
   step_call next;
   while (code == errc::none && next.read(rest)) {
+    auto measured = measure(step.key, next.type);
     current_.carry_on();
     auto* to = handler_for(item_kind::internal_call, next.type);
     if (next.type == erase_type)
@@ -170,7 +171,7 @@ void executor::erase(std::string_view key) {
 // -- messages and timers ------------------------------------------------------
 
 bool executor::run_one_way(const batch_item& message) {
-  auto measured = measure(current_.key);
+  auto measured = measure(current_.key, message.type);
   auto* to = handler_for(item_kind::message, message.type);
   context_.budget.begin_handler();
   bool succeeded = to && run(*to, message.payload, message.trace) == errc::none;
@@ -198,7 +199,9 @@ auto executor::run_message(const batch_item& message, std::size_t inbox_bytes)
 auto executor::run_timer(const timer& fired) -> verdict {
   current_.earliest_firing +=
       std::chrono::milliseconds{1}; // a loop leaves the step
-  if (!run_one_way({.type = fired.type, .payload = fired.payload}))
+  if (!run_one_way({.type = fired.type,
+                    .payload = fired.payload,
+                    .trace = fired.trace.packed()}))
     return {verdict::failed, current_.reply};
   auto excess = limiter_.check(current_.key, current_.sends(), true);
   return {excess.count > 0 ? verdict::must_wait : verdict::may_commit,

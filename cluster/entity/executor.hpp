@@ -52,7 +52,8 @@ public:
   void commit();
 
 private:
-  std::optional<load_sample> measure(std::string_view key) const;
+  std::optional<load_sample> measure(std::string_view key,
+                                     std::string_view type) const;
   errc run(const method& to, std::string_view payload, std::string_view trace);
   errc run_traced(const method& to, std::string_view payload,
                   std::string_view trace);

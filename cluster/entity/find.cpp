@@ -3,6 +3,7 @@
 #include <troupe/cluster/entity/index_pages.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
 #include <troupe/cluster/entity/view_definitions.hpp>
+#include <troupe/cluster/entity/view_report.hpp>
 
 namespace troupe::entities {
 
@@ -27,6 +28,8 @@ private:
   void ask_nodes() {
     if (has_ended_)
       return;
+    if (!node_->supports_views())
+      return meet_obstacle(std::string{views_need_level});
     auto layout = port_.layout();
     query_.set_base(layout.base);
     query_.set_count(layout.count);
@@ -61,12 +64,14 @@ private:
     if (why)
       return retry(std::string{to_string(why.code)} + ": " + why.detail);
     auto found = merge_pages(query_, pages);
-    if (found.obstacle().empty())
-      return add(found);
+    found.obstacle().empty() ? add(found) : meet_obstacle(found.obstacle());
+  }
+
+  void meet_obstacle(const std::string& text) {
     if (node_->steady_now() < began_ + 2s) // a small index is complete soon
-      return retry(found.obstacle());
-    finish(errc::overloaded, found.obstacle() + "; see troupectl views "
-                                 + std::string{port_.region()});
+      return retry(text);
+    finish(errc::overloaded,
+           text + "; see troupectl views " + std::string{port_.region()});
   }
 
   void add(proto::IndexPage& found) {

@@ -29,7 +29,7 @@ struct hold {
 };
 
 /// The holds of one partition. Their keys stay in memory, so that an ordinary
-/// call reads no record to learn that its entity is free.
+/// call reads no record to learn that its entity has none.
 class hold_table {
 public:
   struct summary {

@@ -4,6 +4,7 @@
 
 #include <boost/container/static_vector.hpp>
 
+#include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/client_session.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/index_pages.hpp>
@@ -233,7 +234,7 @@ item_result host::receive_call(const batch_item& item,
   if (!is_writable())
     return disk_is_full;
   auto result = !item.idempotency_key.empty() ? run_once(item, to)
-                : is_gated ? run_gated(item, session.client())
+                : is_gated ? run_gated(item, session.client(), is_read)
                            : run(item, to);
   session.record(item.number.counter, result);
   return {.result = result};
@@ -246,23 +247,27 @@ bool host::needs_gate(const batch_item& item) {
   return gate_.must_wait(item.key); // [INV-TX-3]
 }
 
-outcome host::run_gated(batch_item item, std::string_view client) {
-  auto key = deferral_scope(client) + joined_fields(item.number.counter);
+outcome host::run_gated(batch_item item, std::string_view client,
+                        bool is_read) {
+  auto key = deferral_key(client, item.number.counter, is_read);
   item.idempotency_key = key;
-  auto refusal = results_.check_quota(item.key);
+  auto refusal = results_.check_quota(item);
   return refusal ? *refusal : gate_.admit(item);
 }
 
 outcome host::run_once(const batch_item& item, const method* to) {
   if (auto known = results_.find(item))
     return *known;
-  if (auto refusal = results_.check_quota(item.key))
+  if (auto refusal = results_.check_quota(item))
     return *refusal;
   auto result = needs_gate(item) ? gate_.admit(item) : run(item, to);
   // After any other error nothing has happened, and a repetition may succeed.
   if ((result.code == errc::none && result.type != deferred_type)
       || result.code == errc::rejected)
     results_.record(item, result);
+  TROUPE_ASSERT(result.type != deferred_type
+                    || data_.recorded().find(reply_table::id_of(item)),
+                "[INV-TX-6] a deferred call is not recorded");
   return result;
 }
 
@@ -272,7 +277,7 @@ outcome host::run(const batch_item& item, const method* to) {
 }
 
 outcome host::run_single(std::string_view key, std::string_view type,
-                         std::string_view payload) {
+                         std::string_view payload, std::string_view trace) {
   split_pacer_.served(now_.steady);
   auto* to = executor_.handler_for(item_kind::call, type);
   if (!can_write() && to && !to->read_only)
@@ -281,7 +286,8 @@ outcome host::run_single(std::string_view key, std::string_view type,
                : disk_is_full.result;
   if (!data_.holds().reserve(key, gate_.must_wait(key)))
     return {errc::overloaded, {}, "a transaction holds the entity"};
-  return executor_.call({.key = key, .type = type, .payload = payload}, to);
+  return executor_.call(
+      {.key = key, .type = type, .payload = payload, .trace = trace}, to);
 }
 
 // -- time ---------------------------------------------------------------------
@@ -332,6 +338,8 @@ void host::run_maintenance() {
       timers.rewind_page(now_.wall, {config_.partition, splitter_.modulus()});
       return timers.is_rewinding();
     });
+  if (has_keys && data_.needs_counting())
+    data_.count_page();
   if (is_writable() && has_keys) {
     if (views_.time_to_work().count() <= 0)
       views_.work();
@@ -383,6 +391,8 @@ std::optional<std::chrono::nanoseconds> host::time_to_wake() {
     wake_in(std::min({scheduler_.time_to_turn(), survey_.time_to_work(),
                       views_.time_to_work(), mirrors_.time_to_work(),
                       gate_.time_to_sweep()}));
+  if (has_keys && data_.needs_counting())
+    wake_in(20ms);
   if (results_.has_polls())
     wake_in(1s);
   if (limiter_.has_marks())

@@ -75,7 +75,7 @@ public:
   /// A call that arrived outside a channel, and is not deduplicated here. The
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
-                     std::string_view payload);
+                     std::string_view payload, std::string_view trace = {});
   /// Runs due timers, gives the queues their turns, expires old records and
   /// advances a split.
   void run_due();
@@ -111,7 +111,7 @@ private:
   item_result receive_call(const batch_item& item, client_session& session);
   bool needs_gate(const batch_item& item);
   outcome run_once(const batch_item& item, const method* to);
-  outcome run_gated(batch_item item, std::string_view client);
+  outcome run_gated(batch_item item, std::string_view client, bool is_read);
   outcome run(const batch_item& item, const method* to);
   void run_maintenance();
   std::chrono::nanoseconds time_to_split_page() const;

@@ -2,9 +2,13 @@
 
 #include <utility>
 
+#include <troupe/cluster/assert.hpp>
+
 namespace troupe::entities {
 
 void inbox_runner::deliver(const batch_item& message, bool others_wait) {
+  TROUPE_ASSERT(!is_transaction_type(message.type),
+                "[INV-TX-5] a message of a transaction enters an inbox");
   auto& budget = context_.budget;
   auto inbox = data_.queues().inbox_of(message.key);
   others_wait = others_wait && data_.pages_queues(); // or it would fill memory

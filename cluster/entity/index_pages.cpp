@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/splitter.hpp>
 #include <troupe/cluster/entity/view_report.hpp>
 
@@ -31,10 +32,17 @@ struct index_page_writer {
       page.mutable_next()->assign(entry);
     return has_room;
   }
-  void add(std::string_view entry, auto state) {
+  /// Returns false likewise.
+  bool add(std::string_view entry, auto read_state) {
+    if (query.state_bytes() > 0) {
+      std::string_view state = read_state();
+      bytes += state.size();
+      if (query.is_strict() && !has_room_for(entry))
+        return false;
+      page.add_states()->assign(state);
+    }
     page.add_entries()->assign(entry);
-    if (query.state_bytes() > 0)
-      bytes += page.add_states()->assign(state()).size();
+    return true;
   }
 
   const proto::IndexQuery& query;
@@ -61,12 +69,19 @@ void gather_states(const index_asker& ask, const proto::IndexQuery& query,
   auto outline = merge_pages(again, pages);
   if (auto& next = outline.next(); !next.empty())
     query.descending() ? again.set_from(next + '\0') : again.set_until(next);
+  // Only the first entries may exceed their partitions' shares of the bytes.
+  constexpr int large_states_max = 8;
+  auto strict_from = outline.entries_size() > large_states_max
+                         ? outline.entries(large_states_max)
+                         : "";
   index_requests requests;
   for (int i = 0; i < query.partitions_size() && outline.obstacle().empty();
        ++i)
     if (pages[i].entries_size() > 0
         && precedes(query, pages[i].entries(0), outline.next()))
-      requests.emplace_back(query.partitions(i), again);
+      requests.emplace_back(query.partitions(i), again)
+          .second.set_is_strict(
+              !precedes(query, pages[i].entries(0), strict_from));
   for (auto& [partition, one] : requests)
     one.set_state_bytes(share_of(again, 1, requests.size()).state_bytes());
   outline.clear_entries();
@@ -93,15 +108,12 @@ failure read_index(store& data, key_range own, std::string_view request,
     auto key = entity_in(entry);
     if (!own.has(key))
       return true;
-    if (!out.has_room_for(entry))
-      return false;
-    out.add(entry, [&] {
+    return out.has_room_for(entry) && out.add(entry, [&] {
       auto state = data.states().find(key);
       if (!state)
         throw malformed_data{"[INV-VIEW-1] an index entry has no entity"};
       return *state;
     });
-    return true;
   };
   if (auto obstacle = obstacle_to(data, query.from().substr(0, view_id_bytes));
       !obstacle.empty())
@@ -173,6 +185,11 @@ proto::IndexPage merge_pages(const proto::IndexQuery& query,
     return !precedes(query, row.first, out.page.next());
   });
   std::sort(rows.begin(), rows.end());
+  auto repeated =
+      std::adjacent_find(rows.begin(), rows.end(),
+                         [](auto& a, auto& b) { return a.first == b.first; });
+  TROUPE_ASSERT(repeated == rows.end(),
+                "[INV-VIEW-3] two partitions have answered for one key");
   if (query.descending())
     std::reverse(rows.begin(), rows.end());
   for (auto row = rows.begin();

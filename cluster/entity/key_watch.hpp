@@ -24,6 +24,8 @@ class key_watch {
 public:
   virtual ~key_watch() = default;
   virtual void resume() = 0;
+  /// The entity's partition does not answer, so changes may be missing.
+  virtual bool is_stale() = 0;
 };
 
 } // namespace troupe::entities

@@ -48,6 +48,8 @@ inline constexpr std::size_t step_output_bytes_max = 4u << 20;
 inline constexpr std::chrono::seconds hold_patience{5};
 /// Of the result of a deferred call without an idempotency key.
 inline constexpr auto result_lifetime = timeout_max;
+/// The same if the call only reads, and so may be repeated.
+inline constexpr auto read_result_lifetime = 2 * timeout_default;
 /// A job is not repeated later, because its records may have expired.
 inline constexpr auto job_lifetime =
     idempotency_lifetime - std::chrono::hours{1};

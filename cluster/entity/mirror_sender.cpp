@@ -46,7 +46,9 @@ std::string mirror_sender::read_rows(view& mirror, progress& at) {
   at.next.clear();
   mirror.unchanged.clear();
   views_.records.scan(
-      std::max(prefix, current.from), prefix_end(prefix), [&](auto mark, auto) {
+      std::max(prefix, current.from),
+      current.until.empty() ? prefix_end(prefix) : current.until,
+      [&](auto mark, auto) {
         if (marks++ == current.rows_max || rows.size() >= bytes_max) {
           at.next = mark;
           return false;
@@ -61,6 +63,15 @@ std::string mirror_sender::read_rows(view& mirror, progress& at) {
       });
   if (marks == 0 && at.in == failed_keys && current.from.empty())
     at.may_have_failed_keys = false;
+  // Otherwise new keys that ascend would prolong the sweep. [INV-VIEW-5]
+  if (!at.next.empty() && current.until.empty())
+    views_.records.scan(
+        at.next, prefix_end(prefix),
+        [&](auto mark, auto) {
+          current.until.assign(mark).push_back('\0');
+          return false;
+        },
+        scan_order::descending);
   return rows;
 }
 
@@ -76,13 +87,17 @@ void mirror_sender::send_batch(view& mirror, progress& at) {
   at.first_key = *mirror.unchanged.begin();
   auto version = std::max<std::uint64_t>(mirror.stored.version() + 1,
                                          1000 * now.time_since_epoch().count());
-  TROUPE_ASSERT(context_.own().has(at.first_key),
-                "[INV-VIEW-4] a batch has a key of another partition");
-  TROUPE_ASSERT(version > mirror.stored.version(),
+  auto type = mirror_type(mirror.name());
+  for (auto& key : mirror.unchanged)
+    TROUPE_ASSERT(context_.own().has(key),
+                  "[INV-VIEW-4] a batch has a key of another partition");
+  TROUPE_ASSERT(data_.window().bytes_for({target_kind::effect, 0, type}) == 0,
+                "[INV-VIEW-5] a mirror has two batches");
+  TROUPE_ASSERT(version > mirror.sent_version,
                 "[INV-VIEW-6] the version does not rise");
+  mirror.sent_version = version;
   mirror.stored.set_version(version);
   views_.save(mirror);
-  auto type = mirror_type(mirror.name());
   at.number = outbox_.enqueue(
       {.to = {target_kind::effect, 0, type},
        .type = type,
@@ -140,6 +155,7 @@ void mirror_sender::advance(view& mirror, progress& at) {
   current.rests_until = context_.now.steady;
   if (!current.from.empty())
     return;
+  current.until.clear();
   current.rests_until += at.rows > 0 ? sweep_pause : 10 * sweep_pause;
   if (!at.may_have_failed_keys || views_.count_of(mirror) == 0)
     mirror.error.clear();

@@ -38,7 +38,8 @@ public:
 private:
   /// Sweeps over the marks of one `mark_lane`, again and again.
   struct lane {
-    std::string from; // empty between sweeps
+    std::string from;  // empty between sweeps
+    std::string until; // the end of a sweep that needs several batches
     wall_time sweep_began{};
     std::size_t rows_max = page_keys_max;
     unsigned failures = 0; // in a row

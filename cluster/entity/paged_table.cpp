@@ -125,6 +125,8 @@ void paged_table::replace_sized(std::string_view key,
     context_.stored_bytes += (value ? bytes_of(key, *value) : 0)
                              - (before ? bytes_of(key, {}) + *before : 0);
   context_.insertions += !before && letter_ != table::clients;
+  if (letter_ == table::states && context_.census.covers(key))
+    context_.census.count += value.has_value() - before.has_value();
   if (value)
     context_.writes.put_record(letter_, key, *value);
   else

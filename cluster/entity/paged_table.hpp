@@ -12,6 +12,17 @@
 
 namespace troupe::entities {
 
+/// The number of stored states. Earlier releases did not keep it, so a pass
+/// counts their data once.
+struct state_census {
+  std::uint64_t count = 0;
+  std::optional<std::string> uncounted_from{}; // none: the count is complete
+
+  bool covers(std::string_view key) const {
+    return !uncounted_from || key < *uncounted_from;
+  }
+};
+
 /// The state that the tables of one partition share.
 struct table_context {
   record_source* source; // null: all data stays in memory
@@ -27,6 +38,7 @@ struct table_context {
   /// The tables of `map_level_queues` may be written. Stored in `table::meta`.
   bool has_queues = false;
   std::uint64_t insertions = 0; // of paged records but clients' cursors
+  state_census census{};        // stored in `table::meta`
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or

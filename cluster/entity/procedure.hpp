@@ -31,6 +31,8 @@ public:
   virtual void ask(std::string_view region, partition_id partition,
                    std::uint8_t version, std::string bytes,
                    completion done) = 0;
+  /// All nodes know `map_level_queues`.
+  virtual bool supports_views() { return true; }
   /// No request can succeed any more, and `after` does not wait.
   virtual bool has_stopped() { return false; }
   /// As `host_environment::report_mistake`.

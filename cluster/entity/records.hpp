@@ -37,6 +37,7 @@ struct timer {
   bool is_skipped = false;
   /// Differs each time that the timer is set; see timer_firing.hpp.
   std::uint64_t seed = 0;
+  trace_context trace{}; // of its first firing
 };
 
 /// How far a backlog is over its limit.

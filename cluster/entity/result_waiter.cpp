@@ -88,6 +88,7 @@ void result_waiter::complete_reply(std::string_view region,
     completion done;
     std::vector<std::string> parts{};
     std::size_t open = 1;
+    std::size_t bytes = 0;
     bool is_late = false;
 
     void arrive() {
@@ -113,7 +114,16 @@ void result_waiter::complete_reply(std::string_view region,
     add(region, item.key, one.result.bytes, deadline,
         [all, i = all->parts.size() - 1](const outcome& result) {
           all->is_late = all->is_late || result.bytes == no_result_yet;
-          item_result{.result = result}.write(all->parts[i]);
+          // A prefix is no option: the client would take the rest for not run.
+          constexpr std::size_t bytes_max = 4u << 20;
+          constexpr outcome dropped{
+              errc::outcome_unknown,
+              {},
+              "the reply was dropped, because the calls of this batch that "
+              "waited for a transaction have over 4 MiB of replies"};
+          bool fits = all->bytes + result.bytes.size() <= bytes_max;
+          all->bytes += fits ? result.bytes.size() : 0;
+          item_result{.result = fits ? result : dropped}.write(all->parts[i]);
           all->arrive();
         });
   }

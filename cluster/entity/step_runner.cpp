@@ -21,9 +21,9 @@ void step_runner::send(const transaction_plan::step& to, std::string_view type,
                    .since = context_.now.wall});
 }
 
-void step_runner::check_receivers(bool has_overdue_holds) {
+void step_runner::check_receivers() {
   silent_.clear();
-  if (!has_overdue_holds)
+  if (data_.holds().keys().empty())
     return;
   for (auto& [number, entry] : data_.window().entries())
     if (entry->type == prepare_type
@@ -45,8 +45,12 @@ failure step_runner::check_way(const transaction_plan& plan) {
             "transactions need map level 15: upgrade all nodes, then run "
             "troupectl upgrade finish",
             {}};
-  if (plan.next + 1 < plan.steps.size()
-      && data_.holds().bytes() >= data_.limits.hold_bytes)
+  auto& window = data_.window();
+  auto limit = data_.limits.hold_bytes;
+  if ((plan.next + 1 < plan.steps.size() && data_.holds().bytes() >= limit)
+      || (plan.next > 0 && window.memory() >= limit
+          && window.bytes_for(destination_of(plan.steps[plan.next - 1]))
+                 >= limit))
     return {errc::overloaded,
             "partition " + context_.source
                 + " has too many unfinished transactions",
@@ -104,6 +108,8 @@ void step_runner::hold_and_pass_on(const batch_item& step,
                 "[INV-TX-3] an entity has two holds");
   auto& own = plan.steps[plan.next];
   auto& next = plan.steps[plan.next + 1];
+  TROUPE_ASSERT(!is_silent(next),
+                "[INV-TX-7] a step sets out for a silent partition");
   TROUPE_ASSERT(std::tie(own.region, own.key) < std::tie(next.region, next.key),
                 "[INV-TX-1] the steps do not ascend");
   std::string id, caller;
@@ -128,6 +134,8 @@ void step_runner::hold_and_pass_on(const batch_item& step,
       hold{context_.now.wall, message.size(), plan.text(), caller, output}
           .text());
   send(next, prepare_type, std::move(message), step.trace);
+  TROUPE_ASSERT(data_.window().entries().contains(outbox_.last_sent()),
+                "[INV-TX-2] a hold is logged without its prepare");
 }
 
 void step_runner::conclude(const batch_item& prepare, const outcome& result) {
@@ -151,15 +159,16 @@ bool step_runner::finish(std::string_view key, std::string_view end) {
     return false;
   auto held = hold::from(stored);
   auto decision = transaction_end::from(end);
+  auto plan = transaction_plan::from(held.plan);
+  TROUPE_ASSERT(plan.id == decision.id,
+                "[INV-TX-4] another transaction ends a hold");
   data_.holds().replace(key, stored, std::nullopt);
   if (decision.commits)
     executor_.commit_saved(key, held.output);
-  if (batch_item caller; caller.read(held.caller)) {
+  if (batch_item caller; caller.read(held.caller))
     results_.record(caller, decision.result);
-  } else {
-    auto plan = transaction_plan::from(held.plan);
+  else
     send(plan.steps.at(plan.next - 1), finish_type, std::string{end});
-  }
   return true;
 }
 

@@ -13,7 +13,7 @@ namespace troupe::entities {
 /// passes them on, and applies or discards their output at the end.
 ///
 /// Its messages enter the outbox window directly, so no backlog or pause delays
-/// them. The limit for holds bounds them.
+/// them. The limit for holds bounds them, in each direction.
 ///
 /// Invariants: [INV-TX-2], [INV-TX-4..5], [INV-TX-7..8] in README.md.
 class step_runner {
@@ -39,7 +39,7 @@ public:
   void send(const transaction_plan::step& to, std::string_view type,
             std::string payload, std::string_view trace = {});
   /// Finds the partitions that have left a `prepare` unanswered for too long.
-  void check_receivers(bool has_overdue_holds);
+  void check_receivers();
 
 private:
   bool is_silent(const transaction_plan::step& to) const;

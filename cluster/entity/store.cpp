@@ -10,6 +10,20 @@ std::size_t store::bytes() const {
                          : cache_bytes() - clients_.cursors.cache_bytes();
 }
 
+void store::count_page() {
+  auto& census = context_.census;
+  std::optional<std::string> next;
+  std::size_t records = 0, bytes = 0;
+  states_.scan(census.uncounted_from.value(), {}, [&](auto key, auto state) {
+    if (records == limits.page_records || bytes >= batch_bytes_max)
+      next = key;
+    records += !next;
+    bytes += state.size();
+    return !next;
+  });
+  census = {census.count + records, std::move(next)};
+}
+
 // -- the cache ----------------------------------------------------------------
 
 // Only an entry of this owner proves that the source has this owner's history.

@@ -99,6 +99,12 @@ public:
   work_counts& counts() { return context_.counts; }
 
   paged_table& states() { return states_; }
+  const state_census& census() const { return context_.census; }
+  bool needs_counting() const {
+    return census().uncounted_from && pages_queues();
+  }
+  /// Advances the census. Its progress is logged with the next write.
+  void count_page();
   /// As `paged_table::replace`, and updates the views.
   void replace_state(std::string_view key, record_value before,
                      record_value value) {

@@ -85,7 +85,9 @@ std::string store::meta() const {
       running, timers_.latest_time);
   if (pages_queues())
     put_fields(bytes, retry_lead, queues_.encode_totals(),
-               split.last_shared.epoch, split.last_shared.counter);
+               split.last_shared.epoch, split.last_shared.counter,
+               census().count, !census().uncounted_from,
+               census().uncounted_from.value_or(""));
   return bytes;
 }
 
@@ -226,6 +228,11 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     read_added_fields(value, retry_lead, totals, split.last_shared.epoch,
                       split.last_shared.counter);
     queues_.decode_totals(totals);
+    bool is_counted = false;
+    auto& from = context_.census.uncounted_from.emplace();
+    read_added_fields(value, context_.census.count, is_counted, from);
+    if (is_counted)
+      context_.census.uncounted_from.reset();
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
   } else if (in == table::base && context_.source) {

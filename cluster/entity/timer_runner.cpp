@@ -41,6 +41,7 @@ void timer_runner::fire(const named_timer& due) {
   auto firing = firing_of(key, name, stored);
   auto next = stored;
   next.seed = seed_after(firing);
+  next.trace = {};
   bool repeats = next.period.count() > 0;
   if (repeats) // periods that were missed are skipped
     next.due += next.period * ((now - next.due) / next.period + 1);
@@ -69,6 +70,7 @@ void timer_runner::fire(const named_timer& due) {
                  {.type = stored.type,
                   .payload = stored.payload,
                   .name = name,
+                  .trace = stored.trace,
                   .failures = stored.is_skipped,
                   .firing = firing},
                  result);

@@ -6,6 +6,7 @@ static timer decode_timer(std::string_view bytes) {
   timer value;
   read_fields(bytes, value.due, value.period, value.type, value.payload);
   read_added_fields(bytes, value.is_skipped, value.seed);
+  value.trace = read_trace(bytes);
   return value;
 }
 
@@ -38,8 +39,10 @@ void timer_table::put(std::string_view key, std::string_view name,
   write_names(key, all);
   auto bytes =
       joined_fields(value.due, value.period, value.type, value.payload);
-  if (value.is_skipped || value.seed != 0)
+  if (value.is_skipped || value.seed != 0 || value.trace)
     put_fields(bytes, value.is_skipped, value.seed);
+  if (value.trace)
+    put_fields(bytes, value.trace.packed());
   schedule.add(fires_at, joined_fields(key, name), bytes);
 }
 

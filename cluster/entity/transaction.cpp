@@ -98,7 +98,7 @@ std::string transaction::save() const {
     put_fields(out, name, change.has_value());
     if (change)
       put_fields(out, change->due, change->period, change->type,
-                 change->payload);
+                 change->payload, change->trace.packed());
   }
   for (auto& x : sends_)
     put_fields(out, x.to.text(), x.key, x.type, x.payload, x.sender,
@@ -119,6 +119,7 @@ void transaction::load(std::string_view saved) {
       change.emplace();
       read_fields(saved, change->due, change->period, change->type,
                   change->payload);
+      change->trace = read_trace(saved);
     }
   }
   while (sends-- > 0) {
@@ -204,7 +205,11 @@ void transaction::set_timer(std::string_view name, wall_time due,
               key_bytes_max);
   add_output(name, payload);
   timers_[std::string{name}] =
-      timer{due, period, std::string{type}, std::move(payload)};
+      timer{.due = due,
+            .period = period,
+            .type = std::string{type},
+            .payload = std::move(payload),
+            .trace = trace ? trace.for_timer() : trace_context{}};
 }
 
 void transaction::cancel_timer(std::string_view name) {

@@ -45,7 +45,8 @@ proto::ViewReport report_views(store& data, wall_time now,
     status.set_visited(one.stored.visited());
     status.set_rejected(one.stored.rejected());
     status.set_records(data.views().count_of(one));
-    status.set_error(one.error);
+    if (!one.is_mirror() || status.records() > 0) // a split may take all marks
+      status.set_error(one.error);
     if (one.is_mirror() && !one.is_dropping() && status.records() > 0)
       status.set_lag_ms(std::max<std::int64_t>(
           0, now.time_since_epoch().count() - one.stored.behind_since_ms()));

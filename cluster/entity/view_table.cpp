@@ -149,6 +149,14 @@ void view_table::apply(std::string_view key, record_value value) {
 }
 
 void view_table::write_changes() {
+  TROUPE_ASSERT(
+      std::ssize(maintained_)
+          == std::ranges::count_if(views_,
+                                   [](auto& one) {
+                                     return !one.second.is_migration()
+                                            && !one.second.is_dropping();
+                                   }),
+      "[INV-VIEW-2] a stored view is not maintained");
   auto& to = context_.writes;
   for (auto& id : unsaved_)
     if (auto found = views_.find(id); found == views_.end())

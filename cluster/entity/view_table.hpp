@@ -18,6 +18,7 @@ struct view {
   // These are not stored.
   bool is_declared = false; // by the owner's program
   std::string error;        // of the latest attempt of a mirror or migration
+  std::uint64_t sent_version = 0; // of this owner's latest batch
   /// The keys in a mirror's batch that have not changed since it was made.
   std::set<std::string, std::less<>> unchanged;
 

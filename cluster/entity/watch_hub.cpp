@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/entity/watch_table.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {
+
+// Longer than a move or an ordinary failover.
+static constexpr std::chrono::seconds watch_patience{2};
 
 // -- watchers -----------------------------------------------------------------
 
@@ -60,6 +64,12 @@ void watch_hub::remove(watcher_id id) {
     from.edits.erase(one.key);
   else
     from.edits[one.key] = false;
+}
+
+bool watch_hub::is_stale(time now, watcher_id id) const {
+  auto found = watchers_.find(id);
+  return found != watchers_.end()
+         && now >= groups_.at(found->second.group).stale_at;
 }
 
 // Its session expires at the host.
@@ -120,6 +130,7 @@ auto watch_hub::answered(time now, std::uint64_t id, std::string_view reply)
   to.in_flight = 0;
   to.is_interrupted = false;
   to.failures = 0;
+  to.stale_at = now + watch_table::hold_time + watch_patience;
   ready_.insert(flight.mapped());
   deliveries out;
   for (auto& entry : *states.mutable_entries())
@@ -154,6 +165,7 @@ void watch_hub::failed(time now, std::uint64_t id) {
     return;
   auto& one = groups_.at(flight.mapped());
   one.in_flight = one.number = 0;
+  one.stale_at = std::min(one.stale_at, now + watch_patience);
   one.is_interrupted = false;
   one.paused_until = now
                      + backoff(++one.failures, std::chrono::milliseconds{10},
@@ -166,6 +178,8 @@ void watch_hub::failed(time now, std::uint64_t id) {
 void watch_hub::tick(time now) {
   std::vector<group_key> outdated;
   for (auto& [key, one] : groups_) {
+    if (one.stale_at == time::max())
+      one.stale_at = now + watch_patience;
     // Otherwise each short watch would leave a session at the host.
     if (one.keys.empty() && !one.expires)
       one.expires = now + std::chrono::seconds{5};

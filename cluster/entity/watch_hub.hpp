@@ -42,9 +42,10 @@ public:
 
   /// `region` must outlive the hub.
   watcher_id add(std::string_view region, std::string key);
-  /// Both ignore an unknown id.
+  /// These ignore an unknown id.
   void resume(watcher_id id);
   void remove(watcher_id id);
+  bool is_stale(time now, watcher_id id) const;
   std::size_t size() const { return watchers_.size(); }
 
   /// Needs ticks unless it is idle.
@@ -80,6 +81,7 @@ private:
     bool is_interrupted = false;
     unsigned failures = 0;
     std::optional<time> paused_until;
+    time stale_at = time::max(); // without a further answer
     std::optional<time> expires; // while it has no keys
   };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <troupe/cluster/map/types.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 
 namespace troupe::feed {
 
@@ -25,6 +26,7 @@ struct item {
   std::uint64_t after = 0;  // the one before it, if that is on its way too
   std::uint64_t passed = 0; // the last one before it that is for no partition
   stamp after_stored = 0;
+  trace_context trace{};
 
   std::string_view key() const {
     return std::string_view{bytes}.substr(0, key_bytes);

@@ -5,6 +5,42 @@
 
 namespace troupe {
 
+// Earlier releases send no sums.
+static latency_buckets read_buckets(const auto& counts, const auto& seconds) {
+  latency_buckets out;
+  auto& bounds = latency_bucket_bounds;
+  for (int i = 0; i < std::min<int>(counts.size(), out.counts.size()); ++i) {
+    auto middle = ((i > 0 ? bounds[i - 1] : 0)
+                   + bounds[std::min<std::size_t>(i, bounds.size() - 1)])
+                  / 2;
+    out.counts[i] = counts[i];
+    out.seconds[i] = i < seconds.size()
+                         ? seconds[i]
+                         : middle * static_cast<double>(counts[i]);
+  }
+  return out;
+}
+
+latency_buckets requests_of(const proto::Activity& activity) {
+  return read_buckets(activity.request_counts(), activity.request_seconds());
+}
+
+latency_buckets handlers_of(const proto::Activity& activity) {
+  return read_buckets(activity.handler_counts(), activity.handler_seconds());
+}
+
+static void set_latencies(proto::Activity& to, const latency_buckets& requests,
+                          const latency_buckets& handlers) {
+  auto write = [](const latency_buckets& from, auto* counts, auto* seconds) {
+    if (from.total() == 0)
+      return;
+    counts->Assign(from.counts.begin(), from.counts.end());
+    seconds->Assign(from.seconds.begin(), from.seconds.end());
+  };
+  write(requests, to.mutable_request_counts(), to.mutable_request_seconds());
+  write(handlers, to.mutable_handler_counts(), to.mutable_handler_seconds());
+}
+
 static proto::Activity activity_between(const region_reading& before,
                                         const region_reading& now,
                                         boot_time elapsed) {
@@ -15,8 +51,10 @@ static proto::Activity activity_between(const region_reading& before,
                            / seconds);
   out.set_errors_per_second(static_cast<float>(now.errors - before.errors)
                             / seconds);
-  for (std::size_t i = 0; i < now.requests.size(); ++i)
-    out.add_request_counts(now.requests[i] - before.requests[i]);
+  set_latencies(out, now.requests.since(before.requests),
+                now.handlers.since(before.handlers));
+  out.set_entities(now.entities);
+  out.set_is_counting(now.is_counting);
   out.set_late_timers(now.late_timers - before.late_timers);
   out.set_outbox_messages(now.outbox_messages);
   out.set_parked_messages(now.parked_messages);
@@ -28,7 +66,9 @@ void activity_history::add(readings now, boot_time elapsed) {
   for (auto& [region, reading] : now)
     if (auto& before = last_[region];
         reading != before
-        || reading.outbox_messages + reading.parked_messages > 0)
+        || reading.outbox_messages + reading.parked_messages + reading.entities
+               > 0
+        || reading.is_counting)
       active.emplace_back(activity_between(before, reading, elapsed))
           .set_region(region);
   last_ = std::move(now);
@@ -36,6 +76,16 @@ void activity_history::add(readings now, boot_time elapsed) {
       std::clamp<std::size_t>((elapsed + step / 2) / step, 1, steps_max);
   steps_.insert(steps_.begin(), count, active);
   steps_.resize(std::min(steps_.size(), steps_max));
+}
+
+void activity_history::add_types(const std::string& region, readings now,
+                                 boot_time elapsed) {
+  auto& [last, newest] = types_[region];
+  newest.clear();
+  for (auto& [type, reading] : now)
+    newest.emplace_back(activity_between(last[type], reading, elapsed))
+        .set_type(type);
+  last = std::move(now);
 }
 
 proto::NodeActivity
@@ -49,14 +99,9 @@ activity_history::read(const proto::ActivityQuery& query) const {
   }
   if (!steps_.empty())
     out.mutable_regions()->Add(steps_.front().begin(), steps_.front().end());
-  return out;
-}
-
-latency_counts request_counts(const proto::Activity& activity) {
-  latency_counts out{};
-  auto& counts = activity.request_counts();
-  std::copy_n(counts.begin(), std::min<std::size_t>(counts.size(), out.size()),
-              out.begin());
+  if (auto found = types_.find(query.region()); found != types_.end())
+    for (auto& one : found->second.second)
+      *out.add_types() = one;
   return out;
 }
 
@@ -66,10 +111,12 @@ void add_activity(proto::Activity& sum, const proto::Activity& part) {
   sum.set_late_timers(sum.late_timers() + part.late_timers());
   sum.set_outbox_messages(sum.outbox_messages() + part.outbox_messages());
   sum.set_parked_messages(sum.parked_messages() + part.parked_messages());
-  auto counts = request_counts(sum);
-  std::ranges::transform(counts, request_counts(part), counts.begin(),
-                         std::plus{});
-  sum.mutable_request_counts()->Assign(counts.begin(), counts.end());
+  sum.set_entities(sum.entities() + part.entities());
+  sum.set_is_counting(sum.is_counting() || part.is_counting());
+  auto requests = requests_of(sum), handlers = handlers_of(sum);
+  requests.add(requests_of(part));
+  handlers.add(handlers_of(part));
+  set_latencies(sum, requests, handlers);
 }
 
 } // namespace troupe

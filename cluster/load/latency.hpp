@@ -17,8 +17,20 @@ inline constexpr std::array latency_bucket_bounds{
 using latency_counts =
     std::array<std::uint64_t, latency_bucket_bounds.size() + 1>;
 
-/// In seconds, interpolated within its bucket. None if all counts are zero.
-std::optional<double> quantile(const latency_counts& counts, double fraction);
+struct latency_buckets {
+  latency_counts counts{};
+  std::array<double, latency_counts{}.size()> seconds{}; // the sum in each
+
+  void add(const latency_buckets& other);
+  latency_buckets since(const latency_buckets& earlier) const;
+  std::uint64_t total() const;
+  /// In seconds, interpolated around the mean of its bucket, because timeouts
+  /// gather at one value. None if all counts are zero.
+  std::optional<double> quantile(double fraction) const;
+
+  friend bool operator==(const latency_buckets&,
+                         const latency_buckets&) = default;
+};
 
 class latency_sink {
 public:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -62,7 +63,7 @@ private:
 struct load_probe {
   load_sink& sink;
   partition_key partition;
-  latency_sink& durations;
+  std::function<latency_sink&(std::string_view type)> durations_of;
   load_sampler sampler{};
 };
 

@@ -44,6 +44,10 @@ public:
   static trace_context new_trace(std::uint64_t high, std::uint64_t low,
                                  std::uint64_t span);
   trace_context child(std::uint64_t span) const;
+  /// The context that a timer stores. `tracestate` counts the timers so far,
+  /// and the trace ends after eight, so that a periodic task does not prolong
+  /// it.
+  trace_context for_timer() const;
 
 private:
   static constexpr std::size_t parent_size = 55;

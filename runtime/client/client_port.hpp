@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -22,10 +23,10 @@ public:
 
   /// The result lives as long as the client.
   virtual std::string_view intern(std::string_view region) = 0;
-  /// Destroying the result ends the watch.
-  virtual std::shared_ptr<void> watch(std::string_view region,
-                                      std::string_view key,
-                                      watch_function callback) = 0;
+  /// The result tells whether the watch is stale. Destroying it ends the watch.
+  virtual std::shared_ptr<const std::atomic<bool>>
+  watch(std::string_view region, std::string_view key,
+        watch_function callback) = 0;
   virtual void close() = 0;
 };
 

@@ -168,9 +168,9 @@ void engine::report(const client_failure& what) const {
 
 // -- watches ------------------------------------------------------------------
 
-std::shared_ptr<void> engine::watch(std::string_view region,
-                                    std::string_view key,
-                                    watch_function callback) {
+std::shared_ptr<const std::atomic<bool>>
+engine::watch(std::string_view region, std::string_view key,
+              watch_function callback) {
   auto id = ++last_watch_;
   std::shared_ptr<watcher> one{
       new watcher{std::string{region}, std::string{key}, std::move(callback)}};
@@ -181,7 +181,7 @@ std::shared_ptr<void> engine::watch(std::string_view region,
     core_.watches().add(id, one->region, one->key);
     post_flush();
   });
-  return {one.get(), [weak = weak_from_this(), id, one](void*) {
+  return {&one->is_stale, [weak = weak_from_this(), id, one](const void*) {
             std::lock_guard guard{one->running};
             one->is_cancelled = true;
             if (auto self = weak.lock())
@@ -193,13 +193,20 @@ std::shared_ptr<void> engine::watch(std::string_view region,
           }};
 }
 
+void engine::stale_changed(watch_id watch, bool is_stale) {
+  if (auto found = watchers_.find(watch); found != watchers_.end())
+    found->second->is_stale = is_stale;
+}
+
 void engine::watched(watch_id watch, bool stored, const outcome& state) {
   auto found = watchers_.find(watch);
   if (found == watchers_.end())
     return;
   auto one = found->second;
-  if (state.code != errc::none)
+  if (state.code != errc::none) {
+    one->is_stale = true;
     watchers_.erase(found);
+  }
   std::lock_guard guard{one->running};
   try {
     if (!one->is_cancelled)
@@ -256,14 +263,16 @@ void engine::schedule_tick(time at) {
 
 void engine::dial(link_id link, const std::string& address) {
   auto socket = std::make_shared<node_socket>(
-      context_, node_socket::handlers{[this, link](std::string_view frame) {
-                                        core_.received(boot_now(), link, frame);
-                                        post_flush();
-                                      },
-                                      [this, link](const failure& why) {
-                                        core_.closed(boot_now(), link, why);
-                                        post_flush();
-                                      }});
+      context_,
+      node_socket::handlers{[this, link](std::string_view frame) {
+                              core_.received(boot_now(), link, frame);
+                              post_flush();
+                            },
+                            [this, link](const failure& why) {
+                              core_.closed(boot_now(), link, why);
+                              post_flush();
+                            },
+                            [this, link] { core_.heard(boot_now(), link); }});
   sockets_[link] = socket;
   socket->open(address, credentials_);
 }

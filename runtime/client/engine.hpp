@@ -33,8 +33,9 @@ public:
   errc start(entities::call&& request) override;
   void start_and_wait(entities::call&& request) override;
   std::string_view intern(std::string_view region) override;
-  std::shared_ptr<void> watch(std::string_view region, std::string_view key,
-                              watch_function callback) override;
+  std::shared_ptr<const std::atomic<bool>>
+  watch(std::string_view region, std::string_view key,
+        watch_function callback) override;
   void close() override;
 
 private:
@@ -44,6 +45,7 @@ private:
     watch_function callback;
     std::recursive_mutex running{}; // held by the callback and by a cancel
     bool is_cancelled = false;
+    std::atomic<bool> is_stale{true};
   };
   struct new_call {
     entities::call request;
@@ -57,6 +59,7 @@ private:
                 const entities::outcome& result) override;
   void watched(watch_id watch, bool stored,
                const entities::outcome& state) override;
+  void stale_changed(watch_id watch, bool is_stale) override;
 
   bool is_own_thread() const {
     return std::this_thread::get_id() == thread_id_;

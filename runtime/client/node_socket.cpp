@@ -83,6 +83,8 @@ void node_socket::on_read() {
     input_.clear();
     if (input_.capacity() > 1u << 20)
       input_.shrink_to_fit();
+  } else {
+    on_.heard();
   }
   if (!is_closed_)
     read();

@@ -26,6 +26,7 @@ public:
   struct handlers {
     std::function<void(std::string_view frame)> received;
     std::function<void(const failure& why)> closed;
+    std::function<void()> heard; // a part of a frame
   };
 
   node_socket(boost::asio::io_context& context, handlers on);

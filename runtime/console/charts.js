@@ -113,5 +113,5 @@ function chartPanel({name, text, series}, activity) {
       selected && h('strong', {}, format.time(selected.time_ms)), muted(format.time(end)))));
 }
 
-export const charts = (region = '') => loaded(data.activity(region), activity =>
+export const charts = (region = '', node = '') => loaded(data.activity(region, node), activity =>
   h('div.thirds', {}, CHARTS.map(chart => chartPanel(chart, activity))));

@@ -63,12 +63,12 @@ export const plan = scope => resource(url(['plan'], scope), mapVersion(), addres
  * Fetches only the points that are new.
  * @returns {Resource<Activity>}
  */
-export function activity(region = '') {
-  return resource(url(['activity'], {region}), session.tick, async (_, previous) => {
+export function activity(region = '', node = '') {
+  return resource(url(['activity'], {region, node}), session.tick, async (_, previous) => {
     /** @type {Activity['points']} */
     const known = previous?.points ?? [];
     /** @type {Activity} */
-    const news = await get(url(['activity'], {region, since: known.at(-1)?.time_ms}));
+    const news = await get(url(['activity'], {region, node, since: known.at(-1)?.time_ms}));
     const points = [...known, ...news.points];
     const oldest = (points.at(-1)?.time_ms ?? 0) - HISTORY_MS;
     return {...news, points: points.filter(point => point.time_ms >= oldest)};

@@ -21,6 +21,18 @@ const WARNINGS = ['partition_suspended', 'partition_parked', 'dead_letter', 'blo
   'refused', 'gap'];
 const PLACEMENT = ['plan_made', 'partition_assigned', 'partition_paused', 'partition_confirmed',
   'partition_started'];
+// Events keep the texts that released programs expect.
+const INTENTS = new Map([['drain', 'drains'], ['restart', 'restarts'], ['none', 'undrained']]);
+const CAUSES = new Map([
+  ['asked for', 'on request'],
+  ['asked to join', 'joins'],
+  ['has more events', 'a replica has a longer log'],
+  ['heard again', 'heartbeats have resumed'],
+  ['no majority stays', 'the cluster shuts down'],
+  ['silent', 'no heartbeat'],
+  ['started anew', 'restarted'],
+  ['stop without a taker', 'stopped without a successor'],
+]);
 
 /** @param {ClusterEvent} event @returns {import('./widgets.js').Tone} */
 function toneOf({event}) {
@@ -34,9 +46,13 @@ const topicOf = ({event}) =>
   PLACEMENT.includes(event) ? 'placement' : event.startsWith('split_') ? 'split' : event;
 
 /** @param {ClusterEvent} event */
+const causeOf = ({cause = ''}) => CAUSES.get(cause) ?? cause;
+
+/** @param {ClusterEvent} event */
 const textOf = event => event.lost
   ? `${format.plural(event.lost, 'event')} no longer retained`
-  : [event.cause, event.detail, event.message_type].filter(Boolean).join(' · ');
+  : [event.event === 'node_intent' ? INTENTS.get(event.detail ?? '') : event.detail,
+    causeOf(event), event.message_type].filter(Boolean).join(' · ');
 
 /** @param {ClusterEvent[]} events @param {Filter} filter */
 const matching = (events, {kind, node, region, partition, search}) => events.filter(event =>
@@ -100,7 +116,7 @@ function groupView(events) {
     h('time', {}, format.time(first.time_ms)),
     h('span.kind', {}, badge(format.title(kind), toneOf(first))),
     h('span.grow', {}, subjectOf(events), ' ', muted(
-      events.length > 1 ? format.some(events.map(event => event.cause), 2) : textOf(first))),
+      events.length > 1 ? format.some(events.map(causeOf), 2) : textOf(first))),
     events.length > 1 && muted(format.plural(events.length, 'event')),
   ], () => paged(id, events, 20, eventTable));
 }

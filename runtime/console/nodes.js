@@ -1,4 +1,5 @@
 // The table of nodes, and the details of one node.
+import {charts} from './charts.js';
 import * as data from './data.js';
 import {commandButton} from './dialog.js';
 import {h} from './dom.js';
@@ -6,6 +7,7 @@ import {recentEvents} from './events.js';
 import * as format from './format.js';
 import {isRunning, nodeLink, regionLink} from './names.js';
 import {drain, undrain} from './placement_commands.js';
+import {problemRow} from './problems.js';
 import {parameter, setParameters} from './route.js';
 import {isLive, session} from './session.js';
 import {badge, empty, facts, heading, input, loaded, meter, muted, paged, panel, table}
@@ -91,7 +93,15 @@ export const nodeTable = (filter = '', view = nodeRows) => loaded(data.nodes(), 
 /** @param {Member} node */
 function details(node) {
   const owned = Object.entries(node.partitions);
+  const problems = (data.health().data?.problems ?? [])
+    .filter(({what}) => what.split(/[\s,;:']+/).includes(node.name));
+  const activity = data.activity('', node.name).data?.regions ?? [];
+  /** @param {string} region */
+  const now = region => activity.find(one => one.region === region);
   return h('div.stack', {},
+    problems.length > 0 && h('section.current', {'aria-label': 'Problems'},
+      paged(`problems ${node.name}`, problems, 5, rows => rows.map(problemRow))),
+    charts('', node.name),
     panel('Resources', null, nodeRows([node])),
     h('div.halves', {},
       panel('Configuration', null, facts([
@@ -104,6 +114,8 @@ function details(node) {
       panel('Partitions', null, !owned.length ? empty('It owns no partitions.') : table(owned, [
         ['Region', ([region]) => regionLink(region), 'text'],
         ['Owned', ([, count]) => format.count(count), 'number'],
+        ['Entities', ([region]) => format.count(now(region)?.entities), 'number'],
+        ['Calls/s', ([region]) => format.short(now(region)?.calls_per_second ?? 0), 'number'],
       ]))));
 }
 

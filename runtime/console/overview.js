@@ -8,31 +8,23 @@ import * as format from './format.js';
 import {isRunning} from './names.js';
 import {nodeTable} from './nodes.js';
 import {rebalance} from './placement_commands.js';
+import {problemRow} from './problems.js';
 import {regionTable} from './regions.js';
 import {isConnected, isLive, session} from './session.js';
 import {badge, heading, loaded, muted, paged, panel} from './widgets.js';
-
-/** @param {import('./types.js').Problem} problem */
-function problemRow({what, step, urgent, remark, id}) {
-  const tone = remark ? 'warn' : 'bad';
-  // A command ends at punctuation or where the sentence continues.
-  const parts = step.split(/(troupectl .*?)(?=[;,] | shows |$)/);
-  return h('div.problem', {class: tone},
-    badge(remark ? 'Note' : urgent ? 'Urgent' : 'Problem', tone),
-    h('div', {}, h('strong', {}, what), id && muted(` ${id}`), h('p', {}, muted('Remedy: '),
-      parts.map((part, i) => i % 2 ? h('code', {}, part) : part))));
-}
 
 function totals() {
   const nodes = data.nodes().data ?? [];
   const regions = data.regions().data ?? [];
   const running = format.sum(regions.map(region => region.running));
   const partitions = format.sum(regions.map(region => region.settings.partitions));
-  return muted([
+  const lacking = format.sum(regions.map(region => region.under_replicated ?? 0));
+  const replicas = `${format.count(lacking)} under-replicated`;
+  return [muted([
     `${nodes.filter(isRunning).length} of ${format.plural(nodes.length, 'node')} up`,
     `${format.count(running)} of ${format.plural(partitions, 'partition')} running`,
     `leader ${session.status?.leader ?? 'unknown'}`,
-  ].join(' · '));
+  ].join(' · ')), lacking ? badge(replicas, 'warn') : muted(`· ${replicas}`)];
 }
 
 const problems = () => h('section', {'aria-label': 'Problems', class: isConnected() && 'current'},

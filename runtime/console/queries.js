@@ -49,14 +49,15 @@ export function findPanel(region, indexes) {
   const next = fields.find(field => !get(`where.${field}`));
   const shown = next ? fields.slice(0, fields.indexOf(next) + 1) : fields;
   const query = Object.fromEntries(shown.map(field => [`where.${field}`, get(`where.${field}`)]));
-  const range = {at_least: get(`at_least.${next}`), below: get(`below.${next}`)};
+  const range = {at_least: get(`at_least.${next}`), below: get(`below.${next}`),
+    prefix: get(`prefix.${next}`)};
   return panel('Find', button('Refresh', refreshAll),
     h('div.fields', {},
       select('Index', name, indexes.map(one => one.name), index => setParameters({index})),
       order,
       shown.map(field => text(`${field} equals`, `where.${field}`)),
       next && [text(`${next} at least`, `at_least.${next}`),
-        text(`${next} below`, `below.${next}`)]),
+        text(`${next} below`, `below.${next}`), text(`${next} starts with`, `prefix.${next}`)]),
     page(region, ['find', name], {...query, ...range},
       key => h('a', {href: hrefWith({key})}, key)));
 }

@@ -31,10 +31,11 @@ function ownership({region, settings}) {
 }
 
 /** @param {Region} region */
-function runningCount({running, settings, growing}) {
+function runningCount({running, settings, growing, under_replicated: lacking}) {
   const text = `${format.count(running)} of ${format.count(settings.partitions)}`;
   return h('span', {},
     running < (growing ?? settings).partitions ? badge(text, 'warn') : text,
+    lacking ? [' ', badge(`${format.count(lacking)} under-replicated`, 'warn')] : null,
     growing ? muted(`, growing to ${format.count(growing.target)}`) : null);
 }
 
@@ -48,6 +49,9 @@ function regionRows(regions, scope = '') {
     ['Region', row => regionLink(row.region), 'text'],
     ['Running', runningCount, 'number'],
     ['Owners', ownership],
+    ['Entities', ({now}) => now?.counting
+      ? muted(`at least ${format.count(now.entities ?? 0)}`) : format.count(now?.entities),
+    'number'],
     ['Calls/s', ({now}) => format.short(now?.calls_per_second ?? zero), 'number'],
     ['Errors/s', ({now}) => format.short(now?.errors_per_second ?? zero), 'number'],
     ['p50', ({now}) => format.duration(now?.p50_ms), 'number wide'],
@@ -64,6 +68,20 @@ export const regionTable = (filter = '') => loaded(data.regions(), all => {
   const regions = all.filter(row => row.region.toLowerCase().includes(filter.toLowerCase()));
   return regions.length ? paged('regions', regions, 15, regionRows) : empty('No regions.');
 });
+
+/** @param {string} region */
+const typePanel = region => panel('Message types', muted('Last 5 s; rates are estimates'),
+  loaded(data.activity(region), ({types = []}) => !types.length
+    ? empty('No message has been handled since the nodes started.')
+    : paged(`types ${region}`, types, 15, rows => h('div.cards', {}, table(rows, [
+      ['Type', row => row.type, 'text'],
+      ['Calls/s', row => format.short(row.calls_per_second), 'number'],
+      ['Errors/s', ({errors_per_second: rate}) =>
+        rate ? badge(format.short(rate), 'bad') : '0', 'number'],
+      ['p50', row => format.duration(row.p50_ms), 'number'],
+      ['p99', row => format.duration(row.p99_ms), 'number'],
+      ['Handler p99', row => format.duration(row.handler_p99_ms), 'number'],
+    ], row => ({key: row.type}))))));
 
 /** @param {string} region Empty for all regions. */
 function hotSpots(region) {
@@ -117,6 +135,7 @@ function details(row) {
   return h('div.stack', {},
     charts(region),
     panel('Summary', null, regionRows([row], region)),
+    typePanel(region),
     hotSpots(region),
     feedPanel(region),
     h('div.halves', {},

@@ -2,7 +2,7 @@
 
 /**
  * @typedef {{step_ms:number, points:ActivityPoint[], regions:RegionActivity[],
- *   nodes:NodeActivity[]}} Activity
+ *   nodes:NodeActivity[], types?:TypeActivity[]}} Activity
  * @typedef {{time_ms:number, calls_per_second:number, errors_per_second:number, p50_ms:number|null,
  *   p99_ms:number|null}} ActivityPoint
  * @typedef {{name:string, roles:string[], send:string[], data:string[]}} Caller
@@ -78,8 +78,8 @@
  *   partitions:Partition[], other_keys?:string[], growing?:Growth, quorum:boolean, age_ms:number,
  *   has_map?:boolean}} Region
  * @typedef {{region:string, outbox_messages:number, parked_messages:number, late_timers:number,
- *   calls_per_second:number, errors_per_second:number, p50_ms:number|null,
- *   p99_ms:number|null}} RegionActivity
+ *   calls_per_second:number, errors_per_second:number, p50_ms:number|null, p99_ms:number|null,
+ *   entities?:number, counting?:boolean}} RegionActivity
  * @typedef {{partitions?:number, weights?:Record<string,number>, strategy?:string,
  *   strategy_options?:Record<string,string>, roles?:string[], keep_running?:boolean,
  *   overrun?:string, wants?:Record<string,string>, spill?:string, copies_min?:number,
@@ -95,7 +95,8 @@
  *   roles:string[], keep_running:boolean, overrun:string, durability:string,
  *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings
  * @typedef {{region:string, settings:RegionSettings, unassigned:number, starting:number,
- *   running:number, pausing:number, parked:number, growing?:Growth}} RegionSummary
+ *   running:number, pausing:number, parked:number, growing?:Growth,
+ *   under_replicated?:number}} RegionSummary
  * @typedef {{node:string, taken:string[], waiting:string[]}} Reloaded
  * @typedef {{type:string|null, message:unknown, node:string|null, partition:number,
  *   epoch:number|null, path:string[], detail?:string}} SendReply
@@ -107,6 +108,8 @@
  *   map_level:number, map_level_newest:number, quorum:boolean, voters:string[], learners:string[],
  *   lease_ms:number, version:string, node:OwnNode, messages:MessageCounts, degraded:Degraded[],
  *   age_ms:number, has_map?:boolean}} Status
+ * @typedef {{type:string, calls_per_second:number, errors_per_second:number, p50_ms:number|null,
+ *   p99_ms:number|null, handler_p99_ms:number|null}} TypeActivity
  * @typedef {{fields?:Field[], values?:string[]}} TypeDefinition
  * @typedef {{map_version:number}} UpgradeFinished
  * @typedef {{entries:KeyedValue[], next:string|null}} ValuePage

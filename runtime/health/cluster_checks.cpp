@@ -114,4 +114,41 @@ problems check_cluster(cluster_view& view) {
   return found;
 }
 
+std::optional<problem> explain_unavailable(cluster_view& view,
+                                           const std::string& region,
+                                           partition_id partition,
+                                           bool is_durable) {
+  auto row = view.partition(region, partition);
+  if (!row || row->stage != partition_stage::unassigned)
+    return std::nullopt;
+  if (row->awaits_restore)
+    return make<restore_awaited>(region);
+  if (row->quarantined || !row->suspended.empty())
+    return explain_stopped(region, *row);
+  auto nodes = view.nodes();
+  auto is_down = [&](auto& name) {
+    auto node = std::ranges::find(nodes, name, &node_row::name);
+    return node == nodes.end() || node->state == node_state::down;
+  };
+  if (!row->replicas.empty() && std::ranges::all_of(row->replicas, is_down))
+    return make<data_on_absent_node>(1, region, any_of_names(row->replicas),
+                                     partition);
+  if (is_durable && row->replicas.empty() && row->epoch)
+    return make<data_on_former_member>(1, region, partition);
+  return std::nullopt;
+}
+
+// Otherwise a region with one host needs only one replica.
+void check_recovery(cluster_view& view, std::size_t expected_nodes,
+                    problems& found) {
+  if (view.nodes().size() >= expected_nodes) // also those that have left again
+    return;
+  for (auto& row : view.regions())
+    if (auto region = row.settings.is_durable() && row.settings.copies_min > 1
+                          ? view.region(row.region)
+                          : std::nullopt;
+        region && region->hosts.size() == 1)
+      add<recovered_on_one_disk>(found, row.region);
+}
+
 } // namespace troupe::health

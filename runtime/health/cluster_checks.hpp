@@ -18,4 +18,14 @@ problem explain_stopped(const std::string& region, const partition_row& row);
 std::string quorum_hint(const names& unreachable,
                         std::string_view directory = "DIR");
 
+/// Why the partition has no owner, if that needs an operator.
+std::optional<problem> explain_unavailable(cluster_view& view,
+                                           const std::string& region,
+                                           partition_id partition,
+                                           bool is_durable);
+
+/// For a node whose cluster has been recovered from its disk.
+void check_recovery(cluster_view& view, std::size_t expected_nodes,
+                    problems& found);
+
 } // namespace troupe::health

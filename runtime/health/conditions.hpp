@@ -31,7 +31,7 @@ TROUPE_CONDITION(
 TROUPE_CONDITION(
     node_down, warning, "{node} is down",
     "start it again; if it is running, check that it can reach the leader; if "
-    "it is permanently lost: troupectl forget {node}");
+    "it is permanently lost: troupectl remove {node}");
 TROUPE_CONDITION(node_joining, warning,
                  "{node} was admitted, and is not up yet",
                  "wait; if this persists, check that the other nodes can reach "
@@ -260,6 +260,10 @@ TROUPE_CONDITION(
     "do not remove any disk until then; if this persists although no node is "
     "restarting, a disk is slow or was full in the last ten minutes, or a link "
     "is down");
+TROUPE_CONDITION(recovered_on_one_disk, warning,
+                 "since the cluster's recovery, region {region} is on one disk",
+                 "start the other nodes with empty directories; to stay with "
+                 "one node, remove its option expect");
 TROUPE_CONDITION(region_growing, remark,
                  "region {region} is growing, and {count} new partitions are "
                  "getting their replicas",

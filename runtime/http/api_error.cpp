@@ -15,7 +15,7 @@ struct errc_row {
 
 constexpr errc_row rows[] = {
     {api_errc::malformed, "malformed", 400,
-     "see the detail, and GET / for the routes"},
+     "see the detail, and GET /v1/openapi.json for the routes"},
     {api_errc::invalid_json, "invalid_json", 400,
      "send one JSON object, encoded as UTF-8"},
     {api_errc::duplicate_parameter, "duplicate_parameter", 400,
@@ -42,7 +42,8 @@ constexpr errc_row rows[] = {
     {api_errc::foreign_name, "foreign_name", 403,
      "ask for localhost or an IP address; if the name is the node's, add it to "
      "http.hosts"},
-    {api_errc::unknown_path, "unknown_path", 404, "GET / lists the routes"},
+    {api_errc::unknown_path, "unknown_path", 404,
+     "GET /v1/openapi.json lists the routes"},
     {api_errc::unknown_region, "unknown_region", 404,
      "list them with GET /v1/regions, or troupectl regions"},
     {api_errc::unknown_node, "unknown_node", 404,

@@ -46,6 +46,15 @@ struct region_activity {
   TROUPE_FIELD(std::uint64_t, parked_messages){};
   TROUPE_FIELD(std::uint64_t, late_timers){};
   TROUPE_FIELD(call_rates, rates, .is_inline = true){};
+  TROUPE_FIELD(std::uint64_t, entities, .if_default = omit){};
+  TROUPE_FIELD(bool, counting, .if_default = omit){}; // `entities` is too low
+};
+
+struct type_activity {
+  TROUPE_MESSAGE(type_activity, "TypeActivity");
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(call_rates, rates, .is_inline = true){};
+  TROUPE_FIELD(std::optional<double>, handler_p99_ms, .if_default = null){};
 };
 
 struct node_activity {
@@ -65,6 +74,7 @@ struct activity_view {
   TROUPE_FIELD(std::vector<activity_point>, points){};
   TROUPE_FIELD(std::vector<region_activity>, regions){};
   TROUPE_FIELD(std::vector<node_activity>, nodes){};
+  TROUPE_FIELD(std::vector<type_activity>, types, .if_default = omit){};
 };
 
 } // namespace troupe::management

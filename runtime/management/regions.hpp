@@ -51,6 +51,8 @@ struct region_row {
   bool other_keys = false;  // the hosts disagree about the named keys
   bool has_crashes = false; // or suspended partitions
   TROUPE_FIELD(growth_view, growing, .if_default = omit){};
+  /// Fewer of their in-sync replicas are up than the region's hosts can have.
+  TROUPE_FIELD(std::uint32_t, under_replicated, .if_default = omit){};
 };
 
 struct region_rows {

@@ -379,7 +379,7 @@ void jet_consumer::add(natsSubscription* by, natsMsg* what, const place& at) {
   } else if (key && at.stored >= oldest_) {
     feed::item out{at.number, at.stored, 0,
                    static_cast<std::uint32_t>(key->size()), std::move(*key)};
-    append_payload(what, from_->options.type, out.bytes);
+    out.trace = append_payload(what, from_->options.type, out.bytes);
     out.passed = passed_;
     items_.push_back(std::move(out));
   } else {

@@ -24,6 +24,7 @@ void jet_outlet::leave(parcel what) {
     return refuse(std::move(what.answer), why);
   if (what.awaited)
     one.until = std::chrono::steady_clock::time_point::max();
+  one.content.trace = std::move(what.trace);
   one.awaited = std::move(what.awaited);
   one.brake = std::move(what.brake);
   one.wanted = std::move(what.wanted);

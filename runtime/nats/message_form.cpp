@@ -21,7 +21,7 @@ namespace troupe::nats {
 namespace {
 
 struct known_headers {
-  std::string_view key, type, content_type;
+  std::string_view key, type, content_type, traceparent, tracestate;
 
   // Some clients write names as HTTP does.
   std::string_view* named(std::string_view name) {
@@ -30,6 +30,8 @@ struct known_headers {
     return iequals(name, "troupe-key", ascii)     ? &key
            : iequals(name, "troupe-type", ascii)  ? &type
            : iequals(name, "content-type", ascii) ? &content_type
+           : iequals(name, "traceparent", ascii)  ? &traceparent
+           : iequals(name, "tracestate", ascii)   ? &tracestate
                                                   : nullptr;
   }
 };
@@ -59,7 +61,9 @@ known_headers headers_of(natsMsg* what) {
     return first.empty() ? other : first;
   };
   return {either(out.key, swallowed.key), either(out.type, swallowed.type),
-          either(out.content_type, swallowed.content_type)};
+          either(out.content_type, swallowed.content_type),
+          either(out.traceparent, swallowed.traceparent),
+          either(out.tracestate, swallowed.tracestate)};
 }
 
 } // namespace
@@ -93,8 +97,8 @@ std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by) {
   return key;
 }
 
-void append_payload(natsMsg* what, std::string_view type, std::string& to) {
-  auto said = headers_of(what);
+static void append_body(natsMsg* what, const known_headers& said,
+                        std::string_view type, std::string& to) {
   if (!said.type.empty())
     type = said.type;
   bool json = is_json(said.content_type);
@@ -128,6 +132,13 @@ void append_payload(natsMsg* what, std::string_view type, std::string& to) {
   out.write_text(data);
 }
 
+trace_context append_payload(natsMsg* what, std::string_view type,
+                             std::string& to) {
+  auto said = headers_of(what);
+  append_body(what, said, type, to);
+  return trace_context{said.traceparent, said.tracestate};
+}
+
 natsMsg* make_message(const std::string& subject,
                       const outgoing_message& what) {
   natsMsg* out = nullptr;
@@ -139,6 +150,10 @@ natsMsg* make_message(const std::string& subject,
     natsMsgHeader_Set(out, "troupe-type", what.type.c_str());
   if (what.json)
     natsMsgHeader_Set(out, "content-type", "application/json");
+  for (auto [name, value] : {std::pair{"traceparent", what.trace.traceparent()},
+                             {"tracestate", what.trace.tracestate()}})
+    if (!value.empty())
+      natsMsgHeader_Set(out, name, std::string{value}.c_str());
   return out;
 }
 

@@ -10,6 +10,7 @@
 #include <nats/nats.h>
 
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/trace/trace_context.hpp>
 #include <troupe/nats/subject_pattern.hpp>
 
 namespace troupe::nats {
@@ -20,16 +21,19 @@ bool fits_header(std::string_view key);
 /// Nothing: the message has another subject.
 std::optional<std::string> key_of(natsMsg* what, const subject_pattern& by);
 
+/// Returns the context of its headers `traceparent` and `tracestate`.
 /// Appends what a message is for its partition: a protobuf message of the type
 /// that it names, else of this one, or a text if there is none. What cannot be
 /// read the partition refuses, as it does with any other sender's.
-void append_payload(natsMsg* what, std::string_view type, std::string& to);
+trace_context append_payload(natsMsg* what, std::string_view type,
+                             std::string& to);
 
 /// A message on its way out.
 struct outgoing_message {
   std::string type{}; // of protobuf; empty: a text
   std::string data{};
   bool json = false; // is the data
+  trace_context trace{};
 };
 
 /// Null: there is no memory.

@@ -81,7 +81,7 @@ void queue_line::on_message(natsMsg* x) {
   if (!key)
     return;
   heard_message out{std::move(*key), {}, {}};
-  append_payload(x, what_->options.type, out.payload);
+  out.trace = append_payload(x, what_->options.type, out.payload);
   if (const auto* reply = natsMsg_GetReply(x))
     out.reply = reply;
   std::unique_lock guard{mutex_};

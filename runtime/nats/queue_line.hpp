@@ -11,6 +11,7 @@
 #include <caf/actor_control_block.hpp>
 #include <caf/message.hpp>
 
+#include <troupe/cluster/trace/trace_context.hpp>
 #include <troupe/nats/feed_source.hpp>
 
 namespace troupe::nats {
@@ -20,6 +21,7 @@ struct heard_message {
   std::string key;
   std::string payload; // as it travels between nodes
   std::string reply;   // the subject of the answer; empty: nobody waits
+  trace_context trace{};
 };
 
 /// One subscription: it ends with the partition that has it, which is sent an

@@ -129,6 +129,7 @@ void queue_reader::pass_on() {
           });
       what->mid = caf::make_message_id(1);
     }
+    trace_scope scope{one.trace};
     auto& from = all_->what();
     if (from.only && from.pattern.has_partition()) // whatever the key is
       plane_.sender().accept_at(*plane_.find(from.region), *from.only,

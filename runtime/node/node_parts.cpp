@@ -25,8 +25,8 @@ void node_parts::happened(const proto::Event& event) {
 }
 
 void node_parts::log_all(const std::vector<log_line>& lines) const {
-  for (auto& [level, text] : lines)
-    logger().log(level, "{}: {}", identity.name, text);
+  for (auto& line : lines)
+    write_log_line(identity.name, line);
 }
 
 void node_parts::request_stop(node::stop_kind how) noexcept {

@@ -77,8 +77,17 @@ failure node::impl::open_data() {
 
 failure node::impl::open_telemetry() {
   add_log_node(node_.name());
-  if (node_.options.trace_endpoint.empty())
+  auto settings =
+      tracing::read_export_settings(node_.options, [](const std::string& name) {
+        auto* value = std::getenv(name.c_str());
+        return std::string{value ? value : ""};
+      });
+  for (auto& warning : settings.warnings)
+    logger().warn("{}: {}", node_.name(), warning);
+  if (!settings.collector)
     return {};
+  settings.resource.emplace("service.name", program_invocation_short_name);
+  settings.resource.emplace("service.instance.id", node_.name());
   auto& exported =
       node_.metrics.count("troupe_spans_exported_total",
                           "Spans that the trace collector accepted.");
@@ -86,12 +95,8 @@ failure node::impl::open_telemetry() {
       "troupe_spans_dropped_total",
       "Spans lost because the collector was absent, slow or refused them.");
   node_.spans.emplace(tracing::span_exporter::config{
-      .collector = *tracing::read_collector_url(node_.options.trace_endpoint),
-      .source = {node_.options.trace_service.empty()
-                     ? program_invocation_short_name
-                     : node_.options.trace_service,
-                 node_.name(), std::string{version()}},
-      .one_in = node_.options.trace_one_in,
+      .settings = std::move(settings),
+      .version = std::string{version()},
       .on_exported = [&exported](std::size_t count) { exported.inc(count); },
       .on_dropped =
           [&dropped, name = node_.name(),

@@ -15,17 +15,35 @@ cmake_host_system_information(RESULT system QUERY DISTRIB_INFO)
 string(REGEX REPLACE "[^a-z0-9.]" "" release "${system_ID}${system_VERSION_ID}")
 set(CPACK_DEBIAN_PACKAGE_VERSION ${PROJECT_VERSION}+${release})
 
-set(CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_NAME libtroupe-dev)
-set(CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_LIBTROUPE-DEV_DESCRIPTION
-"troupe is a C++20 library for stateful services that run on a cluster.
-This package contains the static libraries, headers and protobuf schemas,
-files for CMake and pkg-config, and an example systemd unit.")
-troupe_dependency_values(depends DEBIAN ${external_libraries})
-list(SORT depends)
-list(JOIN depends ", " CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_DEPENDS)
-set(CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_RECOMMENDS
-  "cmake, g++ | c++-compiler, make, pkgconf, troupectl")
+# troupe_library_package(name description link_item...)
+function(troupe_library_package name description)
+  string(TOUPPER CPACK_DEBIAN_${name} prefix)
+  troupe_dependency_values(depends DEBIAN ${ARGN})
+  list(SORT depends)
+  list(JOIN depends ", " depends)
+  set(${prefix}_PACKAGE_NAME ${name} PARENT_SCOPE)
+  set(${prefix}_PACKAGE_SECTION libdevel PARENT_SCOPE)
+  set(${prefix}_DESCRIPTION
+    "troupe is a C++20 library for stateful services that run on a cluster.\n${description}"
+    PARENT_SCOPE)
+  set(${prefix}_PACKAGE_DEPENDS "${depends}" PARENT_SCOPE)
+  set(${prefix}_PACKAGE_RECOMMENDS "cmake, g++ | c++-compiler, make, pkgconf, troupectl"
+    PARENT_SCOPE)
+endfunction()
+
+troupe_library_package(libtroupe-client-dev
+"This package contains the client for programs outside the cluster: static
+libraries, headers, protobuf schemas, and files for CMake and pkg-config."
+  ${client_dependencies})
+# Earlier releases of libtroupe-dev contain its files.
+set(CPACK_DEBIAN_LIBTROUPE-CLIENT-DEV_PACKAGE_REPLACES libtroupe-dev)
+
+troupe_library_package(libtroupe-dev
+"This package contains the static libraries and headers for nodes, and an
+example systemd unit."
+  ${node_dependencies})
+string(APPEND CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_DEPENDS
+  ", libtroupe-client-dev (= ${CPACK_DEBIAN_PACKAGE_VERSION})")
 set(CPACK_DEBIAN_LIBTROUPE-DEV_PACKAGE_SUGGESTS libjemalloc-dev)
 
 set(CPACK_DEBIAN_TROUPECTL_PACKAGE_NAME troupectl)

@@ -34,6 +34,8 @@ std::unique_ptr<spdlog::formatter> our_formatter() {
 }
 
 constinit std::atomic<bool> is_json_log{false};
+// spdlog passes only text to a sink, but does so on the caller's thread.
+thread_local constinit std::string_view logged_event;
 
 struct log_nodes {
   static log_nodes& get() {
@@ -70,6 +72,8 @@ std::string json_line(const spdlog::details::log_msg& entry) {
   if (auto node = log_nodes::get().take_from(text); !node.empty())
     out["node"] = node;
   out["message"] = text;
+  if (!logged_event.empty())
+    out["event"] = json::parse(logged_event, nullptr, false);
   return out.dump(-1, ' ', false, json::error_handler_t::replace) + '\n';
 }
 
@@ -149,6 +153,12 @@ the_logger& made_once() {
 
 spdlog::logger& logger() {
   return *made_once().it;
+}
+
+void write_log_line(std::string_view node, const log_line& line) {
+  logged_event = line.event;
+  logger().log(line.level, "{}: {}", node, line.text);
+  logged_event = {};
 }
 
 void tell_of_cluster() {

@@ -169,12 +169,15 @@ void cluster::run_until_idle() {
         impl_->options_.patience, "the work of the entities did not finish");
     settle();
   } while (!std::ranges::all_of(impl_->machines_, is_idle));
+  for (auto& machine : impl_->machines_)
+    if (machine->running)
+      impl_->mistakes_.merge(entities_of(*machine->running).program_mistakes());
+  for (auto& [region, text] : impl_->mistakes_)
+    throw entity_bug{"entity type " + region + ": " + text};
   for (auto& machine : impl_->machines_) {
     if (!machine->running)
       continue;
     auto& node = entities_of(*machine->running);
-    for (auto& [region, text] : node.mistakes().all())
-      throw entity_bug{"entity type " + region + ": " + text};
     for (auto& [region, sum] : node.backlog().regions)
       if (sum.parked_entities > 0)
         throw entity_bug{

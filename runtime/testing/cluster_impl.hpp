@@ -99,6 +99,7 @@ public:
   /// Applied to each new process before it starts.
   std::vector<std::function<void(process&)>> preparations_;
   std::vector<std::unique_ptr<machine>> machines_;
+  std::set<std::pair<std::string, std::string>> mistakes_; // of ended processes
   std::vector<std::unique_ptr<process>> ended_; // handles to them may be left
   struct stopping {
     shutdown_sequence sequence;

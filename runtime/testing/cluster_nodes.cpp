@@ -152,6 +152,8 @@ void cluster::impl::end(std::size_t node, bool in_order, std::string why) {
     if (!one->content)
       one->content = caf::make_message(make_error(
           errc::outcome_unknown, "the calling node has stopped: " + m.ended));
+  if (auto* service = who.actors().entities())
+    mistakes_.merge(service->program_mistakes());
   who.end(in_order);
   if (!in_order)
     m.disk.crash();

@@ -24,14 +24,17 @@ class collector_client::impl {
 public:
   using clock = std::chrono::steady_clock;
 
-  explicit impl(collector_url url) : url_(std::move(url)) {
+  explicit impl(const export_settings& settings)
+      : url_(settings.collector.value()), timeout_(settings.timeout) {
+    for (auto& [name, value] : settings.headers)
+      headers_.append(name).append(": ").append(value).append("\r\n");
     if (url_.uses_tls)
       tls_ = tls::client_context();
   }
 
-  /// Throws the cause of a failure.
-  void post(const std::string& body) {
-    deadline_ = clock::now() + std::chrono::seconds{5};
+  /// Throws the cause if there is no response.
+  auto post(const std::string& body) {
+    deadline_ = clock::now() + timeout_;
     auto endpoints = resolve();
     http::stream stream{net::ip::tcp::socket{io_}};
     await(stream, [&](auto done) {
@@ -42,11 +45,12 @@ public:
         stream.shake_hands(tls::session_to_server(*tls_, url_.address.host),
                            http::io_handler{done});
       });
-    auto request = "POST " + url_.target
-                   + " HTTP/1.1\r\nHost: " + url_.authority
-                   + "\r\nContent-Type: application/json\r\nConnection: "
-                     "close\r\nContent-Length: "
-                   + std::to_string(body.size()) + "\r\n\r\n" + body;
+    auto request =
+        "POST " + url_.target + " HTTP/1.1\r\nHost: " + url_.authority + "\r\n"
+        + headers_
+        + "User-Agent: troupe\r\nContent-Type: application/json\r\nConnection: "
+          "close\r\nContent-Length: "
+        + std::to_string(body.size()) + "\r\n\r\n" + body;
     await(stream, [&](auto done) {
       net::async_write(stream, net::buffer(request), done);
     });
@@ -55,8 +59,7 @@ public:
     await(stream, [&](auto done) {
       beast::http::async_read(stream, input, response, done);
     });
-    if (auto status = response.get().result_int(); status / 100 != 2)
-      throw std::runtime_error{"status " + std::to_string(status)};
+    return response.release();
   }
 
   void give_up_at(clock::time_point time) {
@@ -101,6 +104,8 @@ private:
                                                : "it " + trouble};
   }
 
+  const std::chrono::milliseconds timeout_;
+  std::string headers_;
   net::io_context io_;
   net::executor_work_guard<net::io_context::executor_type> work_{
       io_.get_executor()};
@@ -110,22 +115,32 @@ private:
   clock::time_point last_deadline_ = clock::time_point::max();
 };
 
-collector_client::collector_client(collector_url url)
-    : impl_(std::make_unique<impl>(std::move(url))) {
+collector_client::collector_client(const export_settings& settings)
+    : impl_(std::make_unique<impl>(settings)) {
 }
 
 collector_client::~collector_client() = default;
 
-std::string collector_client::post(const std::string& body) try {
-  impl_->post(body);
-  return {};
-} catch (const std::exception& error) {
+static std::string explain(const collector_url& url, const std::string& cause) {
   constexpr std::uint16_t grpc_port = 4317;
-  auto& url = impl_->url_;
-  return "the collector at " + url.authority + " failed: " + error.what()
+  return "the collector at " + url.authority + " failed: " + cause
          + (url.address.port == grpc_port ? "; this is the usual port of "
                                             "OTLP/gRPC, and OTLP/HTTP has 4318"
                                           : "");
+}
+
+auto collector_client::post(const std::string& body) -> response try {
+  auto answer = impl_->post(body);
+  auto status = answer.result_int();
+  if (status / 100 == 2)
+    return {.body = std::move(answer.body())};
+  std::string after{answer[beast::http::field::retry_after]};
+  return {explain(impl_->url_, "status " + std::to_string(status)),
+          status == 429 || (status >= 502 && status <= 504),
+          std::chrono::seconds{
+              std::clamp(std::strtol(after.c_str(), nullptr, 10), 0L, 3600L)}};
+} catch (const std::exception& error) {
+  return {explain(impl_->url_, error.what()), true};
 }
 
 void collector_client::give_up_after(std::chrono::milliseconds time) {

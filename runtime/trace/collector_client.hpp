@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include <troupe/runtime/options/collector_url.hpp>
+#include <troupe/runtime/trace/export_settings.hpp>
 
 namespace troupe::tracing {
 
@@ -13,12 +13,18 @@ namespace troupe::tracing {
 /// Threads: one calls `post`, and any calls `give_up_after`.
 class collector_client {
 public:
-  explicit collector_client(collector_url url);
+  struct response {
+    std::string error{}; // empty after a success
+    bool is_retryable = false;
+    std::chrono::seconds retry_after{};
+    std::string body{}; // of a success
+  };
+
+  explicit collector_client(const export_settings& settings);
   ~collector_client();
 
-  /// Blocks for at most five seconds. Returns the cause of a failure, or an
-  /// empty string.
-  std::string post(const std::string& body);
+  /// Blocks for at most the settings' timeout.
+  response post(const std::string& body);
   /// After this time, the current request and all later ones fail.
   void give_up_after(std::chrono::milliseconds time);
 

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <troupe/cluster/text.hpp>
+
 namespace troupe::tracing {
 
 namespace {
@@ -14,7 +16,7 @@ constexpr int kind_server = 2;
 constexpr int kind_client = 3;
 constexpr int status_error = 2;
 
-json attribute(const char* key, std::string_view value) {
+json attribute(std::string_view key, std::string_view value) {
   return {{"key", key}, {"value", {{"stringValue", value}}}};
 }
 
@@ -51,14 +53,23 @@ std::string to_otlp_json(const span_source& source,
                          std::span<const span_record> spans) {
   json request;
   auto& resource = request["resourceSpans"][0];
-  resource["resource"]["attributes"] =
-      json::array({attribute("service.name", source.service),
-                   attribute("service.instance.id", source.node)});
+  for (auto& [name, value] : source.resource)
+    resource["resource"]["attributes"].push_back(attribute(name, value));
   auto& scope = resource["scopeSpans"][0];
   scope["scope"] = {{"name", "troupe"}, {"version", source.version}};
   for (auto& one : spans)
     scope["spans"].push_back(span_json(one));
   return request.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+rejected_spans rejections_in(const std::string& response) try {
+  auto partial = json::parse(response.substr(0, 16384)).at("partialSuccess");
+  auto& count = partial.at("rejectedSpans");
+  return {count.is_string() ? std::stoull(count.get<std::string>())
+                            : count.get<std::size_t>(),
+          for_people(partial.value("errorMessage", "no reason is given"), 500)};
+} catch (const std::exception&) { // it has none
+  return {};
 }
 
 } // namespace troupe::tracing

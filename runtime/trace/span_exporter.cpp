@@ -12,9 +12,10 @@ static constexpr std::chrono::seconds export_period{1};
 
 span_exporter::span_exporter(config settings)
     : config_(std::move(settings)),
-      sampled_below_(config_.one_in == 0 ? 0
-                                         : ~std::uint64_t{0} / config_.one_in),
-      collector_(config_.collector),
+      sampled_below_(config_.settings.one_in == 0
+                         ? 0
+                         : ~std::uint64_t{0} / config_.settings.one_in),
+      collector_(config_.settings),
       thread_([this](const std::stop_token& stop) { run(stop); }) {
 }
 
@@ -51,14 +52,45 @@ void span_exporter::record(span_record finished) {
     changed_.notify_one();
 }
 
+bool span_exporter::send(const std::vector<span_record>& batch,
+                         const std::stop_token& stop) {
+  using namespace std::chrono_literals;
+  auto body = to_otlp_json({config_.settings.resource, config_.version}, batch);
+  auto deadline = std::chrono::steady_clock::now() + 30s;
+  auto response = collector_.post(body);
+  for (auto backoff = 250ms; response.is_retryable && !stop.stop_requested();
+       backoff *= 2) {
+    auto jitter = backoff * static_cast<int>(random() % 100) / 100;
+    auto next = std::chrono::steady_clock::now()
+                + std::max<std::chrono::milliseconds>(response.retry_after,
+                                                      backoff + jitter);
+    if (next > deadline)
+      break;
+    std::unique_lock guard{mutex_};
+    changed_.wait_until(guard, stop, next, [] { return false; });
+    guard.unlock();
+    response = collector_.post(body);
+  }
+  if (!response.error.empty()) {
+    config_.on_dropped(batch.size(), response.error);
+    return false;
+  }
+  auto rejected = rejections_in(response.body);
+  auto count = std::min(rejected.count, batch.size());
+  config_.on_exported(batch.size() - count);
+  if (count > 0)
+    config_.on_dropped(count,
+                       "the collector has rejected them: " + rejected.reason);
+  return true;
+}
+
 // After a failure it waits for a whole period, however many spans arrive.
 void span_exporter::run(const std::stop_token& stop) {
-  std::string error;
+  bool is_working = true;
   std::unique_lock guard{mutex_};
   while (changed_.wait(guard, stop, [&] { return !queue_.empty(); })) {
-    changed_.wait_for(guard, stop, export_period, [&] {
-      return error.empty() && queue_.size() >= batch_max;
-    });
+    changed_.wait_for(guard, stop, export_period,
+                      [&] { return is_working && queue_.size() >= batch_max; });
     auto end =
         queue_.begin()
         + static_cast<std::ptrdiff_t>(std::min(queue_.size(), batch_max));
@@ -67,15 +99,11 @@ void span_exporter::run(const std::stop_token& stop) {
     queue_.erase(queue_.begin(), end);
     auto overflow = std::exchange(overflow_, 0);
     guard.unlock();
-    error = collector_.post(to_otlp_json(config_.source, batch));
-    if (error.empty())
-      config_.on_exported(batch.size());
-    else
-      config_.on_dropped(batch.size(), error);
+    is_working = send(batch, stop);
     if (overflow > 0)
       config_.on_dropped(overflow,
                          "they arrive faster than the collector takes them");
-    if (!error.empty() && stop.stop_requested())
+    if (!is_working && stop.stop_requested())
       return;
     guard.lock();
   }

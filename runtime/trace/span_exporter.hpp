@@ -18,9 +18,8 @@ namespace troupe::tracing {
 class span_exporter final : public tracer {
 public:
   struct config {
-    collector_url collector;
-    span_source source;
-    std::uint32_t one_in = 0; // as `node_options::trace_one_in`
+    export_settings settings;
+    std::string version; // of troupe
     std::function<void(std::size_t count)> on_exported;
     std::function<void(std::size_t count, const std::string& cause)> on_dropped;
   };
@@ -38,6 +37,8 @@ public:
 
 private:
   void run(const std::stop_token& stop);
+  /// Returns false if the collector has not taken the request.
+  bool send(const std::vector<span_record>& batch, const std::stop_token& stop);
 
   const config config_;
   const std::uint64_t sampled_below_;

@@ -27,7 +27,7 @@ troupe::task<Order> order::on(troupe::context cx, Checkout m) {
         return x.count() > 1000;
       }))
     co_return troupe::reject{"an order has at most 14 items of 1,000 pieces"};
-  Charge charge;
+  Charge charge; // the shop honours the prices that it reads now
   std::vector<troupe::pending_call<void>> reservations;
   for (Reserve reserve; auto& item : m.items()) {
     auto price = co_await cx.call<product>(item.product(), Get{});

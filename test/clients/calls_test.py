@@ -2,7 +2,10 @@
 
 import asyncio
 import os
+import signal
+import socket
 import subprocess
+import sys
 import time
 import unittest
 
@@ -76,6 +79,44 @@ class Calls(ClientCase):
             "at": "2030-01-02T03:04:05Z",
         }
         self.assertEqual(call("counter", "a", "tally.Echo", full), full)
+
+    def test_dicts_hold_what_json_holds(self):
+        self.found(1, chain=True)
+        call = self.client().call
+        self.assertEqual(
+            call("chain", "a", "tally.Parcel"),
+            {"content": {"@type": "type.googleapis.com/tally.Label", "text": "a"}})
+        for choice in {"flag": True, "small": 1}, {"small": 1, "flag": True}:
+            self.fails("malformed_message", "choice",
+                       call, "counter", "a", "tally.Echo", choice)
+
+    def test_a_cancelled_task_still_waits_for_its_calls(self):
+        async def call_and_cancel():
+            async with troupe.AsyncClient(self.addresses()) as client:
+                asyncio.get_running_loop().call_soon(asyncio.current_task().cancel)
+                await client.call("counter", "a", tally.Add(by=1))
+
+        self.found(1)
+        self.assertRaises(asyncio.CancelledError, asyncio.run, call_and_cancel())
+        self.assertEqual(self.client().call("counter", "a", tally.Get()).total, 1)
+
+    def test_ctrl_c_does_not_wait_for_open_calls(self):
+        silent = self.enterContext(socket.create_server((self.host, 8101)))
+        call = 'c.call("counter", "a", "tally.Get", timeout=600)'
+        for program in [
+            f"with troupe.Client(address) as c: {call}",
+            f"c = troupe.Client(address); {call}",
+            "async def main():\n"
+            f" async with troupe.AsyncClient(address) as c: await {call}\n"
+            "asyncio.run(main())",
+        ]:
+            process = self.spawn("program", sys.executable, "-c", (
+                "import asyncio, signal, troupe\n"
+                "signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+                f"address = '{self.host}:8101'\n{program}"))
+            self.enterContext(silent.accept()[0])
+            process.send_signal(signal.SIGINT)
+            self.assertEqual(process.wait(25), -signal.SIGINT, self.log("program"))
 
     def test_mistakes_name_their_cause(self):
         self.found(1)

@@ -5,6 +5,7 @@
 
 #include <troupe/entity.hpp>
 
+#include "label.pb.h"
 #include "tally.pb.h"
 
 namespace tally {
@@ -22,18 +23,29 @@ inline Reported report(const troupe::attempt& attempt, const Report&) {
 
 struct chain : troupe::entity<chain, Total> {
   static constexpr auto name = "chain";
-  using api = troupe::messages<Get, Chain>;
+  using api = troupe::messages<Get, Chain, Parcel>;
   using internal = troupe::messages<Reported>;
   using effects = troupe::functions<report>;
 
   Total on(const Get&) const { return state(); }
+  Parcel on(const Parcel&) const {
+    Label label;
+    label.set_text(std::string{key()});
+    Parcel reply;
+    reply.mutable_content()->PackFrom(label);
+    return reply;
+  }
   void on(const Chain& message) {
     if (key() == "broken" && !std::filesystem::exists("fixed"))
       throw std::runtime_error{"a broken link"};
     edit().set_ballast(headers_of(trace()));
+    auto rest = message;
+    if (message.timers() > 0) {
+      rest.set_timers(message.timers() - 1);
+      return set_timer("next", std::chrono::milliseconds{1}, rest);
+    }
     if (message.keys().empty())
       return perform(Report{});
-    auto rest = message;
     rest.mutable_keys()->DeleteSubrange(0, 1);
     send<chain>(message.keys(0), rest);
   }

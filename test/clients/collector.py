@@ -14,7 +14,9 @@ def attributes_of(owner):
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        collector, status = self.server, self.server.status
+        collector = self.server
+        status = collector.script.pop(0) if collector.script else collector.status
+        collector.headers = self.headers
         collector.requests.append((self.path, self.headers["Content-Type"]))
         if status is None:
             with contextlib.suppress(ConnectionError):
@@ -23,9 +25,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if status == 200:
             collector.exports.append(json.loads(body))
         self.send_response(status)
-        self.send_header("Content-Length", "2")
+        reply = json.dumps(collector.reply).encode()
+        self.send_header("Content-Length", str(len(reply)))
         self.end_headers()
-        self.wfile.write(b"{}")
+        self.wfile.write(reply)
 
     def log_message(self, *_):
         pass
@@ -41,6 +44,8 @@ class Collector(http.server.ThreadingHTTPServer):
         self.case = case
         self.address = f"{case.host}:{self.socket.getsockname()[1]}"
         self.status = 200  # None: it never responds
+        self.script = []  # statuses that come first
+        self.reply = {}
         self.requests, self.exports = [], []
 
     def use_tls(self, certificate, key):

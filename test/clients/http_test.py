@@ -1,6 +1,10 @@
 """Typed routes, schemas and server-sent events."""
 
 import json
+import queue
+import resource
+import signal
+import socket
 import unittest
 
 from client_case import ClientCase, tally
@@ -19,7 +23,7 @@ def as_json_schema(node):
     if not isinstance(node, dict):
         return node
     out = {name: as_json_schema(value) for name, value in node.items()}
-    if out.get("nullable"):
+    if out.get("nullable") and "type" in out:
         out["type"] = [out["type"], "null"]
     if out.get("type") == "object" and "properties" in out:
         out["additionalProperties"] = False
@@ -43,6 +47,10 @@ class Http(ClientCase):
             (422, "only grows", f"{path}.Add", '{"by": -1}', {}),
             (404, "internal", f"{path}.Reset", "{}", {}),
             (400, "invalid_json", f"{path}.Add", "{by", {}),
+            (400, "children", f"{path}.Echo", '{"children": [null]}', {}),
+            (400, "children", f"{path}.Echo", '{"children": [[{}]]}', {}),
+            (400, "flag", f"{path}.Echo", '{"children": [{"flag": "yes"}]}', {}),
+            (404, "/call/{type}?", "/v1/region/counter/call/tally.Get", "{}", {}),
             (400, "not a valid tally.Add", f"{path}.Add", b"\xff", PROTOBUF),
             (400, "?type=", "/v1/regions/counter/send", b"", PROTOBUF),
             (
@@ -116,6 +124,37 @@ class Http(ClientCase):
         self.assertEqual(list(events), [])
         self.assertEqual(self.nodes[1].wait(), 0)
 
+    def test_watchers_learn_of_an_outage(self):
+        self.found(1)
+        self.client().call("vault", "k", tally.Add(by=1))
+        events = self.events_of(self.http("/v1/regions/vault/watch?key=k&status=true"))
+        changes = queue.Queue()
+        states = self.client().watch("vault", "k", on_stale=changes.put)
+        self.assertEqual((next(events)["stored"], next(states)["total"]), (True, 1))
+        for command, is_stale in ("suspend", True), ("resume", False):
+            self.ctl(command, "vault", 0)
+            self.assertIn({"stale": is_stale}, events)
+            self.assertIs(changes.get(timeout=60), is_stale)
+        for number, is_stale in (signal.SIGSTOP, True), (signal.SIGCONT, False):
+            self.nodes[1].send_signal(number)
+            self.assertIs(changes.get(timeout=60), is_stale)
+
+    def test_thousands_of_watchers_connect_at_once(self):
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        if most < 8000:
+            self.skipTest("it needs 8,000 open files")
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        self.found(1)
+        watchers = [self.enterContext(socket.create_connection((self.host, 8101), 60))
+                    for _ in range(3000)]
+        for n, one in enumerate(reversed(watchers)):
+            one.sendall(b"GET /v1/regions/counter/watch?key=%d HTTP/1.1\r\n"
+                        b"Host: localhost\r\nAccept: text/event-stream\r\n\r\n" % n)
+        for one in watchers:
+            with one.makefile("rb") as lines:
+                self.assertIn(b" 200 ", next(lines))
+                self.assertIn(b'"stored"', next(x for x in lines if x[:5] == b"data:"))
+
     @unittest.skipUnless(jsonschema, "python3-jsonschema is not installed")
     @quick
     def test_responses_match_the_openapi_document(self):
@@ -132,7 +171,7 @@ class Http(ClientCase):
             "raw": "AA==",
             "colour": "GREEN",
             "flag": True,
-            "children": [{}],
+            "children": [{"colour": 7, "ratio": "NaN"}],
             "bySeat": {"1": {}},
             "at": "2030-01-02T03:04:05Z",
         }
@@ -152,6 +191,7 @@ class Http(ClientCase):
             ("counterEcho", echo),
             ("counterFill", {}),
             ("send", {"type": "tally.Get", "message": {}}),
+            ("send", {"type": "tally.Get", "message": {}, "mode": "tell"}),
             ("movePartition", move),
             ("changeRegion", {"partitions": 4, "dry_run": True}),
             ("changeRegion", {"weights": {"0": 2}}),

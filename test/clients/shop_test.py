@@ -16,7 +16,7 @@ import troupe
 SAMPLES = Path(__file__).parents[2] / "samples"
 PRODUCTS = "desk", "lamp", "rug"
 CUSTOMERS = "alice", "o'); DROP TABLE order_rows; --", 'é"\\'
-STOCK, CENTS = 1500, 10**9
+STOCK, CENTS = {"desk": 1500, "lamp": 1500, "rug": 40}, 10**9
 
 
 class ShopLoad(ClusterCase):
@@ -27,19 +27,21 @@ class ShopLoad(ClusterCase):
             ",".join(f"{self.host_of(i)}:810{i}" for i in self.nodes)))
         for name in PRODUCTS:
             self.shop.call("product", name, "shop.Product", {"cents": 30_000})
-            self.shop.call("stock", name, "shop.Restock", {"count": STOCK})
+            self.shop.call("stock", name, "shop.Restock", {"count": STOCK[name]})
         for name in CUSTOMERS:
             self.shop.call("customer", name, "shop.Deposit", {"cents": CENTS})
-        self.placed, self.answers = [], 0
+        self.placed, self.rejections, self.answers = [], set(), 0
 
     def buy(self):
         key = f"'{random.getrandbits(60)}"
         items = [{"product": name, "count": random.randint(1, 2)}
                  for name in random.sample(PRODUCTS, 2)]
-        with contextlib.suppress(troupe.Rejected):
+        try:
             self.shop.call("order", key, "shop.Checkout", {
                 "customer": random.choice(CUSTOMERS), "items": items}, timeout=120)
             self.placed.append(key)
+        except troupe.Rejected as rejection:
+            self.rejections.add(rejection.text)
 
     @contextlib.contextmanager
     def repeating(self, *actions):
@@ -79,8 +81,9 @@ class ShopLoad(ClusterCase):
         for name, stock in self.shop.scan("stock"):
             sold = sum(item["count"] for one in paid for item in one["items"]
                        if item["product"] == name)
-            self.assertLessEqual(sold, STOCK)
-            self.assertEqual(stock["count"], STOCK - sold)
+            self.assertLessEqual(sold, STOCK[name])
+            self.assertEqual(stock["count"], STOCK[name] - sold)
+        self.assertIn("rug is out of stock", self.rejections)
         for name, customer in self.shop.scan("customer"):
             self.assertEqual(CENTS - customer["cents"], sum(
                 one["cents"] for one in paid if one["customer"] == name))

@@ -20,7 +20,7 @@ CALLER = "00f067aa0ba902b7"  # the ID of the caller's span
 ADD = ["call counter/tally.Add", " handle counter/tally.Add"]
 ADD_TWICE = ["call counter/tally.AddTwice", *(f" {line}" for line in 2 * ADD)]
 CLAIM = [" call counter/troupe.proto.ClaimKey"]  # lets a client repeat a procedure
-ACTOR = ["call actor/tally.Add"]
+ACTOR = ["call actor/tally.Add", " handle actor/tally.Add"]
 CALLS = [
     ("counter", "tally.Add", ADD),
     ("counter", "tally.AddTwice", ADD_TWICE),
@@ -159,6 +159,17 @@ class Propagation(TracingCase):
         self.eventually(lambda: " perform chain/tally.Report" in tree_of(
             self.collector.spans(id_of(trace)), failed[0]["parentSpanId"]))
 
+    def test_timers_continue_a_trace_but_not_for_ever(self):
+        self.found_with_tracing(1)
+        trace = self.post(new_trace(), "chain", "tally.Chain", "short", timers=2)
+        parent, state = self.headers_of_effect("short")
+        self.assertEqual((parent.split("-")[1], state),
+                         (id_of(trace), f"troupe=2,{STATE}"))
+        trace = self.post(new_trace(), "chain", "tally.Chain", "long", timers=20)
+        self.assertEqual(self.headers_of_effect("long"), [])
+        self.expect_tree(trace, ["call chain/tally.Chain", *(
+            n * " " + "handle chain/tally.Chain" for n in range(1, 10))])
+
     def test_unsampled_and_invalid_contexts_give_no_spans(self):
         self.found_with_tracing(1)
         trace = new_trace("00")
@@ -258,19 +269,50 @@ class Export(TracingCase):
             self.metric("troupe_spans_exported_total"),
             self.metric("troupe_spans_dropped_total")))
 
-    def test_a_failing_collector_costs_only_spans(self):
+    def test_only_temporary_failures_are_retried(self):
+        self.found_with_tracing(1)
+        early = self.post(new_trace())
+        self.collector.script = [503, None, 429]
+        self.collector.listen()
+        self.expect_tree(early, ADD)
+        self.await_counts(2, 0)
+        self.collector.script = [400]
+        self.post(new_trace())
+        self.await_counts(2, 2)
+        self.eventually(lambda: "spans are being dropped" in self.log())
+        self.expect_tree(self.post(new_trace()), ADD)
+        self.await_counts(4, 2)
+
+    def test_an_absent_collector_costs_only_spans(self):
         self.found_with_tracing(1)
         self.post(new_trace())
         self.await_counts(0, 2)
-        self.eventually(lambda: "spans are being dropped" in self.log())
+
+    @quick
+    def test_standard_variables_and_a_partial_success(self):
+        self.collector.reply = {
+            "partialSuccess": {"rejectedSpans": "1", "errorMessage": "too old"}}
         self.collector.listen()
-        for status, dropped in (503, 4), (None, 6):
-            self.collector.status = status
-            self.post(new_trace())
-            self.await_counts(0, dropped)
-        self.collector.status = 200
-        self.expect_tree(self.post(new_trace()), ADD)
-        self.await_counts(2, 6)
+        with mock.patch.dict(
+            os.environ,
+            OTEL_EXPORTER_OTLP_ENDPOINT=f"http://{self.collector.address}/base",
+            OTEL_EXPORTER_OTLP_HEADERS="Authorization=Bearer%20hunter2",
+            OTEL_EXPORTER_OTLP_TIMEOUT="soon",
+            OTEL_RESOURCE_ATTRIBUTES="zone=a%2Cb",
+            OTEL_SERVICE_NAME="shop",
+            OTEL_TRACES_SAMPLER="parentbased_always_on",
+        ):
+            self.found(1)
+        self.post({})
+        self.await_counts(1, 1)
+        self.assertEqual(self.collector.requests[0][0], "/base/v1/traces")
+        self.assertEqual(self.collector.headers["Authorization"], "Bearer hunter2")
+        self.assertEqual(
+            [(x["service.name"], x["zone"]) for x in self.collector.spans()],
+            2 * [("shop", "a,b")])
+        self.eventually(lambda: "rejected them: too old" in self.log())
+        self.assertIn("OTEL_EXPORTER_OTLP_TIMEOUT is ignored", self.log())
+        self.assertNotIn("hunter2", self.log())
 
     def test_a_hanging_collector_blocks_neither_calls_nor_a_stop(self):
         self.collector.status = None

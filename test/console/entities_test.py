@@ -34,6 +34,25 @@ class Entities(ConsoleCase):
         self.send("faults.Get")
         self.assertEqual(self.orders("k", "entity"), 1)
 
+    def test_regions_and_nodes_count_entities_and_calls(self) -> None:
+        self.found(1, PATIENT)
+        for key in "abc":
+            self.order(key, region="entity")
+        self.open("regions")
+        self.see(r"^entity .*\b3 .*", "tr")
+        self.click("entity")
+
+        def shows_errors() -> bool:
+            self.order("a", "throw", "entity")
+            return bool(self.texts(f"{panel('Message types')} .badge"))
+        self.until(shows_errors)
+        self.see(r"^faults\.Order [\d.]+ [\d.]+ .*s", f"{panel('Message types')} tr")
+        self.check_layout("region-types")
+        self.click("Nodes")
+        self.click("n1")
+        self.see("Calls per second")
+        self.check_layout("node-page")
+
     def test_indexes_maps_and_mirrors_are_shown(self) -> None:
         self.program = [str(BUILD / "test/entity/entity_node")]
         (self.folder / "outage").touch()

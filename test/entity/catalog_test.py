@@ -93,6 +93,33 @@ class Catalog(ClusterCase):
         self.ctl("views", "article", "--drop", "copy", "--wait")
         self.assertIsNone(self.view("copy"))
 
+    def test_a_read_only_procedure_of_a_client_records_nothing(self) -> None:
+        self.fill()
+        for rank in 7, 8:
+            self.put("0", rank=rank)
+            self.assertEqual(self.client.call(
+                "article", "k", "probe.Total", {"keys": 1}, idempotency_key="same"),
+                {"amount": rank})
+
+    def test_an_operator_finds_a_hold_and_cannot_overrule_its_outcome(self) -> None:
+        self.fill()
+        owner = self.get(REGION + "/ping?key=1", {})["partition"]
+        last = next(key for key in "23456789"
+                    if self.get(f"{REGION}/ping?key={key}", {})["partition"] != owner)
+        self.put(last, owner="stalls")
+        (self.folder / "stall").touch()
+        transfer = self.client.submit(
+            "article", "1", "probe.Shift", {"to": last, "amount": 1}, timeout=120)
+        self.eventually(lambda: "[entities_held]" in self.health())
+        self.assertEqual(self.metric("troupe_entity_overdue_holds"), 1)
+        hold = self.get(REGION + "/entity?key=1")["hold"]["transaction"]
+        self.assertIn(hold, self.ctl("entity", "article", "1"))
+        self.ctl("entity", "article", "1", "--abort", hold)
+        (self.folder / "stall").unlink()
+        self.assertEqual(transfer.result()["rank"], 0)
+        self.assertEqual(self.client.call("article", last, "probe.Look")["rank"], 1)
+        self.assertEqual(self.keys("entities", "article", "--held"), [])
+
     def test_a_find_needs_the_role_data(self) -> None:
         self.allow(root='roles = ["admin"]', app='roles = ["send"]')
         self.found(1, 'http.access = "access.toml"', articles=1)

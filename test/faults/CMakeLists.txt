@@ -17,7 +17,7 @@ if(NOT TROUPE_SANITIZE) # it preloads a library
   list(APPEND scripts clocks)
 endif()
 if(TROUPE_BUILD_SAMPLES)
-  list(APPEND scripts backup chain)
+  list(APPEND scripts backup chain import)
 endif()
 find_program(PROMETHEUS prometheus)
 if(PROMETHEUS)

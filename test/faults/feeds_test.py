@@ -47,6 +47,18 @@ class Feeds(ClusterCase):
     def test_a_hot_key_in_a_work_queue(self) -> None:
         self.check_hot_key("workqueue")
 
+    def test_a_trace_passes_from_a_feed_through_an_actor_to_an_outlet(self) -> None:
+        nats = self.serve().add_stream("OUT")
+        header = f"traceparent: 00-{32 * 'a'}-{16 * 'b'}-01"
+        nats.request("in.k", b"\x0a\x07receipt", header)
+        nats.order("k", "receipt")
+        self.eventually(lambda: nats.stored("OUT") == 2)
+        traced, plain = (base64.b64decode(nats.request(
+            "$JS.API.STREAM.MSG.GET.OUT", b'{"seq": %d}' % n)["message"]["hdrs"])
+            for n in (1, 2))
+        self.assertIn(header.encode(), traced)
+        self.assertNotIn(b"traceparent", plain)
+
     def test_the_advised_command_skips_a_bad_batch(self) -> None:
         nats = Server(self).add_stream("IN")
         for n in range(1000):

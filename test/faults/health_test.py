@@ -1,5 +1,6 @@
 """The table of conditions, as `health`, the metrics and the log show it."""
 
+import shutil
 import unittest
 
 from harness import ClusterCase, quick
@@ -31,6 +32,37 @@ class Health(ClusterCase):
         self.start(3, "--set", "memory_limit=1000000")
         self.eventually(lambda: "n3 uses over" in self.health())
         self.assertIn(("memory_high", "node=n3"), self.conditions())
+
+    def test_errors_name_the_condition_and_the_next_step(self) -> None:
+        self.found(1)
+        partition = self.read("k", "entity")["partition"]
+        self.ctl("suspend", "entity", partition)
+        self.assertRegex(self.order("k", region="entity", timeout_ms=500)[1],
+                         f"suspended.*troupectl resume entity {partition}")
+        self.refuses("suspended", "export", "entity")
+        self.refuses("there is no directory", "backup", "verify", "mistyped")
+        self.destroy()
+        self.launch(1, "await_restore = true")
+        self.eventually(lambda: "awaits the restore" in self.health())
+        for region in "entity", "actor":
+            self.eventually(lambda: "awaits the restore" in self.order(
+                "k", region=region, timeout_ms=500)[1])
+
+    def test_a_recovered_cluster_is_unhealthy_on_one_disk(self) -> None:
+        self.found(3)
+        self.order("k", region="entity")
+        self.kill(1, 2, 3)
+        for name in "n2", "n3":
+            shutil.rmtree(self.folder / name)
+        self.ctl("raft", "recover", "n1", via=[1])
+        self.start(1)
+        self.eventually(
+            lambda: ("recovered_on_one_disk", "region=entity") in self.conditions())
+        self.refuses("on one disk", "health", "--wait", "--timeout", 1)
+        self.founders = 1
+        for i in 2, 3:
+            self.start(i)
+        self.await_health()
 
     def test_growth_is_no_problem(self) -> None:
         self.found(3, 'lease = "4s"')

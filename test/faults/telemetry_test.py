@@ -208,6 +208,40 @@ class Views(TelemetryCase):
         self.assertEqual(self.request("/v1/activity?region=none")[0], 404)
         self.assertEqual(self.request("/v1/activity?since=x")[0], 400)
 
+    def test_activity_by_message_type(self) -> None:
+        self.found(1)
+
+        def has_all_figures() -> bool:
+            self.order("k", "slow", "entity")
+            self.order("k", "throw", "entity", "Composed")
+            types = {x["type"]: x for x in self.get(
+                "/v1/activity?region=entity").get("types", [])}
+            order, composed = types.get("faults.Order"), types.get("faults.Composed")
+            return bool(order and composed and order["calls_per_second"] > 0
+                        and order["p50_ms"] >= 10 and order["handler_p99_ms"] >= 10
+                        and order["errors_per_second"] == 0
+                        and composed["errors_per_second"] > 0)
+
+        self.eventually(has_all_figures)
+
+    def test_entities_are_counted_through_splits_and_failovers(self) -> None:
+        def await_count(count: int) -> None:
+            self.await_metric(count, "entities")
+            self.eventually(lambda: ("entity", count) in [
+                (x["region"], x.get("entities"))
+                for x in self.get("/v1/activity")["regions"]])
+
+        self.found(3)
+        for n in range(80):
+            self.order(f"k{n % 50}", region="entity")
+        self.ctl("entity", "entity", "k0", "--erase")
+        await_count(49)
+        self.ctl("region", "entity", "--partitions", 8, "--wait")
+        await_count(49)
+        self.kill(3)
+        await_count(49)
+        self.assertEqual(self.get("/v1/regions/entity")["under_replicated"], 8)
+
     def test_the_plan_of_a_drain_names_the_partitions_that_move(self) -> None:
         def all_owners() -> dict[tuple[str, int], str]:
             return {(region, p): owner for region in ("actor", "entity", "memory")
@@ -251,11 +285,15 @@ class JsonLog(ClusterCase):
         self.assertRegex(crash["message"], r"key 'odd\"\\.*SIGSEGV")
         lines.remove(crash)
         for line in lines:
-            self.assertEqual(list(line), ["time", "level", "node", "message"], line)
+            self.assertEqual([name for name in line if name != "event"],
+                             ["time", "level", "node", "message"], line)
             self.assertEqual(line["node"], "n1")
             self.assertNotRegex(line["message"], "^n1: ")
             self.assertAlmostEqual(datetime.fromisoformat(line["time"]).timestamp(),
                                    time.time(), delta=900)
+        events = [x["event"] for x in lines if "event" in x]
+        self.assertIn(("region_announced", "entity"),
+                      [(x["event"], x.get("region")) for x in events])
         for region in "entity", "actor":
             self.assertTrue(any(f'throw "{region}"' in x["message"] for x in lines))
 

@@ -172,12 +172,20 @@ mutant(index_page_has_gaps sim_entity cluster/entity/index_pages.cpp
 # INV-VIEW-4
 mutant(mirror_misses_a_change_in_flight sim_entity cluster/entity/view_table.cpp
   "mirror.unchanged.erase(found);" ";" ${views})
+mutant(mirror_sends_foreign_keys sim_entity cluster/entity/mirror_sender.cpp
+  "context_.own().has(key)) { //" "true) { //" ${views})
 # INV-VIEW-5
 mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/mirror_sender.cpp
   "current.from = at.next;" "" "*hot and refused keys*")
+mutant(mirror_sweeps_without_end sim_entity cluster/entity/mirror_sender.cpp
+  "!at.next.empty() && current.until.empty()" "false" "*new keys that ascend*")
+mutant(mirror_has_two_batches sim_entity cluster/entity/mirror_sender.cpp
+  "data_.window().entries().contains(at.number)" "false" ${views})
 # INV-VIEW-6
 mutant(mirror_forgets_its_version sim_entity cluster/entity/mirror_sender.cpp
   "mirror.stored.set_version(version);" "" ${views})
+mutant(mirror_versions_ignore_the_time sim_entity cluster/entity/mirror_sender.cpp
+  "1000 * now.time_since_epoch().count()" "0" ${views})
 # INV-VIEW-7
 mutant(pass_does_not_log_its_position sim_entity cluster/entity/view_builder.cpp
   "views_.save(*next);" "" ${views})
@@ -208,6 +216,9 @@ mutant(pending_key_is_not_recorded sim_entity cluster/entity/call_results.cpp
 # INV-TX-7
 mutant(step_waits_behind_an_old_hold sim_entity cluster/entity/entity_gate.cpp
   "!holds.is_overdue(found->second)" "true" "*a silent partition*")
+mutant(step_sets_out_for_a_stopped_partition actor_entity
+  actors/entity/entity_partition.cpp "found->known_route(p).open()" "true"
+  "*a stopped partition*")
 # INV-TX-8
 mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/entity_gate.cpp
   "return is_found;" "return false;" ${serial})

@@ -285,9 +285,10 @@ std::optional<no_answer> client::follow(
       disconnect();
     refuse(status, text);
   });
-  while (!answer->is_done()) {
+  // A node that is cut off sends heartbeats too, so only lines count.
+  for (auto last_line = clock::now(); !answer->is_done();) {
     if (any_node && nodes_.size() > 1)
-      wire_.stream().expires_at(std::min(until, clock::now() + timeout));
+      wire_.stream().expires_at(std::min(until, last_line + timeout));
     else if (until == clock::time_point::max())
       wire_.stream().expires_never();
     else
@@ -299,6 +300,8 @@ std::optional<no_answer> client::follow(
     for (auto end = text.find('\n'); end != text.npos; end = text.find('\n')) {
       auto line = text.substr(0, end);
       text.erase(0, end + 1);
+      line.erase(0, line.find_first_not_of(' '));
+      last_line = clock::now();
       if (!line.empty() && !on_line(line)) {
         disconnect();
         return {};

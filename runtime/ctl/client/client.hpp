@@ -15,6 +15,9 @@
 
 namespace troupe::ctl {
 
+/// Of a request's body, if it can be divided. nginx refuses more than 1 MiB.
+inline constexpr std::size_t request_bytes_max = 1'000'000;
+
 /// A node gave no answer; another one may.
 struct no_answer : failure {
   bool sent = false; // the request may have taken effect

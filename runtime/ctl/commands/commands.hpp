@@ -64,6 +64,7 @@ void add_pending(CLI::App& app, session& with);
 
 /// export, import
 void add_export_commands(CLI::App& app, session& with);
+void add_import_command(CLI::App& app, session& with);
 
 /// backup, compact
 void add_backup_commands(CLI::App& app, session& with);

@@ -106,6 +106,9 @@ checked_options check_file(const std::string& path,
     out.problems.push_back(why);
   auto options = combine(std::move(from), found.given);
   out.doubts = options.sources->doubts;
+  if (file->all.find("app"))
+    out.doubts.emplace_back(
+        "the table [app] was not checked: only the program knows its settings");
   if (auto why = check(options))
     out.problems.push_back(why);
   else

@@ -109,6 +109,14 @@ std::string show_entity(const json& entity) {
   return out + backlog_line(entity) + hold_lines(entity);
 }
 
+bool is_absent(session& with, const entity_arguments& args) try {
+  auto entity = with.get(args.path("/entity?key="));
+  return !entity.value("stored", true) && rows_of(entity, "maps").empty()
+         && rows_of(entity, "timers").empty();
+} catch (const failure&) { // the erasure reports its own error
+  return false;
+}
+
 void run_entity_command(session& with, const entity_arguments& args) {
   auto post = [&](const std::string& target, const char* confirmation) {
     with.record(with.post_text(target),
@@ -116,7 +124,9 @@ void run_entity_command(session& with, const entity_arguments& args) {
   };
   if (args.erase)
     post(args.path("/entity/erase?key="),
-         "the state, maps and timers are erased\n");
+         is_absent(with, args) ? "nothing was stored under this key; check its "
+                                 "spelling\n"
+                               : "the state, maps and timers are erased\n");
   else if (args.retry)
     post(args.path("/entity/retry?key="), "the parked messages are retried\n");
   else if (auto id = args.commit ? args.commit : args.abort)

@@ -300,13 +300,16 @@ private:
     if (options_.holds && saved.has_growth())
       hold.emplace();
     files_.read(region, partition, [&](std::string_view bytes) {
-      if (!reader && !unsent.empty()
-          && unsent.size() + bytes.size() > replication::piece_bytes)
-        send(false);
-      unsent += bytes;
       sent_bytes_ += bytes.size();
       if (hold)
         hold->read(bytes);
+      while (!reader && unsent.size() + bytes.size() > request_bytes_max) {
+        auto room = request_bytes_max - unsent.size();
+        unsent += bytes.substr(0, room);
+        bytes.remove_prefix(room);
+        send(false);
+      }
+      unsent += bytes;
     });
     if (hold)
       unsent += hold->entry();

@@ -37,6 +37,10 @@ void check_format(const std::string& path, std::uint32_t found,
 
 std::unique_ptr<disk::file> open_backup_file(const std::string& path) {
   auto opened = disk::posix_file_system().open(path, disk::open_mode::read);
+  if (auto folder = disk::parent_directory(path);
+      opened.error == -ENOENT && !std::filesystem::exists(folder))
+    throw failure{exit_code::refused, "there is no directory " + folder,
+                  "check the path of the backup"};
   if (opened.error == -ENOENT)
     refuse_backup(path, "is missing, so the backup is incomplete");
   if (opened.error != 0)

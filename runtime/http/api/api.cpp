@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/api/api.hpp>
 
+#include <troupe/runtime/config/nearest_name.hpp>
 #include <troupe/runtime/http/host.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
@@ -47,6 +48,24 @@ api_error unknown_parameter(const std::string& name, const route& where) {
   return {api_errc::unknown_parameter,
           "'" + name + "' is not a parameter of " + std::string(where.pattern),
           hint};
+}
+
+// The hint for a path that differs from a route in one mistyped segment.
+std::string nearest_route(const std::vector<route>& routes,
+                          const std::vector<std::string>& path) {
+  std::vector<std::string> args;
+  for (std::size_t i = 0; i < std::min<std::size_t>(path.size(), 8); ++i)
+    for (auto& one : routes) {
+      auto segments = parse_uri(one.pattern)->path;
+      if (segments.size() != path.size() || path[i].size() > 40)
+        continue;
+      auto corrected = path;
+      corrected[i] = segments[i];
+      if (matches(one.pattern, corrected, args)
+          && !config::nearest_name(path[i], {segments[i]}).empty())
+        return "did you mean " + std::string{one.pattern} + '?';
+    }
+  return {};
 }
 
 /// What a path takes, or the server at all.
@@ -178,7 +197,8 @@ api_verdict api::handle(api_request request, respond done) {
   auto* to = find(method, where->path, args, allowed);
   if (!to && allowed.empty())
     return refuse({api_errc::unknown_path,
-                   "there is nothing at " + request.target.substr(0, 200)});
+                   "there is nothing at " + request.target.substr(0, 200),
+                   nearest_route(routes_, where->path)});
   if (!to && asks_options) {
     done(options_answer(allowed));
     return {};

@@ -62,6 +62,11 @@ public:
                               callback<send_reply> done) = 0;
   /// Empty if this node does not know the region as an entity type.
   virtual std::string entity_state_type(const std::string&) { return {}; }
+  /// Whether the region's entities have a handler for a message of this type.
+  virtual bool entity_handles(const std::string& /*region*/,
+                              const std::string& /*type*/) {
+    return true;
+  }
   /// The server has no further request at hand. Calls may wait for this.
   virtual void flush() {}
   /// The server stops. Refuses the messages whose owner cannot start before

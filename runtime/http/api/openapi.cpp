@@ -23,6 +23,10 @@ json typed(const char* type, const char* format = nullptr) {
   return out;
 }
 
+json one_of_texts(const std::vector<std::string>& texts) {
+  return {{"type", "string"}, {"enum", texts}};
+}
+
 json element_schema(const pb::FieldDescriptor& field) {
   switch (field.cpp_type()) {
   case pb::FieldDescriptor::CPPTYPE_MESSAGE:
@@ -44,8 +48,21 @@ json element_schema(const pb::FieldDescriptor& field) {
                                ? "byte"
                                : nullptr);
   default:
-    return typed("number", "double");
+    return {{"anyOf",
+             json::array({typed("number", "double"),
+                          one_of_texts({"NaN", "Infinity", "-Infinity"})})}};
   }
+}
+
+// A number that an open enum does not name appears as that number.
+json enum_schema(const pb::EnumDescriptor& type) {
+  if (type.full_name() == "google.protobuf.NullValue")
+    return {{"nullable", true}, {"enum", json::array({nullptr})}};
+  std::vector<std::string> names(type.value_count());
+  for (int i = 0; i < type.value_count(); ++i)
+    names[i] = type.value(i)->name();
+  return {
+      {"anyOf", json::array({one_of_texts(names), typed("integer", "int32")})}};
 }
 
 json field_schema(const pb::FieldDescriptor& field) {
@@ -66,7 +83,7 @@ json message_schema(const pb::Descriptor& type) {
     if (name == "Any" || name == "Struct")
       return {{"type", "object"}, {"additionalProperties", true}};
     if (name == "Value")
-      return json::object();
+      return {{"nullable", true}};
     if (name.ends_with("Value")) // a wrapper or a list
       return field_schema(*type.field(0));
   }
@@ -81,11 +98,8 @@ void add_schemas(const v1::Schema& region, json& to) {
   auto used = types_of(region);
   for (auto* type : used.messages)
     to[std::string{type->full_name()}] = message_schema(*type);
-  for (auto* type : used.enums) {
-    auto& schema = to[std::string{type->full_name()}] = typed("string");
-    for (int i = 0; i < type->value_count(); ++i)
-      schema["enum"].push_back(type->value(i)->name());
-  }
+  for (auto* type : used.enums)
+    to[std::string{type->full_name()}] = enum_schema(*type);
 }
 
 // -- operations ---------------------------------------------------------------
@@ -95,7 +109,8 @@ json parameter(std::string_view name, const char* in, bool is_required) {
                                                   "partition",  "rate", "since",
                                                   "timeout_ms"};
   static const std::set<std::string_view> flags{
-      "all", "descending", "follow", "held", "local", "parked", "reprocess"};
+      "all",   "descending", "dry_run",   "follow", "held",
+      "local", "parked",     "reprocess", "status"};
   return {{"name", name},
           {"in", in},
           {"required", is_required},
@@ -146,7 +161,8 @@ json builtin_operation(const route& one, json& schemas) {
   }
   for (auto name : one.params)
     if (!name.ends_with('*'))
-      out["parameters"].push_back(parameter(name, "query", false));
+      out["parameters"].push_back(
+          parameter(name, "query", name == one.required_param));
   if (one.needs == role::send)
     out["parameters"].push_back(parameter("Idempotency-Key", "header", false));
   if (!one.request.media.empty())
@@ -155,6 +171,10 @@ json builtin_operation(const route& one, json& schemas) {
   if (!one.response.media.empty())
     out["responses"][std::to_string(one.status)]["content"] =
         content_of(one.response, schemas);
+  if (one.other_status != 0) {
+    auto same = out["responses"][std::to_string(one.status)];
+    out["responses"][std::to_string(one.other_status)] = std::move(same);
+  }
   return out;
 }
 

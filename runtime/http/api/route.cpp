@@ -24,7 +24,10 @@ void route::parse(std::string_view line) {
   method = take(' ');
   pattern = take('?');
   while (!line.empty())
-    params.push_back(take('&'));
+    if (auto& name = params.emplace_back(take('&')); name.ends_with('!')) {
+      name.remove_suffix(1);
+      required_param = name;
+    }
 }
 
 pending submit_for_region(api_call& call, proto::MapCommand command,

@@ -29,8 +29,7 @@ struct api_answer {
 struct event_stream {
   event_sequence sequence = event_sequence::cluster;
   std::uint64_t since = 0;
-  bool follow = true;     // false: ends after what is there
-  credentials shown = {}; // the roles may change while the stream lasts
+  bool follow = true; // false: ends after what is there
 };
 
 /// An answer with the states of one entity, as server-sent events.
@@ -38,6 +37,7 @@ struct state_stream {
   std::string region;
   std::string key;
   std::string state_type;
+  bool reports_status = false; // whether the state may be stale
 };
 
 /// The connection continues with the client protocol.
@@ -103,7 +103,8 @@ struct body_type {
 /// demand further roles for parts of a request.
 struct route {
   /// The `line` has the form "GET /v1/regions/{region}/ping?key&partition".
-  /// A parameter that ends with * stands for all names with that prefix.
+  /// A parameter that ends with * stands for all names with that prefix, and
+  /// one that ends with ! is required.
   route(std::string_view line, role needed, std::string_view id, auto handler,
         std::string_view text, int success = 200)
       : needs(needed), operation(id), summary(text), status(success) {
@@ -114,6 +115,10 @@ struct route {
     request = body;
     return std::move(*this);
   }
+  route or_status(int success) && {
+    other_status = success;
+    return std::move(*this);
+  }
   route returns(body_type body) && {
     response = body;
     return std::move(*this);
@@ -122,11 +127,13 @@ struct route {
   std::string_view method;
   std::string_view pattern;
   std::vector<std::string_view> params;
+  std::string_view required_param;
   role needs;
   std::function<pending(api_call&, const respond&)> handle;
   std::string_view operation;
   std::string_view summary;
   int status;
+  int other_status = 0; // of a success
   body_type request;
   body_type response;
 

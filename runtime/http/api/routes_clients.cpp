@@ -36,7 +36,10 @@ result<state_stream> watch_entity(api_call& call) {
   auto key = parse_key(call);
   if (!key)
     return key.error();
-  state_stream out{call.args[0], *key, {}};
+  auto status = parse_flag("status", call.param("status", "false"));
+  if (!status)
+    return status.error();
+  state_stream out{call.args[0], *key, {}, *status};
   if (auto welcome = welcome_of(call); !welcome)
     return welcome.error();
   auto why = entities::check_limits({.key = out.key});
@@ -72,8 +75,8 @@ std::vector<route> client_routes() {
             "Opens a WebSocket for the client protocol. Roles apply to each "
             "request.",
             101),
-      route("GET /v1/regions/{region}/watch?key", role::data, "watchEntity",
-            watch_entity,
+      route("GET /v1/regions/{region}/watch?key!&status", role::data,
+            "watchEntity", watch_entity,
             "Streams an entity's state and its changes as server-sent events.")
           .returns({"text/event-stream"}),
       route("GET /v1/regions/{region}/schema", role::any, "describeRegion",

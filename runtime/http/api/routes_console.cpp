@@ -52,21 +52,29 @@ double three_decimals(double x) {
   return std::round(x * 1000) / 1000;
 }
 
+std::optional<double> quantile_ms(const latency_buckets& of, double fraction) {
+  auto seconds = of.quantile(fraction);
+  return seconds ? three_decimals(*seconds * 1000) : seconds;
+}
+
 call_rates rates_of(const proto::Activity& activity) {
-  auto ms = [&](double fraction) {
-    auto seconds = quantile(request_counts(activity), fraction);
-    return seconds ? three_decimals(*seconds * 1000) : seconds;
-  };
+  auto requests = requests_of(activity);
   return {three_decimals(activity.calls_per_second()),
-          three_decimals(activity.errors_per_second()), ms(0.5), ms(0.99)};
+          three_decimals(activity.errors_per_second()),
+          quantile_ms(requests, 0.5), quantile_ms(requests, 0.99)};
 }
 
 // Sums the nodes' steps by their age, so that clocks need not agree.
-activity_view sum_of(const activity_by_node& nodes, std::uint64_t newest_step) {
+activity_view sum_of(const activity_by_node& nodes, std::uint64_t newest_step,
+                     std::string_view only_node) {
   activity_view out{activity_history::step.count()};
   std::map<std::uint64_t, proto::Activity> by_step;
-  by_name<proto::Activity> by_region;
+  by_name<proto::Activity> by_region, by_type;
   for (auto& [name, node] : nodes) {
+    if (!only_node.empty() && name != only_node)
+      continue;
+    for (auto& one : node.types())
+      add_activity(by_type[one.type()], one);
     for (int age = 0; age < node.steps_size(); ++age)
       add_activity(by_step[newest_step - age], node.steps(age));
     double calls = 0;
@@ -83,7 +91,11 @@ activity_view sum_of(const activity_by_node& nodes, std::uint64_t newest_step) {
     out.points.push_back({step * out.step_ms, rates_of(sum)});
   for (auto& [region, sum] : by_region)
     out.regions.push_back({region, sum.outbox_messages(), sum.parked_messages(),
-                           sum.late_timers(), rates_of(sum)});
+                           sum.late_timers(), rates_of(sum), sum.entities(),
+                           sum.is_counting()});
+  for (auto& [type, sum] : by_type)
+    out.types.push_back(
+        {type, rates_of(sum), quantile_ms(handlers_of(sum), 0.99)});
   return out;
 }
 
@@ -99,9 +111,11 @@ pending get_activity(api_call& call, callback<activity_view> done) {
   query.set_region(*scope);
   query.set_steps(static_cast<std::uint32_t>(std::min<std::uint64_t>(
       newest - std::min(newest, *since / step), activity_history::steps_max)));
-  call.backend.activity(query, timeout, [done, newest](const auto& nodes) {
-    done(sum_of(nodes, newest));
-  });
+  call.backend.activity(
+      query, timeout,
+      [done, newest, node = call.query["node"]](const auto& nodes) {
+        done(sum_of(nodes, newest, node));
+      });
   return timeout;
 }
 
@@ -158,10 +172,11 @@ std::vector<route> console_routes() {
       route("GET /v1/caller", role::any, "getCaller", get_caller,
             "The caller's name and roles, and the regions for which it has "
             "`send` and `data`."),
-      route("GET /v1/activity?since&region", role::read, "getActivity",
-            get_activity,
-            "The cluster's rates and latency in the last ten minutes, and the "
-            "nodes' CPU, memory and disk."),
+      route(
+          "GET /v1/activity?since&region&node", role::read, "getActivity",
+          get_activity,
+          "The cluster's rates and latency in the last ten minutes, and the "
+          "nodes' CPU, memory and disk. With `region`, also by message type."),
       route(
           "GET /v1/regions/{region}/map", role::read, "getRegionMap",
           get_region_map,

@@ -47,6 +47,23 @@ api_error at_line(std::uint64_t number, api_error error) {
   return error;
 }
 
+std::optional<api_error> check_record(api_call& call,
+                                      const proto::EntityRecord& record) {
+  if (record.has_timer() && record.timer().name().empty())
+    return api_error{api_errc::malformed, "a timer needs a name"};
+  if (record.has_timer()
+      && !call.backend.messages().entity_handles(call.args[0], record.type()))
+    return api_error{api_errc::malformed,
+                     "the entity has no handler for the timer's "
+                         + for_people(record.type(), 200)};
+  for (auto* key : {&record.key(), &record.timer().name(),
+                    &record.entry().map(), &record.entry().key()})
+    if (auto why =
+            entities::check_limits({.key = *key, .payload = record.value()}))
+      return to_api(why);
+  return std::nullopt;
+}
+
 result<numbered_records> parse_import(api_call& call) {
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   constexpr std::size_t records_max = 10'000;
@@ -70,6 +87,8 @@ result<numbered_records> parse_import(api_call& call) {
     auto record = parse_record(line, state_type);
     if (!record)
       return at_line(number, record.error());
+    if (auto error = check_record(call, *record))
+      return at_line(number, *error);
     records[number] = std::move(*record);
     if (records.size() > records_max)
       return api_error{api_errc::body_too_large,
@@ -107,8 +126,13 @@ private:
 
 pending post_import(api_call& call, callback<records_imported> done) {
   auto records = parse_import(call);
-  if (!records)
-    return records.error();
+  auto is_dry = parse_flag("dry_run", call.param("dry_run", "false"));
+  if (!records || !is_dry)
+    return records ? is_dry.error() : records.error();
+  if (*is_dry) {
+    done(records_imported{records->size()});
+    return {milliseconds{0}};
+  }
   auto results =
       std::make_shared<import_results>(records->size(), std::move(done));
   if (records->empty())
@@ -150,10 +174,10 @@ std::vector<route> data_routes() {
             "region's records. The first line also counts the omitted pending "
             "work, and names a partition that was skipped.")
           .returns({"application/x-ndjson"}),
-      route("POST /v1/regions/{region}/import?first_line", role::admin,
+      route("POST /v1/regions/{region}/import?first_line&dry_run", role::admin,
             "importEntities", post_import,
             "Stores up to 10,000 records in JSON Lines, without running "
-            "handlers.")
+            "handlers. A dry run only checks them.")
           .takes({"application/x-ndjson"}),
       route("POST /v1/storage", role::admin, "runStorageStep", post_storage,
             "One step of a backup, restore or compaction. Internal: use the "

@@ -5,7 +5,7 @@ namespace troupe::http {
 namespace {
 
 result<event_stream> get_events(api_call& call) {
-  event_stream out{.shown = call.request.shown};
+  event_stream out;
   for (auto& [name, text] : call.query) {
     if (name == "since") {
       auto since = parse_number(name, text);

@@ -205,7 +205,8 @@ std::vector<route> message_routes() {
             role::send, "send", post_send,
             "Sends a message to a key or partition and returns the reply.")
           .takes(body_type::of<send_body>())
-          .returns(body_type::of<send_reply>()),
+          .returns(body_type::of<send_reply>())
+          .or_status(202),
       route("POST /v1/regions/{region}/call/{type}?partition&key&timeout_ms",
             role::send, "call", post_call,
             "Sends the body as a message of this type. The response is the "

@@ -105,7 +105,7 @@ std::vector<route> query_routes() {
           "One page of entities in the order of an index. `where.FIELD` gives "
           "a leading field's value; the range applies to the next field."),
       route("GET /v1/regions/{region}/entity/map"
-            "?key&map&prefix&descending&limit&cursor",
+            "?key!&map&prefix&descending&limit&cursor",
             role::data, "readEntityMap", get_entity_map,
             "One page of an entity's ordered map."),
   };

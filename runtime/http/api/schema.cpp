@@ -122,8 +122,19 @@ used_types types_of(const v1::Schema& schema) {
 
 void add_files(v1::Schema& to) {
   std::set<const pb::FileDescriptor*> seen;
-  for (auto* type : types_of(to).messages)
-    add_file(*type->file(), seen, to);
+  auto add = [&](const pb::Descriptor* type) {
+    if (type)
+      add_file(*type->file(), seen, to);
+  };
+  auto used = types_of(to).messages;
+  std::ranges::for_each(used, add);
+  if (std::ranges::count(used, find_descriptor("google.protobuf.Any")) == 0)
+    return;
+  for (auto& name : program_types()) // it can hold any of these
+    add(find_descriptor(name));
+  for (auto* name :
+       {"Duration", "Empty", "FieldMask", "Int64Value", "Struct", "Timestamp"})
+    add(find_descriptor(std::string{"google.protobuf."} + name));
 }
 
 management::region_schema view_of(const std::string& region,

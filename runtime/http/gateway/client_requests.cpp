@@ -132,6 +132,14 @@ bool client_requests::note_region(const std::string& name) {
   return regions_[name] = !schema.state_type().empty();
 }
 
+std::vector<std::uint64_t> client_requests::stale_watches() {
+  std::vector<std::uint64_t> stale;
+  for (auto& [id, one] : watches_)
+    if (one->is_stale())
+      stale.push_back(id);
+  return stale;
+}
+
 failure client_requests::why_to_leave() {
   auto why = node_.why_stranded();
   if (!why)

@@ -30,6 +30,7 @@ public:
   /// The request's last response has left the outbox.
   void ended(std::uint64_t id);
   void end_watches() { watches_.clear(); }
+  std::vector<std::uint64_t> stale_watches();
   /// Why the client should use another node, given the regions that it has
   /// used.
   failure why_to_leave();

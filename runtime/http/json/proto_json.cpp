@@ -42,11 +42,18 @@ api_error unknown_type(const std::string& type) {
 } // namespace
 
 result<std::string> proto_from_json(const std::string& type,
-                                    std::string_view json) {
+                                    std::string_view json,
+                                    repeated_names names) {
   auto message = make(type);
   if (!message)
     return unknown_type(type);
-  if (read_simple_json(json, *message) && message->IsInitialized())
+  bool is_simple = read_simple_json(json, *message) && message->IsInitialized();
+  if (!is_simple || names == repeated_names::are_refused)
+    if (auto fault = find_wrong_shape(*message->GetDescriptor(), json, names);
+        !fault.empty())
+      return api_error{api_errc::wrong_message,
+                       "the JSON is not a valid " + type + ": " + fault};
+  if (is_simple)
     return message->SerializeAsString();
   message->Clear();
   auto status =
@@ -70,6 +77,11 @@ std::optional<api_error> check_protobuf(const std::string& type,
   if (parse_protobuf(bytes, *message) && message->IsInitialized())
     return std::nullopt;
   return api_error{api_errc::wrong_message, "the body is not a valid " + type};
+}
+
+bool is_unreadable(const std::string& type, std::string_view bytes) {
+  auto message = make(type);
+  return message && !parse_protobuf(bytes, *message);
 }
 
 json_form proto_to_json(const std::string& type, std::string_view bytes) {

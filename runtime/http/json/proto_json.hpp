@@ -2,6 +2,7 @@
 
 #include <troupe/actors/json/json_form.hpp>
 #include <troupe/runtime/http/api_error.hpp>
+#include <troupe/runtime/http/json/json_shape.hpp>
 
 #include <string>
 #include <string_view>
@@ -12,12 +13,16 @@ namespace troupe::http {
 /// by its full name among those linked into the process.
 ///
 /// Errors: `unknown_type`; `wrong_message` with protobuf's own complaint.
-result<std::string> proto_from_json(const std::string& type,
-                                    std::string_view json);
+result<std::string>
+proto_from_json(const std::string& type, std::string_view json,
+                repeated_names names = repeated_names::last_wins);
 
 /// The same errors for a message in protobuf's binary form.
 std::optional<api_error> check_protobuf(const std::string& type,
                                         std::string_view bytes);
+
+/// The type is known, and the bytes are no message of it.
+bool is_unreadable(const std::string& type, std::string_view bytes);
 
 /// The reverse of `proto_from_json`. Fields at their defaults are written too,
 /// unless they have presence and are unset. The remark is a sentence.

@@ -24,16 +24,15 @@ constexpr std::array<std::string_view, 3> key_kind_names{"string", "int",
                                                          "uint"};
 
 // JSON cannot express every message: it loses the sign of a zero, for example.
-bool is_exact(const std::string& json, const proto::EntityRecord& record) {
+bool is_exact(const std::string& json, const std::string& type,
+              const std::string& canonical) {
   // An import limits the size and the depth of a line.
   if (json.size() > 4 * entities::value_bytes_max
       || check_json('[' + json + ']'))
     return false;
-  auto bytes = proto_from_json(record.type(), json);
+  auto bytes = proto_from_json(type, json);
   return bytes
-         && (*bytes == record.value()
-             || canonical_bytes(record.type(), *bytes)
-                    == canonical_bytes(record.type(), record.value()));
+         && (*bytes == canonical || canonical_bytes(type, *bytes) == canonical);
 }
 
 struct record_writer {
@@ -49,11 +48,14 @@ struct record_writer {
     add_hex(name, text);
   }
   void add_message(const std::string& name, const proto::EntityRecord& record) {
-    auto form = proto_to_json(record.type(), record.value());
-    if (form.text && form.remark.empty() && is_exact(*form.text, record))
+    // Equal messages get equal lines, whatever the order of their maps.
+    auto bytes = canonical_bytes(record.type(), record.value());
+    auto form = proto_to_json(record.type(), bytes);
+    if (form.text && form.remark.empty()
+        && is_exact(*form.text, record.type(), bytes))
       add(name, *form.text);
     else
-      add_hex(name, record.value());
+      add_hex(name, bytes);
   }
   void add_entry(const proto::EntityRecord::Entry& entry) {
     add_text("map", entry.map());
@@ -84,6 +86,11 @@ public:
       return unhex(name + "_hex");
     auto raw = take(name);
     auto value = nlohmann::json::parse(raw, nullptr, false);
+    if (value.is_number_float()) // as in a message, 5.0 is a whole number
+      if (auto point = raw.find('.');
+          point != raw.npos && raw.find_first_not_of('0', point + 1) == raw.npos
+          && name.ends_with("_ms"))
+        return std::string{raw.substr(0, point)};
     if (!value.is_string() && !value.is_number_integer())
       refuse(name, "must be a string or a whole number");
     return value.is_string() ? value.get<std::string>() : std::string{raw};
@@ -102,9 +109,13 @@ public:
   }
 
   std::string message(const std::string& name, const std::string& type) {
-    if (fields_.contains(name + "_hex"))
-      return unhex(name + "_hex");
-    auto bytes = proto_from_json(type, take(name));
+    if (fields_.contains(name + "_hex")) {
+      auto bytes = unhex(name + "_hex");
+      if (is_unreadable(type, bytes))
+        refuse(name + "_hex", ("is not a valid " + type).c_str());
+      return bytes;
+    }
+    auto bytes = proto_from_json(type, take(name), repeated_names::are_refused);
     if (!bytes)
       throw std::invalid_argument{bytes.error().detail};
     return canonical_bytes(type, *bytes); // without the defaults inside an Any
@@ -218,6 +229,25 @@ result<proto::EntityRecord> parse_record(std::string_view line,
   return record;
 } catch (const std::invalid_argument& error) {
   return api_error{api_errc::malformed, error.what()};
+}
+
+std::optional<record_subject> subject_of(std::string_view line) try {
+  auto members = split_json_object(line);
+  if (!members)
+    return std::nullopt;
+  record_reader in{*members};
+  record_subject out{in.text("key")};
+  if (proto::EntityRecord::Entry entry; in.has("map")) {
+    in.read_entry(entry);
+    out.part = 'e' + entry.SerializeAsString();
+  } else if (proto::EntityRecord::Timer timer; in.has("timer")) {
+    in.read_timer(timer);
+    out.part = 't' + timer.name();
+    out.due_ms = timer.due_ms();
+  }
+  return out;
+} catch (const std::invalid_argument&) {
+  return std::nullopt;
 }
 
 } // namespace troupe::http

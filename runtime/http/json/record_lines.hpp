@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,5 +19,15 @@ std::string line_of(const proto::EntityRecord& record);
 
 result<proto::EntityRecord> parse_record(std::string_view line,
                                          const std::string& state_type);
+
+/// What a line is about.
+struct record_subject {
+  std::string key;
+  std::string part{}; // differs for the state, each entry and each timer
+  std::optional<std::int64_t> due_ms{}; // of a timer
+};
+
+/// Needs no message types. None if the line is malformed.
+std::optional<record_subject> subject_of(std::string_view line);
 
 } // namespace troupe::http

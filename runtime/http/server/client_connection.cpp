@@ -240,6 +240,17 @@ private:
     advance();
   }
 
+  void report_stale_watches(steady::time_point now) {
+    if (now < next_stale_check_)
+      return;
+    next_stale_check_ = now + std::chrono::seconds{2};
+    if (auto stale = requests_->stale_watches(); stale != stale_watches_) {
+      head_.mutable_stale()->mutable_requests()->Assign(stale.begin(),
+                                                        stale.end());
+      stale_watches_ = std::move(stale);
+    }
+  }
+
   bool is_busy() const { return requests_->open() > 0 || input_.size() > 0; }
 
   void await_tick() {
@@ -269,6 +280,7 @@ private:
       check_caller();
     leave_if_stranded();
     if (auto now = steady::now(); now >= next_heartbeat_ || is_busy()) {
+      report_stale_watches(now);
       is_heartbeat_due_ = true;
       next_heartbeat_ = now + protocol::heartbeat_period;
     }
@@ -294,8 +306,10 @@ private:
 
   v1::NodeFrame head_; // the Welcome or Goodbye for the next frame
   client_outbox::taken output_;
+  std::vector<std::uint64_t> stale_watches_;      // as the client knows them
   std::optional<steady::time_point> write_began_; // none: no write is open
   bool is_heartbeat_due_ = false;
+  steady::time_point next_stale_check_;
   steady::time_point next_heartbeat_ =
       steady::now() + protocol::heartbeat_period;
   steady::time_point next_tick_ = steady::time_point::max();

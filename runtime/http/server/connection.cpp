@@ -3,6 +3,7 @@
 #include <troupe/runtime/http/server/client_connection.hpp>
 #include <troupe/runtime/http/server/event_writer.hpp>
 #include <troupe/runtime/http/server/header_checks.hpp>
+#include <troupe/runtime/http/server/response_head.hpp>
 #include <troupe/runtime/http/server/sender.hpp>
 #include <troupe/runtime/http/server/state_writer.hpp>
 
@@ -50,27 +51,12 @@ api_answer idle_answer() {
   return out;
 }
 
-// Beast's serializer would take a tenth of the time of a small request.
-std::string response_head(const api_answer& answer, unsigned version,
-                          bool keep_alive) {
-  auto reason = beast_http::obsolete_reason(
-      static_cast<beast_http::status>(answer.status));
-  std::string out;
-  out.reserve(256 + answer.body.size());
-  out.append(version == 10 ? "HTTP/1.0 " : "HTTP/1.1 ")
-      .append(std::to_string(answer.status));
-  out.append(" ").append(reason.data(), reason.size());
-  out.append("\r\nServer: troupe\r\nContent-Type: ")
-      .append(answer.content_type);
-  out.append("\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff");
-  for (auto& [name, value] : answer.headers)
-    out.append("\r\n").append(name).append(": ").append(value);
-  if (keep_alive == (version == 10))
-    out.append(keep_alive ? "\r\nConnection: keep-alive"
-                          : "\r\nConnection: close");
-  out.append("\r\nContent-Length: ").append(std::to_string(answer.body.size()));
-  out.append("\r\n\r\n");
-  return out;
+/// It needs no place once it has been answered.
+bool begins_long_response(const api_request& request) {
+  auto path =
+      std::string_view{request.target}.substr(0, request.target.find('?'));
+  return request.is_client
+         || (request.method == "GET" && path.ends_with("/watch"));
 }
 
 std::string hint_for(boost::system::error_code ec) {
@@ -98,9 +84,8 @@ connection::~connection() {
 }
 
 bool connection::start() {
-  auto [number, is_spare] = core_->enter(weak_from_this());
-  number_ = number;
-  last_ = spare_ = is_spare;
+  std::tie(number_, place_) = core_->enter(weak_from_this());
+  last_ = place_ != place::regular;
   if (!number_)
     return false;
   error_code ignored;
@@ -188,7 +173,7 @@ void connection::on_greeted(error_code ec) {
     turn_away(to_answer(plain_error()));
     linger();
   } else if (!ec && state_ == state::closing) {
-    say_goodbye(); // which it could not hear before
+    say_goodbye(); // TLS could not be shut down before
     read_away();
   } else if (!ec) {
     from_ = sender_of(stream_);
@@ -306,6 +291,13 @@ std::optional<api_error> connection::check_header() {
     return error;
   if (auto error = check_origin(head))
     return error;
+  if (place_ == place::surplus
+      && !(parser_->is_done()
+           && begins_long_response(with_head(from_, head)))) {
+    core_->count_closed("too_many");
+    return api_error{api_errc::too_many_connections,
+                     "this node has no connection left"};
+  }
   if (parser_->is_done())
     return std::nullopt;
   if (auto error = has_small_body() ? std::nullopt : check_caller())
@@ -415,7 +407,7 @@ void connection::answer() {
   auto& message = parser_->get();
   auto request = with_head(from_, parser_->get());
   request.body = std::move(message.body());
-  request.is_spare = spare_;
+  request.is_spare = place_ != place::regular;
   auto verdict = core_->api().handle(std::move(request), answerer());
   route_ = verdict.route;
   wait_until(std::chrono::steady_clock::now() + verdict.timeout
@@ -473,14 +465,32 @@ void connection::on_reply(std::uint64_t request, api_reply reply) {
   release_body();
   if (auto whole = std::get_if<api_answer>(&reply))
     return write(std::move(*whole));
-  if (auto* events = std::get_if<event_stream>(&reply))
-    return stream_events(*events);
-  lend(std::move(reply));
+  auto* events = std::get_if<event_stream>(&reply);
+  if (parser_->get().method() == beast_http::verb::head)
+    return write(
+        {200, {}, events ? "application/x-ndjson" : "text/event-stream"});
+  events ? stream_events(*events) : promote(std::move(reply));
 }
 
-void connection::lend(api_reply reply) {
-  if (parser_->get().method() == beast_http::verb::head)
-    return write({200, {}, "text/event-stream"});
+lent_connection connection::lend(bool keep_alive) {
+  state_ = state::streaming;
+  stream_.expires_never();
+  auto token = with_head(from_, parser_->get()).shown.authorization;
+  return {core_,
+          {shared_from_this(), &stream_},
+          from_.address,
+          [this, token]() -> result<caller> {
+            if (auto error = check_protection())
+              return api_error{api_errc::unauthenticated, error->detail};
+            return core_->api().identify({token, from_.shown.certificate});
+          },
+          [this, keep_alive](bool is_quiet) {
+            auto ended = std::exchange(long_response_, nullptr);
+            is_quiet ? next(keep_alive) : stream_.close();
+          }};
+}
+
+void connection::promote(api_reply reply) {
   if (stopping_)
     return refuse_and_close(stopping_error());
   promoted_ = core_->promote();
@@ -489,58 +499,23 @@ void connection::lend(api_reply reply) {
         {api_errc::too_many_connections,
          "this node has no connection left for clients and watchers",
          "raise its limit of open files (ulimit -n), or ask another node"});
-  state_ = state::streaming;
-  auto self = shared_from_this();
-  auto token = with_head(from_, parser_->get()).shown.authorization;
-  lent_connection lent{
-      core_,
-      {self, &stream_},
-      from_.address,
-      [this, token]() -> result<caller> {
-        if (auto error = check_protection())
-          return api_error{api_errc::unauthenticated, error->detail};
-        return core_->api().identify({token, from_.shown.certificate});
-      },
-      [this](bool is_quiet) {
-        auto ended = std::exchange(long_response_, nullptr);
-        is_quiet ? linger() : stream_.close();
-      }};
-  stream_.expires_never();
   auto* upgrade = std::get_if<client_upgrade>(&reply);
   core_->count_request(route_, upgrade ? 101 : 200, 0);
   long_response_ =
-      upgrade ? serve_client(std::move(lent), parser_->get(), upgrade->welcome)
-              : write_states(std::move(lent),
-                             std::get<state_stream>(std::move(reply)));
+      upgrade
+          ? serve_client(lend(false), parser_->get(), upgrade->welcome)
+          : write_states(lend(false), std::get<state_stream>(std::move(reply)));
   parser_.reset();
   buffer_.clear();
   buffer_.shrink_to_fit();
 }
 
 void connection::stream_events(const event_stream& what) {
-  if (parser_->get().method() == beast_http::verb::head)
-    return write({200, {}, "application/x-ndjson"});
-  state_ = state::streaming;
+  auto version = parser_->get().version();
+  bool keep_alive = !last_ && !stopping_ && !what.follow && version >= 11
+                    && parser_->keep_alive();
   core_->count_request(route_, 200, 0);
-  auto done = [self = shared_from_this(), follow = what.follow](bool usable) {
-    self->long_response_.reset();
-    if (follow)
-      self->stream_.close(); // the writer's read may still be under way
-    else
-      self->next(usable);
-  };
-  // A write may still be under way when the client has left.
-  std::shared_ptr<http::stream> stream(shared_from_this(), &stream_);
-  auto allowed = [self = shared_from_this()] {
-    return !self->check_protection()
-           && !self->core_->api().refusal(
-               with_head(self->from_, self->parser_->get()));
-  };
-  auto events = std::make_shared<event_writer>(core_, std::move(stream), what,
-                                               allowed, done);
-  long_response_ = events;
-  events->start(parser_->get().version(),
-                !last_ && !stopping_ && !what.follow && parser_->keep_alive());
+  long_response_ = write_events(lend(keep_alive), what, version, keep_alive);
 }
 
 void connection::write(api_answer answer) {
@@ -549,7 +524,7 @@ void connection::write(api_answer answer) {
       std::chrono::steady_clock::now() - asked_;
   core_->count_request(route_, answer.status, took.count());
   // A browser's EventSource gives up after any other status than 200.
-  if (answer.status == 503
+  if ((answer.status == 429 || answer.status >= 500)
       && parser_->get()[beast_http::field::accept] == "text/event-stream")
     answer = {200, "retry: 1000\nevent: end\ndata: " + answer.body + '\n',
               "text/event-stream"};
@@ -595,9 +570,13 @@ void connection::say_goodbye_after(std::chrono::milliseconds limit) {
 }
 
 /// Without this a client whose request is on its way could not know whether it
-/// was done. Who sent none drops the connection, as HTTP wants it.
+/// was done. A browser would take it for the answer to its next request, and an
+/// EventSource would give up, so possible browsers get none.
 void connection::say_goodbye() {
-  turn_away(stopping_ ? to_answer(stopping_error()) : idle_answer());
+  if (!parser_ || with_head(from_, parser_->get()).from_page)
+    stream_.shut_down();
+  else
+    turn_away(stopping_ ? to_answer(stopping_error()) : idle_answer());
   state_ = state::closing; // the read that is under way reads away
   late_.set(std::chrono::steady_clock::now() + core_->settings().idle_grace,
             [this] { stream_.close(); });

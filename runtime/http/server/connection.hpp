@@ -36,9 +36,6 @@ public:
   /// Enters the server and starts to read; false when the server is full.
   bool start();
 
-  /// Says one thing, as far as that goes at once, and no more after it.
-  void turn_away(const api_answer& answer);
-
   /// Ends once nothing is under way. A request that begins from here on is
   /// refused; so is, by what is said last, one that an idle client sends in the
   /// moment in which its connection ends.
@@ -60,10 +57,13 @@ public:
 private:
   enum class state { idle, reading, waiting, writing, streaming, closing };
 
+  using place = server_core::place;
   using error_code = boost::system::error_code;
   using parser =
       boost::beast::http::request_parser<boost::beast::http::string_body>;
 
+  /// Says one thing, as far as that goes at once, and no more after it.
+  void turn_away(const api_answer& answer);
   void greet();
   void on_greeted(error_code ec);
   void read_first();
@@ -85,7 +85,8 @@ private:
   void look_at_wait(std::chrono::steady_clock::time_point end);
   void on_reply(std::uint64_t request, api_reply reply);
   void stream_events(const event_stream& what);
-  void lend(api_reply reply);
+  void promote(api_reply reply);
+  lent_connection lend(bool keep_alive);
   void write(api_answer answer);
   void refuse_and_close(api_error error);
   void say_goodbye_after(std::chrono::milliseconds limit);
@@ -108,10 +109,10 @@ private:
   std::uint64_t request_ = 0; // counted on this connection
   std::size_t reserved_ = 0;  // bytes for the body
   state state_ = state::idle;
+  place place_ = place::regular;
   std::atomic<std::chrono::steady_clock::time_point> idle_since_{}; // 0: busy
   bool last_ = false;     // no request after this one
-  bool spare_ = false;    // see server_core::place
-  bool promoted_ = false; // likewise
+  bool promoted_ = false; // see server_core::promote
   bool stopping_ = false; // the server
   bool refused_ = false;  // the request, since the server stops
   std::string_view route_;

@@ -207,13 +207,10 @@ private:
 
   void enter(tcp::socket socket) {
     auto x = std::make_shared<connection>(core_, std::move(socket));
-    if (!x->start()) {
+    if (!x->start()) // an answer might make an EventSource give up
       core_->count_closed("too_many");
-      x->turn_away(to_answer({api_errc::too_many_connections,
-                              "this node has no connection left"}));
-    } else if (stopping_) {
+    else if (stopping_)
       x->finish();
-    }
   }
 
   api_backend& backend_;

@@ -32,6 +32,7 @@ struct http_settings {
   std::chrono::milliseconds stop_grace{1'000};     // for what is under way
   std::chrono::milliseconds idle_grace{250};       // for idle clients of a stop
   std::chrono::milliseconds door_grace{20}; // for who connects during a stop
+  std::chrono::milliseconds stream_heartbeat{15'000};
   std::size_t events_per_write_max = 256;
   api_limits limits = {};
   std::shared_ptr<const guest_book> guests = {}; // none: everybody

@@ -17,23 +17,34 @@ server_core::server_core(const http_settings& settings, api_backend& backend,
       context_(settings.threads) {
 }
 
-auto server_core::enter(std::weak_ptr<connection> x) -> place {
-  std::lock_guard guard(mutex_);
-  auto most = settings_.connections_max;
-  if (connections_.size() - promoted_ >= most + most / 8)
-    return {};
-  connections_.emplace(++last_, std::move(x));
-  open_.set(static_cast<double>(connections_.size()));
-  return {last_, connections_.size() - promoted_ > most};
-}
-
 // The node needs the other descriptors for its links and files.
-bool server_core::promote() {
+static std::size_t descriptors_for_clients() {
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  return descriptors.rlim_cur / 2;
+}
+
+auto server_core::enter(std::weak_ptr<connection> x)
+    -> std::pair<std::uint64_t, place> {
+  constexpr std::size_t surplus_min = 32, surplus_max = 8192;
   std::lock_guard guard(mutex_);
-  if (promoted_
-      >= std::min<std::size_t>(settings_.clients_max, descriptors.rlim_cur / 2))
+  auto most = settings_.connections_max;
+  auto taken = connections_.size() - promoted_;
+  auto kind = taken < most              ? place::regular
+              : taken < most + most / 8 ? place::spare
+                                        : place::surplus;
+  if (taken >= most + most / 8 + surplus_min
+      && (taken >= most + surplus_max
+          || connections_.size() >= descriptors_for_clients()))
+    return {0, kind};
+  connections_.emplace(++last_, std::move(x));
+  open_.set(static_cast<double>(connections_.size()));
+  return {last_, kind};
+}
+
+bool server_core::promote() {
+  std::lock_guard guard(mutex_);
+  if (promoted_ >= std::min(settings_.clients_max, descriptors_for_clients()))
     return false;
   clients_.set(static_cast<double>(++promoted_));
   return true;

@@ -40,14 +40,18 @@ public:
 
   // -- the open connections ---------------------------------------------------
 
-  /// Messages that wait for their answers may take all connections. Then an
-  /// eighth more are let in, for probes and operators: one request each, which
-  /// sends no message.
-  struct place {
-    std::uint64_t number = 0; // zero: there are too many
-    bool is_spare = false;
+  enum class place {
+    regular,
+    /// Messages that wait for their answers may take all regular places. Then
+    /// an eighth more are let in, for probes and operators: one request each,
+    /// which sends no message.
+    spare,
+    /// Its request is read, and refused unless it leads to `promote`. Thousands
+    /// of watchers may reconnect at once.
+    surplus,
   };
-  place enter(std::weak_ptr<connection> x);
+  /// The number is zero if there are too many.
+  std::pair<std::uint64_t, place> enter(std::weak_ptr<connection> x);
 
   /// The connection becomes a client's or a watcher's, and frees its place.
   /// False: there are too many of these.

@@ -2,30 +2,16 @@
 
 #include <netinet/tcp.h>
 
-#include <array>
+#include <mutex>
 #include <utility>
-
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 
 #include <troupe/runtime/http/gateway/memory_account.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
+#include <troupe/runtime/http/server/stream_writer.hpp>
 
 namespace troupe::http {
 
 namespace {
-
-// The body ends with the connection, so it needs no chunks.
-constexpr std::string_view event_stream_head =
-    "HTTP/1.1 200 OK\r\n"
-    "Server: troupe\r\n"
-    "Content-Type: text/event-stream\r\n"
-    "Cache-Control: no-store\r\n"
-    "X-Content-Type-Options: nosniff\r\n"
-    "X-Accel-Buffering: no\r\n"
-    "Connection: close\r\n\r\n"
-    "retry: 500\n\n";
 
 std::string state_event(const std::string& type,
                         const entities::watched_state& state) {
@@ -37,147 +23,84 @@ std::string state_event(const std::string& type,
          + to_text(rest).substr(1) + "\n\n";
 }
 
-class state_writer final : public long_response,
-                           public std::enable_shared_from_this<state_writer> {
+class state_writer final : public stream_writer {
 public:
   state_writer(lent_connection connection, state_stream entity)
-      : lent_(std::move(connection)),
+      : stream_writer(std::move(connection), {"text/event-stream"}),
         entity_(std::move(entity)),
-        timer_(lent_.stream->get_executor()),
-        memory_(lent_.core->open_client_account()) {}
-
-  void start() {
-    // States that wait in the kernel cannot be skipped.
-    int unsent_max = 16 * 1024;
-    ::setsockopt(lent_.stream->socket().native_handle(), IPPROTO_TCP,
-                 TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
-    await_hang_up();
-    write(std::string{event_stream_head});
-    await_tick();
-    struct way_back {
-      std::shared_ptr<server_core> core; // outlives the executor
-      boost::asio::any_io_executor executor;
-      std::weak_ptr<state_writer> writer;
-    };
-    watch_ = lent_.core->api().backend().clients()->watch(
-        entity_.region, entity_.key,
-        [way = way_back{lent_.core, timer_.get_executor(), weak_from_this()}](
-            entities::watched_state_ptr state) {
-          boost::asio::post(way.executor, [writer = way.writer, state] {
-            if (auto self = writer.lock())
-              self->on_state(*state);
-          });
-        });
-  }
-
-  void finish() override { stop_after({}); }
+        memory_(lent().core->open_client_account()) {}
 
 private:
-  using error_code = boost::system::error_code;
+  /// Only an error can replace a state that has not been taken.
+  struct inbox {
+    std::mutex mutex;
+    entities::watched_state_ptr latest;
 
-  void await_hang_up() {
-    lent_.stream->async_read_some(
-        boost::asio::buffer(ignored_),
-        [self = shared_from_this()](error_code ec, std::size_t) {
-          ec ? self->end() : self->await_hang_up();
-        });
-  }
-
-  void await_tick() {
-    timer_.expires_after(protocol::heartbeat_period);
-    timer_.async_wait([self = shared_from_this()](error_code ec) {
-      if (!ec && !self->is_ended_)
-        self->tick();
-    });
-  }
-
-  // Proxies end connections that are silent for long.
-  void tick() {
-    constexpr unsigned ticks_per_comment = 5;
-    auto limit = lent_.core->settings().write_timeout;
-    if (!output_.empty()
-        && std::chrono::steady_clock::now() - write_began_ >= limit) {
-      lent_.core->count_closed("slow_reader");
-      return end();
+    auto exchange(entities::watched_state_ptr next) {
+      std::lock_guard guard{mutex};
+      return std::exchange(latest, std::move(next));
     }
-    if (is_allowed() && ++ticks_ % ticks_per_comment == 0 && output_.empty())
-      write(":\n\n");
-    await_tick();
-  }
+  };
+  enum class progress { new_stream, awaits_state, has_written_state };
 
-  bool is_allowed() {
-    if (!watch_)
-      return false;
-    auto who = lent_.identify();
-    auto refusal = who ? who->refusal(role::data, entity_.region) : who.error();
-    if (refusal)
-      stop_after(*refusal);
-    return !refusal;
-  }
-
-  void on_state(const entities::watched_state& state) {
-    if (!is_allowed())
-      return;
-    if (state.code != errc::none)
-      return stop_after(api_error{to_api(state.code), state.bytes});
-    auto event = state_event(entity_.state_type, state);
-    if (!memory_.grow(event.size()))
-      return stop_after(api_error{api_errc::overloaded,
-                                  "the node's buffers for clients are full"});
-    has_unsent_state_ = true;
-    write(std::move(event));
-  }
-
-  void stop_after(const std::optional<api_error>& why) {
-    if (!std::exchange(watch_, nullptr))
-      return;
-    write(why ? "event: end\ndata: " + to_line(body_of(*why)) + '\n' : ":\n\n");
-  }
-
-  void write(std::string text) {
-    if (!output_.empty())
-      return void(waiting_ += text);
-    output_ = std::move(text);
-    write_began_ = std::chrono::steady_clock::now();
-    boost::asio::async_write(
-        *lent_.stream, boost::asio::buffer(output_),
-        [self = shared_from_this()](error_code ec, std::size_t) {
-          ec ? self->end() : self->on_written();
+  void subscribe(std::function<void()> wake) override {
+    // States that wait in the kernel cannot be skipped.
+    int unsent_max = 16 * 1024;
+    ::setsockopt(lent().stream->socket().native_handle(), IPPROTO_TCP,
+                 TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
+    watch_ = lent().core->api().backend().clients()->watch(
+        entity_.region, entity_.key,
+        [to = inbox_,
+         wake = std::move(wake)](entities::watched_state_ptr state) {
+          to->exchange(std::move(state));
+          wake();
         });
   }
 
-  void on_written() {
-    std::string{}.swap(output_);
-    if (!waiting_.empty())
-      return write(std::exchange(waiting_, {}));
-    if (!watch_)
-      return end();
+  piece next() override {
     memory_.release();
-    if (std::exchange(has_unsent_state_, false))
+    auto before = std::exchange(progress_, progress::awaits_state);
+    if (before == progress::new_stream)
+      return {"retry: 500\n\n"};
+    if (before == progress::has_written_state)
       watch_->resume();
+    auto state = inbox_->exchange(nullptr);
+    auto who = lent().identify();
+    if (auto refusal =
+            who ? who->refusal(role::data, entity_.region) : who.error())
+      return end_event(*refusal);
+    if (!state)
+      return {entity_.reports_status && watch_->is_stale() != was_stale_
+                  ? heartbeat()
+                  : ""};
+    if (state->code != errc::none)
+      return end_event({to_api(state->code), state->bytes});
+    auto event = state_event(entity_.state_type, *state);
+    if (!memory_.grow(event.size()))
+      return end_event(
+          {api_errc::overloaded, "the node's buffers for clients are full"});
+    progress_ = progress::has_written_state;
+    return {std::move(event)};
   }
 
-  void end() {
-    if (std::exchange(is_ended_, true))
-      return;
-    watch_.reset();
-    timer_.cancel();
-    lent_.stream->shut_down();
-    lent_.done(false);
+  std::string heartbeat() override {
+    if (!entity_.reports_status)
+      return ":\n\n";
+    was_stale_ = watch_->is_stale();
+    return "event: status\ndata: " + to_text(json{{"stale", was_stale_}})
+           + "\n\n";
   }
 
-  const lent_connection lent_;
+  static piece end_event(const api_error& why) {
+    return {"event: end\ndata: " + to_line(body_of(why)) + '\n', true};
+  }
+
   const state_stream entity_;
-  boost::asio::steady_timer timer_;
+  const std::shared_ptr<inbox> inbox_ = std::make_shared<inbox>();
   memory_lease memory_;
-  std::unique_ptr<entities::key_watch> watch_; // null once it ends
-  std::string output_;                         // is being written
-  std::string waiting_;
-  std::chrono::steady_clock::time_point write_began_;
-  std::array<char, 64> ignored_{};
-  unsigned ticks_ = 0;
-  bool has_unsent_state_ = false;
-  bool is_ended_ = false;
+  std::unique_ptr<entities::key_watch> watch_;
+  progress progress_ = progress::new_stream;
+  bool was_stale_ = false;
 };
 
 } // namespace

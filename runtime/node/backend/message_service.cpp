@@ -13,6 +13,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/message.pb.h>
 #include <troupe/runtime/health/cluster_checks.hpp>
+#include <troupe/runtime/health/conditions.hpp>
 #include <troupe/runtime/node/backend/http_errors.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
@@ -54,6 +55,10 @@ http::api_error explained(http::api_error why, errc code, const map_mirror& map,
     return {why.code, "a partition is quarantined: " + why.detail,
             "run troupectl health for advice"};
   auto& a = known->partitions[p];
+  if (a.awaits_restore()) {
+    auto problem = health::make<health::restore_awaited>(region);
+    return {why.code, problem.what, problem.step};
+  }
   http::partition_row stuck;
   stuck.partition = p;
   stuck.suspended = a.containment ? a.containment->suspension : "";
@@ -150,6 +155,7 @@ void message_service::ask(const std::string& region, const http::target& target,
       });
   if (asks_.add(key, {sink, region}))
     node_.actors->tell(coordinator_wake{});
+  trace_scope scope{trace};
   // What is refused the sink is told.
   accept(region, target, std::move(message), key.first, std::move(sink));
 }
@@ -268,6 +274,7 @@ void message_service::send(http::send_request request,
     return done(*lost);
   auto p = aimed_at(view_.plane().find(request.region), request.target);
   if (request.mode == http::send_mode::tell) {
+    trace_scope scope{request.trace};
     auto why = accept(request.region, request.target, std::move(message));
     if (why != errc::none)
       return done(explained({to_api(why), "the message is not accepted: "

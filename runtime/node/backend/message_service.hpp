@@ -21,6 +21,8 @@ public:
   void send(http::send_request request,
             http::callback<http::send_reply> done) override;
   void flush() override;
+  bool entity_handles(const std::string& region,
+                      const std::string& type) override;
   std::string entity_state_type(const std::string& region) override;
   void refuse_held(bool at_last) override;
 

@@ -4,28 +4,33 @@
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/health/cluster_checks.hpp>
 #include <troupe/runtime/node/backend/http_errors.hpp>
 
 namespace troupe {
 
-// A call waits for a quarantined partition until its timeout. A scan may have
-// met any of them.
-static void add_quarantine(http::api_error& error, const map_mirror& map,
-                           const std::string& name,
-                           std::optional<partition_id> only) {
+// A call waits for a stopped partition until its timeout. A scan may have met
+// any of them, and changes nothing.
+static void add_cause(http::api_error& error, const map_mirror& map,
+                      node_view& view, const std::string& name,
+                      std::optional<partition_id> only) {
   auto region = map.find(name);
-  for (auto p = only.value_or(0); region && p < region->partitions.size();
-       ++p) {
-    if (auto& row = region->partitions[p]; row.quarantined && row.failure) {
-      error.quote = *row.failure;
-      error.detail +=
-          "; partition " + std::to_string(p) + " cannot start: " + error.quote;
-      error.hint = "run troupectl health for advice";
+  if (!region)
+    return;
+  auto end = std::min<std::size_t>(only ? *only + 1 : SIZE_MAX,
+                                   region->partitions.size());
+  for (auto p = only.value_or(0); p < end; ++p)
+    if (auto cause = region->partitions[p].stage == stage::unassigned
+                         ? health::explain_unavailable(
+                             view, name, p, region->settings.durable())
+                         : std::nullopt) {
+      bool may_have_run = only && error.code == http::api_errc::outcome_unknown;
+      error = {error.code,
+               "no reply before the timeout: " + cause->what
+                   + (may_have_run ? "; the call may have taken effect" : ""),
+               cause->step, cause->quote};
       return;
     }
-    if (only)
-      return;
-  }
 }
 
 static http::api_error entity_error(const entities::outcome& result) {
@@ -55,6 +60,13 @@ message_service::entity_type_of(const std::string& region) {
 std::string message_service::entity_state_type(const std::string& region) {
   auto* type = entity_type_of(region);
   return std::string{type ? type->state_type : ""};
+}
+
+bool message_service::entity_handles(const std::string& region,
+                                     const std::string& type) {
+  auto* entity = entity_type_of(region);
+  auto* method = entity ? entity->find_method(type) : nullptr;
+  return method && method->handler;
 }
 
 void message_service::flush() {
@@ -121,7 +133,7 @@ void message_service::call_entity(const entities::entity_type& type,
     if (result.code != errc::none) {
       auto error = entity_error(result);
       if (result.code == errc::expired || result.code == errc::outcome_unknown)
-        add_quarantine(error, node_.map, region.name, only);
+        add_cause(error, node_.map, view_, region.name, only);
       return done(std::move(error));
     }
     auto owner = region.known_route(reply.partition);

@@ -82,6 +82,8 @@ void health_monitor::check_cluster() {
   check_quorum();
   std::lock_guard guard{cluster_checks_};
   auto found = health::check_cluster(view_);
+  if (node_.self.copy().events_of != disk::uuid{})
+    health::check_recovery(view_, node_.options.expect, found);
   check_links(found);
   if (has_lost_quorum_) // this node may be the one that is cut off
     std::erase_if(found, [](auto& one) {

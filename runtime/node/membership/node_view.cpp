@@ -176,7 +176,21 @@ std::vector<management::region_row> node_view::regions() {
     row.region = one.settings.name;
     row.settings = to_api(one.settings);
     row.growing = growth_of(one);
+    auto is_up = [&](node_id id) {
+      auto found = nodes.find(id);
+      return found != nodes.end() && found->second.liveness == liveness::up;
+    };
+    auto is_member = [&](node_id id) {
+      return nodes.contains(id) && nodes.at(id).is_member()
+             && nodes.at(id).weight > 0;
+    };
+    auto wanted = std::min<std::ptrdiff_t>(
+        region_settings::copies, std::ranges::count_if(one.hosts, is_member));
     for (auto& a : one.partitions) {
+      row.under_replicated +=
+          one.settings.durable()
+          && (a.replicas ? std::ranges::count_if(a.replicas->nodes, is_up) : 0)
+                 < wanted;
       row.unassigned += a.stage == stage::unassigned;
       row.starting += a.stage == stage::starting;
       row.running += a.stage == stage::running;

@@ -19,10 +19,24 @@ static region_reading reading_of(const region_plane& region) {
   return {.calls = region.calls(),
           .errors = std::accumulate(meter.errors.begin(), meter.errors.end(),
                                     std::uint64_t{0}),
-          .requests = meter.request.histogram.counts(),
+          .requests = meter.request.histogram.buckets(),
           .late_timers = meter.late_timers,
           .outbox_messages = meter.outbox_messages,
-          .parked_messages = meter.parked_messages};
+          .parked_messages = meter.parked_messages,
+          .entities = meter.entities,
+          .is_counting = meter.uncounted > 0};
+}
+
+static activity_history::readings readings_by_type(region_meter& meter) {
+  activity_history::readings out;
+  meter.by_type.each([&](const std::string& type, const type_meter& one) {
+    auto handlers = one.handler.buckets();
+    out[type] = {.calls = handlers.total() + one.procedures,
+                 .errors = one.errors,
+                 .requests = one.request.buckets(),
+                 .handlers = handlers};
+  });
+  return out;
 }
 
 activity_recorder::activity_recorder(
@@ -66,17 +80,18 @@ void activity_recorder::end_step_if_due() {
   auto number = wall_ms() / activity_step_ms;
   if (std::exchange(step_number_, number) == number)
     return;
+  auto now = boot_now();
+  auto elapsed = now - std::exchange(step_began_, now);
   activity_history::readings readings;
   for (auto* region : regions_.all()) {
     // The region of a feed's reader gets only the requests of operators.
     if (!feed::reader_region::from(region->name))
       readings[region->name] = reading_of(*region);
     auto& meter = *region->meter;
+    history_.add_types(region->name, readings_by_type(meter), elapsed);
     for (auto* latency : {&meter.request, &meter.queue, &meter.commit})
       latency->reset_probability();
   }
-  auto now = boot_now();
-  auto elapsed = now - std::exchange(step_began_, now);
   history_.add(std::move(readings), elapsed);
   auto cpu = cpu_seconds();
   resources_.set_cpu(

@@ -6,6 +6,9 @@
 #include <troupe/cluster/map/cause.hpp>
 #include <troupe/cluster/map/wishes.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/http/json/message_writer.hpp>
+#include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/telemetry/event_rows.hpp>
 
 namespace troupe {
 
@@ -193,6 +196,12 @@ std::optional<log_line> line_of(proto::EventKind kind,
   return std::nullopt;
 }
 
+log_line with_event(log_line line, const proto::Event& event) {
+  if (logs_json())
+    line.event = http::to_line(to_row(event));
+  return line;
+}
+
 } // namespace
 
 void event_lines::add(const proto::Event& event, boot_time now) {
@@ -217,7 +226,7 @@ void event_lines::add(const proto::Event& event, boot_time now) {
     [[fallthrough]];
   default:
     if (auto line = line_of(event))
-      lines_.push_back(std::move(*line));
+      lines_.push_back(with_event(std::move(*line), event));
   }
 }
 
@@ -227,8 +236,9 @@ void event_lines::add_to(const proto::Event& event, boot_time now) {
                       letter ? event.cause() : std::string{}}];
   if (some.count++ == 0)
     some.since = now;
-  if (!letter)
-    some.last = event.cause();
+  some.last = event;
+  if (letter)
+    some.last.clear_text(); // it has a key
 }
 
 std::vector<log_line> event_lines::take(boot_time now, bool all) {
@@ -244,10 +254,11 @@ std::vector<log_line> event_lines::take(boot_time now, bool all) {
     ++i;
     if (some.count == 0 || (!all && (!quiet || now - some.since < together)))
       continue;
-    if (auto line = line_of(kind, region, cause, some.count, some.last)) {
+    if (auto line =
+            line_of(kind, region, cause, some.count, some.last.cause())) {
       if (auto waited = now - some.since; waited > 2 * together)
         line->text += "; the first " + seconds_of(waited) + " ago";
-      lines_.push_back(std::move(*line));
+      lines_.push_back(with_event(std::move(*line), some.last));
     }
     some.count = 0;
     some.told_at = now;

@@ -31,7 +31,7 @@ private:
   struct many {
     boot_time since{0}; // the first that is not told yet
     std::uint64_t count = 0;
-    std::string last;     // more about the newest
+    proto::Event last;
     boot_time told_at{0}; // zero: never
   };
 

@@ -42,6 +42,9 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
         meter.pending_bytes);
   gauge("troupe_entity_window_bytes",
         "Size of the outbox entries that are in memory.", meter.window_bytes);
+  if (meter.uncounted == 0)
+    gauge("troupe_entities",
+          "Entities with a stored state in local partitions.", meter.entities);
   gauge("troupe_entity_cache_bytes",
         "Size of cached entity records, including clients' stored replies.",
         meter.cache_bytes);
@@ -136,7 +139,8 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
     return;
   add_backlog_metrics(to, region, backlog);
   for (auto& mirror : backlog.mirrors)
-    add_mirror_metrics(to, region.name, mirror, backlog.views);
+    if (!backlog.views_await_level) // zeros would mean that it is up to date
+      add_mirror_metrics(to, region.name, mirror, backlog.views);
   gauge("troupe_entity_outbox_messages",
         "Unacknowledged messages and unfinished effects of local entities.",
         meter.outbox_messages);

@@ -5,7 +5,8 @@ import contextlib
 import dataclasses
 import math
 import os
-from collections.abc import AsyncGenerator, Mapping
+import signal
+from collections.abc import AsyncGenerator, Callable, Mapping
 from typing import Any, NamedTuple, TypeVar, overload
 
 from google.protobuf.message import Message
@@ -59,6 +60,16 @@ def deadline_after(timeout: float) -> int:
     return now_ms() + math.ceil(timeout * 1000)
 
 
+def _is_interrupt(error: object) -> bool:
+    """asyncio.run() turns Ctrl-C into a cancellation, and only its handler for the
+    signal can tell that from other cancellations."""
+    if not isinstance(error, asyncio.CancelledError):
+        return isinstance(error, KeyboardInterrupt)
+    handler = getattr(signal.getsignal(signal.SIGINT), "func", None)
+    return bool(getattr(getattr(handler, "__self__", None), "_interrupt_count", 0)
+                or isinstance(error.__context__, KeyboardInterrupt))
+
+
 class AsyncClient:
     """Calls a cluster. One client serves a whole event loop.
 
@@ -81,15 +92,16 @@ class AsyncClient:
     async def __aenter__(self) -> "AsyncClient":
         return self
 
-    async def __aexit__(self, *error: object) -> None:
-        await self.close()
+    async def __aexit__(self, kind: object, error: object, traceback: object) -> None:
+        await self.close(wait=not _is_interrupt(error))
 
-    async def close(self) -> None:
-        """Waits until all calls have finished or timed out, and ends the watches."""
-        while self._calls:
+    async def close(self, *, wait: bool = True) -> None:
+        """Ends the watches, and waits until all calls have finished or timed out.
+        Without `wait`, open calls fail at once, and may or may not take effect."""
+        while wait and self._calls:
             await asyncio.wait(self._calls)
         if self._started and not self._is_closed:
-            await self._engine().stop()
+            await self._engine().stop(wait)
         self._is_closed = True
 
     # -- calls -----------------------------------------------------------------------
@@ -157,13 +169,16 @@ class AsyncClient:
         return await self._page(region, FIND, request, state, timeout)
 
     async def watch(self, region: str, key: Key, *, state: type[Message] | None = None,
-                    timeout: float | None = None) -> AsyncGenerator[Any, None]:
+                    timeout: float | None = None,
+                    on_stale: Callable[[bool], object] | None = None,
+                    ) -> AsyncGenerator[Any, None]:
         """Yields the entity's committed state, and then the latest one after changes:
         a dict, unless `state` names its class, or None while no state is stored.
 
-        Raises TimeoutError if it has waited for `timeout` seconds.
+        Raises TimeoutError if it has waited for `timeout` seconds. `on_stale` gets
+        True when an outage may hide changes, and False when it has ended.
         """
-        states = self._engine().watch(region, _bytes_of(key), timeout)
+        states = self._engine().watch(region, _bytes_of(key), timeout, on_stale)
         async with contextlib.aclosing(states):
             async for one in states:
                 yield one and await self._decode(region, one, state, as_dict=True)
@@ -209,6 +224,10 @@ class AsyncClient:
     async def _send(self, region: str, key: Key, request: Message,
                     reply: type[Message] | None, as_dict: bool, idempotency_key: Key,
                     deadline: int, trace: Trace) -> Any:
+        if not request.IsInitialized():
+            raise CallError(
+                "malformed_message", f"{request.DESCRIPTOR.full_name} lacks "
+                + ", ".join(request.FindInitializationErrors()))
         answer = await self._engine().call(Call(
             region, _bytes_of(key), request.DESCRIPTOR.full_name,
             request.SerializeToString(), _bytes_of(idempotency_key), deadline,

@@ -4,8 +4,9 @@ import asyncio
 import atexit
 import contextlib
 import os
+import sys
 import threading
-from collections.abc import AsyncGenerator, Coroutine, Generator
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator
 from concurrent.futures import Future
 from typing import Any, TypeVar, overload
 
@@ -38,18 +39,22 @@ class Client:
     def __enter__(self) -> "Client":
         return self
 
-    def __exit__(self, *error: object) -> None:
-        self.close()
+    def __exit__(self, kind: object, error: object, traceback: object) -> None:
+        self.close(wait=not isinstance(error, KeyboardInterrupt))
 
-    def close(self) -> None:
-        """Waits until all calls have finished or timed out, and ends the watches."""
+    def _close_at_exit(self) -> None:
+        self.__exit__(None, getattr(sys, "last_value", None), None)
+
+    def close(self, *, wait: bool = True) -> None:
+        """Ends the watches, and waits until all calls have finished or timed out.
+        Without `wait`, open calls fail at once, and may or may not take effect."""
         self._check_thread()
         with self._lock:
             running, self._running, self._is_closed = self._running, None, True
-        atexit.unregister(self.close)
+        atexit.unregister(self._close_at_exit)
         if running and self._process == os.getpid():
             loop, thread = running
-            asyncio.run_coroutine_threadsafe(self._finish(), loop).result()
+            asyncio.run_coroutine_threadsafe(self._finish(wait), loop).result()
             loop.call_soon_threadsafe(loop.stop)
             thread.join()
             loop.close()
@@ -117,9 +122,11 @@ class Client:
             timeout=timeout))
 
     def watch(self, region: str, key: Key, *, state: type[Message] | None = None,
-              timeout: float | None = None) -> Generator[Any, None, None]:
-        return self._iterate(
-            self._client.watch(region, key, state=state, timeout=timeout), ends=True)
+              timeout: float | None = None,
+              on_stale: Callable[[bool], object] | None = None,
+              ) -> Generator[Any, None, None]:
+        return self._iterate(self._client.watch(
+            region, key, state=state, timeout=timeout, on_stale=on_stale), ends=True)
 
     # -- the client's thread ---------------------------------------------------------
 
@@ -139,7 +146,7 @@ class Client:
                     target=loop.run_forever, name="troupe", daemon=True)
                 thread.start()
                 self._running, self._process = (loop, thread), os.getpid()
-                atexit.register(self.close)
+                atexit.register(self._close_at_exit)
             if self._process != os.getpid():
                 work.close()
                 raise RuntimeError("this client was used before the process forked: "
@@ -172,8 +179,8 @@ class Client:
             with contextlib.suppress(CallError):
                 self._start(end())
 
-    async def _finish(self) -> None:
-        await self._client.close()
+    async def _finish(self, wait: bool) -> None:
+        await self._client.close(wait=wait)
         others = asyncio.all_tasks() - {asyncio.current_task()}
         await asyncio.gather(*others, return_exceptions=True)
         await asyncio.get_running_loop().shutdown_asyncgens()

@@ -48,6 +48,9 @@ class Core:
         self._regions.flush(now)
         self._links.flush(now)
 
+    def heard(self, now: int, link: int) -> None:
+        self._links.heard(now, link)
+
     def received(self, now: int, link: int, data: bytes) -> None:
         try:
             frame = wire.NodeFrame.FromString(data)
@@ -60,6 +63,8 @@ class Core:
             for response in frame.responses:
                 if request := self._links.take_request(link, response):
                     self._handle(now, request, response, seed_version)
+            if frame.HasField("stale"):
+                self.watches.set_stale(link, set(frame.stale.requests))
         self._fail_lost(now, lost)
 
     def _handle(self, now: int, request: OpenRequest, response: wire.Response,

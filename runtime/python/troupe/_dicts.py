@@ -5,11 +5,13 @@ as they are. Enums are their names. Only protobuf's well-known types, such as
 Timestamp, have their JSON form.
 """
 
+import contextlib
 import difflib
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from google.protobuf import json_format
+from google.protobuf.message import DecodeError
 
 from troupe._errors import CallError
 
@@ -47,10 +49,13 @@ def _plain(field: Any, value: Any) -> Any:
 
 
 def to_dict(message: Any) -> Any:
-    """A field that can be absent is None if it is."""
+    """A field that can be absent is None if it is. A well-known type that has no
+    JSON form, such as an Any of an unknown type, is shown by its fields."""
     if _is_well_known(message):
-        return json_format.MessageToDict(
-            message, descriptor_pool=message.DESCRIPTOR.file.pool)
+        with contextlib.suppress(TypeError, ValueError, OverflowError, DecodeError,
+                                 json_format.Error):
+            return json_format.MessageToDict(
+                message, descriptor_pool=message.DESCRIPTOR.file.pool)
     out: dict[str, Any] = {}
     for field in message.DESCRIPTOR.fields:
         name, value = field.name, getattr(message, field.name)
@@ -91,13 +96,13 @@ def _fill_field(message: Any, field: Any, value: Any) -> None:
                 fill(target.add(), one)
             else:
                 target.append(_scalar(field, one))
+    elif (other := field.containing_oneof
+          and message.WhichOneof(field.containing_oneof.name)):
+        raise ValueError(f"it excludes {other!r}")
     elif field.message_type:
         target.SetInParent()
         fill(target, value)
     else:
-        group = field.containing_oneof
-        if group and (other := message.WhichOneof(group.name)):
-            raise ValueError(f"it excludes {other!r}")
         setattr(message, field.name, _scalar(field, value))
 
 

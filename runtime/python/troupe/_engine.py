@@ -5,13 +5,13 @@ import itertools
 import os
 import time
 from collections import deque
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 
 from troupe._core import Core
 from troupe._errors import CallError, error_for
 from troupe._options import Credentials, Options
-from troupe._protocol import (KEY_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, Call,
-                              Failure, Outcome, Reply)
+from troupe._protocol import (GET_SCHEMA, KEY_BYTES_MAX, NAME_BYTES_MAX,
+                              PAYLOAD_BYTES_MAX, UNKNOWN, Call, Failure, Outcome, Reply)
 from troupe._socket import Socket
 
 CALL_BYTES_MAX = 32 << 20
@@ -54,7 +54,8 @@ class Engine:
         self._tasks: set[asyncio.Task[None]] = set()
         self._watches: dict[int, LatestState] = {}
         self._watch_ids = itertools.count(1)
-        self._calls = self._call_bytes = 0
+        self._calls: set[Call] = set()
+        self._call_bytes = 0
         self._queue: deque[asyncio.Event] = deque()  # of the calls that wait for room
         self._call_ended = asyncio.Event()
         self._flush: asyncio.Handle | None = None
@@ -71,7 +72,7 @@ class Engine:
             await self._await_room(size, (call.deadline - now_ms()) / 1000)
         if self._is_stopped:
             raise CallError("stopping", "the client is closed")
-        self._calls += 1
+        self._calls.add(call)
         self._call_bytes += size
         future: asyncio.Future[Outcome] = self.loop.create_future()
         call.context = future, size
@@ -82,7 +83,7 @@ class Engine:
         return outcome
 
     def _fits(self, size: int) -> bool:
-        return (self._calls < self._calls_max
+        return (len(self._calls) < self._calls_max
                 and self._call_bytes + size <= CALL_BYTES_MAX)
 
     async def _await_room(self, size: int, seconds: float) -> None:
@@ -108,12 +109,17 @@ class Engine:
         if self._queue:
             self._queue[0].set()
 
-    async def watch(self, region: str, key: bytes,
-                    timeout: float | None) -> AsyncGenerator[Reply | None, None]:
+    async def watch(self, region: str, key: bytes, timeout: float | None,
+                    on_stale: Callable[[bool], object] | None,
+                    ) -> AsyncGenerator[Reply | None, None]:
+        def report(is_stale: bool) -> None:
+            if on_stale:
+                self.loop.call_soon(on_stale, is_stale)  # not inside the core
+
         check_limits(Call(region, key, "", b"", b"", 0))
         watch = next(self._watch_ids)
         latest = self._watches[watch] = LatestState()
-        self._core.watches.add(watch, region, key)
+        self._core.watches.add(watch, region, key, report)
         self._request_flush()
         try:
             while not self._is_stopped:
@@ -136,11 +142,17 @@ class Engine:
         except asyncio.TimeoutError:
             raise TimeoutError(f"no new state within {timeout} s") from None
 
-    async def stop(self) -> None:
-        while self._calls or self._queue:
+    async def stop(self, wait: bool) -> None:
+        """A request for a schema is not worth waiting for."""
+        while wait and (self._queue or any(
+                call.type != GET_SCHEMA for call in self._calls)):
             self._call_ended.clear()
             await self._call_ended.wait()
         self._is_stopped = True
+        for call in list(self._calls):
+            self.finished(call, Failure(
+                "stopping" if call.type == GET_SCHEMA else UNKNOWN,
+                "the client was closed"))
         for latest in self._watches.values():
             latest.changed.set()
         for handle in filter(None, (self._flush, self._tick)):
@@ -181,7 +193,9 @@ class Engine:
             self._core.closed(now_ms(), link, why)
             self._request_flush()
 
-        socket = self._sockets[link] = Socket(address, self._own, received, closed)
+        socket = self._sockets[link] = Socket(
+            address, self._own, received, closed,
+            lambda: self._core.heard(now_ms(), link))
         self._tasks.add(socket.task)
         socket.task.add_done_callback(self._tasks.discard)
 
@@ -192,8 +206,10 @@ class Engine:
         self._sockets.pop(link).close()
 
     def finished(self, call: Call, outcome: Outcome) -> None:
+        if call not in self._calls:  # `stop` has ended it
+            return
         future, size = call.context
-        self._calls -= 1
+        self._calls.remove(call)
         self._call_bytes -= size
         self._note_room()
         if not future.cancelled():

@@ -166,6 +166,11 @@ class Links:
 
     # -- receiving -------------------------------------------------------------------
 
+    def heard(self, now: int, link: int) -> None:
+        """A slow download is no silence."""
+        if (one := self._links.get(link)) and one.stage != "dialing":
+            one.heard_at = now
+
     def received(self, now: int, link: int, frame: wire.NodeFrame,
                  lost: LostRequests) -> bool:
         """Reads all but the responses. False if the frame must be ignored."""

@@ -61,8 +61,10 @@ class Socket:
 
     def __init__(self, address: str, own: Credentials,
                  received: Callable[[bytes], None],
-                 closed: Callable[[Failure], None]) -> None:
+                 closed: Callable[[Failure], None],
+                 heard: Callable[[], None]) -> None:
         self._received = received
+        self._heard = heard  # a part of a frame
         self._output: asyncio.Queue[bytes] = asyncio.Queue()
         self._output_bytes = 0
         self._is_closed = False
@@ -89,6 +91,13 @@ class Socket:
         except Exception as error:
             closed(_explain(error))
             return
+        take = connection.data_received
+
+        def hear(data: bytes) -> None:
+            self._heard()
+            take(data)
+
+        connection.data_received = hear
         writer = asyncio.create_task(self._write(connection))
         try:
             # A connect that is just completing may swallow the cancellation.

@@ -1,6 +1,7 @@
 """A client's watches. Each is opened again after its link has ended."""
 
 import heapq
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from troupe._links import Links, OpenRequest
@@ -14,10 +15,18 @@ from troupe.proto import client_pb2 as wire
 class Watch:
     region: str
     key: bytes
+    on_stale: Callable[[bool], None] | None
+    awaits_state: bool = True  # since it was last opened
+    is_stale: bool = False
     link: int = 0
     request: int = 0
     failures: int = 0
     last: tuple[bool, bytes] | None = None  # stored, and the state
+
+    def set_stale(self, is_stale: bool) -> None:
+        if self.is_stale != is_stale and self.on_stale:
+            self.on_stale(is_stale)
+        self.is_stale = is_stale
 
 
 class Watches:
@@ -28,12 +37,13 @@ class Watches:
         self._watches: dict[int, Watch] = {}
         self._unsent: list[tuple[int, int]] = []  # a heap, by the time when it is due
 
-    def add(self, watch: int, region: str, key: bytes) -> None:
+    def add(self, watch: int, region: str, key: bytes,
+            on_stale: Callable[[bool], None] | None = None) -> None:
         if len(self._watches) >= WATCHES_MAX:
             why = Failure("overloaded", f"a client can have {WATCHES_MAX} watches")
             self._out.watched(watch, False, why)
         else:
-            self._watches[watch] = Watch(region, key)
+            self._watches[watch] = Watch(region, key, on_stale)
             heapq.heappush(self._unsent, (0, watch))
 
     def remove(self, watch: int) -> None:
@@ -56,17 +66,27 @@ class Watches:
         if not (one := self._watches.get(watch)):
             return
         one.failures = 0
+        if one.awaits_state:
+            one.awaits_state = False
+            one.set_stale(False)
         self._links.resume_watch(one.link, one.request)
         # A watch that was opened again begins with a state that may be known.
         if one.last != (state.stored, state.payload):
             one.last = state.stored, state.payload
             self._out.watched(watch, state.stored, Reply(state.type, state.payload))
 
+    def set_stale(self, link: int, requests: set[int]) -> None:
+        for one in self._watches.values():
+            if one.link == link and not one.awaits_state:
+                one.set_stale(one.request in requests)
+
     def failed(self, now: int, watch: int, why: Failure) -> None:
         if not (one := self._watches.get(watch)):
             return
         if why.code in TRANSIENT or why.code == UNKNOWN:
             one.link = 0
+            one.awaits_state = True
+            one.set_stale(True)
             one.failures += 1
             heapq.heappush(self._unsent, (now + backoff(one.failures), watch))
         else:

@@ -87,6 +87,17 @@ TEST_CASE("transactions: limits are named", "[actor][entity]") {
   CHECK_THAT(c.call<foreman>("k", wide).get().why(), has_text("17 entities"));
 }
 
+TEST_CASE("transactions: none sets out for a stopped partition [INV-TX-7]",
+          "[actor][entity]") {
+  workshop c;
+  REQUIRE(c.call<article>("a", article_of("old", 0)).get());
+  c.probes.suspend(troupe::partition_of("p", 4));
+  c.run_for(1s);
+  CHECK_THAT(c.call<foreman>("k", step(1, {"p"})).timeout(1s).get().why(),
+             has_text("is not running"));
+  CHECK_FALSE(c.inspect<article>("a").has_hold());
+}
+
 TEST_CASE("transactions: the total holds through a crash and moves",
           "[actor][entity]") {
   auto seed = GENERATE(1, 2, 3);
@@ -161,6 +172,11 @@ TEST_CASE("run_until_idle: it fails for silent mistakes", "[actor][entity]") {
     CHECK_THROWS_WITH(
         c.run_until_idle(),
         has_text("without examining the rejection of probe.Step"));
+  }
+  SECTION("the same on a node that has crashed since") {
+    REQUIRE(c.via(0).call<foreman>("k", Note{}).get());
+    c.crash(0);
+    CHECK_THROWS_WITH(c.run_until_idle(), has_text("without examining"));
   }
   SECTION("the same of a task") {
     deliberate.set_id(2);

@@ -77,6 +77,29 @@ TEST_CASE("mirrors: a new one loads all states, through an outage and a crash",
   CHECK(copy.size() == 59);
 }
 
+TEST_CASE("mirrors: one of a region in memory is reported", "[actor][entity]") {
+  catalog_cluster c{{2, troupe::durability::none}};
+  c.mirror<article>("copy", [](auto&) { FAIL("it has run"); });
+  c.run_for(1s);
+  CHECK_THROWS_WITH(c.run_until_idle(), has_text("is not durable"));
+}
+
+TEST_CASE("find: large states are neither missed nor repeated",
+          "[actor][entity]") {
+  catalog_cluster c{{48}};
+  std::string expected;
+  for (int i = 0; i < 40; ++i) {
+    auto large = article_of("large", i);
+    large.mutable_box()->mutable_label()->resize(i % 3 == 0 ? 10 : 150'000,
+                                                 'x');
+    REQUIRE(c.call<article>(std::to_string(i), large).get());
+    expected += std::to_string(i) + ' ';
+  }
+  auto found = c.keys(article::by_owner.where("large"));
+  std::erase(found, '|');
+  CHECK(found == expected);
+}
+
 TEST_CASE("migrations: they count rejections, and wait at a failure",
           "[actor][entity]") {
   catalog_cluster c;

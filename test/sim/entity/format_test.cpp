@@ -114,8 +114,8 @@ TEST_CASE("entity format: parked messages move to fixed paged records",
   CHECK_FALSE(data.is_migrating());
   auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
   CHECK(data.snapshot().ends_with(
-      "\12\3\1\0\0\1\1\243\1\1\1\0\0"s // the totals, at the end of the meta
-                                       // record
+      "\12\3\1\0\0\1\1\243\1\1\1\0\0"s // the totals, in the meta record
+      + "\0\1\0"s                      // no states, and all are counted
       + "H\6" + id + "\16\1\1\243\1\0\1\1r\0\1\0\0\0\0"s + "U\27" + id + 'i'
       + zero + "\0\0\0\0\0\0\0\1\15\1N\0\1t\5\0\0\0\243\1\0\0"s + "U\10" + id
       + "nt\3\1\1p" + "W\20\1r" + zero + id + '\0'));

@@ -247,8 +247,10 @@ TEST_CASE("views: they follow the states through faults, splits, upgrades and "
     if (cuts.empty())
       continue;
     catalog_world second{seed, {}, with_views()};
+    second.versions = run.versions; // the destination keeps its erased keys
     second.w.restore(cuts[0].growth, cuts[0].logs);
-    second.w.restart_node(0); // its first client id is in the backup
+    second.w.shift_wall_clock(24h); // beyond the end of the first run
+    second.w.restart_node(0);       // its first client id is in the backup
     second.settle();
     REQUIRE(second.rebuild("copy").get());
     second.audit();
@@ -283,6 +285,27 @@ TEST_CASE("mirrors: hot and refused keys hold up no other [INV-VIEW-5]",
   c.fate = [](auto&) { return effect_fate::succeeds; };
   c.late.clear();
   c.audit();
+}
+
+TEST_CASE("mirrors: new keys that ascend hold up no older key [INV-VIEW-5]",
+          "[sim][entity]") {
+  catalog_world c{1, {.sizes = {.window_bytes = 100}}, with_views()};
+  auto add = [&, next = 1000]() mutable {
+    for (int added = 0; added < 8;)
+      if (auto key = "z" + std::to_string(++next);
+          c.w.growth().layout.partition_for(key) == 0) {
+        c.w.call<article>(key, article_of(std::string(30, 'n'), 0))
+            .then([](auto) {});
+        ++added;
+      }
+  };
+  for (int round = 0; round < 400 && !c.copy.contains(key_in(0)); ++round) {
+    add();
+    if (round == 20)
+      c.w.call<article>(key_in(0), article_of("old", 0)).then([](auto) {});
+    c.w.run_round(10ms);
+  }
+  CHECK(c.copy.contains(key_in(0)));
 }
 
 } // namespace probe

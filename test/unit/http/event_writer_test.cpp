@@ -1,6 +1,11 @@
 #include <test/catch.hpp>
 #include <test/unit/http/fake_backend.hpp>
 #include <test/unit/http/raw_client.hpp>
+#include <test/unit/http/server_fixture.hpp>
+
+#include <boost/asio/read.hpp>
+#include <boost/asio/read_until.hpp>
+#include <boost/asio/write.hpp>
 
 #include <troupe/runtime/http/server/event_writer.hpp>
 
@@ -26,10 +31,12 @@ TEST_CASE("http: a write that is under way keeps the stream of a follower that "
   std::weak_ptr<troupe::http::stream> seen = stream;
 
   bool left = false;
-  auto writer = std::make_shared<event_writer>(
-      core, std::move(stream), event_stream{}, [] { return true; },
-      [&](bool) { left = true; });
-  writer->start(11, true);
+  auto writer = write_events({core,
+                              std::move(stream),
+                              {},
+                              [&] { return core->api().identify({}); },
+                              [&](bool) { left = true; }},
+                             event_stream{}, 11, true);
   context.poll();
   client.reset(); // with bytes unread, so the connection is reset
   while (!left)
@@ -39,4 +46,28 @@ TEST_CASE("http: a write that is under way keeps the stream of a follower that "
   seen.lock()->close();
   context.run();
   CHECK(seen.expired());
+}
+
+TEST_CASE("http: each line of an idle event stream is an object",
+          "[unit][http]") {
+  http_settings settings;
+  settings.stream_heartbeat = std::chrono::milliseconds{10};
+  server_fixture f{settings};
+  if (common_keys())
+    return; // this reader has no TLS
+  boost::asio::io_context context;
+  tcp::socket reader{context};
+  reader.connect({boost::asio::ip::address_v4::loopback(), f.port});
+  boost::asio::write(
+      reader, boost::asio::buffer(std::string_view{
+                  "GET /v1/events HTTP/1.0\r\nHost: localhost\r\n\r\n"}));
+  std::string text;
+  boost::asio::read_until(reader, boost::asio::dynamic_buffer(text),
+                          "\r\n\r\n  ");
+  CHECK_THAT(text, Catch::Contains("X-Accel-Buffering: no"));
+  reader.shutdown(tcp::socket::shutdown_send);
+  boost::system::error_code end;
+  boost::asio::read(reader, boost::asio::dynamic_buffer(text), end);
+  CHECK(plain_json::parse(text.substr(text.find("\r\n\r\n"))).at("event")
+        == "end");
 }

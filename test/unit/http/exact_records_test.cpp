@@ -79,11 +79,37 @@ Exact exact_from(const std::string& text) {
   return state;
 }
 
+/// The text format would show each repetition of a map's key inside an Any.
+void parse_packed_messages(pb::Message& message) {
+  if (auto* any = dynamic_cast<pb::Any*>(&message)) {
+    if (Exact packed; any->Is<Exact>() && any->UnpackTo(&packed)) {
+      parse_packed_messages(packed);
+      any->PackFrom(packed);
+    } else if (troupe::test::Legacy legacy;
+               any->Is<troupe::test::Legacy>() && any->UnpackTo(&legacy)) {
+      parse_packed_messages(legacy);
+      any->PackFrom(legacy);
+    }
+    return;
+  }
+  auto& access = *message.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  access.ListFields(message, &fields);
+  for (auto* field : fields)
+    if (field->message_type() && !field->is_repeated())
+      parse_packed_messages(*access.MutableMessage(&message, field));
+    else if (field->message_type())
+      for (int i = 0; i < access.FieldSize(message, field); ++i)
+        parse_packed_messages(
+            *access.MutableRepeatedMessage(&message, field, i));
+}
+
 /// Shows presence, signs of zeros and the content of an Any. It sorts maps.
 std::string shown_exactly(const std::string& bytes) {
   Exact state;
   if (!state.ParseFromString(bytes))
     return bytes;
+  parse_packed_messages(state);
   pb::TextFormat::Printer printer;
   printer.SetExpandAny(true);
   std::string text;

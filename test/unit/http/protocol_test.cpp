@@ -354,13 +354,9 @@ TEST_CASE("http: connections are bounded", "[unit][http]") {
   raw_client second(f.port);
   CHECK(second.get("/healthz").status == 200);
   raw_client third(f.port);
-  auto reply = third.read();
-  if (common_keys()) { // nothing is said without a handshake
-    CHECK(reply.status == 0);
-  } else {
-    CHECK(reply.status == 503);
-    CHECK(error_of(reply) == "too_many_connections");
-  }
+  auto reply = third.get("/healthz");
+  CHECK(reply.status == 503);
+  CHECK(error_of(reply) == "too_many_connections");
   CHECK(third.closed());
   first.reset();
   // The server sees the end of the first one sooner or later.

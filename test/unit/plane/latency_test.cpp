@@ -42,8 +42,8 @@ TEST_CASE(
     x.run(i % 16 == 0 ? 80us : 3us);
   CHECK(x.samples < 10'000);
   CHECK(std::abs(x.count() / 2'000'000 - 1) < 0.15);
-  CHECK(quantile(x.latency.histogram.counts(), 0.9).value() <= 0.000'005);
-  CHECK(quantile(x.latency.histogram.counts(), 0.97).value() > 0.000'025);
+  CHECK(x.latency.histogram.buckets().quantile(0.9).value() <= 0.000'005);
+  CHECK(x.latency.histogram.buckets().quantile(0.97).value() > 0.000'025);
 
   auto before = x.count();
   x.latency.reset_probability();

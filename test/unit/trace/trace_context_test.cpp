@@ -28,6 +28,24 @@ TEST_CASE("trace context: only the lowest flag means sampled",
   CHECK_FALSE(trace_context{"00-" + both_ids + "-1a"}.is_sampled());
 }
 
+TEST_CASE("trace context: unknown flags and a malformed state are dropped",
+          "[unit][trace]") {
+  CHECK(trace_context{"00-" + both_ids + "-ff"}.traceparent().ends_with("-03"));
+  CHECK(trace_context{sampled, "a=1 ,, b@c=2"}.tracestate() == "a=1 ,, b@c=2");
+  for (const auto* state : {"a", "a=", "=1", "A=1", "a=1,b=2=3"})
+    CHECK(trace_context{sampled, state}.packed() == sampled);
+}
+
+TEST_CASE("trace context: it passes through eight timers", "[unit][trace]") {
+  trace_context context{sampled, "a=1,troupe=6,b=2"};
+  CHECK(context.for_timer().tracestate() == "troupe=7,a=1,b=2");
+  CHECK(context.for_timer().for_timer().traceparent() == sampled);
+  CHECK_FALSE(context.for_timer().for_timer().for_timer());
+  CHECK(trace_context{sampled}.for_timer().tracestate() == "troupe=1");
+  CHECK(trace_context{sampled, "mytroupe=8"}.for_timer());
+  CHECK_FALSE(trace_context{}.for_timer());
+}
+
 TEST_CASE("trace context: a long state loses whole entries", "[unit][trace]") {
   auto entry = "a=" + std::string(510, 'x');
   CHECK(trace_context{sampled, entry + ",b=2"}.tracestate() == entry);
@@ -60,7 +78,11 @@ TEST_CASE(
     INFO(text);
     trace_context context{text};
     REQUIRE(bool{context} == std::regex_match(text, grammar));
-    REQUIRE(context.packed() == (context ? "00" + text.substr(2, 53) : ""));
+    auto flags = context ? std::stoi(text.substr(53, 2), nullptr, 16) & 3 : 0;
+    REQUIRE(context.packed()
+            == (context
+                    ? "00" + text.substr(2, 51) + '0' + std::to_string(flags)
+                    : ""));
     valid += bool{context};
   }
   CHECK(valid > 1000);

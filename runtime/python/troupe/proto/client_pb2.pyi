@@ -112,18 +112,20 @@ class Invoke(_message.Message):
     def __init__(self, call: _Optional[_Union[Call, _Mapping]] = ..., timeout_ms: _Optional[int] = ..., made_at_ms: _Optional[int] = ...) -> None: ...
 
 class NodeFrame(_message.Message):
-    __slots__ = ["goodbye", "map_version", "responses", "time_ms", "welcome"]
+    __slots__ = ["goodbye", "map_version", "responses", "stale", "time_ms", "welcome"]
     GOODBYE_FIELD_NUMBER: _ClassVar[int]
     MAP_VERSION_FIELD_NUMBER: _ClassVar[int]
     RESPONSES_FIELD_NUMBER: _ClassVar[int]
+    STALE_FIELD_NUMBER: _ClassVar[int]
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
     WELCOME_FIELD_NUMBER: _ClassVar[int]
     goodbye: Goodbye
     map_version: int
     responses: _containers.RepeatedCompositeFieldContainer[Response]
+    stale: StaleWatches
     time_ms: int
     welcome: Welcome
-    def __init__(self, time_ms: _Optional[int] = ..., map_version: _Optional[int] = ..., welcome: _Optional[_Union[Welcome, _Mapping]] = ..., responses: _Optional[_Iterable[_Union[Response, _Mapping]]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
+    def __init__(self, time_ms: _Optional[int] = ..., map_version: _Optional[int] = ..., welcome: _Optional[_Union[Welcome, _Mapping]] = ..., responses: _Optional[_Iterable[_Union[Response, _Mapping]]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ..., stale: _Optional[_Union[StaleWatches, _Mapping]] = ...) -> None: ...
 
 class Page(_message.Message):
     __slots__ = ["keys", "next", "states"]
@@ -245,6 +247,12 @@ class Schema(_message.Message):
     methods: _containers.RepeatedCompositeFieldContainer[Schema.Method]
     state_type: str
     def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ...) -> None: ...
+
+class StaleWatches(_message.Message):
+    __slots__ = ["requests"]
+    REQUESTS_FIELD_NUMBER: _ClassVar[int]
+    requests: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, requests: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class State(_message.Message):
     __slots__ = ["payload", "stored", "type"]

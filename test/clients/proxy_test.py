@@ -1,0 +1,90 @@
+"""Streams, clients and troupectl behind nginx."""
+
+import http.client
+import json
+import os
+import re
+import shutil
+import unittest
+
+from client_case import BUILD, ROOT, ClientCase, tally
+
+NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
+MANUAL = (ROOT / "runtime/docs/how-to/call-from-outside.md").read_text()
+PROXY = 0  # as a node's number, for the port 8100
+
+
+@unittest.skipUnless(NGINX, "it needs the package nginx")
+class Proxy(ClientCase):
+    def start_nginx(self, site):
+        folders = "".join(f"{name}_temp_path {name};" for name in (
+            "client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.folder / "nginx.conf").write_text(
+            "daemon off; master_process off; pid nginx.pid; events {}\n"
+            f"http {{ access_log off; {folders}\n{site}}}\n")
+        self.spawn("nginx", NGINX, "-p", str(self.folder), "-c", "nginx.conf",
+                   "-e", "stderr")
+        self.eventually(lambda: self.try_ctl("status", via=[PROXY]).returncode == 0)
+
+    def start_as_in_the_manual(self):
+        site = re.search(r"```nginx\n(.*?)```", MANUAL, re.DOTALL)[1]
+        self.start_nginx(re.sub(r"10\.0\.0\.(\d):8101", rf"{self.host}:810\1", site)
+                         .replace("listen ", f"listen {self.host}:"))
+
+    def stream(self, path):
+        connection = http.client.HTTPConnection(self.host, 8100, timeout=90)
+        self.addCleanup(connection.close)
+        connection.request("GET", path)
+        return self.enterContext(connection.getresponse())
+
+    def test_idle_streams_outlast_the_default_timeout(self):
+        self.found(1)
+        self.start_nginx(f"server {{ listen {self.host}:8100; "
+                         f"location / {{ proxy_pass http://{self.host}:8101; }} }}")
+        events = map(json.loads, self.stream("/v1/events"))
+        last = json.loads(self.events().splitlines()[-1])["seq"]
+        self.assertIn(last, (event["seq"] for event in events))
+        self.spawn("watch", str(BUILD / "runtime/ctl/troupectl"),
+                   "--addr", f"{self.host}:8100", "watch")
+        lines = self.stream("/v1/regions/counter/watch?key=a")
+        for _ in range(5):  # 75 s
+            self.assertIn(b":\n", lines)
+        self.client().call("counter", "a", tally.Add(by=7))
+        self.assertEqual(next(self.events_of(lines))["message"]["total"], "7")
+        self.ctl("suspend", "vault", 0)
+        self.assertEqual(next(x for x in events if "region" in x)["region"], "vault")
+        self.eventually(lambda: "suspended" in self.log("watch"))
+
+    def test_a_client_and_its_watch_survive_each_node(self):
+        self.found(3)
+        self.start_as_in_the_manual()
+        client = self.client(f"{self.host}:8100", direct=False)
+        states = client.watch("counter", "a", timeout=90)
+        for i in 1, 2, 3:
+            self.kill(i)
+            self.assertEqual(client.call("counter", "a", tally.Add(by=1)).total, i)
+            self.assertIn(i, (state["total"] for state in states if state))
+            self.start(i)
+            self.await_health()
+
+    def test_import_export_and_restore_fit_the_default_body_limit(self):
+        self.found(3)
+        self.start_as_in_the_manual()
+        (self.folder / "records").write_text("".join(json.dumps(
+            {"key": f"k{n}", "state": {"ballast": os.urandom(500).hex()}}) + "\n"
+            for n in range(6000)))
+        self.ctl("import", "counter", "records", via=[PROXY])
+        exported = self.ctl("export", "counter", via=[PROXY])
+        self.assertEqual(exported.count("\n"), 6000)
+        self.ctl("backup", "create", "backup")
+        self.destroy()
+        self.launch(3, "await_restore = true")
+        self.eventually(lambda: all(
+            self.request("/readyz", via=i)[0] == 200 for i in self.nodes))
+        self.eventually(lambda: "does not have these regions" not in self.health())
+        self.ctl("backup", "restore", "backup", via=[PROXY])
+        self.assertEqual(self.ctl("export", "counter", via=[PROXY]), exported)
+
+
+if __name__ == "__main__":
+    unittest.main()
