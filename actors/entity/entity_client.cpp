@@ -301,7 +301,7 @@ void entity_client::measure_procedure(const call& request, errc code,
   if (!region)
     return;
   auto& meter = region->meter->by_type.of(request.type);
-  ++meter.procedures;
+  ++meter.runs;
   meter.errors += code != errc::none && code != errc::rejected;
   meter.request.add(plane_.now() - began, 1);
 }

@@ -496,7 +496,7 @@ private:
   std::optional<cache_budget::account> cache_;   // likewise
   const region_plane& region_;
   load_probe probe_;
-  work_report report_{*region_.meter};
+  work_report report_{*region_.meter, type_};
   region_growth growth_;
   std::uint32_t growth_version_ = 0;
   boot_time report_split_at_{};

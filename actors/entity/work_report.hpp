@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include <troupe/actors/plane/region_meter.hpp>
+#include <troupe/cluster/entity/entity_type.hpp>
 #include <troupe/cluster/entity/store.hpp>
 
 namespace troupe::entities {
@@ -12,12 +14,21 @@ namespace troupe::entities {
 /// shared memory only for values that have changed.
 class work_report {
 public:
-  explicit work_report(region_meter& meter) : meter_(meter) {}
+  work_report(region_meter& meter, const entity_type& type) : meter_(meter) {
+    for (auto& one : type.methods)
+      types_.push_back(&meter.by_type.of(one.request_type));
+  }
 
   /// After each step.
   void update(store& data) {
     auto counts = std::exchange(data.counts(), {});
-    meter_.entity_handlers.add(counts.handlers);
+    std::uint64_t handlers = 0;
+    for (std::size_t i = 0; i < counts.runs.size(); ++i) {
+      add(types_[i]->runs, counts.runs[i]);
+      handlers += std::exchange(counts.runs[i], 0);
+    }
+    data.counts().runs = std::move(counts.runs); // with its memory
+    meter_.entity_handlers.add(handlers);
     meter_.cache_hits.add(counts.cache_hits);
     add(meter_.cache_misses, counts.cache_misses);
     add(meter_.timers, counts.timers);
@@ -59,6 +70,7 @@ private:
   }
 
   region_meter& meter_;
+  std::vector<type_meter*> types_; // of each method
   values shares_{};
 };
 

@@ -22,7 +22,7 @@ struct type_meter final : latency_sink {
   latency_sink& all_handlers;
   latency_histogram handler;
   latency_histogram request;
-  std::atomic<std::uint64_t> procedures{0};
+  std::atomic<std::uint64_t> runs{0}; // exact, but only of entities
   std::atomic<std::uint64_t> errors{0};
 };
 

@@ -64,7 +64,9 @@ std::optional<load_sample> executor::measure(std::string_view key,
 
 inline errc executor::run(const method& to, std::string_view payload,
                           std::string_view trace) {
-  ++data_.counts().handlers;
+  auto& runs = data_.counts().runs;
+  runs.resize(type_.methods.size());
+  ++runs[&to - type_.methods.data()];
   return trace.empty() ? current_.run(to, payload)
                        : run_traced(to, payload, trace);
 }

@@ -1,5 +1,7 @@
 #include <troupe/cluster/entity/step_runner.hpp>
 
+#include <span>
+
 #include <troupe/cluster/assert.hpp>
 
 namespace troupe::entities {
@@ -38,6 +40,17 @@ bool step_runner::is_silent(const transaction_plan::step& to) const {
          && data_.window().entries().contains(found->second);
 }
 
+// An earlier entity that is held here is held by this transaction.
+std::size_t step_runner::own_hold_bytes(const transaction_plan& plan) const {
+  std::size_t bytes = 0;
+  auto& holds = data_.holds().keys();
+  for (auto& earlier : std::span{plan.steps}.first(plan.next))
+    if (auto found = holds.find(earlier.key);
+        found != holds.end() && earlier.region == context_.type.name)
+      bytes += found->second.bytes;
+  return bytes;
+}
+
 // [INV-TX-7]
 failure step_runner::check_way(const transaction_plan& plan) {
   if (!data_.pages_queues())
@@ -47,7 +60,15 @@ failure step_runner::check_way(const transaction_plan& plan) {
             {}};
   auto& window = data_.window();
   auto limit = data_.limits.hold_bytes;
-  if ((plan.next + 1 < plan.steps.size() && data_.holds().bytes() >= limit)
+  bool lacks_room =
+      plan.next + 1 < plan.steps.size() && data_.holds().bytes() >= limit;
+  if (lacks_room && own_hold_bytes(plan) >= limit) // no retry can succeed
+    return {errc::message_too_large,
+            "the output of this transaction exceeds the limit for the holds of "
+            "partition "
+                + context_.source,
+            {}};
+  if (lacks_room
       || (plan.next > 0 && window.memory() >= limit
           && window.bytes_for(destination_of(plan.steps[plan.next - 1]))
                  >= limit))

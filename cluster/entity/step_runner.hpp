@@ -43,6 +43,7 @@ public:
 
 private:
   bool is_silent(const transaction_plan::step& to) const;
+  std::size_t own_hold_bytes(const transaction_plan& plan) const;
   failure check_way(const transaction_plan& plan);
   destination destination_of(const transaction_plan::step& to) const;
   void hold_and_pass_on(const batch_item& step, transaction_plan plan,

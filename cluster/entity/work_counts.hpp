@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <vector>
 
 namespace troupe::entities {
 
@@ -9,7 +10,7 @@ inline constexpr std::chrono::seconds timer_late_after{1};
 
 /// The work of a partition since its owner last reset these counts.
 struct work_counts {
-  std::uint32_t handlers = 0;
+  std::vector<std::uint32_t> runs{}; // of each of the entity type's methods
   std::uint32_t cache_hits = 0;
   std::uint32_t cache_misses = 0;
   std::uint32_t timers = 0;

@@ -70,7 +70,7 @@ export const regionTable = (filter = '') => loaded(data.regions(), all => {
 });
 
 /** @param {string} region */
-const typePanel = region => panel('Message types', muted('Last 5 s; rates are estimates'),
+const typePanel = region => panel('Message types', muted('Last 5 s'),
   loaded(data.activity(region), ({types = []}) => !types.length
     ? empty('No message has been handled since the nodes started.')
     : paged(`types ${region}`, types, 15, rows => h('div.cards', {}, table(rows, [

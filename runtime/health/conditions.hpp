@@ -426,11 +426,13 @@ TROUPE_CONDITION(
     "its entities, whose recorded replies have reached the quota",
     "use smaller replies or fewer idempotency keys per entity; space is freed "
     "as they expire");
-TROUPE_CONDITION(mirror_lagging, urgent,
-                 "on {node}, mirror {target} of region {region} is {time} "
-                 "behind, with {count} keys unsent",
-                 "check its destination; calls are not affected, and it "
-                 "catches up by itself; see troupectl views {region}");
+TROUPE_CONDITION(
+    mirror_lagging, urgent,
+    "on {node}, mirror {target} of region {region} is {time} "
+    "behind, with {count} keys unsent",
+    "check its destination; if troupectl views {region} shows no error, the "
+    "mirror's function hangs or is slow; calls are not affected, and it "
+    "catches up by itself");
 TROUPE_CONDITION(
     migration_stalled, warning,
     "on {node}, migration {target} of region {region} cannot continue",

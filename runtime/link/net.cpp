@@ -98,11 +98,8 @@ bool socket_copy::write(std::vector<std::string_view>& slices) {
 bool socket_copy::is_acknowledged(std::chrono::milliseconds silence) const {
   tcp_info info{}; // tcp(7)
   socklen_t size = sizeof(info);
-  if (fd_ < 0)
+  if (fd_ < 0 || ::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
     return false;
-  // A tunnel is no TCP socket. It ends when its relay loses the peer.
-  if (::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
-    return silence.count() > 0;
   return info.tcpi_state == TCP_ESTABLISHED
          && (silence.count() == 0
                  ? info.tcpi_unacked == 0

@@ -13,6 +13,7 @@ struct entity_page {
   TROUPE_MESSAGE(entity_page, "EntityPage");
   TROUPE_FIELD(names, keys){};
   TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
+  TROUPE_FIELD(std::optional<std::uint32_t>, missed, .if_default = omit){};
 };
 
 struct parked_position {

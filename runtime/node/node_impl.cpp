@@ -1,6 +1,7 @@
 #include <troupe/runtime/node/node_impl.hpp>
 
 #include <filesystem>
+#include <future>
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/scheduling/scheduler.hpp>
@@ -36,7 +37,11 @@ node::impl::~impl() {
   stop(stop_kind::now);
   if (auto* service = node_.actors->entities()) {
     service->stop(); // the node may never have started
-    service->join();
+    auto joined = std::async(std::launch::async, [=] { service->join(); });
+    if (joined.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
+      logger().warn(
+          "{}: waits for the function of an effect or mirror to return",
+          node_.name());
   }
   // Waits for the user's actors; they may still send to routers meanwhile. What
   // makes partitions may hold handles of theirs.

@@ -7,6 +7,7 @@
 
 #include <boost/algorithm/hex.hpp>
 #include <boost/algorithm/string.hpp>
+#include <boost/lexical_cast/try_lexical_convert.hpp>
 
 #include <troupe/runtime/options/sources.hpp>
 
@@ -111,9 +112,10 @@ private:
     else
       ignore(name, "is not a list of NAME=VALUE");
     name = name_of("TIMEOUT");
-    if (auto ms = std::strtod(variable_(name).c_str(), nullptr);
-        ms >= 1 && ms <= 600'000)
-      out_.timeout = std::chrono::milliseconds{std::lround(ms)};
+    if (unsigned ms = 0;
+        boost::conversion::try_lexical_convert(variable_(name), ms) && ms >= 1
+        && ms <= 600'000)
+      out_.timeout = std::chrono::milliseconds{ms};
     else if (!variable_(name).empty())
       ignore(name, "is not a number of milliseconds up to 600000");
     if (name = name_of("CERTIFICATE"); !variable_(name).empty())

@@ -61,13 +61,15 @@ bool span_exporter::send(const std::vector<span_record>& batch,
   for (auto backoff = 250ms; response.is_retryable && !stop.stop_requested();
        backoff *= 2) {
     auto jitter = backoff * static_cast<int>(random() % 100) / 100;
-    auto next = std::chrono::steady_clock::now()
+    auto now = std::chrono::steady_clock::now();
+    auto next = now
                 + std::max<std::chrono::milliseconds>(response.retry_after,
                                                       backoff + jitter);
-    if (next > deadline)
+    if (now >= deadline)
       break;
     std::unique_lock guard{mutex_};
-    changed_.wait_until(guard, stop, next, [] { return false; });
+    changed_.wait_until(guard, stop, std::min(next, deadline),
+                        [] { return false; });
     guard.unlock();
     response = collector_.post(body);
   }

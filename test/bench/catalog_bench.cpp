@@ -4,6 +4,7 @@
 //   bench_catalog updates|pages|transfers [--rounds 3] [--seconds 2]
 //                 [--outstanding 1024] [--entities 100000] [--only TEXT]
 #include <cstdio>
+#include <ctime>
 #include <latch>
 
 #include <test/protos/catalog.pb.h>
@@ -96,7 +97,7 @@ public:
   }
 
   void run() {
-    std::this_thread::sleep_for(5s); // for the replicas and their stores
+    await_rest();
     for (auto round = args_.count("rounds", 3); round > 0; --round)
       for (auto& one : workloads_) {
         load all{1s, load::seconds{args_.number("seconds", 2)}};
@@ -122,6 +123,16 @@ private:
     std::function<void(load&, load::result&)> run;
     std::vector<double> rates{}, cpu{}, p50{};
   };
+
+  // The stores apply and compact the initial data long after its commit.
+  static void await_rest() {
+    for (auto left = 120; left > 0; --left) {
+      auto before = std::clock();
+      std::this_thread::sleep_for(1s);
+      if (std::clock() - before < CLOCKS_PER_SEC / 8)
+        return;
+    }
+  }
 
   void add(std::string name, std::size_t outstanding, auto make) {
     name += " | " + std::to_string(outstanding);

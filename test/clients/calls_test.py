@@ -87,7 +87,7 @@ class Calls(ClientCase):
             call("chain", "a", "tally.Parcel"),
             {"content": {"@type": "type.googleapis.com/tally.Label", "text": "a"}})
         for choice in {"flag": True, "small": 1}, {"small": 1, "flag": True}:
-            self.fails("malformed_message", "choice",
+            self.fails("malformed_message", "it excludes",
                        call, "counter", "a", "tally.Echo", choice)
 
     def test_a_cancelled_task_still_waits_for_its_calls(self):

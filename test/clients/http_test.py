@@ -126,11 +126,10 @@ class Http(ClientCase):
 
     def test_watchers_learn_of_an_outage(self):
         self.found(1)
-        self.client().call("vault", "k", tally.Add(by=1))
         events = self.events_of(self.http("/v1/regions/vault/watch?key=k&status=true"))
         changes = queue.Queue()
         states = self.client().watch("vault", "k", on_stale=changes.put)
-        self.assertEqual((next(events)["stored"], next(states)["total"]), (True, 1))
+        self.assertEqual((next(events)["stored"], next(states)), (False, None))
         for command, is_stale in ("suspend", True), ("resume", False):
             self.ctl(command, "vault", 0)
             self.assertIn({"stale": is_stale}, events)
@@ -165,6 +164,9 @@ class Http(ClientCase):
             for path, methods in document["paths"].items()
             for method, one in methods.items()
         }
+        self.assertEqual(
+            [x["name"] for x in operations["watchEntity"][2]["parameters"]
+             if x["required"]], ["region", "key"])
         echo = {
             "fullName": "a",
             "large": "1",

@@ -3,34 +3,14 @@
 import http.client
 import json
 import os
-import re
-import shutil
 import unittest
 
-from client_case import BUILD, ROOT, ClientCase, tally
-
-NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
-MANUAL = (ROOT / "runtime/docs/how-to/call-from-outside.md").read_text()
-PROXY = 0  # as a node's number, for the port 8100
+import nginx
+from client_case import BUILD, ClientCase, tally
+from nginx import PROXY
 
 
-@unittest.skipUnless(NGINX, "it needs the package nginx")
 class Proxy(ClientCase):
-    def start_nginx(self, site):
-        folders = "".join(f"{name}_temp_path {name};" for name in (
-            "client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-        (self.folder / "nginx.conf").write_text(
-            "daemon off; master_process off; pid nginx.pid; events {}\n"
-            f"http {{ access_log off; {folders}\n{site}}}\n")
-        self.spawn("nginx", NGINX, "-p", str(self.folder), "-c", "nginx.conf",
-                   "-e", "stderr")
-        self.eventually(lambda: self.try_ctl("status", via=[PROXY]).returncode == 0)
-
-    def start_as_in_the_manual(self):
-        site = re.search(r"```nginx\n(.*?)```", MANUAL, re.DOTALL)[1]
-        self.start_nginx(re.sub(r"10\.0\.0\.(\d):8101", rf"{self.host}:810\1", site)
-                         .replace("listen ", f"listen {self.host}:"))
-
     def stream(self, path):
         connection = http.client.HTTPConnection(self.host, 8100, timeout=90)
         self.addCleanup(connection.close)
@@ -39,8 +19,7 @@ class Proxy(ClientCase):
 
     def test_idle_streams_outlast_the_default_timeout(self):
         self.found(1)
-        self.start_nginx(f"server {{ listen {self.host}:8100; "
-                         f"location / {{ proxy_pass http://{self.host}:8101; }} }}")
+        nginx.start_with_defaults(self)
         events = map(json.loads, self.stream("/v1/events"))
         last = json.loads(self.events().splitlines()[-1])["seq"]
         self.assertIn(last, (event["seq"] for event in events))
@@ -57,7 +36,7 @@ class Proxy(ClientCase):
 
     def test_a_client_and_its_watch_survive_each_node(self):
         self.found(3)
-        self.start_as_in_the_manual()
+        nginx.start_as_in_the_manual(self)
         client = self.client(f"{self.host}:8100", direct=False)
         states = client.watch("counter", "a", timeout=90)
         for i in 1, 2, 3:
@@ -69,7 +48,7 @@ class Proxy(ClientCase):
 
     def test_import_export_and_restore_fit_the_default_body_limit(self):
         self.found(3)
-        self.start_as_in_the_manual()
+        nginx.start_as_in_the_manual(self)
         (self.folder / "records").write_text("".join(json.dumps(
             {"key": f"k{n}", "state": {"ballast": os.urandom(500).hex()}}) + "\n"
             for n in range(6000)))

@@ -297,7 +297,7 @@ class Export(TracingCase):
             os.environ,
             OTEL_EXPORTER_OTLP_ENDPOINT=f"http://{self.collector.address}/base",
             OTEL_EXPORTER_OTLP_HEADERS="Authorization=Bearer%20hunter2",
-            OTEL_EXPORTER_OTLP_TIMEOUT="soon",
+            OTEL_EXPORTER_OTLP_TIMEOUT="2s",
             OTEL_RESOURCE_ATTRIBUTES="zone=a%2Cb",
             OTEL_SERVICE_NAME="shop",
             OTEL_TRACES_SAMPLER="parentbased_always_on",

@@ -50,7 +50,7 @@ class Entities(ConsoleCase):
         self.check_layout("region-types")
         self.click("Nodes")
         self.click("n1")
-        self.see("Calls per second")
+        self.see("Node n1 Rate .* Latency .* Errors")
         self.check_layout("node-page")
 
     def test_indexes_maps_and_mirrors_are_shown(self) -> None:

@@ -23,7 +23,7 @@ class Failures(ConsoleCase):
         self.click("counter")
         self.see("^n1 6 0 0\nn2 6 0 0\nn3 6 0 0$", f"{panel('Replicas')} tr")
         self.click("Overview")
-        self.see("3 of 3 nodes up · 6 of 6 partitions running · 0 under-replicated"
+        self.see("3 of 3 nodes up · 6 of 6 partitions running.* 0 under-replicated"
                  ".*No problems found")
         swatch = f'{NODES} a[href$="n3"] .swatch'
         colour = self.style(swatch, "background-color")

@@ -119,6 +119,10 @@ class Catalog(ClusterCase):
         self.assertEqual(transfer.result()["rank"], 0)
         self.assertEqual(self.client.call("article", last, "probe.Look")["rank"], 1)
         self.assertEqual(self.keys("entities", "article", "--held"), [])
+        self.ctl("suspend", "article", owner)
+        self.assertRegex(
+            self.try_ctl("entities", "article").stdout,
+            f"(?ms)^{last}$.*did not answer: {owner} .*suspended")
 
     def test_a_find_needs_the_role_data(self) -> None:
         self.allow(root='roles = ["admin"]', app='roles = ["send"]')

@@ -38,6 +38,15 @@ class Effects(ClusterCase):
         self.eventually(lambda: all(self.orders(key, "entity") == 1 for key in keys))
         self.assertCountEqual(self.lines("effects").split(), keys)
 
+    def test_the_log_says_why_a_stopped_node_does_not_exit(self) -> None:
+        self.found(1)
+        self.perform("k", "hang")
+        self.eventually(lambda: self.lines("hanging"))
+        self.nodes[1].terminate()
+        self.eventually(lambda: "waits for the function of an effect" in self.log())
+        self.fix_the_code()
+        self.assertEqual(self.nodes[1].wait(90), 0)
+
 
 if __name__ == "__main__":
     unittest.main()

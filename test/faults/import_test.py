@@ -40,7 +40,8 @@ class Import(ClusterCase):
         array = json.dumps(RECORDS, indent=2).encode()
         objects = "".join(json.dumps(x, indent=2) + "\r\n" for x in RECORDS).encode()
         for content in (lines(*RECORDS), json.dumps(RECORDS).encode(), array, objects,
-                        gzip.compress(lines(*RECORDS)), gzip.compress(array)):
+                        b"".join(gzip.compress(lines(x)) for x in RECORDS),
+                        gzip.compress(array + 200_000 * b" ")):
             self.assertIn("would import 3 records", self.load(content, "--dry-run")[1])
             self.assertEqual(self.stored(), [])
             self.assertEqual(self.load(content)[0], 0)
@@ -55,6 +56,8 @@ class Import(ClusterCase):
             ("UTF-16", lines(*RECORDS).decode().encode("utf-16")),
             ("ends unexpectedly", json.dumps(RECORDS).encode()[:-1]),
             ("unexpected end", gzip.compress(lines(*RECORDS))[:-9]),
+            ("data check", gzip.compress(3000 * lines(*RECORDS))[:-8] + bytes(8)),
+            ("not an intact", gzip.compress(lines(*RECORDS)) + lines(TIMER)),
             ("cents", b'{"key": "a", "state": {"cents": 1, "cents": 2}}'),
             ("key", b'{"key": "a", "key": "b", "state": {}}'),
             ("not a valid wallet.Balance", lines({"key": "a", "state_hex": "ff"})),

@@ -218,6 +218,8 @@ class Views(TelemetryCase):
                 "/v1/activity?region=entity").get("types", [])}
             order, composed = types.get("faults.Order"), types.get("faults.Composed")
             return bool(order and composed and order["calls_per_second"] > 0
+                        and abs(order["calls_per_second"]
+                                - composed["calls_per_second"]) < 0.5
                         and order["p50_ms"] >= 10 and order["handler_p99_ms"] >= 10
                         and order["errors_per_second"] == 0
                         and composed["errors_per_second"] > 0)
@@ -239,8 +241,10 @@ class Views(TelemetryCase):
         self.ctl("region", "entity", "--partitions", 8, "--wait")
         await_count(49)
         self.kill(3)
+        self.eventually(lambda: ("entity", 8) in [
+            (x["region"], x.get("under_replicated"))
+            for x in self.get("/v1/regions")["regions"]])
         await_count(49)
-        self.assertEqual(self.get("/v1/regions/entity")["under_replicated"], 8)
 
     def test_the_plan_of_a_drain_names_the_partitions_that_move(self) -> None:
         def all_owners() -> dict[tuple[str, int], str]:

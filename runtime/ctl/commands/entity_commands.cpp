@@ -2,6 +2,7 @@
 #include <memory>
 
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/ctl/client/page_reader.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
@@ -32,10 +33,11 @@ void list_entities(session& with, const entity_arguments& args) {
   auto target = args.path("/entities?prefix=")
                 + (args.parked ? "&parked=true" : "")
                 + (args.held ? "&held=true" : "") + "&cursor=";
+  page_reader pages{with};
   json cursor = "";
   while (cursor.is_string()) {
     auto text =
-        with.get_text(target + http::percent_encode(cursor.get<std::string>()));
+        pages.read(target + http::percent_encode(cursor.get<std::string>()));
     cursor = with.parse(text).value("next", json{});
     with.record(text, [](const json& page) {
       std::string lines;
@@ -44,6 +46,7 @@ void list_entities(session& with, const entity_arguments& args) {
       return lines;
     });
   }
+  pages.finish("the list");
 }
 
 std::string entity_line(const std::string& label, const json& item) {

@@ -1,7 +1,7 @@
 #include <cstring>
 #include <iostream>
 
-#include <troupe/cluster/text.hpp>
+#include <troupe/runtime/ctl/client/page_reader.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/http/uri.hpp>
@@ -9,8 +9,6 @@
 namespace troupe::ctl {
 
 namespace {
-
-constexpr std::chrono::seconds page_timeout{35};
 
 struct transfer_arguments {
   std::string region;
@@ -20,35 +18,17 @@ struct transfer_arguments {
   }
 };
 
-// Partitions are skipped only once a page has failed.
-std::string export_page(session& with, const std::string& target,
-                        std::optional<failure>& cause) try {
-  return with.node().get(target + (cause ? "&skip_unavailable=true" : ""),
-                         page_timeout);
-} catch (const failure& error) {
-  if (cause || error.code == exit_code::usage)
-    throw;
-  try {
-    return export_page(with, target, cause = error);
-  } catch (const failure&) {
-    throw error;
-  }
-}
-
 void export_region(session& with, const transfer_arguments& args) {
   std::uint64_t messages = 0, effects = 0;
-  std::vector<std::string> missed;
-  std::optional<failure> cause;
+  page_reader pages{with};
   for (json cursor = ""; cursor.is_string();) {
-    auto page = export_page(
-        with, args.path("/export?cursor=") + cursor.get<std::string>(), cause);
+    auto page =
+        pages.read(args.path("/export?cursor=") + cursor.get<std::string>());
     auto records = page.find('\n') + 1;
     auto header = with.parse(page.substr(0, records));
     cursor = header.value("next", json{});
     messages += number_of(header, "omitted_messages");
     effects += number_of(header, "omitted_effects");
-    if (header.contains("missed"))
-      missed.push_back(text_of(header, "missed"));
     with.write(std::string_view{page}.substr(records));
     if (std::ferror(stdout) != 0)
       throw failure{exit_code::refused,
@@ -59,11 +39,7 @@ void export_region(session& with, const transfer_arguments& args) {
     std::cerr << "warning: the export omits " << messages
               << " pending messages and " << effects
               << " unfinished effects; a backup would include them\n";
-  if (!missed.empty())
-    throw failure{exit_code::refused,
-                  "the export is incomplete: these partitions did not answer: "
-                      + list_of(missed) + " (" + cause->what + ')',
-                  "all other partitions were exported; see troupectl health"};
+  pages.finish("the export");
 }
 
 } // namespace

@@ -226,7 +226,7 @@ void add_import_command(CLI::App& app, session& with) {
   in->add_option("--from-line", args->from_line,
                  "Skip the states and map entries before this line")
       ->check(not_zero);
-  in->add_flag("--dry-run", args->is_dry, "Check all records, and store none");
+  in->add_flag("--dry-run", args->is_dry, "Check each record, and store none");
   in->callback([&with, args] {
     record_input file{args->file};
     try {

@@ -1,6 +1,7 @@
 #include <troupe/runtime/ctl/data/record_input.hpp>
 
 #include <cstring>
+#include <vector>
 
 #include <zlib.h>
 
@@ -12,12 +13,14 @@ static constexpr std::string_view json_blanks = " \t\r\n";
 
 record_input::record_input(std::string path)
     : path_(std::move(path)),
-      file_(::gzopen(path_ == "-" ? "/dev/stdin" : path_.c_str(), "rb"),
-            ::gzclose) {
+      file_(std::fopen(path_ == "-" ? "/dev/stdin" : path_.c_str(), "rb"),
+            std::fclose) {
   if (!file_)
     throw failure{exit_code::usage,
                   "cannot read " + path_ + ": " + std::strerror(errno)};
   fill();
+  if (buffer_.starts_with("\x1f\x8b"))
+    unpack();
   if (buffer_.starts_with('\xff') || buffer_.starts_with('\xfe'))
     refuse("is in UTF-16", "convert it: iconv -f UTF-16 -t UTF-8");
   at_ = buffer_.starts_with("\xef\xbb\xbf") ? 3 : 0;
@@ -37,14 +40,43 @@ bool record_input::fill() {
   if (at_ < buffer_.size())
     return true;
   buffer_.resize(64u << 10);
-  auto size = ::gzread(file_.get(), buffer_.data(),
-                       static_cast<unsigned>(buffer_.size()));
-  int code = Z_OK;
-  if (std::string text = ::gzerror(file_.get(), &code); code != Z_OK)
-    throw failure{exit_code::usage, "cannot read " + text};
-  buffer_.resize(static_cast<std::size_t>(size));
+  buffer_.resize(std::fread(buffer_.data(), 1, buffer_.size(), file_.get()));
+  if (std::ferror(file_.get()) != 0)
+    throw failure{exit_code::usage,
+                  "cannot read " + path_ + ": " + std::strerror(errno)};
   at_ = 0;
-  return size > 0;
+  return !buffer_.empty();
+}
+
+// Into a temporary file, because the checksum follows the data.
+void record_input::unpack() {
+  constexpr int gzip_format = 16;
+  file_ptr plain{std::tmpfile(), std::fclose};
+  z_stream stream{};
+  int code = ::inflateInit2(&stream, MAX_WBITS + gzip_format);
+  std::unique_ptr<z_stream, int (*)(z_stream*)> end{&stream, ::inflateEnd};
+  std::vector<Bytef> piece(64u << 10);
+  while (plain && (code == Z_OK || code == Z_STREAM_END) && fill()) {
+    if (code == Z_STREAM_END) // another archive follows
+      ::inflateReset(&stream);
+    stream.next_in = reinterpret_cast<Bytef*>(buffer_.data() + at_);
+    stream.avail_in = buffer_.size() - at_;
+    stream.next_out = piece.data();
+    stream.avail_out = piece.size();
+    code = ::inflate(&stream, Z_NO_FLUSH);
+    at_ = buffer_.size() - stream.avail_in;
+    std::fwrite(piece.data(), 1, piece.size() - stream.avail_out, plain.get());
+  }
+  if (!plain || std::ferror(plain.get()) != 0
+      || std::fseek(plain.get(), 0, SEEK_SET) != 0)
+    refuse("cannot be unpacked into a temporary file",
+           "pass the output of zcat on standard input");
+  if (code != Z_STREAM_END)
+    refuse(std::string{"is not an intact gzip file: "}
+               + (stream.msg ? stream.msg : "unexpected end"),
+           "nothing was imported");
+  file_ = std::move(plain);
+  fill();
 }
 
 void record_input::check_size(const std::string& record) const {

@@ -1,10 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdio>
 #include <memory>
 #include <string>
-
-struct gzFile_s;
 
 namespace troupe::ctl {
 
@@ -26,9 +25,11 @@ public:
 
 private:
   enum class layout { lines, objects, open_array };
+  using file_ptr = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
   /// False at the end of the file.
   bool fill();
+  void unpack();
   bool next_line(std::string& record);
   bool next_object(std::string& record);
   void check_size(const std::string& record) const;
@@ -36,7 +37,7 @@ private:
                            const std::string& hint) const;
 
   const std::string path_;
-  std::unique_ptr<gzFile_s, int (*)(gzFile_s*)> file_;
+  file_ptr file_;
   std::string buffer_;
   std::size_t at_ = 0;
   layout layout_ = layout::lines;

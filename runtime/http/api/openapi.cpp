@@ -109,8 +109,8 @@ json parameter(std::string_view name, const char* in, bool is_required) {
                                                   "partition",  "rate", "since",
                                                   "timeout_ms"};
   static const std::set<std::string_view> flags{
-      "all",   "descending", "dry_run",   "follow", "held",
-      "local", "parked",     "reprocess", "status"};
+      "all",   "descending", "dry_run",   "follow",           "held",
+      "local", "parked",     "reprocess", "skip_unavailable", "status"};
   return {{"name", name},
           {"in", in},
           {"required", is_required},

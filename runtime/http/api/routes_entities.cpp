@@ -18,7 +18,10 @@ empty_body empty_view(const send_reply&) {
 entity_page page_view(const send_reply& reply) {
   proto::EntityPage page;
   std::ignore = page.ParseFromString(reply.payload);
-  return {{page.keys().begin(), page.keys().end()}, page.next()};
+  entity_page out{{page.keys().begin(), page.keys().end()}, page.next()};
+  for (auto partition : page.pending().missed())
+    out.missed = partition;
+  return out;
 }
 
 entity_item item_of(const proto::EntityDetails::Item& item, entity_item out) {
@@ -65,9 +68,12 @@ pending get_entities(api_call& call, callback<entity_page> done) {
   if (!limit || !parked)
     return limit ? parked.error() : limit.error();
   auto held = parse_flag("held", call.param("held", "false"));
-  if (!held)
-    return held.error();
+  auto skips =
+      parse_flag("skip_unavailable", call.param("skip_unavailable", "false"));
+  if (!held || !skips)
+    return held ? skips.error() : held.error();
   proto::ScanEntities request;
+  request.set_skips_unavailable(*skips);
   request.set_held(*held);
   request.set_prefix(call.query["prefix"]);
   request.set_from(call.query["cursor"]);
@@ -115,7 +121,8 @@ pending post_entity_resolve(api_call& call, callback<empty_body> done) {
 
 std::vector<route> entity_routes() {
   return {
-      route("GET /v1/regions/{region}/entities?prefix&cursor&limit&parked&held",
+      route("GET /v1/regions/{region}/entities"
+            "?prefix&cursor&limit&parked&held&skip_unavailable",
             role::data, "listEntities", get_entities,
             "One page of the keys of an entity region."),
       route(

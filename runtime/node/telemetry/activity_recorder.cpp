@@ -31,7 +31,7 @@ static activity_history::readings readings_by_type(region_meter& meter) {
   activity_history::readings out;
   meter.by_type.each([&](const std::string& type, const type_meter& one) {
     auto handlers = one.handler.buckets();
-    out[type] = {.calls = handlers.total() + one.procedures,
+    out[type] = {.calls = one.runs > 0 ? one.runs.load() : handlers.total(),
                  .errors = one.errors,
                  .requests = one.request.buckets(),
                  .handlers = handlers};

@@ -192,7 +192,8 @@ std::optional<log_line> line_of(proto::EventKind kind,
     return log_line{level_enum::warn,
                     some + (count == 1 ? " message" : " messages")
                         + " to region " + in_quotes(region)
-                        + " could not be delivered" + more(cause)};
+                        + " could not be delivered" + more(cause)
+                        + (cause == "quarantined" ? " or suspended" : "")};
   return std::nullopt;
 }
 

@@ -45,6 +45,27 @@ struct foreman : troupe::entity<foreman, Record> {
   Record on(const Read&) const { return state(); }
 };
 
+struct hoarder : troupe::entity<hoarder, Count> {
+  static constexpr auto name = "hoarder";
+  using api = troupe::messages<Look, Total>;
+
+  void on(const Look&) {
+    Record large;
+    large.mutable_ballast()->resize(900'000);
+    for (const auto* timer : {"a", "b", "c", "d"})
+      set_timer(timer, 24h, large);
+  }
+  static troupe::task<void> on(troupe::context cx, Total m) {
+    std::vector<troupe::pending_call<void>> calls;
+    calls.reserve(m.keys());
+    for (unsigned i = 0; i < m.keys(); ++i)
+      calls.push_back(cx.call<hoarder>(std::to_string(i), Look{}));
+    (co_await troupe::atomically(std::move(calls))).value();
+  }
+  using internal = troupe::messages<Record>;
+  void on(const Record&) {}
+};
+
 struct workshop : probed_cluster {
   explicit workshop(std::uint64_t seed = 1,
                     troupe::entity_options articles = {2})
@@ -85,6 +106,17 @@ TEST_CASE("transactions: limits are named", "[actor][entity]") {
   for (int i = 0; i < 16; ++i)
     wide.add_route(std::to_string(i));
   CHECK_THAT(c.call<foreman>("k", wide).get().why(), has_text("17 entities"));
+}
+
+TEST_CASE("transactions: one whose own holds exceed the limit is not retried",
+          "[actor][entity]") {
+  workshop c;
+  c.host<hoarder>({1});
+  c.settle();
+  Total all;
+  all.set_keys(8);
+  CHECK(c.call<hoarder>("k", all).get().code() == errc::message_too_large);
+  CHECK_FALSE(c.inspect<hoarder>("0").has_hold());
 }
 
 TEST_CASE("transactions: none sets out for a stopped partition [INV-TX-7]",

@@ -116,7 +116,9 @@ TEST_CASE_METHOD(troubled_world,
   run(10);
   std::size_t work = 0;
   w.observer = [&](store& data, auto entry) {
-    work += entry.size() + std::exchange(data.counts().handlers, 0);
+    work += entry.size();
+    for (auto runs : std::exchange(data.counts().runs, {}))
+      work += runs;
   };
   run(1);
   work = 0;
