@@ -24,7 +24,8 @@ public:
     auto counts = std::exchange(data.counts(), {});
     std::uint64_t handlers = 0;
     for (std::size_t i = 0; i < counts.runs.size(); ++i) {
-      add(types_[i]->runs, counts.runs[i]);
+      if (i < types_.size())
+        add(types_[i]->runs, counts.runs[i]);
       handlers += std::exchange(counts.runs[i], 0);
     }
     data.counts().runs = std::move(counts.runs); // with its memory

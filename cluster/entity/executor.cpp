@@ -65,8 +65,10 @@ std::optional<load_sample> executor::measure(std::string_view key,
 inline errc executor::run(const method& to, std::string_view payload,
                           std::string_view trace) {
   auto& runs = data_.counts().runs;
-  runs.resize(type_.methods.size());
-  ++runs[&to - type_.methods.data()];
+  auto declared = std::ranges::find(type_.methods, &to,
+                                    [](const method& one) { return &one; });
+  runs.resize(type_.methods.size() + 1); // the last counts imports
+  ++runs[declared - type_.methods.begin()];
   return trace.empty() ? current_.run(to, payload)
                        : run_traced(to, payload, trace);
 }
