@@ -21,7 +21,7 @@
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
- * @typedef {{keys:string[], next:string|null}} EntityPage
+ * @typedef {{keys:string[], next:string|null, missed?:number}} EntityPage
  * @typedef {{error:string, detail:string, hint:string, retry_after?:number,
  *   has_map?:boolean}} Error
  * @typedef {{region:string, partitions:number, failure:string}} FailedStarts

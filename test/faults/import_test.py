@@ -7,7 +7,8 @@ from typing import Any
 
 from harness import BUILD, ClusterCase, quick
 
-RECORDS = [{"key": key, "state": {"cents": "5"}} for key in ("a", 'b"}]', "c\\")]
+RECORDS: list[Any] = [
+    {"key": key, "state": {"cents": "5"}} for key in ("a", 'b"}]', "c\\")]
 TIMER = {"key": "a", "timer": "t", "due_ms": 4_000_000_000_000,
          "type": "wallet.Deposit", "value": {"cents": 1}}
 
@@ -65,8 +66,7 @@ class Import(ClusterCase):
             ("needs a name", lines({**TIMER, "timer": ""})),
             ("line 2", lines(RECORDS[0], {"key": 2000 * "k", "state": {}})),
         ]:
-            for flags in ["--dry-run"], []:
-                status, output = self.load(content, *flags)
+            for status, output in self.load(content, "--dry-run"), self.load(content):
                 self.assertIn(cause, output)
                 self.assertNotEqual(status, 0, output)
                 self.assertEqual(self.stored(), [])

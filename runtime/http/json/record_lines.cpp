@@ -55,7 +55,7 @@ struct record_writer {
         && is_exact(*form.text, record.type(), bytes))
       add(name, *form.text);
     else
-      add_hex(name, bytes);
+      add_hex(name, record.value());
   }
   void add_entry(const proto::EntityRecord::Entry& entry) {
     add_text("map", entry.map());

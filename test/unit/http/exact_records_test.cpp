@@ -82,13 +82,15 @@ Exact exact_from(const std::string& text) {
 /// The text format would show each repetition of a map's key inside an Any.
 void parse_packed_messages(pb::Message& message) {
   if (auto* any = dynamic_cast<pb::Any*>(&message)) {
-    if (Exact packed; any->Is<Exact>() && any->UnpackTo(&packed)) {
-      parse_packed_messages(packed);
-      any->PackFrom(packed);
-    } else if (troupe::test::Legacy legacy;
-               any->Is<troupe::test::Legacy>() && any->UnpackTo(&legacy)) {
-      parse_packed_messages(legacy);
-      any->PackFrom(legacy);
+    auto* type = pb::DescriptorPool::generated_pool()->FindMessageTypeByName(
+        any->type_url().substr(any->type_url().rfind('/') + 1));
+    std::unique_ptr<pb::Message> packed{
+        type
+            ? pb::MessageFactory::generated_factory()->GetPrototype(type)->New()
+            : nullptr};
+    if (packed && packed->ParseFromString(any->value())) {
+      parse_packed_messages(*packed);
+      any->set_value(packed->SerializeAsString());
     }
     return;
   }
