@@ -6,9 +6,8 @@
 namespace troupe::ctl {
 
 std::string page_reader::read(const std::string& target) try {
-  auto page =
-      with_.node().get(target + (cause_ ? "&skip_unavailable=true" : ""),
-                       std::chrono::seconds{35});
+  auto page = with_.node().get(
+      target + (cause_ ? "&skip_unavailable=true" : ""), timeout_);
   if (auto head = with_.parse(page.substr(0, page.find('\n')));
       head.contains("missed"))
     missed_.push_back(text_of(head, "missed"));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +15,9 @@ namespace troupe::ctl {
 /// Errors: throws `failure`.
 class page_reader {
 public:
-  explicit page_reader(session& with) : with_(with) {}
+  /// The timeout applies to each request.
+  page_reader(session& with, std::chrono::milliseconds timeout)
+      : with_(with), timeout_(timeout) {}
 
   /// The response's first line is an object, which may name a partition.
   std::string read(const std::string& target);
@@ -23,6 +26,7 @@ public:
 
 private:
   session& with_;
+  const std::chrono::milliseconds timeout_;
   std::optional<failure> cause_;
   std::vector<std::string> missed_;
 };

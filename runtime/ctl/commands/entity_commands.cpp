@@ -33,7 +33,7 @@ void list_entities(session& with, const entity_arguments& args) {
   auto target = args.path("/entities?prefix=")
                 + (args.parked ? "&parked=true" : "")
                 + (args.held ? "&held=true" : "") + "&cursor=";
-  page_reader pages{with};
+  page_reader pages{with, with.request_timeout()};
   json cursor = "";
   while (cursor.is_string()) {
     auto text =

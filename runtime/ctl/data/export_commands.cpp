@@ -20,7 +20,7 @@ struct transfer_arguments {
 
 void export_region(session& with, const transfer_arguments& args) {
   std::uint64_t messages = 0, effects = 0;
-  page_reader pages{with};
+  page_reader pages{with, std::chrono::seconds{35}};
   for (json cursor = ""; cursor.is_string();) {
     auto page =
         pages.read(args.path("/export?cursor=") + cursor.get<std::string>());
