@@ -108,7 +108,10 @@ class Network(Loads):
             self.eventually(lambda: self.series(f'troupe_link_detour{{peer="n{b}"', a))
             cut([])
             self.await_health()
-        self.serves_after("crash", lambda: self.kill(5), clients[:4])
+
+    def test_clients_leave_a_crashed_node(self):
+        self.serves_after("crash", lambda: self.kill(1),
+                          [self.client(), self.client(direct=False)])
 
     def test_clients_leave_a_node_that_cannot_serve(self):
         for name, fault in (
