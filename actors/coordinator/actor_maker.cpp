@@ -9,6 +9,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/scheduling/hooked_thread.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/user_code.hpp>
 
 namespace troupe {
@@ -60,6 +61,7 @@ void actor_maker::end() {
 }
 
 void actor_maker::run() {
+  name_thread("troupe.spawn");
   CAF_SET_LOGGER_SYS(&sys_);
   const hooked_thread hooks{sys_};
   for (;;) {

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <thread>
 #include <troupe/actors/scheduling/signal_stack.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/entity/effect_turns.hpp>
 #include <utility>
 #include <vector>
@@ -48,6 +49,7 @@ private:
   }
 
   void run() {
+    name_thread("troupe.effect");
     signal_stack stack;
     std::unique_lock guard{mutex_};
     for (;;) {

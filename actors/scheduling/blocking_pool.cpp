@@ -6,6 +6,7 @@
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/scheduling/hooked_thread.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
 
@@ -57,6 +58,7 @@ caf::resumable* blocking_pool::take() {
 }
 
 void blocking_pool::run() {
+  name_thread("troupe.blocking");
   CAF_SET_LOGGER_SYS(&system());
   const hooked_thread hooks{system()};
   runner here{&system()};

@@ -16,6 +16,7 @@
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/actors/scheduling/spare_workers.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
 
@@ -85,7 +86,7 @@ protected:
     if (num_workers() > 1) // with one, a program may rely on serial execution
       spares_.emplace(system(), data().jobs);
     thread_ = std::thread{[this] {
-      caf::detail::set_thread_name("troupe.timers");
+      name_thread("troupe.timers");
       run_soon(5);
       const hooked_thread hooks{system()};
       timers_.run();

@@ -5,6 +5,7 @@
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/scheduling/hooked_thread.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
 
@@ -37,6 +38,7 @@ public:
 
 private:
   void run() {
+    name_thread("troupe.spare");
     CAF_SET_LOGGER_SYS(&system());
     const hooked_thread hooks{system()};
     auto messages_max = system().scheduler().max_throughput();
@@ -59,7 +61,10 @@ private:
 spare_workers::spare_workers(caf::actor_system& system, run_queue& jobs)
     : system_(system),
       jobs_(jobs),
-      watcher_([this, stopped = stop_.get_future()] { watch(stopped); }) {
+      watcher_([this, stopped = stop_.get_future()] {
+        name_thread("troupe.watch");
+        watch(stopped);
+      }) {
 }
 
 spare_workers::~spare_workers() {

@@ -1,5 +1,6 @@
 #include <troupe/runtime/backup/local_cut.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
@@ -13,6 +14,7 @@ local_cut::local_cut(const local_node& node, std::chrono::milliseconds hold_max)
   releasing_ =
       std::async(std::launch::async,
                  [&node, hold_max, ended = hold_.emplace().get_future()] {
+                   name_thread("troupe.backup");
                    ended.wait_for(hold_max);
                    node.replication().release_commits();
                  });

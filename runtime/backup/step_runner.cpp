@@ -1,5 +1,6 @@
 #include <troupe/runtime/backup/step_runner.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/backup/compaction.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
@@ -112,6 +113,7 @@ proto::StorageReply step_runner::compact(const proto::StorageRequest& request) {
     return reply;
   }
   compaction_ = std::async(std::launch::async, [this, request] {
+    name_thread("troupe.backup");
     if (request.step() == proto::StorageRequest::SNAPSHOT)
       return snapshot_owned(node_);
     purge_files(node_, request);

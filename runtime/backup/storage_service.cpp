@@ -189,8 +189,8 @@ private:
   std::map<std::uint64_t, pending_step> pending_;
   shard_map map_{0}; // for `callers_`, as is the next
   boot_time map_read_at_{};
-  work_queue steps_;
-  work_queue callers_; // routes requests, and waits for cuts
+  work_queue steps_{"troupe.backup"};
+  work_queue callers_{"troupe.backup"}; // routes requests, and waits for cuts
 };
 
 storage_service::storage_service() = default;

@@ -8,6 +8,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 #include <troupe/runtime/support/one_line.hpp>
@@ -59,6 +60,7 @@ engine::engine(client_options options)
 void engine::run() {
   post_flush();
   thread_ = std::thread{[self = shared_from_this()] {
+    name_thread("troupe.client");
     self->thread_id_ = std::this_thread::get_id();
     self->context_.run();
     self->thread_id_ = std::thread::id{};

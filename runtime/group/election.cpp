@@ -5,6 +5,7 @@
 #include <random>
 
 #include <troupe/actors/scheduling/run_soon.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
 #include <troupe/runtime/log/file_system.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
@@ -217,6 +218,7 @@ std::shared_ptr<void> election::watch(watcher told) {
 }
 
 void election::run() {
+  name_thread("troupe.election");
   run_soon();
   auto tick = options_.settings.tick;
   auto ticked = boot_now();

@@ -263,7 +263,8 @@ std::optional<refusal> engine::open_core() {
                                 end_by_itself({group_code::disk, why.what});
                               }});
   if (options_.machine_thread)
-    machine_thread_ = std::make_unique<work_queue>();
+    machine_thread_ =
+        std::make_unique<work_queue>(thread_name{"troupe.machine"});
   publish();
   std::lock_guard guard{mutex_};
   if (stopping_)

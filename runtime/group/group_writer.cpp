@@ -1,3 +1,4 @@
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/group/group_writer.hpp>
 
 #include <algorithm>
@@ -233,6 +234,7 @@ void group_writer::fail(const disk::refusal& why) {
 }
 
 void group_writer::run() {
+  name_thread("troupe.grouplog");
   for (;;) {
     std::deque<job> jobs;
     {

@@ -86,7 +86,7 @@ private:
   bool stopping_ = false;
   bool failed_ = false;
   std::thread thread_;
-  work_queue snapshots_;
+  work_queue snapshots_{"troupe.snapshot"};
 };
 
 /// Makes `into` what the snapshot says.

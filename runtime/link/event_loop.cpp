@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <troupe/actors/scheduling/run_soon.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/link/peer_link.hpp>
 
 namespace troupe::link {
@@ -73,6 +74,7 @@ void event_loop::join() {
 }
 
 void event_loop::run(int me, bool in_charge) {
+  name_thread("troupe.link");
   run_soon(0, time_slice::batch);
   mine = this;
   my_number = me;

@@ -1,3 +1,4 @@
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/link/name_lookup.hpp>
 
 #include <mutex>
@@ -44,7 +45,10 @@ void name_lookup::begin(const host_port& what, const std::string& key) {
     back->post([this, key, x = how(what)] { tell(key, x); });
   };
   try {
-    std::thread{work}.detach();
+    std::thread{[work] {
+      name_thread("troupe.dns");
+      work();
+    }}.detach();
   } catch (const std::system_error& e) { // no thread to be had
     answer no{{e.code().value(), boost::system::system_category()}, {}};
     back_->post([this, key, no] { tell(key, no); });

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/log/segment.hpp>
 
 namespace troupe::disk {
@@ -202,6 +203,7 @@ void segment_supply::fill(std::unique_lock<std::mutex>& lock) {
 }
 
 void segment_supply::run() {
+  name_thread("troupe.prealloc");
   std::unique_lock lock{mutex_};
   for (;;) {
     changed_.wait(lock, [&] { return stopping_ || wanted_ != 0; });

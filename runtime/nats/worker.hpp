@@ -6,6 +6,7 @@
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe::nats {
 
@@ -41,6 +42,7 @@ public:
 
 private:
   void run() {
+    name_thread("troupe.nats");
     constexpr std::chrono::milliseconds each{100};
     auto next = std::chrono::steady_clock::now() + each;
     std::unique_lock guard{mutex_};

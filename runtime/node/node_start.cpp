@@ -2,6 +2,7 @@
 #include <random>
 
 #include <troupe/actors/scheduling/run_soon.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/link/net.hpp>
 #include <troupe/runtime/logger.hpp>
@@ -327,7 +328,10 @@ failure node::impl::open_core() {
   node_.storage.start({*node_.actors, node_.disk->logged(), *node_.links});
   node_.files.add([this] { node_.storage.tick(); });
   node_.saved_time.emplace(node_.data, node_.actors->plane());
-  node_.actors->post([](auto&) { run_soon(5); });
+  node_.actors->post([](auto&) {
+    name_thread("troupe.control");
+    run_soon(5);
+  });
   if (admitted)
     node_.actors->post([all = admitted->members](coordinator_actor& c) {
       for (auto& m : all)

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <stop_token>
 #include <thread>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <utility>
 #include <vector>
 
@@ -42,6 +43,7 @@ public:
 
 private:
   void run(const std::stop_token& end) {
+    name_thread("troupe.reload");
     for (;;) {
       {
         std::unique_lock guard{mutex_};

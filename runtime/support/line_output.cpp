@@ -1,3 +1,4 @@
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/line_output.hpp>
 
 #include <algorithm>
@@ -67,6 +68,7 @@ std::uint64_t line_output::dropped() const {
 }
 
 void line_output::run() {
+  name_thread("troupe.output");
   // Pending for ever in this thread, and nobody's concern.
   sigset_t pipe;
   ::sigemptyset(&pipe);

@@ -5,6 +5,7 @@
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
 
@@ -15,7 +16,11 @@ class work_queue {
 public:
   using job = std::function<void()>;
 
-  work_queue() : thread_([this] { run(); }) {}
+  explicit work_queue(thread_name name)
+      : thread_([this, name] {
+          name_thread(name);
+          run();
+        }) {}
   ~work_queue() { stop(); }
 
   void give(job what) {

@@ -1,3 +1,4 @@
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/trace/span_exporter.hpp>
 
 #include <random>
@@ -88,6 +89,7 @@ bool span_exporter::send(const std::vector<span_record>& batch,
 
 // After a failure it waits for a whole period, however many spans arrive.
 void span_exporter::run(const std::stop_token& stop) {
+  name_thread("troupe.traces");
   bool is_working = true;
   std::unique_lock guard{mutex_};
   while (changed_.wait(guard, stop, [&] { return !queue_.empty(); })) {

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/server/http_server.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/http/server/connection.hpp>
 #include <troupe/runtime/http/server/door.hpp>
 #include <troupe/runtime/http/server/spare_descriptor.hpp>
@@ -88,6 +89,7 @@ public:
 private:
   /// What a handler throws (no memory, as a rule) costs its connection.
   void work() {
+    name_thread("troupe.http");
     for (;;) {
       try {
         while (run_round()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
 #include <troupe/runtime/log/read_retry.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
@@ -115,6 +116,7 @@ void disk_writer::stop() {
 }
 
 void disk_writer::run() {
+  name_thread("troupe.raftlog");
   constexpr auto check_interval = std::chrono::seconds{5};
   // These bound the delay of Raft log writes.
   constexpr std::size_t batch_states_max = 64;

@@ -121,7 +121,7 @@ private:
   callbacks calls_;
   write_clock writes_;
   entry_writer entries_;
-  work_queue reader_; // loads durable partitions that start
+  work_queue reader_{"troupe.load"}; // loads durable partitions that start
   std::mutex mutex_;
   std::condition_variable work_;
   std::deque<job> jobs_;

@@ -6,6 +6,7 @@
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 #include <troupe/runtime/support/disk_space.hpp>
 
@@ -133,6 +134,7 @@ entry_writer::append_now(const std::vector<std::string>& records) {
 }
 
 void entry_writer::run() {
+  name_thread("troupe.log");
   // Owners wait for this thread's acknowledgements, and replace a silent node.
   run_soon(0, time_slice::batch);
   bool gathered = false; // in the previous iteration

@@ -72,7 +72,7 @@ private:
   bool compaction_requested_ = false;
   bool stopping_ = false;
   std::thread thread_;
-  work_queue background_;
+  work_queue background_{"troupe.copy"};
 };
 
 } // namespace troupe

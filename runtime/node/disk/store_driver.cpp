@@ -1,5 +1,6 @@
 #include <troupe/runtime/node/disk/store_driver.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe {
@@ -78,6 +79,7 @@ void store_driver::measure(const storage::log_applier& applier) {
 }
 
 void store_driver::run(replica_storage& log, const std::future<void>& stopped) {
+  name_thread("troupe.store");
   constexpr std::chrono::milliseconds period{100};
   while (stopped.wait_for(period) == std::future_status::timeout) {
     log.tick_store();

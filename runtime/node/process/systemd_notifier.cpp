@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/one_line.hpp>
 
 namespace troupe {
@@ -42,6 +43,7 @@ systemd_notifier::systemd_notifier(std::function<service_state()> read_state)
   auto period = std::clamp<std::chrono::microseconds>(
       watchdog_ > 0s ? watchdog_ / 3 : 1s, 1ms, 1s);
   thread_ = std::jthread{[this, period](const std::stop_token& stop) {
+    name_thread("troupe.systemd");
     for (std::condition_variable_any timer; !stop.stop_requested();) {
       report();
       std::unique_lock guard{mutex_};

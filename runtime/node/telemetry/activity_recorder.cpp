@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/map/reader_region.hpp>
 #include <troupe/runtime/node/telemetry/process_metrics.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
@@ -62,6 +63,7 @@ proto::NodeActivity activity_recorder::read(const proto::ActivityQuery& query) {
 }
 
 void activity_recorder::run(const std::stop_token& stop) {
+  name_thread("troupe.history");
   std::condition_variable_any timer;
   while (!stop.stop_requested()) {
     auto disk =

@@ -5,6 +5,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/link/types.hpp>
 
 namespace troupe {
@@ -139,6 +140,7 @@ void inquiries::receive(node_id from, frame_kind kind,
 }
 
 void inquiries::run() {
+  name_thread("troupe.inquiry");
   std::unique_lock guard{mutex_};
   while (!stopping_ || !rounds_.empty()) {
     auto now = clock::now();

@@ -1,3 +1,4 @@
+#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/store/rocks/rocks_database.hpp>
 
 #include <algorithm>
@@ -201,6 +202,7 @@ void rocks_database::start_reclaiming() {
 }
 
 void rocks_database::reclaim(key_ranges ranges) {
+  name_thread("troupe.reclaim");
   for (auto& [from, until] : ranges) {
     rocksdb::Slice begin{from}, end{until};
     faults_->add(db_->CompactRange(compact_options(), &begin, &end));
@@ -226,6 +228,7 @@ bool rocks_database::has_dense_tombstones(rocksdb::Slice from,
 
 // The deletions may be scattered, or have gone with those of another range.
 void rocks_database::drop_tombstones(const tombstone_ranges::range& in) {
+  name_thread("troupe.reclaim");
   auto began = std::chrono::steady_clock::now();
   rocksdb::Slice first{in.first}, last{in.last};
   if (has_dense_tombstones(first, last))

@@ -37,7 +37,7 @@ struct counting_links final : test::quiet_links {
 };
 
 struct slow_disk final : test::no_rows {
-  work_queue thread;
+  work_queue thread{"disk"};
 
   void append(std::vector<std::string>, std::function<void()> done) override {
     thread.give(std::move(done));

@@ -129,7 +129,9 @@ TEST_CASE("transport: others do not write into what the work left half written",
       b.send(a, text);
   };
   std::uint32_t whole = 0, others = 0; // under a's lock
+  std::atomic<bool> reads{false};
   a.on_each = [&](node_id, lane, std::uint8_t, std::string_view x) {
+    reads.wait(false); // the first write stays half done until others send
     if (x.size() > 1)
       std::this_thread::sleep_for(1ms); // room comes little by little
     std::lock_guard guard{a.mutex};
@@ -141,7 +143,9 @@ TEST_CASE("transport: others do not write into what the work left half written",
   REQUIRE(a.wait_connected(b));
   REQUIRE(b.wait_connected(a));
   a.send(b, "work");
-  REQUIRE(b.wait([&] { return w.ended == 1; }));
+  CHECK(b.wait([&] { return w.ended == 1; }));
+  reads = true;
+  reads.notify_all();
   for (std::uint32_t i = 0; i < small; ++i) {
     b.send(a, "o");
     std::this_thread::sleep_for(250us); // longer than others wait for the work
