@@ -18,8 +18,9 @@ namespace troupe::entities {
 /// Threads: any.
 class effect_pool {
 public:
-  explicit effect_pool(std::size_t threads_max)
-      : turns_(std::max<std::size_t>(threads_max, 1)) {}
+  explicit effect_pool(std::size_t threads_max,
+                       thread_name name = "troupe.effect")
+      : name_(name), turns_(std::max<std::size_t>(threads_max, 1)) {}
 
   /// Drops the waiting tasks, and waits for the running ones.
   ~effect_pool() {
@@ -49,7 +50,7 @@ private:
   }
 
   void run() {
-    name_thread("troupe.effect");
+    name_thread(name_);
     signal_stack stack;
     std::unique_lock guard{mutex_};
     for (;;) {
@@ -67,6 +68,7 @@ private:
     }
   }
 
+  const thread_name name_;
   std::mutex mutex_;
   std::condition_variable changed_;
   effect_turns<std::function<void()>> turns_;

@@ -5,6 +5,9 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/actors/scheduling/job_batch.hpp>
+#include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
@@ -27,15 +30,21 @@ std::string run_id_of(const data_plane& plane) {
 }
 
 entity_client::entity_client(caf::actor_system& system, data_plane& plane,
-                             partition_requester& requester)
+                             partition_requester& requester, bool is_simulated)
     : plane_(plane),
       requester_(requester),
+      is_simulated_(is_simulated),
       loop_(system, [this](auto id, auto& reply) { on_reply(id, reply); }) {
 }
 
 key_layout entity_client::layout_of(std::string_view region) {
   auto* found = plane_.find(region);
   return found ? found->layout() : key_layout{0, 0};
+}
+
+bool entity_client::is_durable(std::string_view region) {
+  auto* found = plane_.find(region);
+  return found && found->durable;
 }
 
 node_id entity_client::owner_of(std::string_view region,
@@ -66,7 +75,11 @@ failure entity_client::check_running() {
     return {};
   if (!plane_.is_attached())
     return {errc::wrong_state, "the calling node is not started", {}};
-  dispatcher_.emplace(run_id_of(plane_), static_cast<directory&>(*this));
+  wave_config waves;
+  if (!is_simulated_) // a simulation must not depend on its machine
+    waves = {plane_.cfg().settings.call_delay_max, usable_processors()};
+  dispatcher_.emplace(run_id_of(plane_), static_cast<directory&>(*this),
+                      batch_bytes_max, waves);
   return {};
 }
 
@@ -164,17 +177,31 @@ void entity_client::send(const outbox_link_ptr& source,
 
 // -- batches ------------------------------------------------------------------
 
+std::optional<boot_time> entity_client::time_to_flush() {
+  if (!dispatcher_->has_batches())
+    return std::nullopt;
+  auto now = plane_.now();
+  return std::max(dispatcher_->batches_due(now), now) - now;
+}
+
 // The flush queues behind the replies that have arrived, so that the calls of
 // their callbacks share batches.
 void entity_client::schedule(lock guard, bool may_flush) {
   if (stopped_)
     return;
-  bool flushes = may_flush && dispatcher_->has_batches()
-                 && !std::exchange(flush_posted_, true);
+  auto delay = may_flush && !flush_posted_ ? time_to_flush() : std::nullopt;
+  bool flushes = delay == boot_time{} && !std::exchange(flush_posted_, true);
+  bool waits = delay > boot_time{} && !std::exchange(awaits_wave_, true);
   bool ticks = !dispatcher_->is_idle() && !std::exchange(tick_posted_, true);
   guard.unlock();
   if (flushes)
     loop_.post([this] { flush(); });
+  if (waits)
+    loop_.after(*delay, [this] {
+      lock later{mutex_};
+      awaits_wave_ = false;
+      schedule(std::move(later));
+    });
   if (ticks)
     loop_.after(tick_period, [this] { tick(); });
 }
@@ -184,15 +211,21 @@ void entity_client::flush() {
   flush_posted_ = false;
   if (stopped_ || !dispatcher_)
     return;
+  if (time_to_flush() != boot_time{})
+    return schedule(std::move(guard));
   auto batches = dispatcher_->take_batches(now_of(plane_));
   schedule(std::move(guard));
+  job_batch local_partitions{plane_.system(), 0};
+  after_messages::burst frames;
+  auto* context = loop_.context() ? loop_.context() : &local_partitions;
   if (auto sender = loop_.address())
     for (auto& batch : batches)
-      transmit(batch, sender);
+      transmit(batch, sender, context);
 }
 
 void entity_client::transmit(dispatcher::batch& batch,
-                             const caf::strong_actor_ptr& sender) {
+                             const caf::strong_actor_ptr& sender,
+                             caf::execution_unit* context) {
   auto* region = plane_.find(batch.region);
   if (region && region->deleted)
     return loop_.post([this, name = batch.region] { discard(name); });
@@ -203,7 +236,7 @@ void entity_client::transmit(dispatcher::batch& batch,
         caf::make_mailbox_element(sender, caf::make_message_id(batch.id), {},
                                   std::string{}, batch_version,
                                   std::move(batch.bytes)),
-        loop_.context(), {}, overload::is_kept);
+        context, {}, overload::is_kept);
   if (code != errc::none) {
     lock guard{mutex_};
     dispatcher_->failed(now_of(plane_), batch.id, code,

@@ -31,7 +31,7 @@ class entity_client final : public procedure_environment,
                             private dispatcher::directory {
 public:
   entity_client(caf::actor_system& system, data_plane& plane,
-                partition_requester& requester);
+                partition_requester& requester, bool is_simulated);
 
   errc submit(call&& request, unsigned depth) override;
   /// Completes a call without sending it, and returns the code.
@@ -56,6 +56,7 @@ public:
   }
 
 private:
+  bool is_durable(std::string_view region) override;
   node_id owner_of(std::string_view region, partition_id partition) override;
   void ask(std::string_view region, partition_id partition,
            std::uint8_t version, std::string bytes, completion done) override;
@@ -75,8 +76,10 @@ private:
   void measure(const finished_call& finished, region_meter& meter);
   void measure_procedure(const call& request, errc code, boot_time began);
   failure add_procedure(call& request, unsigned depth);
+  std::optional<boot_time> time_to_flush();
   void schedule(lock guard, bool may_flush = true);
-  void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender);
+  void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender,
+                caf::execution_unit* context);
   void discard(std::string_view region);
   void tick();
   void on_reply(std::uint64_t id, caf::type_erased_tuple& reply);
@@ -88,6 +91,7 @@ private:
 
   data_plane& plane_;
   partition_requester& requester_;
+  const bool is_simulated_;
   mistake_list mistakes_;
   result_waiter results_{*this};
   std::mutex mutex_;                     // guards the rest, but for `loop_`
@@ -97,6 +101,7 @@ private:
   std::size_t deferred_calls_ = 0;
   std::size_t procedure_bytes_ = 0;
   bool flush_posted_ = false;
+  bool awaits_wave_ = false; // a delayed flush is posted
   bool tick_posted_ = false;
   std::atomic<bool> stopped_{false};
   event_loop loop_;

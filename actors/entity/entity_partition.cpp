@@ -80,6 +80,8 @@ public:
                const std::string& bytes) -> caf::result<caf::message> {
           if (version == gather_version)
             return gather(bytes);
+          if (version == batch_version && awaits_records(bytes))
+            return caf::delegated<caf::message>{};
           if (version != watch_version && version != results_version)
             return step([&] { return run_batch(version, bytes); });
           polls_.emplace(++last_poll_, make_response_promise());
@@ -92,6 +94,11 @@ public:
         [this](caf::ok_atom, std::uint64_t ticket, const caf::message& page) {
           if (auto found = queries_.extract(ticket))
             found.mapped().deliver(page);
+        },
+        [this](caf::ok_atom, std::uint64_t ticket, const std::string& batch) {
+          if (auto found = queries_.extract(ticket))
+            found.mapped().deliver(
+                step([&] { return run_batch(batch_version, batch); }));
         },
         [this](caf::tick_atom, std::int64_t at) {
           if (at != wake_at_.count())
@@ -263,6 +270,24 @@ private:
                              : caf::make_message(make_error(page.code, bytes)));
         });
     return caf::delegated<caf::message>{};
+  }
+
+  // Other batches may overtake this one, as they could on the network.
+  bool awaits_records(const std::string& batch) {
+    constexpr std::size_t waiting_max = 256;
+    if (!records_ || !runtime_.records().reads_slowly() || runtime_.is_simulated
+        || !host_ || is_moving() || queries_.size() >= waiting_max)
+      return false;
+    auto missing = host_->uncached_records(batch);
+    if (missing.empty())
+      return false;
+    queries_.emplace(++last_poll_, make_response_promise());
+    runtime_.reader().start(
+        runtime_.records(), key(), missing,
+        [self = caf::actor_cast<caf::actor>(this), ticket = last_poll_, batch] {
+          caf::anon_send(self, caf::ok_atom::value, ticket, batch);
+        });
+    return true;
   }
 
   void set_backlogged(bool value) {
@@ -507,7 +532,7 @@ private:
   std::optional<host> host_;            // none after the actor has ended
   std::optional<outbox_driver> outbox_; // of the current epoch
   std::map<std::uint64_t, caf::response_promise> polls_;   // by ticket
-  std::map<std::uint64_t, caf::response_promise> queries_; // likewise
+  std::map<std::uint64_t, caf::response_promise> queries_; // and batches
   std::uint64_t last_poll_ = 0;
   std::size_t mirror_count_ = 0;
   proto::EntityWrites event_;

@@ -7,7 +7,6 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_gateway.hpp>
 #include <troupe/actors/entity/entity_partition.hpp>
-#include <troupe/actors/entity/relayed_batch.hpp>
 #include <troupe/actors/member/member.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/handling.hpp>
@@ -64,7 +63,7 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
       system_(system),
       plane_(plane),
       requester_(system, plane),
-      client_(system, plane, requester_),
+      client_(system, plane, requester_, is_simulated),
       watches_(plane, requester_),
       jobs_(system, plane, client_.loop(), *this, kind == threads::real) {
 }
@@ -181,7 +180,6 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
 void entity_runtime::run_batch(const entity_type& type, partition_id partition,
                                std::string batch, bool takes_deferred,
                                completion done) {
-  done = observe_relayed_batch(plane_, type, batch, std::move(done));
   if (!takes_deferred)
     done = [this, &type, batch, done = std::move(done)](const outcome& result) {
       if (result.code != errc::none
@@ -285,6 +283,7 @@ entity_backlog entity_runtime::backlog() {
 
 void entity_runtime::stop() {
   jobs_.stop();
+  reader_.stop();
   client_.stop();
   watches_.stop();
   requester_.stop();

@@ -9,6 +9,7 @@
 #include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/entity/find_service.hpp>
 #include <troupe/actors/entity/job_runner.hpp>
+#include <troupe/actors/entity/read_ahead.hpp>
 #include <troupe/actors/entity/watch_service.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
@@ -54,6 +55,7 @@ public:
 
   record_provider& records() { return *records_; }
   cache_budget& budget() { return budget_.value(); }
+  read_ahead& reader() { return reader_; }
   find_service& finds() { return finds_; }
   void add_link(const outbox_link_ptr& link);
   /// Sends committed outbox entries.
@@ -91,6 +93,7 @@ private:
   job_runner jobs_;
   std::shared_ptr<record_provider> records_;
   std::optional<cache_budget> budget_;
+  read_ahead reader_;
   std::mutex mutex_; // guards the rest
   text_map<const entity_type*> types_;
   std::vector<caf::strong_actor_ptr> gateways_;

@@ -32,7 +32,9 @@ public:
     if (!is_simple_type(type, depth) || !take('{'))
       return false;
     std::uint64_t seen = 0;
-    for (; !take('}'); take(',')) {
+    for (bool is_first = true; !take('}'); is_first = false) {
+      if (!is_first && !take(','))
+        return false;
       std::string_view name;
       auto* field =
           take_text(name) && take(':') ? find_field(type, name) : nullptr;
@@ -42,6 +44,25 @@ public:
       seen |= bit;
     }
     return true;
+  }
+
+  bool is_at_end() {
+    skip_space();
+    return rest_.empty();
+  }
+
+  std::optional<simple_envelope> read_envelope() {
+    simple_envelope out;
+    std::string_view first, second;
+    if (!take('{') || !take_text(first) || !take(':') || !take_text(out.type)
+        || !take(',') || !take_text(second) || !take(':') || first != "type"
+        || second != "message")
+      return std::nullopt;
+    auto end = rest_.find_last_not_of(" \t\r\n");
+    if (end == std::string_view::npos || rest_[end] != '}')
+      return std::nullopt;
+    out.message = rest_.substr(0, end);
+    return out;
   }
 
 private:
@@ -82,8 +103,8 @@ private:
       return read_value(to, field, depth);
     if (field.is_map() || !take('['))
       return false;
-    for (; !take(']'); take(','))
-      if (!read_value(to, field, depth))
+    for (bool is_first = true; !take(']'); is_first = false)
+      if ((!is_first && !take(',')) || !read_value(to, field, depth))
         return false;
     return true;
   }
@@ -94,6 +115,9 @@ private:
     auto word = take_word();
     if (word.size() > 2 && word.front() == '"' && word.back() == '"')
       word = word.substr(1, word.size() - 2);
+    if (auto digits = word.substr(word.starts_with('-') ? 1 : 0);
+        digits.size() > 1 && digits[0] == '0')
+      return false;
     T value{};
     auto [end, error] =
         std::from_chars(word.data(), word.data() + word.size(), value);
@@ -267,7 +291,12 @@ bool is_plain_text(std::string_view text) {
 }
 
 bool read_simple_json(std::string_view text, Message& to) {
-  return simple_reader{text}.read_message(to, 0);
+  simple_reader in{text};
+  return in.read_message(to, 0) && in.is_at_end();
+}
+
+std::optional<simple_envelope> read_simple_envelope(std::string_view text) {
+  return simple_reader{text}.read_envelope();
 }
 
 bool write_simple_json(const Message& message, std::string& to) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -9,12 +10,20 @@
 /// than the converter of protobuf 3.21. It covers integers, booleans, enums,
 /// plain ASCII strings, and messages and lists of these.
 ///
-/// Both functions return false for anything else, including all invalid input.
+/// The functions fail for anything else, including all invalid input.
 /// The caller then uses protobuf's converter, which defines the result.
 namespace troupe {
 
-/// The text is valid JSON. After a failure, `to` is in no particular state.
+/// After a failure, `to` is in no particular state.
 bool read_simple_json(std::string_view text, google::protobuf::Message& to);
+
+struct simple_envelope {
+  std::string_view type, message;
+};
+
+/// Splits `{"type":"...","message":...}`. The text is valid only if
+/// `read_simple_json` then accepts the message.
+std::optional<simple_envelope> read_simple_envelope(std::string_view text);
 
 /// Appends the message, with the fields that have their default values.
 bool write_simple_json(const google::protobuf::Message& message,

@@ -91,11 +91,11 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
   else if (is_of_events(what))
     replication_->receive(peer, what, payload);
   else
-    plane_->receive(peer, sessions_[peer], what, payload, ctx);
+    plane_->receive(peer, sessions_.of(peer), what, payload, ctx);
 }
 
 void member::on_connected(const link::identity& peer) {
-  sessions_[peer.node] = peer.incarnation;
+  sessions_.set(peer.node, peer.incarnation);
   plane_->streams().connected(peer.node, peer.incarnation);
   replication_->connected(peer.node);
   post([id = peer.node, start = peer.incarnation](coordinator_actor& self) {

@@ -16,6 +16,7 @@
 
 #include <troupe/actors/coordinator/coordinator_actor.hpp>
 #include <troupe/actors/member/entity_service.hpp>
+#include <troupe/actors/member/session_table.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 
 namespace troupe {
@@ -127,7 +128,7 @@ private:
   /// Guarded too. The links are open while `start` replays the log, and peers
   /// send some frames, such as a partition's state, only once.
   std::optional<std::vector<caf::message>> early_mail_;
-  std::map<node_id, incarnation> sessions_; // the links' thread
+  session_table sessions_;
 };
 
 } // namespace troupe

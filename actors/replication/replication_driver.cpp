@@ -7,6 +7,7 @@
 #include <caf/send.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
@@ -117,7 +118,8 @@ void replication_driver::apply_inbox() {
 void replication_driver::append(caf::actor_control_block* actor,
                                 log_client* client, const log_record& entry) {
   if (std::lock_guard guard{inbox_.mutex};
-      is_disk_busy_ && !is_stopped_ && inbox_.entries.add(actor, client, entry))
+      !is_stopped_ && (is_disk_busy_ || awaits_pass())
+      && inbox_.entries.add(actor, client, entry))
     return;
   auto guard = acquire();
   apply_batch({actor, client}, {entry.key,
@@ -125,6 +127,22 @@ void replication_driver::append(caf::actor_control_block* actor,
                                 {entry.previous_epoch, entry.index - 1},
                                 {&entry.body, 1}});
   perform(std::move(guard));
+}
+
+// The entries of one thread's consecutive messages share a write. If a handler
+// takes long, the log's thread starts that write.
+bool replication_driver::awaits_pass() {
+  auto write = [](void* driver) {
+    auto& self = *static_cast<replication_driver*>(driver);
+    if (!self.is_disk_busy_)
+      self.perform(self.acquire());
+  };
+  if (!after_messages::are_handled()
+      || (inbox_.entries.empty()
+          && !deps_.log.call_soon(std::bind_front(write, this))))
+    return false;
+  after_messages::call_once(write, this);
+  return true;
 }
 
 void replication_driver::apply_entries(entry_buffer& entries) {

@@ -108,6 +108,7 @@ private:
   template <class F>
   void apply_or_post(F input);
   void apply_inbox();
+  bool awaits_pass();
   void apply_entries(entry_buffer& entries);
   void apply_batch(log_client_ptr owner, const entry_batch& batch);
   void apply_frame(node_id from, frame_kind kind, std::string_view bytes);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -23,6 +24,13 @@ public:
     return true;
   }
 
+  /// As `call`, unless it is due already. `with` outlives the thread's work.
+  static void call_once(task what, void* with) {
+    if (std::ranges::none_of(
+            due_, [&](auto& one) { return one.second.get() == with; }))
+      call(what, {std::shared_ptr<void>{}, with});
+  }
+
   /// The thread handles messages from now on, and says when it is through.
   static void begin() { handles_ = true; }
   static bool are_handled() { return handles_; }
@@ -39,7 +47,32 @@ public:
     handles_ = false;
   }
 
+  /// A scope without handlers. What it sends to one node leaves in one write,
+  /// at its end.
+  class burst {
+  public:
+    burst()
+        : was_handling_(std::exchange(handles_, true)),
+          was_in_burst_(std::exchange(in_burst_, true)) {}
+    burst(const burst&) = delete;
+    burst& operator=(const burst&) = delete;
+
+    ~burst() {
+      in_burst_ = was_in_burst_;
+      if (!was_in_burst_)
+        through();
+      handles_ = was_handling_;
+    }
+
+  private:
+    bool was_handling_;
+    bool was_in_burst_;
+  };
+
+  static bool in_burst() { return in_burst_; }
+
 private:
+  static inline thread_local bool in_burst_ = false;
   static inline thread_local bool handles_ = false;
   static inline thread_local std::vector<std::pair<task, std::shared_ptr<void>>>
       due_;

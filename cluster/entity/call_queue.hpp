@@ -13,6 +13,7 @@ namespace troupe::entities {
 class call_queue {
 public:
   bool empty() const { return size_ == 0; }
+  std::size_t size() const { return size_; }
   /// Other keys are holding up the channel.
   bool is_bystander(std::string_view key) const {
     return !busy_.empty() && !busy_.contains(key);

@@ -50,6 +50,8 @@ public:
   std::deque<queued_item_ptr> take_all();
 
   bool empty() const { return items_.empty() && waiting_.empty(); }
+  std::size_t size() const { return items_.size() + waiting_.size(); }
+  std::size_t items_in_flight() const { return in_flight_; }
   /// A key that fills the channel leaves some room for the others.
   bool has_room(const call& request) const {
     auto bytes = call_bytes_ + request.bytes();

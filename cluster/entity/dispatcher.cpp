@@ -6,10 +6,11 @@
 namespace troupe::entities {
 
 dispatcher::dispatcher(std::string client, directory& regions,
-                       std::size_t batch_bytes)
+                       std::size_t batch_bytes, wave_config waves)
     : client_(std::move(client)),
       directory_(regions),
-      batch_bytes_(batch_bytes) {
+      batch_bytes_(batch_bytes),
+      waves_(waves) {
 }
 
 // Messages to an unknown region wait in a single channel until it is known.
@@ -25,7 +26,7 @@ auto dispatcher::region_of(std::string_view name) -> region_entry& {
 
 auto dispatcher::route_of(region_entry& region, const call& request,
                           const outgoing* message) -> route& {
-  auto& [layout, calls, messages, transfers] = region.second;
+  auto& [layout, is_durable, calls, messages, transfers] = region.second;
   if (message && message->to.kind == target_kind::child) {
     auto& found = transfers[message->to.partition];
     if (!found)
@@ -42,6 +43,7 @@ auto dispatcher::route_of(region_entry& region, const call& request,
   if (!found)
     found.reset(new route{
         region.first, p, layout.modulus_of(p), {last_order_, batch_bytes_}});
+  found->is_paced = is_durable;
   return *found;
 }
 
@@ -62,10 +64,22 @@ void dispatcher::regroup(region_entry& region, key_layout next) {
 void dispatcher::push(route& to, queued_item_ptr item) {
   bool was_ready = to.queue.can_send();
   to.queue.push(std::move(item));
-  if (!was_ready && to.queue.can_send())
-    ready_.push_back(&to);
+  if (was_ready)
+    waves_.became_ready(1);
+  else
+    add_ready(to);
   if (!std::exchange(to.is_active, true))
     active_.push_back(&to);
+}
+
+void dispatcher::add_ready(route& to) {
+  if (!to.queue.can_send())
+    return;
+  ready_.push_back(&to);
+  if (to.is_paced)
+    waves_.became_ready(to.queue.size());
+  else
+    waves_.hurry();
 }
 
 failure dispatcher::add_call(moment now, call& request) {
@@ -102,6 +116,8 @@ void dispatcher::add_message(std::shared_ptr<message_source> source,
 auto dispatcher::take_batches(moment now) -> std::vector<batch> {
   std::vector<batch> batches;
   batches.reserve(ready_.size());
+  auto first_batch = last_batch_ + 1;
+  std::size_t paced_items = 0;
   for (auto* to : ready_) {
     if (!to->queue.can_send())
       continue;
@@ -110,17 +126,23 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
     if (bytes.empty())
       continue;
     to->batch_id = ++last_batch_;
-    in_flight_.emplace_hint(in_flight_.end(), to->batch_id, to);
+    auto items = to->is_paced ? to->queue.items_in_flight() : 0;
+    in_flight_.emplace_hint(in_flight_.end(), to->batch_id, flight{to, items});
+    paced_items += items;
     batches.push_back(
         {to->batch_id, to->region, to->partition, std::move(bytes)});
   }
   ready_.clear();
+  waves_.sent(now.steady, first_batch, paced_items);
   return batches;
 }
 
 auto dispatcher::take_flight(std::uint64_t id) -> route* {
   auto found = in_flight_.extract(id);
-  return found ? found.mapped() : nullptr;
+  if (!found)
+    return nullptr;
+  waves_.ended(id, found.mapped().paced_items);
+  return found.mapped().to;
 }
 
 void dispatcher::release(const finished_calls& calls) {
@@ -133,8 +155,8 @@ finished_calls dispatcher::answered(moment now, std::uint64_t id,
   finished_calls out;
   if (auto* to = take_flight(id)) {
     to->queue.answered(now.steady, reply, out);
-    if (to->queue.can_send())
-      ready_.push_back(to);
+    waves_.answered(now.steady);
+    add_ready(*to);
   }
   release(out);
   return out;
@@ -147,17 +169,22 @@ void dispatcher::failed(moment now, std::uint64_t id, errc code,
 }
 
 finished_calls dispatcher::tick(moment now) {
-  for (auto& region : regions_)
+  for (auto& region : regions_) {
+    region.second.is_durable = directory_.is_durable(region.first);
     if (auto next = directory_.layout_of(region.first);
         next.count > 0 && next != region.second.layout)
       regroup(region, next);
+  }
   finished_calls out;
   for (auto* to : active_) {
+    bool was_ready = to->queue.can_send();
     to->queue.tick(now.steady, out);
     if (!to->queue.awaits_reply())
-      in_flight_.erase(to->batch_id);
-    if (to->queue.can_send())
+      take_flight(to->batch_id);
+    if (was_ready)
       ready_.push_back(to);
+    else
+      add_ready(*to);
     to->is_active = !to->queue.empty();
   }
   std::erase_if(active_, [](route* to) { return !to->is_active; });
@@ -178,7 +205,7 @@ dispatcher::take_routes(region_entry& region,
   auto take = [&](std::unique_ptr<route>& to) {
     if (!to || !which(*to))
       return;
-    in_flight_.erase(to->batch_id);
+    take_flight(to->batch_id);
     for (auto& item : to->queue.take_all())
       items.push_back(std::move(item));
     to.reset();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/channel.hpp>
+#include <troupe/cluster/entity/wave_pacer.hpp>
 
 namespace troupe::entities {
 
@@ -26,6 +27,7 @@ public:
     virtual ~directory() = default;
     /// Its count is 0 if the region is unknown.
     virtual key_layout layout_of(std::string_view region) = 0;
+    virtual bool is_durable(std::string_view /*region*/) { return false; }
   };
 
   struct batch {
@@ -38,7 +40,7 @@ public:
   /// `client` must differ from the id of every other dispatcher, past or
   /// present.
   dispatcher(std::string client, directory& regions,
-             std::size_t batch_bytes = batch_bytes_max);
+             std::size_t batch_bytes = batch_bytes_max, wave_config waves = {});
   dispatcher(const dispatcher&) = delete;
   dispatcher& operator=(const dispatcher&) = delete;
 
@@ -47,6 +49,8 @@ public:
   void add_message(std::shared_ptr<message_source> source, outgoing_ptr entry);
 
   bool has_batches() const { return !ready_.empty(); }
+  /// When `take_batches` is best called, if it `has_batches`.
+  channel::time batches_due(channel::time now) { return waves_.due(now); }
   std::vector<batch> take_batches(moment now);
   /// Replies to a batch that has timed out are ignored.
   finished_calls answered(moment now, std::uint64_t id, std::string_view reply);
@@ -78,9 +82,16 @@ private:
     channel queue;
     std::uint64_t batch_id = 0;
     bool is_active = false; // it is in `active_`
+    bool is_paced = false;
   };
+  struct flight {
+    route* to;
+    std::size_t paced_items;
+  };
+
   struct region_routes {
     key_layout layout;
+    bool is_durable = false;                     // as of the last tick
     std::vector<std::unique_ptr<route>> calls{}; // by partition
     std::vector<std::unique_ptr<route>> messages{};
     /// By child. A child refuses its ordinary channel until it has all
@@ -94,6 +105,7 @@ private:
                   const outgoing* message);
   void regroup(region_entry& region, key_layout next);
   void push(route& to, queued_item_ptr item);
+  void add_ready(route& to);
   route* take_flight(std::uint64_t id);
   std::vector<queued_item_ptr>
   take_routes(region_entry& region, const std::function<bool(route&)>& which);
@@ -107,8 +119,9 @@ private:
   std::size_t batch_bytes_;
   text_map<region_routes> regions_;
   std::vector<route*> ready_;
+  wave_pacer waves_;
   std::vector<route*> active_;
-  std::map<std::uint64_t, route*> in_flight_;
+  std::map<std::uint64_t, flight> in_flight_;
   std::uint64_t last_order_ = 0;
   std::uint64_t last_batch_ = 0;
   std::size_t call_bytes_ = 0;

@@ -154,6 +154,27 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
   return {};
 }
 
+std::set<record_name> host::uncached_records(std::string_view batch) {
+  constexpr std::size_t records_max = 1024;
+  std::set<record_name> missing;
+  batch_header header;
+  if (!header.read(batch) || header.modulus == 0)
+    return missing;
+  data_.clients().cursors.add_if_uncached(header.client, missing);
+  for (batch_item item; missing.size() < records_max && item.read(batch);) {
+    data_.states().add_if_uncached(item.key, missing);
+    if (data_.timers().schedule.count > 0)
+      data_.timers().names.add_if_uncached(item.key, missing);
+    if (item.idempotency_key.empty())
+      continue;
+    auto id = reply_table::id_of(item);
+    data_.recorded().replies.add_if_uncached(id, missing);
+    data_.recorded().usage.add_if_uncached(id.substr(0, ordered_number_bytes),
+                                           missing);
+  }
+  return missing;
+}
+
 failure host::run_query(std::string_view request, std::string& reply) {
   return read_index(data_, {config_.partition, splitter_.modulus()}, request,
                     reply);

@@ -61,6 +61,9 @@ public:
   /// Completes the step's writes.
   void end_step() { splitter_.flush(); }
 
+  /// The states, recorded replies, lists of timers and cursor that `run_batch`
+  /// would probably read from the source.
+  std::set<record_name> uncached_records(std::string_view batch);
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
   /// Answers an IndexQuery.

@@ -138,14 +138,16 @@ void paged_table::replay(std::string_view key, record_value value) {
   if (value)
     gaps_.fill(key);
   if (!value && !context_.source)
-    cache_.erase(key);
+    uncache(key);
   else
     remember(key, value).changed_in = context_.next_entry;
 }
 
 auto paged_table::remember(std::string_view key, record_value value)
     -> record& {
+  auto before = cache_bytes();
   auto& cached = cache_.put(key, value.value_or(""));
+  context_.cache_bytes += cache_bytes() - before;
   absent_ -= cached.is_absent;
   cached.is_absent = !value;
   absent_ += cached.is_absent;
@@ -162,7 +164,13 @@ std::size_t paged_table::cache_bytes() const {
 void paged_table::forget(record& cached) {
   absent_ -= cached.is_absent;
   is_complete_ = is_complete_ && cached.is_absent;
-  cache_.erase(cached.first);
+  uncache(cached.first);
+}
+
+void paged_table::uncache(std::string_view key) {
+  auto before = cache_bytes();
+  cache_.erase(key);
+  context_.cache_bytes -= before - cache_bytes();
 }
 
 void paged_table::evict(std::size_t bytes) {
@@ -188,6 +196,7 @@ void paged_table::applied() {
   unevictable_bytes_ = 0;
   if (!drop_from_ && 2 * absent_ > cache_.size())
     drop_from_.emplace();
+  context_.drops_absent = context_.drops_absent || drop_from_;
 }
 
 void paged_table::drop_absent() {
@@ -201,6 +210,7 @@ void paged_table::drop_absent() {
       forget(candidate);
   if (next != cached.end())
     drop_from_ = next->first;
+  context_.drops_absent = context_.drops_absent || drop_from_;
 }
 
 } // namespace troupe::entities

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <set>
 #include <string>
 
 #include <troupe/cluster/entity/empty_ranges.hpp>
@@ -39,6 +40,8 @@ struct table_context {
   bool has_queues = false;
   std::uint64_t insertions = 0; // of paged records but clients' cursors
   state_census census{};        // stored in `table::meta`
+  std::size_t cache_bytes = 0;  // of all paged tables
+  bool drops_absent = false;    // some table has work for `drop_absent`
 };
 
 /// An ordered table in the node's store, seen through a cache. A changed or
@@ -58,6 +61,11 @@ public:
   }
 
   record_value find(std::string_view key);
+  /// Adds the record if `find` would read it from the source.
+  void add_if_uncached(std::string_view key, std::set<record_name>& to) {
+    if (!is_complete_ && !cache_.find(key))
+      to.insert({letter_, std::string{key}});
+  }
   /// As `record_source::scan`. The visitor must not use this table.
   void scan(std::string_view from, std::string_view until,
             const record_visitor& visit, scan_order order = {});
@@ -99,6 +107,7 @@ private:
                   std::size_t& skipped);
   record& remember(std::string_view key, record_value value);
   void forget(record& cached);
+  void uncache(std::string_view key);
   bool is_clean(const record& cached) const {
     return cached.changed_in <= context_.applied_entry;
   }

@@ -21,6 +21,13 @@ using record_visitor = std::function<bool(std::string_view, std::string_view)>;
 
 enum class scan_order : std::uint8_t { ascending, descending };
 
+struct record_name {
+  table in;
+  std::string key;
+
+  friend auto operator<=>(const record_name&, const record_name&) = default;
+};
+
 /// One partition in the node's store, which has committed log entries only.
 /// Reads block, and throw `storage_error`.
 class record_source {
@@ -48,6 +55,8 @@ public:
   virtual bool is_stalled(std::chrono::nanoseconds now) const = 0;
   /// A cache is full of changes that the store does not have yet.
   virtual void request_apply() = 0;
+  /// Recent reads took so long that other threads should wait for them.
+  virtual bool reads_slowly() const = 0;
 };
 
 } // namespace troupe::entities

@@ -29,8 +29,9 @@ void store::count_page() {
 // Only an entry of this owner proves that the source has this owner's history.
 void store::begin_entry(replication::entry_id next) {
   context_.next_entry = next.index;
-  for (auto* one : paged_)
-    one->drop_absent();
+  if (std::exchange(context_.drops_absent, false))
+    for (auto* one : paged_)
+      one->drop_absent();
   auto applied = context_.source->applied();
   if (applied.epoch != next.epoch || applied.index <= context_.applied_entry)
     return;
@@ -38,13 +39,6 @@ void store::begin_entry(replication::entry_id next) {
   context_.applied_entry = applied.index;
   for (auto* one : paged_)
     one->applied();
-}
-
-std::size_t store::cache_bytes() const {
-  std::size_t sum = 0;
-  for (auto* one : paged_)
-    sum += one->cache_bytes();
-  return sum;
 }
 
 bool store::evict(std::size_t bytes) {

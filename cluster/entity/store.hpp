@@ -67,7 +67,7 @@ public:
     if (context_.read_error)
       std::rethrow_exception(context_.read_error);
   }
-  std::size_t cache_bytes() const;
+  std::size_t cache_bytes() const { return context_.cache_bytes; }
   /// Frees about this many bytes. Returns false if most of them are changes
   /// that the source does not have yet.
   bool evict(std::size_t bytes);

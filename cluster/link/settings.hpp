@@ -53,6 +53,9 @@ struct settings {
   std::size_t introductions_max = 64; // at a time, each way
   std::size_t handshakes_max = 256;   // connections that are nobody's yet
 
+  // With more than one, they only read, and another thread does the rest.
+  std::size_t threads = 1;
+
   protocol_range protocol;
   std::uint64_t seed = 0; // of the jitter
 };

@@ -40,7 +40,9 @@ public:
 /// What a transport tells its owner.
 ///
 /// Threads: all functions are called one at a time, on the transport's own
-///          thread. They may call the transport, but must not block.
+///          thread. They may call the transport, but must not block. With
+///          several `settings::threads`, `on_frame` and `on_pause` also run on
+///          those, at the same time as calls that concern other peers.
 class transport_handler {
 public:
   virtual ~transport_handler() = default;

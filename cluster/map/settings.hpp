@@ -121,6 +121,13 @@ struct cluster_settings {
   bool await_restore = false;
   /// `health` reports a problem if the last backup is older. 0: never.
   std::chrono::milliseconds backup_age_max{0};
+  /// Threads that serve HTTP and clients, and that read from other nodes.
+  /// 0: one for every two processors, and one for every four.
+  std::size_t http_threads = 0;
+  std::size_t link_threads = 0;
+  /// Calls to durable entities wait at most so long for concurrent ones, with
+  /// which they then share frames and disk writes.
+  std::chrono::milliseconds call_delay_max{4};
 };
 
 /// The same, with a shorter heartbeat where the usual one does not fit the

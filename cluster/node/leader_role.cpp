@@ -242,11 +242,11 @@ void leader_role::change_members(boot_time now) {
                                    node_.planner.is_settled(now),
                                    node_.planner.expected_back(now, node_.map));
   node_.raft.pursue(change);
-  if (change)
-    return;
   next_members_ = now
                   + (node_.map.nodes().size() + node_.map.regions().size()) / 64
                         * std::chrono::milliseconds{1};
+  if (change)
+    return;
   // A transfer blocks proposals, so it is rare and needs all voters.
   auto in_reach = [&](node_id id) {
     return id == node_.self() || caught_up.contains(id);

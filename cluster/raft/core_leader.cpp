@@ -33,11 +33,25 @@ void core::impl::tick_leader() {
   }
 }
 
+bool core::impl::has_many_learners() const {
+  return cfg_.eager_learners_max > 0
+         && members_.conf().learners.size() > cfg_.eager_learners_max;
+}
+
 std::uint64_t core::impl::start_round(audience who) {
   ++round_;
+  beats_ += who == audience::all ? 1 : 0;
+  auto stride =
+      has_many_learners()
+          ? members_.conf().learners.size() / cfg_.eager_learners_max + 1
+          : 1;
   for (auto& [id, x] : members_.all()) {
     if (id == cfg_.self
         || (who == audience::voters && !is_voter(members_.conf(), id)))
+      continue;
+    if (x.learner && (id.value + beats_) % stride != 0
+        && x.feed() == feed::replicate && x.match() >= log_.committed()
+        && !x.wants_commit(log_.committed()))
       continue;
     // Beyond what it acknowledged, its log may not be this one.
     auto commit = std::min(x.match(), log_.committed());
@@ -101,9 +115,13 @@ bool core::impl::send_append(member_id to, progress& x, bool even_empty) {
   // Into a full window an empty append still goes: if all that filled it was
   // lost, its answer is what tells.
   std::vector<entry> xs;
-  if (x.has_room())
-    xs = log_.slice(x.next(), log_.last(), cfg_.append_bytes_max);
-  if (xs.empty() && !even_empty)
+  bool is_lazy = x.learner && has_many_learners();
+  auto upto = is_lazy ? log_.committed() : log_.last();
+  if (x.has_room() && x.next() <= upto)
+    xs = log_.slice(x.next(), upto, cfg_.append_bytes_max);
+  bool knows_all = is_lazy && x.feed() == feed::replicate && x.match() == prev
+                   && !x.wants_commit(log_.committed());
+  if (xs.empty() && (!even_empty || knows_all))
     return false;
   std::size_t bytes = 0;
   for (auto& e : xs)

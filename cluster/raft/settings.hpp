@@ -54,6 +54,11 @@ struct settings {
   /// those whom none took it to. false: it leaves at once.
   bool commit_rides = false;
 
+  /// With more learners than this, the leader saves messages. Learners get
+  /// entries only once they are committed, and about this many of those that
+  /// are up to date get each beat. 0: no limit.
+  std::size_t eager_learners_max = 0;
+
   std::size_t voters_min = 1;  // no campaign while fewer voters are known
   std::size_t members_max = 0; // changes beyond are refused; 0: no limit
 

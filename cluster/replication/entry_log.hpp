@@ -51,6 +51,9 @@ public:
   virtual void gather(std::size_t, std::function<void()> done) {
     append({}, std::move(done));
   }
+  /// Runs the task within 10 ms on the log's thread, unless an `append` or
+  /// another task comes first. False: that would need to wake the thread.
+  virtual bool call_soon(std::function<void()> /*task*/) { return false; }
   /// Reads a gap's records. If it `may_stream`, it can leave a `rest`. Blocks,
   /// and returns nothing if they are unreadable.
   virtual std::optional<std::vector<std::string>>

@@ -40,9 +40,13 @@ public:
         work_(in_.io.get_executor()) {}
   ~impl() { // before the links go, which it lets write
     in_.loop.stop();
-    in_.loop.join();
+    in_.readers.stop();
+    join();
   }
-  void join() { in_.loop.join(); }
+  void join() {
+    in_.loop.join();
+    in_.readers.join();
+  }
 
   std::optional<refusal> start();
   const std::string& address() const { return door_->address(); }
@@ -107,6 +111,7 @@ std::optional<refusal> asio_transport::impl::start() {
   in_.net.source = source_of(listen_);
   door_->start();
   begin_tick();
+  in_.readers.start();
   in_.loop.start();
   started_ = true;
   return std::nullopt;
@@ -120,6 +125,7 @@ void asio_transport::impl::stop(
     asio::post(in_.io, [this, flush_timeout] { begin_stop(flush_timeout); });
     all_stopped_.get_future().wait();
     in_.loop.stop();
+    in_.readers.stop();
   } else {
     end_stop();
   }
@@ -410,6 +416,10 @@ link::metrics asio_transport::impl::metrics() const {
 }
 
 // -- asio_transport -----------------------------------------------------------
+
+std::size_t loop_number() {
+  return event_loop::number_here();
+}
 
 asio_transport::asio_transport(const settings& what, std::string listen,
                                transport_handler& handler) {

@@ -13,8 +13,13 @@
 
 namespace troupe::link {
 
+/// Tells apart the callers of `transport_handler::on_frame`: from 0 to
+/// `settings::threads`.
+std::size_t loop_number();
+
 /// The transport over TCP sockets: one session and at most one connection for
 /// each peer, one thread for all of them (of two that take turns: event_loop).
+/// Further threads may share the reading.
 ///
 /// In:      see transport.
 /// Out:     calls of the handler, on the transport's thread, from `start` until

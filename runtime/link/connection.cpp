@@ -1,11 +1,14 @@
 #include <troupe/runtime/link/connection.hpp>
 
 #include <algorithm>
-#include <limits>
 #include <span>
 #include <utility>
 
-#include <boost/asio/write.hpp>
+#include <boost/asio/post.hpp>
+
+#include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/runtime/link/context.hpp>
+#include <troupe/runtime/support/own_sockets.hpp>
 
 namespace troupe::link {
 
@@ -17,19 +20,46 @@ constexpr std::size_t read_bytes_max = 64 << 10;
 
 } // namespace
 
-connection::connection(line x, std::size_t read_buffer_bytes, owner& to)
-    : socket_(std::move(x.socket)),
+connection::connection(line x, context& in, owner& to)
+    : in_(in),
+      reads_on_(in.readers.least_used()),
+      socket_(std::move(x.socket)),
       seal_(std::move(x.seal)),
       era_(x.era),
       via_(x.via),
       owner_(&to),
-      reader_(read_buffer_bytes),
+      reader_(in.what.read_buffer_bytes),
       waiting_(preamble),
       heard_(steady_clock::now()),
-      sent_(heard_) {
+      sent_(heard_.load()) {
   error_code e;
   auto from = socket_.remote_endpoint(e);
   remote_ = via_ ? name_of_detour(via_) : e ? "?" : to_string(from);
+  if (reads_on_)
+    move_to_reader();
+}
+
+// After an error, the socket is closed and the first read fails.
+void connection::move_to_reader() {
+  reader_use_ = reads_on_->in_use;
+  error_code failed;
+  auto descriptor = socket_.release(failed);
+  socket_ = tcp_socket{reads_on_->io.get_executor()};
+  if (!failed)
+    troupe::detail::take_descriptor(socket_, tcp::v4(), descriptor, failed);
+}
+
+// For the socket's completions.
+void connection::on_transport(auto task) {
+  if (reads_on_)
+    asio::post(in_.io, std::move(task));
+  else
+    task();
+}
+
+void connection::end_sharing() {
+  std::lock_guard guard{mutex_};
+  is_shared_ = false;
 }
 
 bool connection::is_refused_by(const protection& x) {
@@ -54,6 +84,7 @@ void connection::send(std::string frames) {
 }
 
 void connection::finish(std::string frames) {
+  end_sharing();
   finishing_ = true;
   send(std::move(frames));
 }
@@ -79,6 +110,7 @@ void connection::pump() {
     return write(all);
   }
   if (finishing_) {
+    std::lock_guard guard{mutex_};
     error_code ignored;
     socket_.shutdown(tcp::socket::shutdown_send, ignored);
     return;
@@ -102,29 +134,65 @@ void connection::write(std::span<const std::string_view> what) {
     for (auto slice : what)
       buffers_.emplace_back(slice.data(), slice.size());
   }
-  // Not transfer_all: it would cut a batch into writes of 64 KiB.
-  auto whole = [](error_code e, std::size_t) {
-    return e ? 0 : std::numeric_limits<std::size_t>::max();
-  };
-  asio::async_write(socket_, std::span<const asio::const_buffer>{buffers_},
-                    whole,
-                    [self = shared_from_this()](error_code e, std::size_t) {
-                      // After an error nothing is written any more; what the
-                      // peer said before it left is still read, to the end.
-                      if (e)
-                        return;
-                      self->writing_ = false;
-                      self->pump();
-                    });
+  write_rest();
+}
+
+// After an error, nothing more is written. What the peer has sent is still
+// read to the end.
+void connection::write_rest() {
+  std::lock_guard guard{mutex_};
+  socket_.async_write_some(
+      std::span<const asio::const_buffer>{buffers_},
+      [self = shared_from_this()](error_code e, std::size_t count) {
+        if (!e)
+          self->on_transport([self, count] { self->on_written(count); });
+      });
+}
+
+void connection::on_written(std::size_t count) {
+  auto rest = buffers_.begin();
+  for (; rest != buffers_.end() && count >= rest->size(); ++rest)
+    count -= rest->size();
+  buffers_.erase(buffers_.begin(), rest);
+  if (buffers_.empty()) {
+    writing_ = false;
+    return pump();
+  }
+  buffers_.front() += count;
+  write_rest();
 }
 
 void connection::read() {
+  std::lock_guard guard{mutex_};
+  is_shared_ = reads_on_ && !finishing_ && owner_->shares_reading();
+  begin_read();
+}
+
+void connection::begin_read() {
   auto space = seal_ ? seal_->room() : reader_.space();
   socket_.async_read_some(
       asio::buffer(space.data(), std::min(space.size(), read_bytes_max)),
       [self = shared_from_this()](error_code e, std::size_t count) {
-        self->on_read(e, count);
+        if (e || !self->reads_on_ || !self->read_shared(count))
+          self->on_transport([self, e, count] { self->on_read(e, count); });
       });
+}
+
+bool connection::read_shared(std::size_t count) {
+  after_messages::burst frames;
+  std::lock_guard guard{mutex_};
+  if (!is_shared_)
+    return false;
+  arrived(count);
+  auto result = take_pieces(true);
+  owner_->on_burst(reads_on_->loop);
+  if (result == taken::all)
+    begin_read();
+  else
+    on_transport([self = shared_from_this(), result] {
+      self->conclude(result == taken::some ? self->take_pieces(false) : result);
+    });
+  return true;
 }
 
 void connection::on_read(error_code e, std::size_t count) {
@@ -132,55 +200,67 @@ void connection::on_read(error_code e, std::size_t count) {
     return;
   if (e)
     return fail(std::nullopt);
-  heard_ = steady_clock::now();
-  if (finishing_)
-    return read();
+  if (!finishing_)
+    arrived(count);
+  take();
+}
+
+void connection::arrived(std::size_t count) {
   if (seal_)
     seal_->arrived(count);
   else
     reader_.commit(count);
-  take();
 }
 
 void connection::take() {
-  using status = tls::channel::status;
-  bool sound = true;
-  if (!seal_)
-    sound = take_pieces();
-  for (auto x = status::ready; seal_ && sound && !closed_ && !finishing_;) {
+  conclude(take_pieces(false));
+}
+
+auto connection::take_pieces(bool is_shared) -> taken {
+  heard_ = steady_clock::now();
+  while (!closed_ && !finishing_) {
+    piece next = declined_.value_or(piece{});
+    auto status = std::exchange(declined_, std::nullopt)
+                      ? frame_reader::status::piece
+                      : reader_.next(next);
+    if (status == frame_reader::status::malformed)
+      return taken::malformed;
+    if (status == frame_reader::status::piece) {
+      if (!is_shared) {
+        owner_->on_piece(*this, next);
+      } else if (!owner_->on_shared_piece(next)) {
+        declined_ = next;
+        return taken::some;
+      }
+      continue;
+    }
     std::size_t count = 0;
-    x = seal_->open(reader_.space(), count);
-    if (x == status::more)
-      break;
-    if (x == status::failed)
-      return fail(std::nullopt);
+    auto opened = seal_ ? seal_->open(reader_.space(), count)
+                        : tls::channel::status::more;
+    if (opened != tls::channel::status::ready)
+      return opened == tls::channel::status::more ? taken::all : taken::broken;
     reader_.commit(count);
-    sound = take_pieces();
   }
+  return taken::all;
+}
+
+void connection::conclude(taken result) {
   if (closed_)
     return;
-  owner_->on_burst(*this);
+  if (result == taken::broken)
+    return fail(std::nullopt);
+  owner_->on_burst(in_.loop);
   if (closed_)
     return;
-  if (!sound && !owner_->on_stranger(*this, reader_.reason()))
+  if (result == taken::malformed
+      && !owner_->on_stranger(*this, reader_.reason()))
     return fail(reader_.reason());
   read();
 }
 
-// False: what came is malformed.
-bool connection::take_pieces() {
-  piece x;
-  auto status = reader_.next(x);
-  while (status == frame_reader::status::piece) {
-    owner_->on_piece(*this, x);
-    if (closed_ || finishing_)
-      return true;
-    status = reader_.next(x);
-  }
-  return status != frame_reader::status::malformed;
-}
-
 void connection::close() {
+  std::lock_guard guard{mutex_};
+  is_shared_ = false;
   closed_ = true;
   error_code ignored;
   socket_.close(ignored);

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +17,10 @@
 
 namespace troupe::link {
 
+class event_loop;
+struct context;
+struct reader;
+
 /// One TCP connection that carries pieces, both ways.
 ///
 /// In:      single frames of the handshake (`send`), batches asked from the
@@ -23,15 +29,23 @@ namespace troupe::link {
 /// Errors:  `on_failed`, once, when the network or the peer ended it; never
 ///          after `close`.
 /// Threads: the transport's thread; the duplicate may be written to from others
-///          while no batch is under way here.
+///          while no batch is under way here. If there are readers, one of them
+///          waits for the socket, and offers the pieces to `on_shared_piece`.
+///          At the first that is declined, the transport's thread continues
+///          that read.
 class connection : public std::enable_shared_from_this<connection> {
 public:
   class owner {
   public:
     virtual void on_piece(connection& from, const piece& x) = 0;
 
-    /// All pieces of one read were given.
-    virtual void on_burst(connection&) {}
+    /// Whether the next reads may call `on_shared_piece`, until `close` or
+    /// `end_sharing`.
+    virtual bool shares_reading() { return false; }
+    /// On a reader. False: nothing has changed, and `on_piece` must follow.
+    virtual bool on_shared_piece(const piece&) { return false; }
+    /// All pieces of one read were given, on a thread of this loop.
+    virtual void on_burst(event_loop&) {}
 
     /// Fill `out`. False: nothing is to be written until the next `pump`.
     virtual bool on_writable(connection&, batch& out) {
@@ -50,7 +64,7 @@ public:
     ~owner() = default;
   };
 
-  connection(line x, std::size_t read_buffer_bytes, owner& to);
+  connection(line x, context& in, owner& to);
 
   void set_owner(owner& to) { owner_ = &to; }
   void start();
@@ -85,6 +99,8 @@ public:
   /// Whether `x` lets nobody in who shows what the other side has shown.
   bool is_refused_by(const protection& x);
 
+  /// Waits for the reader to finish its read.
+  void end_sharing();
   /// No call of the owner follows.
   void close();
   bool closed() const { return closed_; }
@@ -99,13 +115,29 @@ public:
   void forgive(steady_clock::time_point now) { heard_ = now; }
 
 private:
+  enum class taken : std::uint8_t { all, some, malformed, broken };
+
+  void move_to_reader();
+  void on_transport(auto task);
   void read();
+  void begin_read();
+  bool read_shared(std::size_t count);
   void on_read(error_code e, std::size_t count);
+  void arrived(std::size_t count);
   void take();
-  bool take_pieces();
+  taken take_pieces(bool is_shared);
+  void conclude(taken result);
   void write(std::span<const std::string_view> what);
+  void write_rest();
+  void on_written(std::size_t count);
   void fail(std::optional<malformed_reason> why);
 
+  context& in_;
+  reader* const reads_on_; // null: the transport's thread
+  std::shared_ptr<void> reader_use_;
+  /// Guards the next two, and is held while the reader uses the input.
+  std::mutex mutex_;
+  bool is_shared_ = false;
   tcp_socket socket_;
   std::shared_ptr<tls::channel> seal_; // none: plain
   const std::uint64_t era_;
@@ -115,11 +147,12 @@ private:
   owner* owner_;
   std::string remote_;
   frame_reader reader_;
-  std::string waiting_; // of send
-  std::string single_;  // under way, or sealed
-  batch batch_;         // under way
+  std::optional<piece> declined_; // by `on_shared_piece`
+  std::string waiting_;           // of send
+  std::string single_;            // under way, or sealed
+  batch batch_;                   // under way
   std::vector<asio::const_buffer> buffers_;
-  steady_clock::time_point heard_;
+  std::atomic<steady_clock::time_point> heard_;
   steady_clock::time_point sent_;
   bool sums_ = false;
   bool writing_ = false;

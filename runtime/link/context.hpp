@@ -13,6 +13,7 @@
 #include <troupe/runtime/link/connection.hpp>
 #include <troupe/runtime/link/event_loop.hpp>
 #include <troupe/runtime/link/network.hpp>
+#include <troupe/runtime/link/reader_pool.hpp>
 #include <troupe/runtime/support/complaints.hpp>
 
 namespace troupe::link {
@@ -23,10 +24,11 @@ namespace troupe::link {
 ///          transport's thread.
 struct context : std::enable_shared_from_this<context> {
   context(const settings& x, transport_handler& to)
-      : what(x), handler(to), engine(x.seed) {
+      : readers(x.threads), what(x), handler(to), engine(x.seed) {
     net.handshake_timeout = x.handshake_timeout;
   }
 
+  reader_pool readers; // outlives the connections in the handlers of `io`
   asio::io_context io{1};
   event_loop loop{io};
   network net{io};

@@ -42,8 +42,11 @@ thread_local int my_number = 0;
 
 } // namespace
 
-event_loop::event_loop(boost::asio::io_context& io)
-    : io_(io), timer_(make_timer()), late_(io, make_timer(TFD_NONBLOCK)) {
+event_loop::event_loop(boost::asio::io_context& io, std::size_t number)
+    : io_(io),
+      number_(number),
+      timer_(make_timer()),
+      late_(io, make_timer(TFD_NONBLOCK)) {
   wait_for_late();
 }
 
@@ -74,7 +77,8 @@ void event_loop::join() {
 }
 
 void event_loop::run(int me, bool in_charge) {
-  name_thread("troupe.link");
+  name_thread(number_ == 0 ? thread_name{"troupe.link"}
+                           : thread_name{"troupe.read"});
   run_soon(0, time_slice::batch);
   mine = this;
   my_number = me;
@@ -172,6 +176,10 @@ void event_loop::take_charge(int me) {
 
 bool event_loop::on_its_thread() const {
   return mine == this;
+}
+
+std::size_t event_loop::number_here() {
+  return mine ? mine->number_ : 0;
 }
 
 bool event_loop::gather(peer_link& x) {

@@ -30,7 +30,8 @@ class peer_link;
 ///          the rest by one thread at a time, which may be one of the two.
 class event_loop {
 public:
-  explicit event_loop(boost::asio::io_context& io);
+  /// The transport's own loop has the number 0.
+  explicit event_loop(boost::asio::io_context& io, std::size_t number = 0);
   ~event_loop();
   event_loop(const event_loop&) = delete;
   event_loop& operator=(const event_loop&) = delete;
@@ -46,6 +47,8 @@ public:
 
   /// Whether the caller is one of the two threads.
   bool on_its_thread() const;
+  /// The number of the caller's loop.
+  static std::size_t number_here();
   /// True: the caller is the thread in charge, and will have `x` write when it
   /// is through with what it does. False: somebody has to wake that thread.
   bool gather(peer_link& x);
@@ -66,6 +69,7 @@ private:
   void wait_for_late();
 
   boost::asio::io_context& io_;
+  const std::size_t number_;
   std::thread threads_[2];
   std::atomic<bool> ending_{false};
 

@@ -37,7 +37,7 @@ void introduction::start(const std::string& address,
     }
     owner& to = *self;
     self->connection_ = std::make_shared<connection>(
-        std::move(std::get<line>(x)), self->in_.what.read_buffer_bytes, to);
+        std::move(std::get<line>(x)), self->in_, to);
     std::string frames;
     append_frame(frames, piece_type::introduce,
                  with_sum(piece_type::introduce, self->request_));

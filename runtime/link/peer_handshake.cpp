@@ -140,7 +140,7 @@ bool peer_link::go_live(const hello& x) {
   greeting_ = socket_copy{};
   guard.unlock();
   inbox_.connect();
-  told_ = inbox_.received();
+  seen_.received = told_ = inbox_.received();
   untold_bytes_ = 0;
   ack_due_ = ping_due_ = false;
   began_ = steady_clock::now();
@@ -209,8 +209,7 @@ void peer_link::retry(std::chrono::milliseconds pause) {
 
 void peer_link::greet(line reached) {
   owner& self = *this;
-  connection_ = std::make_shared<connection>(std::move(reached),
-                                             in_.what.read_buffer_bytes, self);
+  connection_ = std::make_shared<connection>(std::move(reached), in_, self);
   {
     std::lock_guard guard{mutex_};
     greeting_ = connection_->duplicate();

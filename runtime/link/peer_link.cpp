@@ -104,9 +104,11 @@ bool peer_link::see_to_writing(std::size_t bytes) {
   }
   if (writing_ == writing::later) {
     left_bytes_ += bytes;
+    watch_sender();
     if (left_bytes_ < left_bytes_max || write_waiting())
       return true;
-  } else if (write_at_once(bytes, direct_pause) || leave_to_sender(bytes)) {
+  } else if ((!after_messages::in_burst() && write_at_once(bytes, direct_pause))
+             || leave_to_sender(bytes)) {
     return true;
   }
   writing_ = writing::soon; // nor need others wait for it
@@ -145,9 +147,14 @@ bool peer_link::leave_to_sender(std::size_t bytes) {
     return false;
   writing_ = writing::later;
   left_bytes_ = bytes;
-  if (!std::exchange(watched_, true))
-    in_.loop.see_that_it_writes(*this);
+  watch_sender();
   return true;
+}
+
+// A burst needs no watch until another thread's frames wait for its end.
+void peer_link::watch_sender() {
+  if (!after_messages::in_burst() && !std::exchange(watched_, true))
+    in_.loop.see_that_it_writes(*this);
 }
 
 // All that waits. False: the socket did not take it, or not all of the last
@@ -233,12 +240,13 @@ bool peer_link::write_directly() {
 
 // With the lock held.
 void peer_link::collect(batch& out) {
-  out_.collect(out, {inbox_.received(), ack_due_, ping_due_});
+  auto received = seen_.received.load();
+  out_.collect(out, {received, ack_due_, ping_due_});
   if (out.empty())
     return;
   written_at_ = steady_clock::now();
   ack_due_ = ping_due_ = false;
-  told_ = inbox_.received();
+  told_ = received;
   untold_bytes_ = 0;
 }
 
@@ -361,6 +369,7 @@ void peer_link::follow_session() {
     disconnect(close_reason::ended);
     session_.begin(serial);
     inbox_.reset();
+    seen_.received = 0;
   }
 }
 
@@ -419,17 +428,13 @@ void peer_link::on_piece(connection&, const piece& x) {
     // Who stops takes nothing more: it comes back with the goodbye.
     if (x.header.type == piece_type::data && stage_ != stage::running)
       return;
-    auto wrong = inbox_.take(
-        x, [&](lane way, std::uint8_t kind, std::string_view payload) {
-          in_.handler.on_frame(peer_, way, kind, payload);
-        });
-    if (wrong)
-      return fail(*wrong);
-    untold_bytes_ += header_bytes + x.payload.size();
+    if (auto wrong = take_frame(x))
+      fail(*wrong);
     return;
   }
   case piece_type::ack:
-    return on_acknowledged(x.header.number);
+    return take_ack(x.header.number) ? check_flushed()
+                                     : fail(malformed_reason::ack);
   case piece_type::goodbye:
     return on_goodbye(x.header.number);
   case piece_type::relay:
@@ -443,14 +448,30 @@ void peer_link::on_piece(connection&, const piece& x) {
   }
 }
 
-void peer_link::on_acknowledged(std::uint64_t number) {
-  std::unique_lock guard{mutex_};
+bool peer_link::on_shared_piece(const piece& x) {
+  switch (x.header.type) {
+  case piece_type::control:
+  case piece_type::data:
+    return !take_frame(x);
+  case piece_type::ack:
+    return take_ack(x.header.number);
+  default:
+    return x.header.type == piece_type::ping;
+  }
+}
+
+std::optional<malformed_reason> peer_link::take_frame(const piece& x) {
+  burst_bytes_ += header_bytes + x.payload.size();
+  return inbox_.take(
+      x, [&](lane way, std::uint8_t kind, std::string_view payload) {
+        in_.handler.on_frame(peer_, way, kind, payload);
+      });
+}
+
+bool peer_link::take_ack(std::uint64_t number) {
+  std::lock_guard guard{mutex_};
   // Void when another thread has just ended the session.
-  bool sound = out_.serial() != session_.serial() || out_.acknowledge(number);
-  guard.unlock();
-  if (!sound)
-    return fail(malformed_reason::ack);
-  check_flushed();
+  return out_.serial() != session_.serial() || out_.acknowledge(number);
 }
 
 void peer_link::on_goodbye(std::uint64_t number) {
@@ -473,7 +494,7 @@ void peer_link::on_goodbye(std::uint64_t number) {
   check_flushed();
 }
 
-void peer_link::on_burst(connection&) {
+void peer_link::on_burst(event_loop& loop) {
   auto& count = inbox_.count();
   seen_.data_frames.store(count.data_frames, std::memory_order_relaxed);
   seen_.data_bytes.store(count.data_bytes, std::memory_order_relaxed);
@@ -481,8 +502,17 @@ void peer_link::on_burst(connection&) {
   seen_.control_bytes.store(count.control_bytes, std::memory_order_relaxed);
   seen_.pieces_duplicate.store(count.pieces_duplicate,
                                std::memory_order_relaxed);
-  in_.loop.then(in_.handler.on_pause());
-  if (!session_.live() || inbox_.received() == told_)
+  loop.then(in_.handler.on_pause());
+  auto untold = untold_bytes_ += std::exchange(burst_bytes_, 0);
+  bool is_new = seen_.received.exchange(inbox_.received()) != inbox_.received();
+  if (&loop == &in_.loop)
+    plan_ack();
+  else if (is_new && (!ack_waits_ || untold >= in_.what.ack_bytes))
+    asio::post(in_.io, [this] { plan_ack(); });
+}
+
+void peer_link::plan_ack() {
+  if (!session_.live() || seen_.received == told_)
     return;
   if (untold_bytes_ >= in_.what.ack_bytes) {
     ack_due_ = true;
@@ -493,15 +523,15 @@ void peer_link::on_burst(connection&) {
 }
 
 void peer_link::arm_ack() {
-  if (std::exchange(ack_waits_, true))
+  if (ack_waits_.exchange(true))
     return;
   ack_timer_.expires_after(in_.what.ack_delay);
   ack_timer_.async_wait([this](error_code e) {
     ack_waits_ = false;
-    if (e || !connection_ || inbox_.received() == told_)
+    if (e || !connection_ || seen_.received == told_)
       return;
     ack_due_ = true;
-    connection_->pump();
+    flush();
   });
 }
 

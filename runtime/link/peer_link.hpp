@@ -100,6 +100,7 @@ private:
   bool write_at_once(std::size_t bytes, std::chrono::microseconds pause);
   bool write_batch();
   bool leave_to_sender(std::size_t bytes);
+  void watch_sender();
   bool write_waiting();
   bool is_behind() const;
   void collect(batch& out);
@@ -117,7 +118,9 @@ private:
 
   // connection::owner
   void on_piece(connection& from, const piece& x) override;
-  void on_burst(connection& from) override;
+  bool shares_reading() override { return session_.live() && is_running(); }
+  bool on_shared_piece(const piece& x) override;
+  void on_burst(event_loop& loop) override;
   bool on_writable(connection& from, batch& out) override;
   void on_failed(connection& from,
                  std::optional<malformed_reason> why) override;
@@ -141,8 +144,10 @@ private:
   std::string address() const;
   bool go_live(const hello& x);
 
-  void on_acknowledged(std::uint64_t number);
+  std::optional<malformed_reason> take_frame(const piece& x);
+  bool take_ack(std::uint64_t number);
   void on_goodbye(std::uint64_t number);
+  void plan_ack();
   void arm_ack();
   void fail(malformed_reason why);
   void disconnect(close_reason why);
@@ -181,7 +186,8 @@ private:
 
   // The transport's thread.
   session session_;
-  inbox inbox_;
+  inbox inbox_;                 // or the connection's reader, like the next one
+  std::size_t burst_bytes_ = 0; // taken since the last `on_burst`
   std::shared_ptr<connection> connection_; // greeting or live
   std::shared_ptr<dial> dial_;
   std::string dialled_;           // last: `address_` may have changed since
@@ -195,11 +201,11 @@ private:
   backoff backoff_;
   bool retry_waits_ = false;
   bool in_reach_ = false; // it was met, and no dial has failed since
-  bool ack_waits_ = false;
+  std::atomic<bool> ack_waits_{false};
   bool ack_due_ = false;
   bool ping_due_ = false;
-  std::uint64_t told_ = 0;         // the last number we acknowledged
-  std::size_t untold_bytes_ = 0;   // taken since
+  std::uint64_t told_ = 0;                   // the last number we acknowledged
+  std::atomic<std::size_t> untold_bytes_{0}; // taken since
   steady_clock::time_point began_; // the handshake, or the live connection
   struct {
     std::uint64_t boot = 0;
@@ -212,6 +218,7 @@ private:
   struct {
     context::counter data_frames{0}, data_bytes{0}, control_frames{0},
         control_bytes{0}, pieces_duplicate{0};
+    context::counter received{0};
     std::atomic<bool> live{false};
     std::atomic<bool> plain{false};
   } seen_;

@@ -19,6 +19,8 @@ void peer_link::begin_stop(std::function<void()> done, bool in_order) {
     direct_check_->finish(refusal{refusal_code::stopped, {}});
   if (!in_order)
     return leave();
+  if (connection_)
+    connection_->end_sharing();
   stage_ = stage::flushing;
   settle();
   check_flushed();

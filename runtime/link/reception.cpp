@@ -160,8 +160,7 @@ void reception::receive(stranger& x, line from) {
   owner& self = *this;
   from.via = x.via;
   x.since = steady_clock::now();
-  auto link = std::make_shared<connection>(std::move(from),
-                                           in_.what.read_buffer_bytes, self);
+  auto link = std::make_shared<connection>(std::move(from), in_, self);
   x.link = link;
   // In TLS who dials waits for it: only then it knows that it is believed.
   if (link->sealed())

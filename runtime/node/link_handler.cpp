@@ -45,6 +45,10 @@ std::string words_of(const link::refused_link& what, const std::string& peer,
 
 } // namespace
 
+job_batch& link_handler::arrivals() {
+  return node_.arrivals[link::loop_number()];
+}
+
 void link_handler::on_frame(node_id peer, link::lane, std::uint8_t kind,
                             std::string_view payload) {
   auto what = static_cast<frame_kind>(kind);
@@ -54,17 +58,17 @@ void link_handler::on_frame(node_id peer, link::lane, std::uint8_t kind,
            || what == frame_kind::storage_reply)
     node_.storage.receive(peer, what, payload);
   else
-    node_.actors->on_frame(peer, kind, payload, &*node_.arrivals);
+    node_.actors->on_frame(peer, kind, payload, &arrivals());
 }
 
 link::deferred_work* link_handler::on_pause() {
   // The thread is this node's, and ends before its system.
   static thread_local const hooked_thread hooks{*node_.system};
-  return node_.arrivals->take();
+  return arrivals().take();
 }
 
 void link_handler::on_disconnected(node_id peer, link::close_reason why) {
-  node_.arrivals->flush();
+  arrivals().flush();
   node_.mirror.set_path(peer, std::nullopt);
   node_.link_gauges->clear_detour(peer);
   node_.others->disconnected(peer);

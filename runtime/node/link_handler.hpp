@@ -6,7 +6,7 @@ namespace troupe {
 
 /// Passes on what the links bring to a node, and decides whom they admit.
 ///
-/// Threads: the transport's.
+/// Threads: as `transport_handler`.
 class link_handler final : public link::transport_handler {
 public:
   explicit link_handler(node_parts& node) : node_(node) {}
@@ -29,6 +29,8 @@ public:
                        introduction_reply reply) override;
 
 private:
+  job_batch& arrivals();
+
   node_parts& node_;
   boot_time refused_since_{0}; // while the node starts
 };

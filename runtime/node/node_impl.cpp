@@ -29,7 +29,6 @@ node::impl::impl(node_options options) : node_(std::move(options)) {
     node_.caf_config.set("scheduler.max-threads",
                          1); // as half of one processor
   node_.system = std::make_unique<caf::actor_system>(node_.caf_config);
-  node_.arrivals.emplace(*node_.system);
   node_.actors.emplace(*node_.system, observer_);
 }
 
@@ -58,7 +57,7 @@ node::impl::~impl() {
   node_.activity.reset(); // its thread reads the plane
   pools_.clear();
   node_.system.reset();
-  node_.arrivals.reset(); // the last context of actors that ran there
+  node_.arrivals.clear(); // the last context of actors that ran there
   node_.actors.reset();
 }
 

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <deque>
 #include <semaphore>
 
 #include <troupe/actors/scheduling/job_batch.hpp>
@@ -64,7 +65,7 @@ struct node_parts {
   std::unique_ptr<caf::actor_system> system;
   std::optional<member> actors;
   coordinator::strategies strategies;
-  std::optional<job_batch> arrivals; // of this burst; transport's thread
+  std::deque<job_batch> arrivals; // of one read, by `link::loop_number`
   map_mirror mirror;
   metrics::registry metrics;
   event_feed events{metrics, options.settings.event_history};

@@ -1,6 +1,7 @@
 #include <cerrno>
 #include <random>
 
+#include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/text.hpp>
@@ -16,6 +17,14 @@ namespace troupe {
 static std::uint64_t random_number() {
   std::random_device device;
   return (std::uint64_t{device()} << 32 | device()) | 1;
+}
+
+static std::size_t threads_for(std::size_t setting,
+                               std::size_t processors_each) {
+  constexpr std::size_t processors_max = 32;
+  auto processors = std::min(usable_processors(), processors_max);
+  return setting > 0 ? setting
+                     : std::max<std::size_t>(1, processors / processors_each);
 }
 
 static void tell_of_keys(const node_parts& node,
@@ -131,6 +140,9 @@ failure node::impl::open_links() {
   reloader_.find_open_ports();
   auto settings = link::for_frames_of(node_.options.settings.frame_bytes_max);
   settings.seed = node_.boot_id;
+  settings.threads = threads_for(node_.options.settings.link_threads, 4);
+  while (node_.arrivals.size() <= settings.threads)
+    node_.arrivals.emplace_back(*node_.system);
   settings.detour_after =
       std::clamp(node_.options.settings.lease / 5, settings.detour_after,
                  settings.silence_timeout / 2);
@@ -193,6 +205,8 @@ failure node::impl::open_http() {
       *link::parse_address(node_.options.http); // checked with the options
   settings.host = where.host;
   settings.port = where.port;
+  settings.threads =
+      static_cast<int>(threads_for(node_.options.settings.http_threads, 2));
   settings.limits.key_bytes_max = node_.options.settings.key_bytes_max;
   settings.header_bytes_max +=
       3 * node_.options.settings.key_bytes_max; // encoded

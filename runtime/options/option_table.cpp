@@ -263,6 +263,16 @@ const option_row rows[] = {
     row_of<&c::entity_memory>(
         "entity_memory", "bytes", 0, 1ull << 40, here,
         "Memory for durable entities: their cache and the store's buffers"),
+    row_of<&c::call_delay_max>(
+        "call_delay_max", "ms", 0, 100, here,
+        "Longest wait of a durable entity call for concurrent calls, with "
+        "which it shares frames and disk writes"),
+    row_of<&c::http_threads>("http_threads", "threads", 0, 256, here,
+                             "Threads that serve HTTP and clients; 0 is half "
+                             "of the processors, up to 16"),
+    row_of<&c::link_threads>("link_threads", "threads", 0, 256, here,
+                             "Threads that read from other nodes; 0 is a "
+                             "quarter of the processors, up to 8"),
     row_of<&c::await_restore>("await_restore", "true or false", 0, 0, here,
                               "For all nodes of a new cluster: durable regions "
                               "and feeds wait for troupectl backup restore"),

@@ -73,7 +73,9 @@ public:
   bool get(entities::table in, std::string_view key,
            std::string& value) override {
     auto before = from_.status_of(key_);
+    auto began = std::chrono::steady_clock::now();
     bool exists = from_.store().get(key_of(key_, in, key), value);
+    from_.add_read_time(std::chrono::steady_clock::now() - began);
     check(before);
     return exists;
   }
@@ -150,6 +152,14 @@ auto record_store::status_of(partition_key key) const -> status {
   std::lock_guard guard{mutex_};
   auto found = partitions_.find(key);
   return found == partitions_.end() ? status{} : found->second;
+}
+
+// One preempted thread does not make the store slow. Concurrent readers may
+// overwrite each other's samples.
+void record_store::add_read_time(boot_time took) {
+  auto mean = mean_read_time_.load();
+  took = std::min<boot_time>(took, std::chrono::milliseconds{1});
+  mean_read_time_ = mean + (took - mean) / 32;
 }
 
 entry_id record_store::applied(partition_key key) const {

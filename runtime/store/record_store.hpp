@@ -54,6 +54,9 @@ public:
     return now >= stalls_at.load();
   }
   void request_apply() override { apply_requested = true; }
+  bool reads_slowly() const override {
+    return mean_read_time_.load() > std::chrono::microseconds{100};
+  }
 
   /// The deadline of the applier's current step.
   std::atomic<boot_time> stalls_at{boot_time::max()};
@@ -68,11 +71,13 @@ private:
   };
 
   status status_of(partition_key key) const;
+  void add_read_time(boot_time took);
   void invalidate(partition_key key);
   void invalidate_all();
   void set_positions(const std::map<partition_key, entry_id>& all);
 
   const std::shared_ptr<ordered_store> store_;
+  std::atomic<boot_time> mean_read_time_{};
   mutable std::mutex mutex_; // guards the rest
   std::map<partition_key, status> partitions_;
 };

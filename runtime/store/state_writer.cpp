@@ -12,11 +12,11 @@ namespace troupe::storage {
 // the order of their keys.
 void write_entries(record_store& to, partition_key key,
                    std::string_view state) {
-  using record_name = std::pair<entities::table, std::string_view>;
-  auto hash = [](const record_name& name) {
+  using written_name = std::pair<entities::table, std::string_view>;
+  auto hash = [](const written_name& name) {
     return std::hash<std::string_view>{}(name.second);
   };
-  std::unordered_map<record_name, record_value, decltype(hash)> last;
+  std::unordered_map<written_name, record_value, decltype(hash)> last;
   each_field(state, [&](auto& field) {
     each_write_in(field, [&](auto in, auto name, auto value) {
       // An outbox entry is written once, so the store need not see a

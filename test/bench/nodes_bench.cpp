@@ -1,5 +1,5 @@
-// What clusters of many nodes cost, in virtual time: their decisions alone,
-// without links, disks and actors.
+// What clusters of many nodes cost, in virtual time: their decisions
+// and frames, without disks and actors.
 //
 //   bench_nodes [NODES REGIONS PARTITIONS]      default: 100 100 1000
 #include <cstdlib>
@@ -16,6 +16,8 @@ int main(int argc, char** argv) {
   };
   crowd c{number(1, 100), number(2, 100),
           static_cast<std::uint32_t>(number(3, 1000))};
+  c.spends = crowd::real_links;
+  c.spends.has_processor_time = true;
   auto step = [&, at = c.now(), busy = c.busy(),
                frames = c.frames()](const char* what, auto check) mutable {
     bool done = c.reach(60s, check);
@@ -26,7 +28,8 @@ int main(int argc, char** argv) {
               << " s of processor time in all, " << c.frames() - frames
               << " frames; the longest turn so far "
               << static_cast<double>(c.longest_turn().count()) / 1000
-              << " ms; lost: " << c.lost().size() << std::endl;
+              << " ms; lost: " << c.lost().size()
+              << "; elections: " << c.elections() << std::endl;
     at = c.now();
     busy = c.busy();
     frames = c.frames();

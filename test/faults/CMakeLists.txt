@@ -12,9 +12,11 @@ add_executable(ledger_node ledger/main.cpp)
 troupe_protobuf(TARGET ledger_node ROOT ${CMAKE_CURRENT_SOURCE_DIR}/ledger)
 target_link_libraries(ledger_node PRIVATE troupe_entities)
 
-set(scripts capacity crashes effects elastic feeds health privacy storage telemetry)
-if(NOT TROUPE_SANITIZE) # it preloads a library
-  list(APPEND scripts clocks)
+set(scripts capacity crashes effects elastic feeds health privacy storage telemetry
+  threads)
+if(NOT TROUPE_SANITIZE) # they preload a library
+  list(APPEND scripts clocks slow_reads)
+  add_dependencies(ledger_node chaos_slow_disk)
 endif()
 if(TROUPE_BUILD_SAMPLES)
   list(APPEND scripts backup chain import)

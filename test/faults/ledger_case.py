@@ -4,6 +4,7 @@ import json
 import math
 import shutil
 import subprocess
+import sys
 from typing import Any
 
 from harness import BUILD, ClusterCase
@@ -57,6 +58,17 @@ class LedgerCase(ClusterCase):
         nodes = [row["busy"] for row in self.get("/v1/load")["nodes"]]
         best = max([sum(busy) / len(self.nodes), *busy])  # a lower bound
         return float(max(nodes) / best) if best else math.inf
+
+    def delay_reads(self, milliseconds: int) -> None:
+        """Of the stores' files. The first call must precede the nodes' start."""
+        path = self.folder / "delay"
+        path.touch()
+        with path.open("r+b") as file:
+            file.write(milliseconds.to_bytes(8, sys.byteorder))
+        self.program = [
+            "env", f"LD_PRELOAD={BUILD}/test/chaos/harness/libchaos_slow_disk.so",
+            f"SLOW_DISK={path}", "SLOW_DISK_OF=.sst", "SLOW_DISK_READS=1",
+            *LedgerCase.program]
 
     def delete_store(self, i: int) -> None:
         shutil.rmtree(self.folder / f"n{i}/entities", ignore_errors=True)

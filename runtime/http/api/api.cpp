@@ -12,22 +12,18 @@ namespace troupe::http {
 namespace {
 
 /// Compares a decoded path with a pattern, and takes the arguments out.
-bool matches(std::string_view pattern, const std::vector<std::string>& path,
+bool matches(const route& to, const std::vector<std::string>& path,
              std::vector<std::string>& args) {
+  auto is_argument = [](std::string_view segment) { return segment[0] == '{'; };
+  if (!std::ranges::equal(to.segments, path, [&](auto segment, auto& text) {
+        return is_argument(segment) ? !text.empty() : segment == text;
+      }))
+    return false;
   args.clear();
-  std::size_t i = 0;
-  for (pattern.remove_prefix(1); !pattern.empty(); ++i) {
-    auto end = std::min(pattern.find('/'), pattern.size());
-    auto segment = pattern.substr(0, end);
-    pattern.remove_prefix(std::min(end + 1, pattern.size()));
-    if (i == path.size())
-      return false;
-    if (segment[0] == '{' && !path[i].empty())
+  for (std::size_t i = 0; i < path.size(); ++i)
+    if (is_argument(to.segments[i]))
       args.push_back(path[i]);
-    else if (segment != path[i])
-      return false;
-  }
-  return i == path.size();
+  return true;
 }
 
 bool takes_parameter(const route& to, std::string_view name) {
@@ -56,13 +52,13 @@ std::string nearest_route(const std::vector<route>& routes,
   std::vector<std::string> args;
   for (std::size_t i = 0; i < std::min<std::size_t>(path.size(), 8); ++i)
     for (auto& one : routes) {
-      auto segments = parse_uri(one.pattern)->path;
+      auto& segments = one.segments;
       if (segments.size() != path.size() || path[i].size() > 40)
         continue;
       auto corrected = path;
       corrected[i] = segments[i];
-      if (matches(one.pattern, corrected, args)
-          && !config::nearest_name(path[i], {segments[i]}).empty())
+      if (matches(one, corrected, args)
+          && !config::nearest_name(path[i], {corrected[i]}).empty())
         return "did you mean " + std::string{one.pattern} + '?';
     }
   return {};
@@ -110,7 +106,7 @@ const route* api::find(const std::string& method,
                        std::vector<std::string>& args,
                        std::string& allowed) const {
   for (auto& x : routes_) {
-    if (!matches(x.pattern, path, args))
+    if (!matches(x, path, args))
       continue;
     if (x.method == method)
       return &x;

@@ -12,6 +12,14 @@
 
 namespace troupe::http {
 
+/// Measures and traces the calls of one batch. It gets one of the two calls.
+class batch_observer {
+public:
+  virtual ~batch_observer() = default;
+  virtual void answered(const v1::Results& results) = 0;
+  virtual void failed(const entities::outcome& error) = 0;
+};
+
 /// The services that clients, schemas and watches need from their node. The
 /// caller has checked the roles and the limits.
 ///
@@ -29,6 +37,10 @@ public:
   /// partition actors, it fills in nothing.
   virtual failure schema(const std::string& region, v1::Schema& out) = 0;
 
+  /// For the first `count` calls, whose trace contexts it may change. Null if
+  /// the node does not know the entity type.
+  virtual std::shared_ptr<batch_observer>
+  observe(const std::string& region, v1::Batch& batch, int count) = 0;
   /// The outcome's bytes are the host's reply. After a failure, `done` is not
   /// called.
   virtual failure run_batch(const std::string& region, partition_id partition,

@@ -23,6 +23,10 @@ void route::parse(std::string_view line) {
   };
   method = take(' ');
   pattern = take('?');
+  auto query = std::exchange(line, pattern.substr(1));
+  while (!line.empty())
+    segments.push_back(take('/'));
+  line = query;
   while (!line.empty())
     if (auto& name = params.emplace_back(take('&')); name.ends_with('!')) {
       name.remove_suffix(1);

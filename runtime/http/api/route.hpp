@@ -45,8 +45,12 @@ struct client_upgrade {
   v1::Welcome welcome;
 };
 
-using api_reply =
-    std::variant<api_answer, event_stream, state_stream, client_upgrade>;
+/// An answer that the connection's thread renders, because the thread that has
+/// its data serves all connections.
+using deferred_answer = std::function<api_answer()>;
+
+using api_reply = std::variant<api_answer, event_stream, state_stream,
+                               client_upgrade, deferred_answer>;
 
 /// Takes the one reply of a request, from any thread.
 using respond = std::function<void(api_reply)>;
@@ -126,6 +130,7 @@ struct route {
 
   std::string_view method;
   std::string_view pattern;
+  std::vector<std::string_view> segments; // of the pattern
   std::vector<std::string_view> params;
   std::string_view required_param;
   role needs;

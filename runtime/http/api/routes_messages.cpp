@@ -1,3 +1,4 @@
+#include <troupe/actors/json/simple_json.hpp>
 #include <troupe/runtime/http/api/redaction.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/api/schema.hpp>
@@ -29,6 +30,13 @@ std::optional<api_error> read_json_payload(const api_call& call,
   auto error = payload.error();
   error.hint = suggest_field(to.type, text);
   return with_suggestion(call.backend, to.region, to.type, std::move(error));
+}
+
+bool read_simple_payload(std::string_view text, send_request& to) {
+  auto payload = proto_from_simple_json(to.type, text);
+  if (payload)
+    to.payload = std::move(*payload);
+  return payload.has_value();
 }
 
 /// The parts that do not come from the body.
@@ -69,6 +77,8 @@ result<send_request> parse_call(api_call& call, std::string type) {
     return request;
   }
   auto text = call.body.empty() ? "{}" : without_mark(call.body);
+  if (read_simple_payload(text, *request))
+    return request;
   if (auto error = check_json(text))
     return *error;
   if (auto error = read_json_payload(call, text, *request))
@@ -87,6 +97,11 @@ result<send_request> parse_send(api_call& call) {
   auto request = begin_request(call);
   if (!request)
     return request;
+  if (auto simple = read_simple_envelope(call.body)) {
+    request->type = simple->type;
+    if (read_simple_payload(simple->message, *request))
+      return request;
+  }
   auto body = read_body<send_body>(
       call.body, {.usage = "it takes type, message, timeout_ms and mode",
                   .quotes_values = true});
@@ -156,7 +171,7 @@ std::optional<api_error> check_type(const api_call& call,
 }
 
 pending send_message(api_call& call, result<send_request> request, bool is_bare,
-                     callback<api_answer> done) {
+                     callback<api_reply> done) {
   auto error = request ? check_type(call, request->type) : request.error();
   // The ignored key would be reported in `detail`, which a bare reply lacks.
   if (!error && is_bare && !request->idempotency_key.empty()
@@ -174,22 +189,27 @@ pending send_message(api_call& call, result<send_request> request, bool is_bare,
                                  mode = request->mode, is_bare,
                                  as_protobuf = call.request.is_protobuf](
                                     result<send_reply> reply) {
-    done(!reply
-             ? to_answer(with_suggestion(backend, region, type, reply.error()))
-         : is_bare ? bare_answer(*reply, as_protobuf)
-                   : send_answer(std::move(*reply), mode));
+    if (!reply)
+      return done(with_suggestion(backend, region, type, reply.error()));
+    // A large one would hold up the other connections of its thread.
+    bool is_large = reply->payload.size() > 16 * 1024;
+    auto render = [=, reply = std::move(*reply)]() mutable {
+      return is_bare ? bare_answer(reply, as_protobuf)
+                     : send_answer(std::move(reply), mode);
+    };
+    done(is_large ? api_reply{render()} : deferred_answer{std::move(render)});
   };
   call.backend.messages().send(std::move(*request),
                                redacting(call, std::move(answer)));
   return timeout;
 }
 
-pending post_send(api_call& call, callback<api_answer> done) {
+pending post_send(api_call& call, callback<api_reply> done) {
   return send_message(call, parse_send(call), call.request.is_protobuf,
                       std::move(done));
 }
 
-pending post_call(api_call& call, callback<api_answer> done) {
+pending post_call(api_call& call, callback<api_reply> done) {
   return send_message(call, parse_call(call, call.args[1]), true,
                       std::move(done));
 }

@@ -89,15 +89,14 @@ client_requests::client_requests(api_backend& backend, caller who,
       out_(std::move(out)) {
 }
 
-void client_requests::run(const v1::ClientFrame& frame,
-                          const std::string& client_id,
+void client_requests::run(v1::ClientFrame& frame, const std::string& client_id,
                           const std::shared_ptr<memory_lease>& memory) {
   for (auto id : frame.cancel())
     watches_.erase(id);
   for (auto id : frame.resume())
     if (auto found = watches_.find(id); found != watches_.end())
       found->second->resume();
-  for (auto& request : frame.requests()) {
+  for (auto& request : *frame.mutable_requests()) {
     auto why = request.has_batch()      ? run_batch(request, client_id, memory)
                : request.has_invoke()   ? invoke(request, client_id, memory)
                : request.has_describe() ? describe(request)
@@ -192,10 +191,9 @@ failure client_requests::describe(const v1::Request& request) {
 // A reply may cover a prefix, so only the calls that need the same role as the
 // first one are run or refused.
 failure
-client_requests::run_batch(const v1::Request& request,
-                           const std::string& client_id,
+client_requests::run_batch(v1::Request& request, const std::string& client_id,
                            const std::shared_ptr<memory_lease>& memory) {
-  auto& batch = request.batch();
+  auto& batch = *request.mutable_batch();
   auto needed = role_for(batch.calls(0));
   int count = 1;
   while (count < batch.calls_size() && role_for(batch.calls(count)) == needed)
@@ -209,18 +207,22 @@ client_requests::run_batch(const v1::Request& request,
                          + " entities of region "
                          + for_people(request.region(), 200),
                      {}});
+  auto observer = why ? nullptr : node_.observe(request.region(), batch, count);
   if (!why)
     why = node_.run_batch(
         request.region(), batch.partition(),
         protocol::to_host_batch(batch, count, origin(client_id)),
         batch.takes_deferred(),
-        [out = out_, id = request.id(), memory, holders = holders_,
+        [out = out_, id = request.id(), memory, observer, holders = holders_,
          place = std::pair{request.region(), batch.partition()},
          modulus = batch.modulus(),
          hides =
              !who_.may(role::data, request.region())](const outcome& reply) {
-          if (reply.code != errc::none)
+          if (reply.code != errc::none) {
+            if (observer)
+              observer->failed(reply);
             return out->add_error(id, reply.code, reply.bytes);
+          }
           if (reply.bytes.size() >= release_bytes_min) {
             std::lock_guard guard{holders->mutex};
             holders->moduli[place] = modulus;
@@ -230,6 +232,8 @@ client_requests::run_batch(const v1::Request& request,
           if (!protocol::from_host_reply(reply.bytes, results))
             return out->add_error(id, errc::outcome_unknown,
                                   "the host's reply is malformed");
+          if (observer)
+            observer->answered(results);
           if (hides)
             std::ranges::for_each(*results.mutable_results(), hide_exception);
           out->add(response);

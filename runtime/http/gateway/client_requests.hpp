@@ -25,7 +25,7 @@ public:
 
   /// `memory` is held until all requests of the frame have their responses,
   /// and these have left the outbox.
-  void run(const v1::ClientFrame& frame, const std::string& client_id,
+  void run(v1::ClientFrame& frame, const std::string& client_id,
            const std::shared_ptr<memory_lease>& memory);
   /// The request's last response has left the outbox.
   void ended(std::uint64_t id);
@@ -58,7 +58,7 @@ private:
   failure check(role needed, const std::string& region);
   protocol::batch_origin origin(const std::string& client_id) const;
   failure describe(const v1::Request& request);
-  failure run_batch(const v1::Request& request, const std::string& client_id,
+  failure run_batch(v1::Request& request, const std::string& client_id,
                     const std::shared_ptr<memory_lease>& memory);
   void refuse_calls(std::uint64_t id, int count, const failure& why);
   void release_replies(const std::string& client_id);

@@ -41,6 +41,15 @@ api_error unknown_type(const std::string& type) {
 
 } // namespace
 
+std::optional<std::string> proto_from_simple_json(const std::string& type,
+                                                  std::string_view text) {
+  auto message = make(type);
+  if (!message || !read_simple_json(text, *message)
+      || !message->IsInitialized())
+    return std::nullopt;
+  return message->SerializePartialAsString();
+}
+
 result<std::string> proto_from_json(const std::string& type,
                                     std::string_view json,
                                     repeated_names names) {
@@ -88,7 +97,8 @@ json_form proto_to_json(const std::string& type, std::string_view bytes) {
   auto message = make(type);
   if (!message)
     return {{}, unknown_type(type).detail};
-  if (!message->ParsePartialFromString(std::string(bytes)))
+  if (!message->ParsePartialFromArray(bytes.data(),
+                                      static_cast<int>(bytes.size())))
     return {{},
             "the answer has a string that is not UTF-8 or more than 100 "
             "levels, or its bytes are not a valid "

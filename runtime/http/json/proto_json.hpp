@@ -28,4 +28,9 @@ bool is_unreadable(const std::string& type, std::string_view bytes);
 /// unless they have presence and are unset. The remark is a sentence.
 json_form proto_to_json(const std::string& type, std::string_view bytes);
 
+/// One pass for the most common messages. The text may be anything. If it
+/// fails, `check_json` and `proto_from_json` decide.
+std::optional<std::string> proto_from_simple_json(const std::string& type,
+                                                  std::string_view text);
+
 } // namespace troupe::http

@@ -69,8 +69,10 @@ std::string hint_for(boost::system::error_code ec) {
 } // namespace
 
 connection::connection(std::shared_ptr<server_core> core,
-                       net::ip::tcp::socket socket)
+                       net::ip::tcp::socket socket,
+                       std::shared_ptr<void> thread_use)
     : core_(std::move(core)),
+      thread_use_(std::move(thread_use)),
       stream_(std::move(socket), core_->protection()),
       late_(stream_.get_executor()),
       buffer_(core_->settings().header_bytes_max + 4 * read_bytes) {
@@ -463,6 +465,8 @@ void connection::on_reply(std::uint64_t request, api_reply reply) {
     return;
   late_.cancel();
   release_body();
+  if (auto* render = std::get_if<deferred_answer>(&reply))
+    return write((*render)());
   if (auto whole = std::get_if<api_answer>(&reply))
     return write(std::move(*whole));
   auto* events = std::get_if<event_stream>(&reply);
@@ -500,7 +504,7 @@ void connection::promote(api_reply reply) {
          "this node has no connection left for clients and watchers",
          "raise its limit of open files (ulimit -n), or ask another node"});
   auto* upgrade = std::get_if<client_upgrade>(&reply);
-  core_->count_request(route_, upgrade ? 101 : 200, 0);
+  core_->count_request(meter_, route_, upgrade ? 101 : 200, 0);
   long_response_ =
       upgrade
           ? serve_client(lend(false), parser_->get(), upgrade->welcome)
@@ -514,7 +518,7 @@ void connection::stream_events(const event_stream& what) {
   auto version = parser_->get().version();
   bool keep_alive = !last_ && !stopping_ && !what.follow && version >= 11
                     && parser_->keep_alive();
-  core_->count_request(route_, 200, 0);
+  core_->count_request(meter_, route_, 200, 0);
   long_response_ = write_events(lend(keep_alive), what, version, keep_alive);
 }
 
@@ -522,7 +526,7 @@ void connection::write(api_answer answer) {
   state_ = state::writing;
   std::chrono::duration<double> took =
       std::chrono::steady_clock::now() - asked_;
-  core_->count_request(route_, answer.status, took.count());
+  core_->count_request(meter_, route_, answer.status, took.count());
   // A browser's EventSource gives up after any other status than 200.
   if ((answer.status == 429 || answer.status >= 500)
       && parser_->get()[beast_http::field::accept] == "text/event-stream")

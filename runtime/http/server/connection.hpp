@@ -25,11 +25,12 @@ namespace troupe::http {
 /// Out:     one reply per request, in order.
 /// Errors:  input that is not HTTP, or over a limit, is answered and the
 ///          connection closed; a slow client is cut off.
-/// Threads: all members run on the strand of the stream.
+/// Threads: all members run on the thread of the stream.
 class connection : public std::enable_shared_from_this<connection> {
 public:
   connection(std::shared_ptr<server_core> core,
-             boost::asio::ip::tcp::socket socket);
+             boost::asio::ip::tcp::socket socket,
+             std::shared_ptr<void> thread_use);
 
   ~connection();
 
@@ -98,6 +99,7 @@ private:
 
   // Before everything that needs its I/O context to be destroyed.
   std::shared_ptr<server_core> core_;
+  std::shared_ptr<void> thread_use_;
   http::stream stream_;
   lazy_timer late_;
   boost::beast::flat_buffer buffer_;
@@ -116,6 +118,7 @@ private:
   bool stopping_ = false; // the server
   bool refused_ = false;  // the request, since the server stops
   std::string_view route_;
+  server_core::request_meter meter_;
   std::chrono::steady_clock::time_point asked_;
 };
 

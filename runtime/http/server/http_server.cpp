@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/server/http_server.hpp>
 
+#include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/http/server/connection.hpp>
 #include <troupe/runtime/http/server/door.hpp>
@@ -34,14 +35,14 @@ public:
           metrics::registry& metrics)
       : backend_(backend),
         core_(std::make_shared<server_core>(settings, backend, metrics)),
-        acceptor_(net::make_strand(core_->context())),
+        acceptor_(core_->contexts().front().io),
         retry_(acceptor_.get_executor()) {}
 
   /// What stands in the way, if anything does.
   boost::system::error_code listen() {
     auto& settings = core_->settings();
     boost::system::error_code ec;
-    tcp::resolver resolver(core_->context());
+    tcp::resolver resolver(acceptor_.get_executor());
     auto found = resolver.resolve(settings.host, std::to_string(settings.port),
                                   tcp::resolver::passive, ec);
     if (ec)
@@ -61,8 +62,10 @@ public:
 
   void run() {
     net::post(acceptor_.get_executor(), [this] { accept(); });
-    for (int i = 0; i < core_->settings().threads; ++i)
-      threads_.emplace_back([this] { work(); });
+    for (auto& context : core_->contexts()) {
+      keep_running_.emplace_back(context.io.get_executor());
+      threads_.emplace_back([this, &context] { work(context.io); });
+    }
   }
 
   void stop() {
@@ -78,6 +81,7 @@ public:
         for (auto& x : core_->connections())
           x->abort();
     }
+    keep_running_.clear();
     for (auto& thread : threads_)
       thread.join();
   }
@@ -88,11 +92,11 @@ public:
 
 private:
   /// What a handler throws (no memory, as a rule) costs its connection.
-  void work() {
+  void work(net::io_context& io) {
     name_thread("troupe.http");
     for (;;) {
       try {
-        while (run_round()) {
+        while (run_round(io)) {
         }
         return;
       } catch (const std::exception&) {
@@ -103,21 +107,15 @@ private:
 
   /// The calls of all requests that are ready leave together, and so share
   /// batches. A single request waits for nothing.
-  bool run_round() {
+  bool run_round(net::io_context& io) {
     constexpr int handlers_max = 512;
-    if (core_->context().run_one() == 0)
+    after_messages::burst frames;
+    if (io.run_one() == 0)
       return false;
-    for (int i = 1; i < handlers_max && core_->context().poll_one() > 0; ++i) {
+    for (int i = 1; i < handlers_max && io.poll_one() > 0; ++i) {
     }
     backend_.messages().flush();
     return true;
-  }
-
-  /// A single thread needs no strands.
-  net::any_io_executor new_executor() {
-    if (core_->settings().threads == 1)
-      return core_->context().get_executor();
-    return net::make_strand(core_->context());
   }
 
   void accept() {
@@ -138,7 +136,11 @@ private:
 
   boost::system::error_code accept_one() {
     boost::system::error_code ec;
-    tcp::socket socket(new_executor());
+    auto& context =
+        *std::ranges::min_element(core_->contexts(), {}, [](auto& one) {
+          return one.in_use.use_count();
+        });
+    tcp::socket socket(context.io);
     accept_own(acceptor_, socket, ec);
     if (out_of_descriptors(ec)) {
       backend_.out_of_descriptors();
@@ -148,7 +150,7 @@ private:
         make_room();
     }
     if (!ec)
-      enter(std::move(socket));
+      enter(std::move(socket), context.in_use);
     return ec;
   }
 
@@ -207,8 +209,9 @@ private:
     });
   }
 
-  void enter(tcp::socket socket) {
-    auto x = std::make_shared<connection>(core_, std::move(socket));
+  void enter(tcp::socket socket, std::shared_ptr<void> thread_use) {
+    auto x = std::make_shared<connection>(core_, std::move(socket),
+                                          std::move(thread_use));
     if (!x->start()) // an answer might make an EventSource give up
       core_->count_closed("too_many");
     else if (stopping_)
@@ -219,10 +222,12 @@ private:
   std::shared_ptr<server_core> core_;
   tcp::acceptor acceptor_;
   net::steady_timer retry_;
+  std::vector<net::executor_work_guard<net::io_context::executor_type>>
+      keep_running_;
   std::vector<std::thread> threads_;
   std::uint16_t port_ = 0;
   std::promise<void> door_closed_;
-  // Seen on the acceptor's strand only:
+  // Seen on the acceptor's thread only:
   spare_descriptor spare_;
   bool stopping_ = false;
 };

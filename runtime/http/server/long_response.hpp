@@ -11,7 +11,7 @@ namespace troupe::http {
 
 /// A response that takes over its connection.
 ///
-/// Threads: all members run on the strand of the stream.
+/// Threads: all members run on the thread of the stream.
 class long_response {
 public:
   virtual ~long_response() = default;

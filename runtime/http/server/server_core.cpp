@@ -14,7 +14,7 @@ server_core::server_core(const http_settings& settings, api_backend& backend,
       open_(metrics.level("troupe_http_connections", "Open HTTP connections.")),
       clients_(metrics.level("troupe_client_connections",
                              "Open connections of clients and watchers.")),
-      context_(settings.threads) {
+      contexts_(static_cast<std::size_t>(settings.threads)) {
 }
 
 // The node needs the other descriptors for its links and files.
@@ -79,34 +79,41 @@ bool server_core::wait_empty(std::chrono::milliseconds limit) {
 }
 
 bool server_core::reserve(std::size_t bytes) {
-  std::lock_guard guard(mutex_);
-  if (bytes > settings_.body_bytes_total_max - body_bytes_)
-    return false;
-  body_bytes_ += bytes;
-  return true;
+  for (auto used = body_bytes_.load();
+       bytes <= settings_.body_bytes_total_max - used;)
+    if (body_bytes_.compare_exchange_weak(used, used + bytes))
+      return true;
+  return false;
 }
 
 void server_core::release(std::size_t bytes) {
-  std::lock_guard guard(mutex_);
   body_bytes_ -= bytes;
 }
 
-void server_core::count_request(std::string_view route, int status,
-                                double seconds) {
+auto server_core::meter_for(std::string_view route, int status)
+    -> request_meter {
   std::lock_guard guard(mutex_);
-  auto& [count, duration] = requests_[{route, status}];
-  if (!count) {
+  auto& meter = requests_[{route, status}];
+  if (!meter.count) {
     std::string where(route.empty() ? "none" : route);
-    duration = &metrics_.distribution(
+    auto& duration = metrics_.distribution(
         "troupe_http_request_seconds",
         "Time from a complete HTTP request to its response.",
         metrics::latency_bounds_s(), {{"route", where}});
-    count = &metrics_.count(
+    auto& count = metrics_.count(
         "troupe_http_requests_total", "HTTP requests by route and status.",
         {{"route", where}, {"code", std::to_string(status)}});
+    meter = {route, status, &count, &duration};
   }
-  count->inc();
-  duration->observe(seconds);
+  return meter;
+}
+
+void server_core::count_request(request_meter& last, std::string_view route,
+                                int status, double seconds) {
+  if (last.status != status || last.route != route)
+    last = meter_for(route, status);
+  last.count->inc();
+  last.duration->observe(seconds);
 }
 
 void server_core::count_closed(const char* reason) {

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -27,7 +28,14 @@ public:
   server_core(const http_settings& settings, api_backend& backend,
               metrics::registry& metrics);
 
-  boost::asio::io_context& context() { return context_; }
+  /// One for each thread. A connection stays with its context.
+  struct thread_context {
+    boost::asio::io_context io{1};
+    /// Each of its connections has a copy.
+    std::shared_ptr<void> in_use = std::make_shared<char>();
+  };
+
+  std::deque<thread_context>& contexts() { return contexts_; }
 
   const http_settings& settings() const { return settings_; }
 
@@ -82,12 +90,23 @@ public:
 
   // -- metrics ----------------------------------------------------------------
 
-  void count_request(std::string_view route, int status, double seconds);
+  struct request_meter {
+    std::string_view route;
+    int status = 0;
+    metrics::counter* count = nullptr;
+    metrics::histogram* duration = nullptr;
+  };
+
+  /// `last` belongs to the caller, and saves the lock for a similar request.
+  void count_request(request_meter& last, std::string_view route, int status,
+                     double seconds);
 
   /// A connection that ended otherwise than by the client's or our wish.
   void count_closed(const char* reason);
 
 private:
+  request_meter meter_for(std::string_view route, int status);
+
   const http_settings settings_;
   const std::shared_ptr<memory_pool> client_memory_ =
       std::make_shared<memory_pool>(settings_.client_bytes_total_max);
@@ -98,14 +117,12 @@ private:
   std::mutex mutex_;
   std::condition_variable left_;
   /// By route and status, because a lookup in the registry is slow.
-  std::map<std::pair<std::string_view, int>,
-           std::pair<metrics::counter*, metrics::histogram*>>
-      requests_;
+  std::map<std::pair<std::string_view, int>, request_meter> requests_;
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, std::weak_ptr<connection>> connections_;
   std::size_t promoted_ = 0; // of the connections
-  std::size_t body_bytes_ = 0;
-  boost::asio::io_context context_;
+  std::atomic<std::size_t> body_bytes_{0};
+  std::deque<thread_context> contexts_;
 };
 
 } // namespace troupe::http

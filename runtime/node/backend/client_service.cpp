@@ -11,6 +11,7 @@
 #include <troupe/runtime/config/nearest_name.hpp>
 #include <troupe/runtime/http/api/redaction.hpp>
 #include <troupe/runtime/node/backend/http_errors.hpp>
+#include <troupe/runtime/node/backend/relayed_batch.hpp>
 
 namespace troupe {
 
@@ -115,6 +116,15 @@ failure client_service::schema(const std::string& region, v1::Schema& out) {
       method.set_procedure(one.procedure != nullptr);
     }
   return {};
+}
+
+std::shared_ptr<http::batch_observer>
+client_service::observe(const std::string& region, v1::Batch& batch,
+                        int count) {
+  auto* type = messages_.entity_type_of(region);
+  if (!type)
+    return nullptr;
+  return std::make_shared<relayed_batch>(view_.plane(), *type, batch, count);
 }
 
 failure client_service::run_batch(const std::string& region,

@@ -16,6 +16,8 @@ public:
   std::set<std::string> regions_that_keep_running() override;
   failure describe(const std::string& region, v1::Region& out) override;
   failure schema(const std::string& region, v1::Schema& out) override;
+  std::shared_ptr<http::batch_observer>
+  observe(const std::string& region, v1::Batch& batch, int count) override;
   failure run_batch(const std::string& region, partition_id partition,
                     std::string batch, bool takes_deferred,
                     entities::completion done) override;

@@ -54,7 +54,6 @@ private:
   node_view& view_;
   const node_view::parts& node_ = view_.node;
   caf::actor_system& system_;
-  std::atomic<bool> has_unflushed_calls_{false};
   open_asks asks_;
 };
 

@@ -9,6 +9,9 @@
 
 namespace troupe {
 
+// Each thread of the server flushes after its own requests.
+static thread_local bool has_unflushed_calls = false;
+
 // A call waits for a stopped partition until its timeout. A scan may have met
 // any of them, and changes nothing.
 static void add_cause(http::api_error& error, const map_mirror& map,
@@ -70,7 +73,7 @@ bool message_service::entity_handles(const std::string& region,
 }
 
 void message_service::flush() {
-  if (has_unflushed_calls_.exchange(false))
+  if (std::exchange(has_unflushed_calls, false))
     node_.actors->entities()->flush();
 }
 
@@ -113,7 +116,7 @@ void message_service::call_entity(const entities::entity_type& type,
                       .trace = std::move(request.trace)};
   call.set_idempotency_key(request.idempotency_key, request.caller);
   auto& service = *node_.actors->entities();
-  has_unflushed_calls_ = true;
+  has_unflushed_calls = true;
   if (request.mode == http::send_mode::tell) {
     call.timeout = std::max<std::chrono::milliseconds>(
         call.timeout, entities::timeout_default);

@@ -63,6 +63,13 @@ void entry_writer::gather(std::size_t records, std::function<void()> done) {
   append({}, std::move(done));
 }
 
+bool entry_writer::call_soon(std::function<void()> task) {
+  std::lock_guard guard{mutex_};
+  if (wakes_soon_)
+    soon_ = std::move(task);
+  return wakes_soon_;
+}
+
 void entry_writer::request_compaction() {
   {
     std::lock_guard guard{mutex_};
@@ -137,7 +144,6 @@ void entry_writer::run() {
   name_thread("troupe.log");
   // Owners wait for this thread's acknowledgements, and replace a silent node.
   run_soon(0, time_slice::batch);
-  bool gathered = false; // in the previous iteration
   bool is_compacting = true;
   for (;;) {
     std::vector<std::string> records;
@@ -146,8 +152,10 @@ void entry_writer::run() {
     {
       std::unique_lock guard{mutex_};
       auto any = [this] { return stopping_ || done_ || compaction_requested_; };
+      wakes_soon_ = boot_now() - began_ < 50ms;
       if (!is_compacting) // free space also changes without writes
-        work_.wait_for(guard, full_ ? 200ms : 5000ms, any);
+        work_.wait_for(guard, wakes_soon_ ? 10ms : full_ ? 200ms : 5000ms, any);
+      wakes_soon_ = false;
       gathers = expected_records_ > 0;
       if (gathers) {
         auto left = began_ + batch_interval(std::exchange(expected_records_, 0))
@@ -160,17 +168,17 @@ void entry_writer::run() {
       compaction_requested_ = false;
       records.swap(records_);
       done.swap(done_);
+      if (auto task = std::exchange(soon_, nullptr); !done)
+        done = std::move(task);
     }
     disk::result<void> written;
     if (!records.empty())
       written = append_now(records);
     if (written && done) {
-      if (gathers || gathered) // batches the frames for each node
-        after_messages::begin();
+      after_messages::burst frames;
       done();
-      after_messages::end();
     }
-    if ((gathered = gathers))
+    if (gathers)
       continue; // write the gathered records first
     check_space();
     auto compacted =

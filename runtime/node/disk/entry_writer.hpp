@@ -35,6 +35,7 @@ public:
   void append(std::vector<std::string> records,
               std::function<void()> done) override;
   void gather(std::size_t records, std::function<void()> done) override;
+  bool call_soon(std::function<void()> task) override;
   void in_background(std::function<void()> f) override {
     background_.give(std::move(f));
   }
@@ -66,9 +67,11 @@ private:
   std::string batch_;
   std::mutex mutex_;
   std::condition_variable work_;
-  std::vector<std::string> records_; // guarded by `mutex_`, like the next four
+  std::vector<std::string> records_; // guarded by `mutex_`, like the next six
   std::function<void()> done_;       // null unless a write is pending
   std::size_t expected_records_ = 0; // the argument of `gather`
+  bool wakes_soon_ = false;          // by a timeout
+  std::function<void()> soon_;
   bool compaction_requested_ = false;
   bool stopping_ = false;
   std::thread thread_;

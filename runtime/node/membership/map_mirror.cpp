@@ -225,8 +225,10 @@ std::string map_mirror::name_of(region_id id) const {
 std::string map_mirror::name_of(node_id id) const {
   if (!id)
     return {};
-  auto found = node(id);
-  return found ? found->name : "node " + std::to_string(id.value);
+  std::lock_guard guard{mutex_};
+  auto found = nodes_.find(id);
+  return found != nodes_.end() ? found->second.name
+                               : "node " + std::to_string(id.value);
 }
 
 std::vector<region_record> map_mirror::regions() const {

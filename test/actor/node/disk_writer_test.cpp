@@ -311,3 +311,29 @@ TEST_CASE("row writer: under a quota it is full before a write is refused, and "
   CHECK(writer.is_starved());
   CHECK(is_soon(false, {}, [&] { fs.set_capacity(0); }));
 }
+
+TEST_CASE("entry writer: a task that it accepts runs without another write",
+          "[actor][node]") {
+  sim_fs fs{1};
+  REQUIRE(disk::make_directory(fs, "/d"));
+  disk::segment_log_settings settings;
+  settings.segment_bytes = 8192;
+  settings.background = false;
+  auto log = disk::event_log::open(fs, "/d/events", settings);
+  REQUIRE(log);
+  std::promise<void> ran;
+  entry_writer writer{std::move(*log), [](auto&) {}, [](auto, auto) {}};
+  std::string record;
+  replication::write(
+      {replication::log_record::kind::entry, {region_id{1}, 0}, epoch{1}, 1},
+      record);
+  for (int i = 0; !writer.call_soon([&] { ran.set_value(); }); ++i) {
+    REQUIRE(i < 10'000);
+    auto done = std::make_shared<std::promise<void>>();
+    writer.append({record}, [done] { done->set_value(); });
+    done->get_future().wait();
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
+  CHECK(ran.get_future().wait_for(std::chrono::seconds{30})
+        == std::future_status::ready);
+}

@@ -24,7 +24,7 @@ TEST_CASE("http: a write that is under way keeps the stream of a follower that "
   }
   auto core =
       std::make_shared<server_core>(http_settings{}, backend, backend.metrics);
-  auto& context = core->context();
+  auto& context = core->contexts().front().io;
   tcp::acceptor acceptor(context, {boost::asio::ip::address_v4::loopback(), 0});
   std::optional<raw_client> client{acceptor.local_endpoint().port()};
   auto stream = std::make_shared<troupe::http::stream>(acceptor.accept());

@@ -108,7 +108,8 @@ std::string response_to(const std::string& line, api& routes) {
                request.body);
   std::string out;
   routes.handle(request, [&](api_reply reply) {
-    auto& answer = std::get<api_answer>(reply);
+    auto* render = std::get_if<deferred_answer>(&reply);
+    auto answer = render ? (*render)() : std::get<api_answer>(reply);
     out = std::to_string(answer.status) + ' ' + answer.body;
   });
   return out;

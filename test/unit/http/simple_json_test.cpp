@@ -125,3 +125,31 @@ TEST_CASE("json: the fast path agrees with protobuf", "[unit][http]") {
   CHECK(read > 2000);
   CHECK(written > 2000);
 }
+
+TEST_CASE("json: the fast path accepts only valid text", "[unit][http]") {
+  constexpr std::string_view characters = "{}[],:\"\\ \n\t\v0-1x";
+  auto& file = *probe::Step::descriptor()->file();
+  int read = 0;
+  for (unsigned seed = 1; seed <= 20000; ++seed) {
+    auto& type =
+        *file.message_type(static_cast<int>(seed) % file.message_type_count());
+    auto text = R"({"type":"a.B", "message":)"
+                + json_generator{seed}.message(type) + "} ";
+    std::mt19937 random{seed};
+    text.replace(random() % text.size(), random() % 2, random() % 2,
+                 characters[random() % characters.size()]);
+    INFO(text);
+    std::unique_ptr<pb::Message> message{
+        pb::MessageFactory::generated_factory()->GetPrototype(&type)->New()};
+    auto parts = troupe::read_simple_envelope(text);
+    if (!parts || !troupe::read_simple_json(parts->message, *message))
+      continue;
+    ++read;
+    REQUIRE(nlohmann::json::accept(text));
+    REQUIRE(
+        nlohmann::json::parse(text)
+        == nlohmann::json{{"type", parts->type},
+                          {"message", nlohmann::json::parse(parts->message)}});
+  }
+  CHECK(read > 2000);
+}

@@ -47,6 +47,7 @@ TEST_CASE("transport: a sender writes nothing ahead of what the transport's "
           "thread has left over",
           "[unit][link]") {
   auto what = quick();
+  what.threads = 1; // `on_each` must run on the thread that writes
   what.ack_bytes = 1;
   what.ping_interval = 10min;
   what.silence_timeout = 1h;

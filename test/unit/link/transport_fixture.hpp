@@ -23,9 +23,11 @@ using std::chrono::days;
 
 inline constexpr auto patience = 120s; // far more than any of it takes
 
-/// Short times, so that faults are noticed and mended quickly.
+/// Short times, so that faults are noticed and mended quickly. The long tier
+/// runs these tests again with readers, by setting TROUPE_TEST_THREADS.
 inline settings quick() {
   settings x;
+  x.threads = std::getenv("TROUPE_TEST_THREADS") ? 8 : 1;
   x.backoff_min = 1ms;
   x.backoff_max = 10ms;
   x.refused_backoff = 20ms;

@@ -16,6 +16,19 @@ TEST_CASE("node: a hundred nodes start, and lose one, without losing another",
   CHECK(c.lost().size() == 1);
 }
 
+TEST_CASE(
+    "node: a thousand nodes need no further election to start and to lose one",
+    "[unit][node][long]") {
+  crowd c{1000, 10, 1000};
+  c.spends = crowd::real_links;
+  REQUIRE(c.reach(30s, [&] { return c.all_run(); }));
+  CHECK(c.lost().empty());
+  c.kill(700);
+  REQUIRE(c.reach(10s, [&] { return !c.lost().empty() && c.all_run(); }));
+  CHECK(c.lost() == std::set<std::string>{"n700"});
+  CHECK(c.elections() == 1);
+}
+
 TEST_CASE("node: a voter is not let go just when two of the five have died",
           "[unit][node]") {
   crowd c{5, 1, 1};

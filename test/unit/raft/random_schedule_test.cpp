@@ -67,6 +67,7 @@ sim::plan plan_of(std::uint64_t seed) {
   cfg.lease_reads = cfg.check_quorum && random.below(3) == 0;
   if (random.below(3) == 0)
     cfg.inflight_bytes_max = 8;
+  cfg.eager_learners_max = random.below(2);
   return out;
 }
 

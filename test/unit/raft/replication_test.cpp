@@ -1,3 +1,5 @@
+#include <set>
+
 #include <test/catch.hpp>
 
 #include "lab.hpp"
@@ -460,4 +462,40 @@ TEST_CASE("raft: applying pauses at its limit and loses nothing",
       CHECK(e.index.value == ++next);
   }
   CHECK(next == x.see(1).last.value);
+}
+
+TEST_CASE("raft: many learners get committed entries, and take turns at beats",
+          "[unit][raft]") {
+  constexpr std::uint64_t members = 13;
+  settings cfg;
+  cfg.eager_learners_max = 4;
+  lab x{3, cfg};
+  x.elect(1);
+  for (std::uint64_t id = 4; id <= members; ++id) {
+    x.add(id);
+    configuration_change add;
+    add.changes = {{change_op::add_learner, member_id{id}}};
+    REQUIRE(x[1].change(add, 0));
+    x.settle();
+  }
+  x.tick(1, 3 * cfg.heartbeat_ticks);
+  x.settle();
+
+  REQUIRE(x[1].propose({bytes("a")}, 0));
+  x.work(1);
+  CHECK(x.waiting.size() == 2);
+  x.settle();
+  for (std::uint64_t id = 1; id <= members; ++id)
+    CHECK(x.commands[id] == std::vector<std::string>{"a"});
+
+  std::set<member_id> reached;
+  for (int beat = 0; beat < 3; ++beat) {
+    x.tick(1, cfg.heartbeat_ticks);
+    x.work(1);
+    CHECK(x.waiting.size() <= 2 + cfg.eager_learners_max);
+    for (auto& one : x.waiting)
+      reached.insert(one.to);
+    x.settle();
+  }
+  CHECK(reached.size() == members - 1);
 }

@@ -3,6 +3,7 @@
 // waits. With SLOW_DISK_OF only files with that in their path are slow. Files
 // are not written past the page cache: such a write would be its own sync.
 // With SLOW_DISK_MADE_UP a sync takes that time alone, and syncs nothing.
+// With SLOW_DISK_READS, reads at an offset are slow instead of syncs.
 #include <dlfcn.h>
 #include <time.h>
 
@@ -38,8 +39,9 @@ bool is_slow(int file) {
                 != std::string_view::npos;
 }
 
-void hold_up(int file) {
-  if (!is_slow(file))
+void hold_up(int file, bool is_read = false) {
+  static const bool slows_reads = std::getenv("SLOW_DISK_READS") != nullptr;
+  if (is_read != slows_reads || !is_slow(file))
     return;
   static const auto* delay_ms = told_number("SLOW_DISK");
   timespec some{0, 1'000'000};
@@ -64,6 +66,12 @@ extern "C" int fsync(int file) {
   static auto next = real<int (*)(int)>("fsync");
   hold_up(file);
   return is_made_up() ? 0 : next(file);
+}
+
+extern "C" ssize_t pread(int file, void* to, size_t bytes, off_t offset) {
+  static auto next = real<ssize_t (*)(int, void*, size_t, off_t)>("pread");
+  hold_up(file, true);
+  return next(file, to, bytes, offset);
 }
 
 extern "C" int open(const char* path, int flags, ...) {

@@ -1,0 +1,46 @@
+"""Entities whose states must be read from a slow disk."""
+
+import base64
+import json
+import random
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import quick
+from ledger_case import LedgerCase
+
+
+class SlowReads(LedgerCase):
+    def cents(self, key, via=1):
+        status, text = self.request(f"/v1/regions/account/send?key={key}", {
+            "type": "ledger.Get", "message": {}, "timeout_ms": 30000}, via)
+        return status == 200 and int(json.loads(text)["message"]["cents"])
+
+    @quick
+    def test_a_read_that_hangs_holds_up_no_cached_entity(self):
+        self.delay_reads(0)
+        self.found(3, partitions=1)
+        (self.folder / "in").write_text("".join(json.dumps({"key": n, "state": {
+            "cents": n, "note": base64.b64encode(random.randbytes(40000)).decode(),
+        }}) + "\n" for n in range(1, 100)))
+        self.ctl("import", "account", "in")
+        self.eventually(lambda: self.try_ctl("compact").returncode == 0)
+        self.kill(1, 2, 3)
+        self.found(3, partitions=1)
+        self.delay_reads(2)
+        for key in range(10, 40):
+            self.assertEqual(self.eventually(lambda: self.cents(key)), key)
+
+        self.delay_reads(600_000)
+        with ThreadPoolExecutor() as pool:
+            uncached = pool.submit(self.cents, 77)
+            cached = [self.cents(key, via=2) for key in range(10, 40)]
+            was_waiting = not uncached.done()
+            self.delay_reads(0)
+        self.assertEqual(cached, list(range(10, 40)))
+        self.assertTrue(was_waiting)
+        self.assertEqual(uncached.result(), 77)
+
+
+if __name__ == "__main__":
+    unittest.main()
