@@ -233,13 +233,16 @@ std::uint64_t event_log::newest_file() const {
   return ends_.empty() ? 0 : ends_.rbegin()->first;
 }
 
-result<std::string> event_log::state_of(partition_key key, partition_log from,
-                                        std::uint64_t last_index) const {
+result<std::string>
+event_log::state_of(partition_key key, partition_log from,
+                    std::uint64_t last_index,
+                    const gathered_records* gathered) const {
   from.entries.resize(last_index - from.summary.snapshot_index());
   from.entry_bytes = 0;
   for (auto& one : from.entries)
     from.entry_bytes += one.bytes;
   snapshot_builder all{key, std::move(from), last_index};
+  all.gathered = gathered;
   auto budget = ~std::uint64_t{0};
   if (auto done = build(all, budget); !done)
     return done.error();
@@ -276,7 +279,10 @@ result<bool> event_log::build(snapshot_builder& builder,
     if (i >= chunks && location.bytes == 0)
       continue;
     budget -= std::min<std::uint64_t>(budget, location.bytes + near_bytes);
-    auto bytes = read(in, builder.key, location);
+    auto known =
+        builder.gathered ? builder.gathered->find(location) : std::nullopt;
+    auto bytes = known ? result<std::string_view>{*known}
+                       : read(in, builder.key, location);
     if (!bytes)
       return bytes.error();
     if (i >= chunks) {

@@ -15,7 +15,7 @@
 #include <troupe/cluster/replication/record_index.hpp>
 #include <troupe/runtime/log/damage_report.hpp>
 #include <troupe/runtime/log/file_system.hpp>
-#include <troupe/runtime/log/location_reader.hpp>
+#include <troupe/runtime/log/gathered_records.hpp>
 #include <troupe/runtime/log/result.hpp>
 #include <troupe/runtime/log/segment_log.hpp>
 
@@ -91,6 +91,7 @@ public:
     std::size_t next = 0; // counts the chunks, then the entries
     std::string bytes{};
     bool is_streamed = false; // the caller takes the bytes after each step
+    const gathered_records* gathered = nullptr;
   };
 
   /// Reads as much as the budget allows. Returns true when the state is
@@ -99,8 +100,12 @@ public:
 
   partition_log locate(partition_key key) const;
   /// As `read_state` and `missing_records`. They fail if the files are gone.
-  result<std::string> state_of(partition_key key, partition_log from,
-                               std::uint64_t last_index) const;
+  result<std::string>
+  state_of(partition_key key, partition_log from, std::uint64_t last_index,
+           const gathered_records* gathered = nullptr) const;
+  gathered_records gather(std::vector<record_location> all) const {
+    return {{fs_, directory_}, std::move(all)};
+  }
   result<std::vector<std::string>>
   read_missing(partition_key key, const partition_log& stored,
                const std::vector<entry_id>& ends,

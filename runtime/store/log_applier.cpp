@@ -185,6 +185,7 @@ void log_applier::begin_round() {
   records_->apply_requested = false;
   last_round_ = {deps_.now(), log_.bytes_written(), true};
   left_ = lost();
+  gathered_partitions_ = 0;
   std::ranges::copy(records_->partitions(), std::inserter(left_, left_.end()));
   for (auto key : log_.partitions())
     if (regions_.contains(key.region))
@@ -196,14 +197,41 @@ bool log_applier::continue_round(boot_time deadline) {
     if (deps_.now() >= deadline)
       return false;
     begin_step();
+    if (gathered_partitions_ == 0)
+      gather_entries();
     if (!loads_.contains(*left_.begin()))
       apply(*left_.begin());
     left_.erase(left_.begin());
+    if (--gathered_partitions_ == 0)
+      gathered_ = {};
   }
   if (last_round_.is_complete && loads_.empty() && !regions_.empty()
       && damage().remains)
     finish_repair();
   return true;
+}
+
+// Large entries gain nothing, and are read when they are applied.
+void log_applier::gather_entries() {
+  constexpr std::size_t entry_bytes_max = 2048, entry_overhead = 40;
+  constexpr std::size_t partitions_max = 1024;
+  std::vector<replication::record_location> wanted;
+  auto room = static_cast<std::int64_t>(log_.file_bytes() / 4);
+  for (auto key : left_) {
+    if (room <= 0 || gathered_partitions_ == partitions_max)
+      break;
+    ++gathered_partitions_;
+    auto stored = log_.locate(key);
+    auto applied = records_->applied(key);
+    if (!continues(stored.summary, applied))
+      continue;
+    for (auto& one : tail_of(stored, applied).entries)
+      if (one.bytes > 0 && one.bytes <= entry_bytes_max && room > 0) {
+        wanted.push_back(one);
+        room -= static_cast<std::int64_t>(one.bytes + entry_overhead);
+      }
+  }
+  gathered_ = log_.gather(std::move(wanted));
 }
 
 bool log_applier::has_entities(partition_key key) const {
@@ -334,7 +362,7 @@ void log_applier::apply_entries(partition_key key,
     for (std::uint64_t bytes = 0; last_index < last && bytes < batch_bytes;
          ++last_index)
       bytes += tail.entries[last_index - from.index].bytes;
-    auto entries = log_.state_of(key, std::move(tail), last_index);
+    auto entries = log_.state_of(key, std::move(tail), last_index, &gathered_);
     if (!entries) {
       last_round_.is_complete = false;
       return;

@@ -61,6 +61,7 @@ private:
   void begin_round();
   /// Returns whether the round has ended.
   bool continue_round(boot_time deadline);
+  void gather_entries();
   void apply(partition_key key);
   bool align(partition_key key, const replication::partition_log& stored);
   bool load(partition_key key, const replication::partition_log& stored);
@@ -92,7 +93,9 @@ private:
     std::uint64_t bytes_written = 0;
     bool is_complete = false;
   } last_round_;
-  std::set<partition_key> left_; // of that round
+  std::set<partition_key> left_;    // of that round
+  disk::gathered_records gathered_; // for the next few of them
+  std::size_t gathered_partitions_ = 0;
   struct unfinished_load {
     replication::record_location first_chunk; // identifies the snapshot
     partition_loader loader;

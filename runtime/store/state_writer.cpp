@@ -1,6 +1,7 @@
 #include <troupe/runtime/store/state_writer.hpp>
 
 #include <algorithm>
+#include <memory_resource>
 #include <unordered_map>
 
 #include <troupe/cluster/replication/checkpoint.hpp>
@@ -16,7 +17,9 @@ void write_entries(record_store& to, partition_key key,
   auto hash = [](const written_name& name) {
     return std::hash<std::string_view>{}(name.second);
   };
-  std::unordered_map<written_name, record_value, decltype(hash)> last;
+  std::pmr::monotonic_buffer_resource memory;
+  std::pmr::unordered_map<written_name, record_value, decltype(hash)> last{
+      state.size() / 128, &memory};
   each_field(state, [&](auto& field) {
     each_write_in(field, [&](auto in, auto name, auto value) {
       // An outbox entry is written once, so the store need not see a

@@ -4,6 +4,7 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
 
@@ -53,6 +54,10 @@ rocksdb::Options rocks_options(std::size_t memory) {
   options.memtable_prefix_bloom_size_ratio = 0.02;
   options.memtable_whole_key_filtering = true;
   options.allow_concurrent_memtable_write = false;
+  // Batches are sorted, so each insertion searches from the previous one. In
+  // RocksDB 7.8, this corrupts a memtable that gets a range deletion.
+  options.memtable_insert_with_hint_prefix_extractor.reset(
+      rocksdb::NewCappedPrefixTransform(1));
   options.level_compaction_dynamic_level_bytes = true;
   options.level0_file_num_compaction_trigger = 8;
   options.max_background_jobs = 3; // one flush and two compactions

@@ -29,6 +29,7 @@ void overwrite(const fs::path& file, std::size_t offset,
 static std::unique_ptr<rocksdb::DB> create(const fs::path& folder,
                                            small_store::format kind) {
   auto options = storage::rocks_options(0);
+  options.memtable_insert_with_hint_prefix_extractor.reset(); // see its comment
   options.create_if_missing = options.disable_auto_compactions = true;
   auto& tables =
       *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
