@@ -43,7 +43,7 @@ auto dispatcher::route_of(region_entry& region, const call& request,
   if (!found)
     found.reset(new route{
         region.first, p, layout.modulus_of(p), {last_order_, batch_bytes_}});
-  found->is_paced = is_durable;
+  found->is_durable = is_durable;
   return *found;
 }
 
@@ -76,7 +76,7 @@ void dispatcher::add_ready(route& to) {
   if (!to.queue.can_send())
     return;
   ready_.push_back(&to);
-  if (to.is_paced)
+  if (to.is_paced())
     waves_.became_ready(to.queue.size());
   else
     waves_.hurry();
@@ -126,7 +126,7 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
     if (bytes.empty())
       continue;
     to->batch_id = ++last_batch_;
-    auto items = to->is_paced ? to->queue.items_in_flight() : 0;
+    auto items = to->is_paced() ? to->queue.items_in_flight() : 0;
     in_flight_.emplace_hint(in_flight_.end(), to->batch_id, flight{to, items});
     paced_items += items;
     batches.push_back(
@@ -154,7 +154,9 @@ finished_calls dispatcher::answered(moment now, std::uint64_t id,
                                     std::string_view reply) {
   finished_calls out;
   if (auto* to = take_flight(id)) {
+    auto unsent = to->queue.size() - to->queue.items_in_flight();
     to->queue.answered(now.steady, reply, out);
+    to->is_slow = waves_.is_overtaken(id) || to->queue.size() > unsent;
     waves_.answered(now.steady);
     add_ready(*to);
   }

@@ -82,7 +82,12 @@ private:
     channel queue;
     std::uint64_t batch_id = 0;
     bool is_active = false; // it is in `active_`
-    bool is_paced = false;
+    bool is_durable = false;
+    /// Its last batch was overtaken, or answered only in part.
+    bool is_slow = false;
+
+    /// Its items wait for a wave, and waves wait for them.
+    bool is_paced() const { return is_durable && !is_slow; }
   };
   struct flight {
     route* to;

@@ -57,10 +57,8 @@ public:
       waves_.push_back({first_batch, items});
       in_flight_ += items;
     }
-    if (waves_.size() > waves_max) {
-      in_flight_ -= waves_.front().items;
-      waves_.pop_front();
-    }
+    if (waves_.size() > waves_max)
+      drop_before(waves_[1].first_batch);
     if (now >= std::exchange(deadline_, time::max()))
       callers_ = in_flight_;
     ready_ = 0;
@@ -72,12 +70,17 @@ public:
         std::ranges::upper_bound(waves_, batch, {}, &wave::first_batch);
     if (later == waves_.begin())
       return;
-    std::prev(later)->items -= items;
+    auto& own = *std::prev(later);
+    own.items -= items;
     in_flight_ -= items;
+    if (own.items == 0)
+      drop_before(own.first_batch);
   }
 
+  /// A later wave has ended, or several have left.
+  bool is_overtaken(std::uint64_t batch) const { return batch < counts_from_; }
+
 private:
-  /// Older waves do not count, so a stalled partition soon delays nobody.
   static constexpr std::size_t waves_max = 3;
 
   struct wave {
@@ -85,8 +88,15 @@ private:
     std::size_t items; // in flight
   };
 
+  void drop_before(std::uint64_t batch) {
+    for (; waves_.front().first_batch < batch; waves_.pop_front())
+      in_flight_ -= waves_.front().items;
+    counts_from_ = batch;
+  }
+
   wave_config config_;
   std::deque<wave> waves_;
+  std::uint64_t counts_from_ = 0;
   std::size_t in_flight_ = 0; // of `waves_`
   std::size_t ready_ = 0;
   std::size_t callers_ = 0; // the most open items since a wave was incomplete

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <troupe/cluster/entity/dispatcher.hpp>
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -103,11 +105,48 @@ TEST_CASE("waves: a lone caller does not wait for those that have left",
 TEST_CASE("waves: a stalled partition soon delays nobody", "[sim][entity]") {
   paced_node node;
   auto stalled = node.send(64);
-  for (int i = 0; i < 3; ++i)
-    node.answer(node.send(1), 1);
+  CHECK_FALSE(node.pacer.is_overtaken(stalled));
+  node.answer(node.send(1), 1);
+  CHECK(node.pacer.is_overtaken(stalled));
+  node.answer(node.send(1), 1);
   CHECK(node.wait_after(1) == 0ns);
   auto last = node.send();
   node.answer(stalled, 64);
   node.answer(last, 1);
   CHECK(node.wait_after(1) == 0ns);
+}
+
+TEST_CASE("waves: nobody waits for the callers of a slow partition",
+          "[sim][entity]") {
+  using namespace troupe::entities;
+  struct two_partitions final : dispatcher::directory {
+    troupe::key_layout layout_of(std::string_view) override { return {2, 2}; }
+    bool is_durable(std::string_view) override { return true; }
+  } regions;
+  dispatcher node{"n1", regions, batch_bytes_max, {4ms, 2}};
+  moment now{{}, 1s};
+  auto add_call = [&](troupe::partition_id partition) {
+    call request{.region = "r", .key = "k", .partition = partition};
+    REQUIRE_FALSE(node.add_call(now, request));
+  };
+  auto send = [&] {
+    now.steady = std::max(now.steady, node.batches_due(now.steady));
+    return node.take_batches(now).at(0).id;
+  };
+  auto answer_one = [&](std::uint64_t batch) {
+    std::string reply;
+    item_result{}.write(reply);
+    REQUIRE(node.answered(now, batch, reply).size() == 1);
+  };
+  add_call(0);
+  node.tick(now);
+  for (int i = 0; i < 31; ++i)
+    add_call(0);
+  answer_one(send());
+  send();
+  for (int i = 0; i < 3; ++i) {
+    add_call(1);
+    CHECK(node.batches_due(now.steady) <= now.steady);
+    answer_one(send());
+  }
 }
