@@ -53,7 +53,7 @@ configure_package_config_file(runtime/cmake/troupeConfig.cmake.in
   ${PROJECT_BINARY_DIR}/troupeConfig.cmake INSTALL_DESTINATION ${package})
 write_basic_package_version_file(
   ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/troupeConfig.cmake
   ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake runtime/cmake/protobuf.cmake
   DESTINATION ${package})
