@@ -283,7 +283,6 @@ entity_backlog entity_runtime::backlog() {
 
 void entity_runtime::stop() {
   jobs_.stop();
-  reader_.stop();
   client_.stop();
   watches_.stop();
   requester_.stop();

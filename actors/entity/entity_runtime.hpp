@@ -78,7 +78,10 @@ public:
   entity_backlog backlog() override;
   mistake_list::entries program_mistakes() override { return mistakes().all(); }
   void stop() override;
-  void join() override { jobs_.join(); }
+  void join() override {
+    jobs_.join();
+    reader_.stop();
+  }
 
 private:
   void add_unhosted(entity_backlog& to);

@@ -35,8 +35,9 @@ public:
 
   /// Waits for the reads that have begun.
   void stop() {
-    std::lock_guard guard{mutex_};
-    pool_.reset();
+    std::unique_lock guard{mutex_};
+    auto pool = std::move(pool_);
+    guard.unlock();
   }
 
 private:

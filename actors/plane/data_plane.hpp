@@ -50,7 +50,7 @@ inline std::uint64_t stopwatch_id(const caf::mailbox_element& message) {
 /// state of the node that they share. `partition_slot` makes their decisions.
 ///
 /// Threads: any. Messages arrive on their senders' threads, frames on the
-///          transport's, and changes of the map on the coordinator's.
+///          links', and changes of the map on the coordinator's.
 class data_plane {
 public:
   struct config {

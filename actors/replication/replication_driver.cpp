@@ -280,7 +280,9 @@ void replication_driver::after_sync(std::function<void()> task) {
 
 bool replication_driver::has_uncommitted() {
   std::lock_guard guard{mutex_};
-  return inbox_.has_tasks || is_disk_busy_ || core_.queued_writes() > 0
+  std::lock_guard waiting{inbox_.mutex};
+  return inbox_.has_tasks || !inbox_.entries.empty() || is_disk_busy_
+         || core_.queued_writes() > 0
          || core_.replicas().unacknowledged_bytes() > 0;
 }
 

@@ -6,7 +6,7 @@
 
 namespace troupe {
 
-/// The name of a thread in `top` and `perf`. The manual lists all of them.
+/// The name of a thread in `top` and `perf`.
 class thread_name {
 public:
   template <std::size_t N>

@@ -42,7 +42,8 @@ public:
 /// Threads: all functions are called one at a time, on the transport's own
 ///          thread. They may call the transport, but must not block. With
 ///          several `settings::threads`, `on_frame` and `on_pause` also run on
-///          those, at the same time as calls that concern other peers.
+///          those, at the same time as all other calls but those two for the
+///          same peer.
 class transport_handler {
 public:
   virtual ~transport_handler() = default;

@@ -1,9 +1,10 @@
-#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/group/group_writer.hpp>
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
+
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe::raft {
 

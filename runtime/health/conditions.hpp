@@ -306,9 +306,10 @@ TROUPE_CONDITION(events_refused, urgent,
                  "{count} partitions of region {region} cannot persist events: "
                  "the disk of {node} has too little free space",
                  "free disk space there, {alternative}");
-TROUPE_CONDITION(disk_hangs, urgent,
-                 "the disk of {node} has not completed a write for {time}",
-                 "check the disk: {directory}");
+TROUPE_CONDITION(
+    disk_hangs, urgent,
+    "the disk of {node} has not completed a read or write for {time}",
+    "check the disk: {directory}");
 TROUPE_CONDITION(disk_slow, warning,
                  "the disk of {node} is ten times slower than those of other "
                  "nodes, and delays the durable partitions that run there",

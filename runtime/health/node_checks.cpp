@@ -61,10 +61,10 @@ void check_backup(std::optional<boot_time> age, boot_time age_max,
 }
 
 problems check_disk_speed(const std::string& node, const std::string& directory,
-                          boot_time writing_for, bool is_slow) {
+                          boot_time waiting_for, bool is_slow) {
   problems found;
-  if (writing_for >= std::chrono::seconds{2})
-    add<disk_hangs>(found, node, seconds_of(writing_for), directory);
+  if (waiting_for >= std::chrono::seconds{2})
+    add<disk_hangs>(found, node, seconds_of(waiting_for), directory);
   if (is_slow)
     add<disk_slow>(found, node);
   return found;

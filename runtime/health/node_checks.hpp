@@ -26,9 +26,9 @@ void check_certificate(const std::string& node, certificate_use use,
 void check_backup(std::optional<boot_time> age, boot_time age_max,
                   problems& found);
 
-/// `writing_for` is the age of the write in progress.
+/// `waiting_for` is the age of the oldest read or write in progress.
 problems check_disk_speed(const std::string& node, const std::string& directory,
-                          boot_time writing_for, bool is_slow);
+                          boot_time waiting_for, bool is_slow);
 
 class disk_space_check {
 public:

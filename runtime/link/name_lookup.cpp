@@ -1,4 +1,3 @@
-#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/link/name_lookup.hpp>
 
 #include <mutex>
@@ -7,6 +6,8 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
+
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe::link {
 

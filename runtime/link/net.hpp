@@ -22,7 +22,7 @@ class channel;
 }
 
 /// What the link layer uses of Boost.Asio, with the executor's type fixed:
-/// one thread runs all of it.
+/// one thread runs each context.
 namespace troupe::link {
 
 namespace asio = boost::asio;

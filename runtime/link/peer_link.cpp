@@ -147,13 +147,16 @@ bool peer_link::leave_to_sender(std::size_t bytes) {
     return false;
   writing_ = writing::later;
   left_bytes_ = bytes;
+  left_to_ = std::this_thread::get_id();
   watch_sender();
   return true;
 }
 
 // A burst needs no watch until another thread's frames wait for its end.
 void peer_link::watch_sender() {
-  if (!after_messages::in_burst() && !std::exchange(watched_, true))
+  bool is_own_burst =
+      after_messages::in_burst() && left_to_ == std::this_thread::get_id();
+  if (!is_own_burst && !std::exchange(watched_, true))
     in_.loop.see_that_it_writes(*this);
 }
 

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <troupe/cluster/link/backoff.hpp>
@@ -171,9 +172,10 @@ private:
   writing writing_ = writing::no;
   bool watched_ = false; // the transport's thread looks whether that one did
   std::size_t left_bytes_ = 0; // to it
-  socket_copy direct_;         // of the live connection, for senders that write
-  socket_copy greeting_;       // of one that has not answered yet
-  batch direct_batch_;         // what such a write left over
+  std::thread::id left_to_;
+  socket_copy direct_;   // of the live connection, for senders that write
+  socket_copy greeting_; // of one that has not answered yet
+  batch direct_batch_;   // what such a write left over
   std::uint64_t direct_writes_ = 0;
   steady_clock::time_point written_at_; // anything at all
   enum class closing : std::uint8_t { no, flushing, said };

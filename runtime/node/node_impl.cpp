@@ -38,9 +38,9 @@ node::impl::~impl() {
     service->stop(); // the node may never have started
     auto joined = std::async(std::launch::async, [=] { service->join(); });
     if (joined.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
-      logger().warn(
-          "{}: waits for the function of an effect or mirror to return",
-          node_.name());
+      logger().warn("{}: waits for the function of an effect or mirror to "
+                    "return, or for a read from its disk",
+                    node_.name());
   }
   // Waits for the user's actors; they may still send to routers meanwhile. What
   // makes partitions may hold handles of theirs.

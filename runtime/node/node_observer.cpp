@@ -5,6 +5,12 @@
 
 namespace troupe {
 
+// The age of the oldest read or write in progress.
+static boot_time disk_wait(const node_parts& node, boot_time now) {
+  return std::max(now - node.disk->writes_since().value_or(now),
+                  node.store.read_age());
+}
+
 void node_observer::plane_wakes() {
   node_.actors->tell(coordinator_wake{});
 }
@@ -57,8 +63,7 @@ void node_observer::check_and_log(const node_core& core, boot_time now) {
                          + " leads, term " + std::to_string(led.term.value)});
   node_.log_all(lines);
   node_.health.clock.check(core, now);
-  node_.health.check_disk_speed(now,
-                                now - node_.disk->writes_since().value_or(now));
+  node_.health.check_disk_speed(now, disk_wait(node_, now));
   if (node_.phase != node_phase::started)
     return;
   auto heard = core.lease_end();
@@ -79,7 +84,7 @@ void node_observer::follow_storage(const node_core& core, boot_time now) {
   if (!core.joined())
     return;
   auto& self = *core.map().node(node_.identity.node);
-  if (now - node_.disk->writes_since().value_or(now) > std::chrono::seconds{2})
+  if (disk_wait(node_, now) > std::chrono::seconds{2})
     hangs_until_ = now + std::chrono::seconds{3}; // spans slow writes in a row
   bool hangs = now < hangs_until_;
   auto wish = self_drain_.tick(now, hangs || node_.store.is_failing(), self);

@@ -267,11 +267,13 @@ const option_row rows[] = {
         "call_delay_max", "ms", 0, 100, here,
         "Longest wait of a durable entity call for concurrent calls, with "
         "which it shares frames and disk writes"),
-    row_of<&c::http_threads>("http_threads", "threads", 0, 256, here,
-                             "Threads that serve HTTP and clients; 0 is half "
+    row_of<&c::http_threads>("http_threads", "threads", 0, 64, here,
+                             "Threads that serve HTTP and clients, with three "
+                             "descriptors each; 0 is half "
                              "of the processors, up to 16"),
-    row_of<&c::link_threads>("link_threads", "threads", 0, 256, here,
-                             "Threads that read from other nodes; 0 is a "
+    row_of<&c::link_threads>("link_threads", "threads", 0, 64, here,
+                             "Threads that read from other nodes, with five "
+                             "descriptors each; 0 is a "
                              "quarter of the processors, up to 8"),
     row_of<&c::await_restore>("await_restore", "true or false", 0, 0, here,
                               "For all nodes of a new cluster: durable regions "

@@ -60,7 +60,32 @@ void report_purges(ordered_store& to, std::span<const change> sorted) {
   }
 }
 
+boot_time steady_now() {
+  return std::chrono::steady_clock::now().time_since_epoch();
+}
+
 } // namespace
+
+class record_store::running_read {
+public:
+  explicit running_read(record_store& from) : from_(from) {
+    std::lock_guard guard{from_.mutex_};
+    began_ = from_.reads_.insert(from_.reads_.end(), steady_now());
+  }
+  running_read(const running_read&) = delete;
+  running_read& operator=(const running_read&) = delete;
+
+  ~running_read() {
+    std::lock_guard guard{from_.mutex_};
+    from_.reads_.erase(began_);
+  }
+
+  boot_time age() const { return steady_now() - *began_; }
+
+private:
+  record_store& from_;
+  std::list<boot_time>::iterator began_;
+};
 
 /// A read fails if the partition was erased before or during it.
 class record_store::reader final : public entities::record_source {
@@ -73,9 +98,9 @@ public:
   bool get(entities::table in, std::string_view key,
            std::string& value) override {
     auto before = from_.status_of(key_);
-    auto began = std::chrono::steady_clock::now();
+    running_read read{from_};
     bool exists = from_.store().get(key_of(key_, in, key), value);
-    from_.add_read_time(std::chrono::steady_clock::now() - began);
+    from_.add_read_time(read.age());
     check(before);
     return exists;
   }
@@ -83,6 +108,7 @@ public:
   void scan(entities::table in, std::string_view from, std::string_view until,
             const record_visitor& visit, scan_order order) override {
     auto before = from_.status_of(key_);
+    running_read read{from_};
     record_store::scan(from_.store(), key_, in, from, until, visit, order);
     check(before);
   }
@@ -152,6 +178,11 @@ auto record_store::status_of(partition_key key) const -> status {
   std::lock_guard guard{mutex_};
   auto found = partitions_.find(key);
   return found == partitions_.end() ? status{} : found->second;
+}
+
+boot_time record_store::read_age() const {
+  std::lock_guard guard{mutex_};
+  return reads_.empty() ? boot_time{} : steady_now() - reads_.front();
 }
 
 // One preempted thread does not make the store slow. Concurrent readers may

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <list>
 #include <map>
 #include <mutex>
 #include <utility>
@@ -57,6 +58,8 @@ public:
   bool reads_slowly() const override {
     return mean_read_time_.load() > std::chrono::microseconds{100};
   }
+  /// Of the oldest read that is in progress.
+  boot_time read_age() const;
 
   /// The deadline of the applier's current step.
   std::atomic<boot_time> stalls_at{boot_time::max()};
@@ -64,6 +67,7 @@ public:
 
 private:
   class reader;
+  class running_read;
   struct status {
     bool exists = false;
     entry_id applied{};
@@ -80,6 +84,7 @@ private:
   std::atomic<boot_time> mean_read_time_{};
   mutable std::mutex mutex_; // guards the rest
   std::map<partition_key, status> partitions_;
+  std::list<boot_time> reads_; // when each has begun, oldest first
 };
 
 } // namespace troupe::storage

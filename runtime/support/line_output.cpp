@@ -1,4 +1,3 @@
-#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/support/line_output.hpp>
 
 #include <algorithm>
@@ -11,6 +10,8 @@
 
 #include <poll.h>
 #include <unistd.h>
+
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
 

@@ -1,9 +1,10 @@
-#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/trace/span_exporter.hpp>
 
 #include <random>
 #include <utility>
 #include <vector>
+
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe::tracing {
 

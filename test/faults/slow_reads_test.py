@@ -17,7 +17,7 @@ class SlowReads(LedgerCase):
         return status == 200 and int(json.loads(text)["message"]["cents"])
 
     @quick
-    def test_a_read_that_hangs_holds_up_no_cached_entity(self):
+    def test_a_read_that_hangs_is_reported_and_its_partition_serves_other_nodes(self):
         self.delay_reads(0)
         self.found(3, partitions=1)
         (self.folder / "in").write_text("".join(json.dumps({"key": n, "state": {
@@ -36,10 +36,14 @@ class SlowReads(LedgerCase):
             uncached = pool.submit(self.cents, 77)
             cached = [self.cents(key, via=2) for key in range(10, 40)]
             was_waiting = not uncached.done()
-            self.delay_reads(0)
+            try:
+                self.eventually(lambda: "has not completed a read" in self.health())
+            finally:
+                self.delay_reads(0)
         self.assertEqual(cached, list(range(10, 40)))
         self.assertTrue(was_waiting)
         self.assertEqual(uncached.result(), 77)
+        self.await_health()
 
 
 if __name__ == "__main__":

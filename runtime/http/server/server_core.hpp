@@ -6,6 +6,7 @@
 #include <troupe/runtime/metrics/registry.hpp>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 #include <atomic>
 #include <condition_variable>
@@ -31,6 +32,8 @@ public:
   /// One for each thread. A connection stays with its context.
   struct thread_context {
     boost::asio::io_context io{1};
+    /// Makes `io` open its descriptors now, and not during a shortage.
+    boost::asio::steady_timer first_object{io};
     /// Each of its connections has a copy.
     std::shared_ptr<void> in_use = std::make_shared<char>();
   };

@@ -18,7 +18,7 @@ namespace troupe::http {
 /// Its headers and heartbeats keep proxies from buffering or ending the stream.
 ///
 /// Errors:  it ends if its client leaves, or takes nothing for `write_timeout`.
-/// Threads: all members run on the strand of the stream.
+/// Threads: all members run on the thread of the stream.
 class stream_writer : public long_response,
                       public std::enable_shared_from_this<stream_writer> {
 public:

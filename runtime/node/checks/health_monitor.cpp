@@ -205,12 +205,12 @@ void health_monitor::check_disk_space(bool is_log_starved) {
               health::scope::local);
 }
 
-void health_monitor::check_disk_speed(boot_time now, boot_time writing_for) {
+void health_monitor::check_disk_speed(boot_time now, boot_time waiting_for) {
   if (now < next_disk_check_)
     return;
   next_disk_check_ = now + std::chrono::milliseconds{500};
   table.set("node disk",
-            health::check_disk_speed(name(), node_.data, writing_for,
+            health::check_disk_speed(name(), node_.data, waiting_for,
                                      node_.actors->has_slow_disk()));
 }
 

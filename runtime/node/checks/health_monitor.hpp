@@ -50,7 +50,7 @@ public:
   void check_handlers();
 
   // -- on the coordinator's thread --------------------------------------------
-  void check_disk_speed(boot_time now, boot_time writing_for);
+  void check_disk_speed(boot_time now, boot_time waiting_for);
   /// A lease has ended, and no pause of this process explains that.
   void set_quorum_lost(bool is_lost);
   bool has_lost_quorum() const { return has_lost_quorum_; }

@@ -37,16 +37,23 @@ failure store_driver::start(replica_storage& log, const std::string& data) {
 failure store_driver::open_if_ready() try {
   if (!log_ || !open_ || thread_.joinable())
     return {};
-  log_->attach(open_(directory_), {boot_now, [this] { return region_ids(); }});
+  records_ = open_(directory_);
+  log_->attach(records_, {boot_now, [this] { return region_ids(); }});
+  is_open_ = true;
   thread_ = std::thread{
       [this, log = log_, stopped = stop_.get_future()] { run(*log, stopped); }};
   return {};
 } catch (const storage::storage_error& error) {
   return {errc::data_directory, error.what(),
-          "check the disk, its free space and the folder's permissions, and "
+          "check the disk, its free space, the folder's permissions and ulimit "
+          "-n, and "
           "use the build that wrote the store; if other nodes have replicas, "
           "you can instead move "
               + directory_ + " away"};
+}
+
+boot_time store_driver::read_age() const {
+  return is_open_ ? records_->read_age() : boot_time{};
 }
 
 void store_driver::stop() {

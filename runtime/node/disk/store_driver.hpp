@@ -29,6 +29,8 @@ public:
 
   /// The last work of the applier has failed.
   bool is_failing() const { return is_failing_; }
+  /// As `record_store::read_age`. It does not wait for the disk.
+  boot_time read_age() const;
 
 private:
   failure open_if_ready();
@@ -42,6 +44,8 @@ private:
   metrics::counter& io_errors_;
   metrics::counter& write_stalls_;
   std::atomic<bool> is_failing_{false};
+  std::shared_ptr<storage::record_store> records_; // constant once it is open
+  std::atomic<bool> is_open_{false};
   std::promise<void> stop_;
   mutable std::mutex mutex_; // guards the rest
   std::set<std::string> regions_;

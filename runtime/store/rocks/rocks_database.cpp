@@ -1,4 +1,3 @@
-#include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/runtime/store/rocks/rocks_database.hpp>
 
 #include <algorithm>
@@ -7,6 +6,8 @@
 #include <utility>
 
 #include <rocksdb/perf_context.h>
+
+#include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe::storage {
 

@@ -334,6 +334,7 @@ TEST_CASE("entry writer: a task that it accepts runs without another write",
     done->get_future().wait();
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
-  CHECK(ran.get_future().wait_for(std::chrono::seconds{30})
+  CHECK(ran.get_future().wait_for(std::chrono::seconds{4}) // idle: 5 s
+
         == std::future_status::ready);
 }

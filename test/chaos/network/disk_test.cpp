@@ -123,7 +123,8 @@ TEST_CASE(
                    : "partitions ran elsewhere after",
              static_cast<double>(ms_since(began)), "ms");
     REQUIRE(l.flows(50));
-    CHECK(stuck.get("/v1/health").text.find("has not completed a write for")
+    CHECK(stuck.get("/v1/health")
+              .text.find("has not completed a read or write for")
           != std::string::npos);
     disks[which].set(0);
     c.wait_settled();

@@ -47,7 +47,9 @@ TEST_CASE("http: without descriptors it answers, and ends who is idle longest",
   SUCCEED("not under the sanitizers");
   return;
 #endif
-  server_fixture f;
+  http_settings settings;
+  settings.threads = GENERATE(1, 3);
+  server_fixture f{settings};
   raw_client oldest(f.port), other(f.port);
   CHECK(oldest.get("/healthz").status == 200);
   CHECK(other.get("/healthz").status == 200);

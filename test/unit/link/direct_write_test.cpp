@@ -184,6 +184,26 @@ TEST_CASE("transport: a thread that handles messages writes once for many, and "
   CHECK(wrong == 0);
 }
 
+TEST_CASE("transport: a burst that lasts holds up no other thread's burst",
+          "[unit][link]") {
+  auto what = quick();
+  what.ping_interval = 10min;
+  what.silence_timeout = 1h;
+  test_node a{who(1), what}, b{who(2), what};
+  acquaint(a, b);
+  REQUIRE(a.wait_connected(b));
+  a.send(b, "first");
+  REQUIRE(
+      a.wait([&] { return a.transport.metrics().unacknowledged_bytes == 0; }));
+  after_messages::burst lasting;
+  a.send(b, "own");
+  std::jthread other{[&] {
+    after_messages::burst brief;
+    a.send(b, "other");
+  }};
+  CHECK(b.wait([&] { return b.frames.size() == 3; }));
+}
+
 // The address sanitizer says if it does.
 TEST_CASE(
     "transport: a thread that was to write touches no link that has ended",

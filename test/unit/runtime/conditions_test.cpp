@@ -54,7 +54,7 @@ TEST_CASE_METHOD(
   };
   CHECK(after(0s, writing(1s)).empty());
   CHECK(after(1s, writing(2s))
-        == names{"the disk of n1 has not completed a write for 2.0 s "
+        == names{"the disk of n1 has not completed a read or write for 2.0 s "
                  "[disk_hangs]; check the disk: /data"});
   CHECK(after(59s, writing(61s)).empty());
   CHECK(after(1s, writing(62s)).at(0).find("62.0 s") != std::string::npos);
