@@ -11,13 +11,13 @@ from ledger_case import LedgerCase
 
 
 class SlowReads(LedgerCase):
-    def cents(self, key, via=1):
+    def cents(self, key: int, via: int = 1) -> int:
         status, text = self.request(f"/v1/regions/account/send?key={key}", {
             "type": "ledger.Get", "message": {}, "timeout_ms": 30000}, via)
         return status == 200 and int(json.loads(text)["message"]["cents"])
 
     @quick
-    def test_a_read_that_hangs_is_reported_and_its_partition_serves_other_nodes(self):
+    def test_a_hung_read_is_reported_and_holds_up_no_other_node(self) -> None:
         self.delay_reads(0)
         self.found(3, partitions=1)
         (self.folder / "in").write_text("".join(json.dumps({"key": n, "state": {

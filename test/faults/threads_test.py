@@ -12,17 +12,17 @@ SETTINGS = "http_threads = 8\nlink_threads = 8"
 
 
 class Threads(LedgerCase):
-    def write(self, caller):
+    def write(self, caller: int) -> str:
         """Returns the counter after 50 writes, through the nodes that stay up."""
         for n in range(50):
             self.eventually(lambda: self.request(
                 f"/v1/regions/account/call/ledger.Write?key=c{caller}",
                 {"note": "YQ=="}, via=1 + caller % 2, once=str(n))[0] == 200)
-        return self.get(f"/v1/regions/account/send?key=c{caller}", {
-            "type": "ledger.Get", "message": {}})["message"]["changes"]
+        return str(self.get(f"/v1/regions/account/send?key=c{caller}", {
+            "type": "ledger.Get", "message": {}})["message"]["changes"])
 
     @quick
-    def test_no_call_is_lost_or_repeated_through_a_crash_and_a_stop(self):
+    def test_no_call_is_lost_or_repeated_through_a_crash_and_a_stop(self) -> None:
         self.found(3, SETTINGS, partitions=24)
         self.start_client(24)
         self.begin("transfer", 1000, 600, 64, 1000)
@@ -39,7 +39,7 @@ class Threads(LedgerCase):
         self.assertNotIn("Sanitizer", self.log())
 
     @quick
-    def test_each_thread_has_a_name(self):
+    def test_each_thread_has_a_name(self) -> None:
         self.found(1, SETTINGS)
         self.eventually(lambda: self.send("k", "Write")[0] == 200)
         names = Counter(path.read_text().strip() for path in Path(
