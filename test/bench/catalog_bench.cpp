@@ -1,8 +1,9 @@
-// Indexes, mirrors and transactions beside plain calls, in alternating slices.
+// Durable calls, indexes, mirrors and transactions, in alternating slices.
 // Three nodes run in this process, with three replicas.
 //
-//   bench_catalog updates|pages|transfers [--rounds 3] [--seconds 2]
+//   bench_catalog calls|updates|pages|transfers [--rounds 3] [--seconds 2]
 //                 [--outstanding 1024] [--entities 100000] [--only TEXT]
+//                 [--warm-up 1]
 #include <cstdio>
 #include <ctime>
 #include <latch>
@@ -18,7 +19,7 @@ using namespace compare;
 using namespace probe;
 using namespace std::chrono_literals;
 
-enum variety { plain, mirrored, indexed, large, wide };
+enum variety { plain, spread, mirrored, indexed, large, wide };
 constexpr troupe::index_of<std::int64_t> by_rank{"by_rank", {"rank"}};
 
 Add addition(std::int64_t amount) {
@@ -30,7 +31,7 @@ Add addition(std::int64_t amount) {
 template <variety V>
 struct item : troupe::entity<item<V>, Article> {
   static constexpr auto name =
-      std::array{"plain", "mirrored", "indexed", "large", "wide"}[V];
+      std::array{"plain", "spread", "mirrored", "indexed", "large", "wide"}[V];
   using indexes = std::conditional_t<V >= indexed, troupe::index_list<by_rank>,
                                      troupe::index_list<>>;
   using api = troupe::messages<Add, Article, Shift>;
@@ -58,18 +59,19 @@ public:
       : node_(node), args_(args) {}
 
   template <variety V>
-  void add_updates(std::size_t outstanding) {
+  void add_updates(const char* name,
+                   std::initializer_list<std::size_t> concurrencies) {
     fill<V>(entity_keys);
-    add(std::string{"calls, "} + item<V>::name, outstanding,
-        [this](const std::string& key, auto& random) {
-          return node_.call<item<V>>(key, addition(1 + random() % 1000));
-        });
+    for (auto outstanding : concurrencies)
+      add(name, outstanding, [this](const std::string& key, auto& random) {
+        return node_.call<item<V>>(key, addition(1 + random() % 1000));
+      });
   }
 
   template <variety V>
-  void add_pages(std::size_t entities) {
+  void add_pages(std::size_t entities, const char* layout = "") {
     fill<V>(entities);
-    add(std::string{"pages of 50, "} + item<V>::name, 1,
+    add("Page among " + grouped(static_cast<double>(entities)) + layout, 1,
         [this](const std::string&, auto& random) {
           return node_.find<item<V>>(
               by_rank.all().at_least(random()).limit(50));
@@ -77,8 +79,8 @@ public:
   }
 
   void add_transfers(std::size_t outstanding) {
-    add_updates<plain>(1);
-    add("transfers by send", outstanding,
+    add_updates<plain>("Ordinary call", {1});
+    add("Transfer by `send`", outstanding,
         [this](const std::string& key, auto& random) {
           Article to;
           to.set_owner(std::to_string(random() % entity_keys));
@@ -90,17 +92,18 @@ public:
       shift.set_to(hot ? hot : std::to_string(random() % entity_keys));
       return node_.call<item<plain>>(key, shift);
     };
-    add("atomic transfers", outstanding, std::bind_front(atomic, nullptr));
-    add("atomic transfers", 1, std::bind_front(atomic, nullptr));
-    add("hot account, first in order", 64, std::bind_front(atomic, "!"));
-    add("hot account, last in order", 64, std::bind_front(atomic, "~"));
+    add("Atomic transfer", outstanding, std::bind_front(atomic, nullptr));
+    add("Atomic transfer", 1, std::bind_front(atomic, nullptr));
+    add("To one account that sorts first", 64, std::bind_front(atomic, "!"));
+    add("To one account that sorts last", 64, std::bind_front(atomic, "~"));
   }
 
   void run() {
     await_rest();
     for (auto round = args_.count("rounds", 3); round > 0; --round)
       for (auto& one : workloads_) {
-        load all{1s, load::seconds{args_.number("seconds", 2)}};
+        load all{load::seconds{args_.number("warm-up", 1)},
+                 load::seconds{args_.number("seconds", 2)}};
         load::result result;
         one.run(all, result);
         if (result.failed > 0 || result.messages == 0)
@@ -113,8 +116,10 @@ public:
     std::puts("| workload | outstanding | per second | CPU us | p50 us |\n"
               "|---|---:|---:|---:|---:|");
     for (auto& one : workloads_)
-      std::printf("| %s | %.0f | %.1f | %.0f |\n", one.name.c_str(),
-                  median(one.rates), median(one.cpu), median(one.p50));
+      std::printf("| %s | %s | %s | %s |\n", one.name.c_str(),
+                  grouped(median(one.rates)).c_str(),
+                  grouped(median(one.cpu)).c_str(),
+                  grouped(median(one.p50)).c_str());
   }
 
 private:
@@ -126,16 +131,17 @@ private:
 
   // The stores apply and compact the initial data long after its commit.
   static void await_rest() {
-    for (auto left = 120; left > 0; --left) {
+    constexpr int applier_period = 5;
+    for (int left = 120, quiet = 0; left > 0 && quiet <= applier_period;
+         --left) {
       auto before = std::clock();
       std::this_thread::sleep_for(1s);
-      if (std::clock() - before < CLOCKS_PER_SEC / 8)
-        return;
+      quiet = std::clock() - before < CLOCKS_PER_SEC / 8 ? quiet + 1 : 0;
     }
   }
 
   void add(std::string name, std::size_t outstanding, auto make) {
-    name += " | " + std::to_string(outstanding);
+    name += " | " + grouped(static_cast<double>(outstanding));
     if (name.find(args_.text("only")) == name.npos)
       return;
     workloads_.push_back({name, [=](load& all, load::result& to) {
@@ -169,8 +175,10 @@ private:
 };
 
 void set_up(const std::string& role, troupe::node& node) {
-  node.host<item<plain>>({16});
-  if (role == "transfers")
+  node.host<item<plain>>({role == "calls" ? 64u : 16u});
+  if (role == "calls")
+    node.host<item<spread>>({1000});
+  if (role == "calls" || role == "transfers")
     return;
   node.host<item<mirrored>>({16});
   node.host<item<indexed>>({16});
@@ -182,26 +190,31 @@ void set_up(const std::string& role, troupe::node& node) {
       "down", [](auto&) { throw std::runtime_error{"it is down"}; });
 }
 
+void measure(const arguments& args, troupe::node& node) {
+  comparison all{node, args};
+  auto outstanding = args.count("outstanding", 1024);
+  auto entities = args.count("entities", 100'000);
+  if (args.role() == "calls") {
+    all.add_updates<plain>("64 partitions", {1, 16, 64, outstanding});
+    all.add_updates<spread>("1,000 partitions", {64, outstanding});
+  } else if (args.role() == "updates") {
+    all.add_updates<plain>("Update", {outstanding});
+    all.add_updates<indexed>("Update of an indexed field", {outstanding});
+    all.add_updates<mirrored>("Update while a mirror is down", {outstanding});
+  } else if (args.role() == "pages") {
+    all.add_pages<indexed>(entities);
+    all.add_pages<large>(10 * entities);
+    all.add_pages<wide>(entities, " in 256 partitions");
+  } else {
+    all.add_transfers(outstanding);
+  }
+  all.run();
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
   arguments args{argc, argv};
   with_three_nodes(std::bind_front(set_up, args.role()),
-                   [&](troupe::node& node) {
-                     comparison all{node, args};
-                     auto outstanding = args.count("outstanding", 1024);
-                     if (args.role() == "updates") {
-                       all.add_updates<plain>(outstanding);
-                       all.add_updates<indexed>(outstanding);
-                       all.add_updates<mirrored>(outstanding);
-                     } else if (auto entities = args.count("entities", 100'000);
-                                args.role() == "pages") {
-                       all.add_pages<indexed>(entities);
-                       all.add_pages<large>(10 * entities);
-                       all.add_pages<wide>(entities);
-                     } else {
-                       all.add_transfers(outstanding);
-                     }
-                     all.run();
-                   });
+                   std::bind_front(measure, args));
 }

@@ -73,6 +73,7 @@ class Stage:
     """A cluster of counters under load, in a directory that goes with it."""
 
     def __init__(self, build, nodes, partitions, flags=()):
+        self.restarted = None
         self.folder = tempfile.TemporaryDirectory(prefix="troupe-figures-")
         self.partitions = partitions
         self.count = nodes
@@ -108,7 +109,9 @@ class Stage:
             as_nice_as_we(node.process)
 
     def rows(self):
-        return self.cluster.any().partitions()
+        """A node that has just restarted may still show its old map."""
+        return next(node for node in self.cluster.living()
+                    if node is not self.restarted).client.partitions()
 
     def owned(self, name):
         return [r["partition"] for r in self.rows() if r["owner"] == name]
@@ -130,6 +133,7 @@ class Stage:
         return self.cluster.nodes.get(name)  # None: it is the load's node
 
     def restart(self, node):
+        self.restarted = node
         node.ending = False
         node.start(self.cluster.program, self.cluster.folder,
                    [n.link for n in self.cluster.nodes.values()], 0,
@@ -184,6 +188,9 @@ def kills(build, count, preset):
             s.cluster.wait("the return of " + victim.name, s.even, 60)
     print(f"kill -9 of an owner of 13 of 65 partitions, {RATE} messages a "
           f"second, preset {preset}: until the last of them answered elsewhere")
+    times = took[False] + took[True]
+    print(f"| Crash, preset `{preset}` | {statistics.median(times):.0f} "
+          f"| {max(times):.0f} |")
     show("others than the leader", took[False])
     show("the leader", took[True])
 

@@ -111,7 +111,7 @@ void report(troupe::node& node, const arguments& args,
             std::size_t outstanding) {
   Envelope request;
   request.set_payload(args.payload());
-  std::vector<double> cpu[2], p50[2], gain, delay;
+  std::vector<double> cpu[2], p50[2];
   for (auto round = args.count("rounds", 3); round > 0; --round) {
     for (int kind : {0, 1}) {
       load all{300ms, load::seconds{args.number("seconds", 1)}};
@@ -127,12 +127,13 @@ void report(troupe::node& node, const arguments& args,
       cpu[kind].push_back(result.cpu / 1us / result.messages);
       p50[kind].push_back(result.times.quantile(0.5));
     }
-    gain.push_back(cpu[0].back() / cpu[1].back());
-    delay.push_back(p50[1].back() / p50[0].back());
   }
-  std::printf("| %zu | %.2f | %.2f | %.2f | %.0f | %.0f | %.2f |\n",
-              outstanding, median(cpu[0]), median(cpu[1]), median(gain),
-              median(p50[0]), median(p50[1]), median(delay));
+  std::printf("| %s, %s partitions | %s | %.1f | %.1f | %s | %s |\n",
+              args.role() == "replicated" ? "Durable" : "In memory",
+              grouped(args.number("partitions", 64)).c_str(),
+              grouped(static_cast<double>(outstanding)).c_str(), median(cpu[0]),
+              median(cpu[1]), grouped(median(p50[0])).c_str(),
+              grouped(median(p50[1])).c_str());
 }
 
 } // namespace
@@ -150,9 +151,9 @@ int main(int argc, char** argv) {
   with_three_nodes(set_up, [&](troupe::node& node) {
     node.scan<counter>().get().value();
     std::this_thread::sleep_for(3s); // for placement and the third replicas
-    std::puts("| outstanding | actor, CPU us | entity, CPU us | gain "
-              "| actor, p50 us | entity, p50 us | ratio |\n"
-              "|---:|---:|---:|---:|---:|---:|---:|");
+    std::puts("| | outstanding | actor, CPU us | entity, CPU us "
+              "| actor, p50 us | entity, p50 us |\n"
+              "|---|---:|---:|---:|---:|---:|");
     for (std::size_t outstanding : {16384, 1024, 1})
       if (args.count("outstanding", outstanding) == outstanding)
         report(node, args, outstanding);

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <csignal>
 #include <filesystem>
+#include <iomanip>
 #include <iostream>
 #include <string>
 #include <unordered_map>
@@ -265,10 +266,14 @@ int main(int argc, char** argv) {
     nodes[static_cast<std::size_t>(victim)] = start(argv, victim);
   }
   std::sort(took.begin(), took.end());
-  std::cout << how.mib << " MiB" << (how.standby ? ", standby" : "")
-            << (how.fast ? ", fast" : "") << ": median "
-            << took[took.size() / 2] << " s, longest " << took.back() << " s\n"
-            << std::flush;
+  std::cout << std::fixed << std::setprecision(0) << "| "
+            << (how.moves ? "Move of " : "Crash with ")
+            << how.mib / (how.moves ? partitions : 3.0)
+            << " MiB of partition actors' states"
+            << (how.standby ? ", with standbys" : "")
+            << (how.fast ? ", `fast`" : "") << " | "
+            << took[took.size() / 2] * 1000 << " | " << took.back() * 1000
+            << " |" << std::endl;
   client.stop(node::stop_kind::now);
   for (auto one : nodes)
     kill(one, SIGKILL);

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <ctime>
 #include <fstream>
+#include <iomanip>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -178,11 +179,10 @@ int main(int argc, char** argv) {
   std::chrono::duration<double> span = clock_type::now() - began;
   auto after = cpu();
   double count = messages - first;
-  std::cout << how << ", " << partitions
-            << " partitions: " << static_cast<int>(count / span.count())
-            << " messages/s, " << (after.first - before.first) / count * 1e6
-            << " us each, and " << (after.second - before.second) / count * 1e6
-            << " us of the server\n";
+  std::cout << std::fixed << std::setprecision(1) << "| `" << how << "` | "
+            << partitions << " | " << static_cast<int>(count / span.count())
+            << " | " << (after.first - before.first) / count * 1e6 << " | "
+            << (after.second - before.second) / count * 1e6 << " |\n";
   std::cout.flush();
   server.server.kill();
   std::_Exit(0);

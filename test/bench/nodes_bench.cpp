@@ -2,8 +2,8 @@
 // and frames, without disks and actors.
 //
 //   bench_nodes [NODES REGIONS PARTITIONS]      default: 100 100 1000
+#include <cstdio>
 #include <cstdlib>
-#include <iostream>
 
 #include <test/unit/node/crowd.hpp>
 
@@ -18,29 +18,28 @@ int main(int argc, char** argv) {
           static_cast<std::uint32_t>(number(3, 1000))};
   c.spends = crowd::real_links;
   c.spends.has_processor_time = true;
-  auto step = [&, at = c.now(), busy = c.busy(),
-               frames = c.frames()](const char* what, auto check) mutable {
+  auto step = [&, at = c.now(), busy = c.busy()](const char* what,
+                                                 auto check) mutable {
     bool done = c.reach(60s, check);
     std::chrono::duration<double> took = c.now() - at;
     std::chrono::duration<double> spent = c.busy() - busy;
-    std::cout << what << (done ? " took " : " did NOT end within ")
-              << took.count() << " s and " << spent.count()
-              << " s of processor time in all, " << c.frames() - frames
-              << " frames; the longest turn so far "
-              << static_cast<double>(c.longest_turn().count()) / 1000
-              << " ms; lost: " << c.lost().size()
-              << "; elections: " << c.elections() << std::endl;
+    std::printf("| %s | %.1f%s | %.1f | %.0f | %zu | %zu |\n", what,
+                took.count(), done ? "" : ", unfinished", spent.count(),
+                static_cast<double>(c.longest_turn() / 1.0ms), c.lost().size(),
+                c.elections());
+    (void)std::fflush(stdout);
     at = c.now();
     busy = c.busy();
-    frames = c.frames();
   };
-  step("the start", [&] { return c.all_run(); });
+  std::puts("| | virtual s | CPU s | longest turn so far, ms | nodes lost | "
+            "elections |\n|---|---:|---:|---:|---:|---:|");
+  step("Start", [&] { return c.all_run(); });
   auto until = c.now() + 10s;
-  step("ten quiet seconds", [&] { return c.now() >= until; });
+  step("At rest", [&] { return c.now() >= until; });
   auto victim = c.leader()->config().self.value == 7 ? 8 : 7;
   c.kill(static_cast<std::uint64_t>(victim));
-  step("the death of a node", [&] { return !c.lost().empty() && c.all_run(); });
+  step("A node crashes", [&] { return !c.lost().empty() && c.all_run(); });
   c.kill(c.leader()->config().self.value);
-  step("that of the leader",
+  step("The leader crashes",
        [&] { return c.lost().size() > 1 && c.all_run(); });
 }

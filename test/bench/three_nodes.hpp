@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cmath>
 #include <deque>
 #include <filesystem>
 #include <thread>
@@ -14,6 +15,14 @@ namespace compare {
 inline double median(std::vector<double> values) {
   std::sort(values.begin(), values.end());
   return values[values.size() / 2];
+}
+
+/// Rounds, and separates the thousands.
+inline std::string grouped(double number) {
+  auto text = std::to_string(std::llround(number));
+  for (auto end = text.size(); end > 3;)
+    text.insert(end -= 3, ",");
+  return text;
 }
 
 /// Runs a cluster in this process, and passes its first node to `work`.

@@ -2,92 +2,104 @@
 
     test/python test/clients/benchmark.py BUILD_DIR [Benchmark.test_NAME]
 
-OLD_COUNTER names the program samples/counter of an earlier release, for comparison.
-The HTTP load needs wrk. Each ratio comes from interleaved rounds.
+The HTTP load needs wrk, and the dispatcher's share needs perf.
 """
 
 import json
-import os
 import re
 import resource
-import shutil
 import socket
 import statistics
 import subprocess
+import time
 import unittest
+from collections import Counter
+from pathlib import Path
 
 from client_case import ClientCase, RawClient
 
-ROUNDS, SECONDS, WATCHERS = 5, 4, 5000
+ROUNDS, SECONDS, WATCHERS = 3, 4, 5000
+THREADS = {
+    "troupe.http": "`http_threads`",
+    "troupe.read": "`link_threads`",
+    "caf.multiplexer": "Processors",
+    "troupe.link": "1",
+    "troupe.log": "1",
+    "troupe.store": "1",
+}
+DISPATCHER = re.compile(r"entity_client::(submit|on_reply)|dispatcher::")
 WRK_SCRIPT = """
 local requests, at = {}, 0
 function init(args)
   for n = 1, 1000 do requests[n] = wrk.format("POST", args[1] .. n, {}, args[2]) end
 end
 function request() at = at % 1000 + 1; return requests[at] end
+function done(all, latency)
+  print(all.requests, latency:percentile(50), latency:percentile(99))
+end
 """
 
 
-def report(rates):
-    base = next(iter(rates.values()))
-    for name, all_rounds in rates.items():
-        ratios = sorted(x / y for x, y in zip(all_rounds, base))
-        print(
-            f"\n{name}: {statistics.median(all_rounds):,.0f} calls/s, "
-            f"{statistics.median(ratios):.2f} times "
-            f"({ratios[0]:.2f} to {ratios[-1]:.2f})"
-        )
+def cpu_seconds_by_thread(pid):
+    seconds = Counter()
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        name = (task / "comm").read_text().strip()
+        seconds[name] += int((task / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
 
 
 class Benchmark(ClientCase):
-    def wrk(self, path, body):
+    def wrk(self, connections, seconds=SECONDS):
+        """Returns calls per second, their p50 and p99, and the p99 of the time by
+        which this process oversleeps."""
         (self.folder / "wrk.lua").write_text(WRK_SCRIPT)
-        for seconds in 2, SECONDS:  # the first run warms up
-            output = subprocess.check_output(
-                [
-                    "wrk",
-                    "-t1",
-                    "-c256",
-                    f"-d{seconds}s",
-                    "--timeout=10s",
-                    "-swrk.lua",
-                    f"http://{self.host}:8101",
-                    "--",
-                    path,
-                    json.dumps(body),
-                ],
-                cwd=self.folder,
-                text=True,
-            )
+        load = subprocess.Popen(
+            ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout=10s",
+             "-swrk.lua", f"http://{self.host}:8101", "--",
+             "/v1/regions/counter/call/tally.Add?key=k", '{"by": 1}'],
+            cwd=self.folder, stdout=subprocess.PIPE, text=True)
+        delays = []
+        while load.poll() is None:
+            began = time.monotonic()
+            time.sleep(0.01)
+            delays.append((time.monotonic() - began - 0.01) * 1e6)
+        output = load.communicate()[0]
         self.assertNotRegex(output, "Non-2xx|Socket errors")
-        return float(re.search(r"Requests/sec: *(\S+)", output)[1])
+        calls, p50, p99 = map(int, output.splitlines()[-1].split())
+        return calls / seconds, p50, p99, statistics.quantiles(delays, n=100)[-1]
 
-    @unittest.skipUnless(shutil.which("wrk"), "wrk is not installed")
     def test_http(self):
-        rates, path = {}, "/v1/regions/counter/"
-        for _ in range(ROUNDS):
-            if old := os.environ.get("OLD_COUNTER"):
-                self.program, self.flags = [old, "node", "--durable"], []
-                self.found(3)
-                rates.setdefault("earlier release", []).append(
-                    self.wrk(
-                        path + "send?key=k",
-                        {"type": "counter.Add", "message": {"by": 1}},
-                    )
-                )
-                self.destroy()
-                del self.program, self.flags
-            self.found(3, partitions=16)
-            rates.setdefault("send", []).append(
-                self.wrk(
-                    path + "send?key=k", {"type": "tally.Add", "message": {"by": 1}}
-                )
-            )
-            rates.setdefault("call", []).append(
-                self.wrk(path + "call/tally.Add?key=k", {"by": 1})
-            )
-            self.destroy()
-        report(rates)
+        self.found(3, partitions=64)
+        self.wrk(256)
+        rounds = [{n: self.wrk(n) for n in (1, 16, 64, 256)} for _ in range(ROUNDS)]
+        for n in rounds[0]:
+            print(f"| {n} |", *(f"{statistics.median(column):,.0f} |"
+                                for column in zip(*(one[n] for one in rounds))))
+
+    def dispatcher_share(self, pid):
+        """Of the process's CPU time."""
+        perf = self.spawn("perf", "perf", "record", "-F200", "--call-graph=dwarf",
+                          f"-p{pid}", "sleep", str(SECONDS))
+        self.wrk(256)
+        self.assertEqual(perf.wait(), 0, self.log("perf"))
+        stacks = subprocess.check_output(
+            ["perf", "script", "-Fip,sym", "--no-inline"], cwd=self.folder,
+            text=True).split("\n\n")
+        return sum(bool(DISPATCHER.search(stack)) for stack in stacks) / len(stacks)
+
+    def test_threads(self):
+        self.found(3, "link_threads = 2", partitions=64)
+        self.wrk(256)
+        pid = self.nodes[1].pid
+        before = cpu_seconds_by_thread(pid)
+        calls = self.wrk(256, 15)[0] * 15
+        used = cpu_seconds_by_thread(pid) - before
+        rows = [(f"`{name}`", count, used[name]) for name, count in THREADS.items()]
+        rows.append(("The dispatcher, within the first three", "1",
+                     used.total() * self.dispatcher_share(pid)))
+        for name, count, seconds in rows:
+            print(f"| {name} | {count} | {seconds / calls * 1e6:.1f} |",
+                  f"{round(calls / seconds, -3):,.0f} |" if count == "1" else "|")
 
     def test_client(self):
         self.found(3, partitions=16)
@@ -117,7 +129,8 @@ class Benchmark(ClientCase):
             )
         )
         self.addCleanup(inside.kill)
-        rates = {"inside the cluster": [], "client": [], "client through one node": []}
+        rates = {"A member of the cluster": [], "The C++ client": [],
+                 "The C++ client, through one node": []}
         for i in range(ROUNDS):
             print(f"inside{i}/", SECONDS, file=inside.stdin, flush=True)
             results = [json.loads(inside.stdout.readline())]
@@ -134,7 +147,8 @@ class Benchmark(ClientCase):
                     counts["wrong"] + counts["failed"] + counts["unknown"], 0
                 )
                 all_rounds.append(counts["ok"] / counts["seconds"])
-        report(rates)
+        for name, all_rounds in rates.items():
+            print(f"{name}: {statistics.median(all_rounds):,.0f} calls/s")
 
     def watch_by_events(self, key):
         connection = self.enterContext(socket.create_connection((self.host, 8101)))
@@ -154,13 +168,14 @@ class Benchmark(ClientCase):
         """Each has its own connection and key."""
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        for watch in self.watch_by_events, self.watch_by_client:
+        for name, watch in (("event stream", self.watch_by_events),
+                            ("client", self.watch_by_client)):
             self.found(3, partitions=16)
             before = self.resident_kib()
             for i in range(WATCHERS):
                 watch(f"k{i}")
             each = (self.resident_kib() - before) / WATCHERS
-            print(f"\n{watch.__name__}: {each:.1f} KiB")
+            print(f"Memory of an idle watcher's {name}: {each:.1f} KiB")
             self.destroy()
 
 

@@ -90,7 +90,7 @@ class Network(Loads):
         fault()
         end = time.monotonic() + 4
         with ThreadPoolExecutor(len(lanes)) as pool:
-            print(f"{name}: {max(pool.map(longest_wait, lanes)):.2f} s")
+            print(f"`{name}`: {max(pool.map(longest_wait, lanes)):.2f} s")
 
     def readiness(self, node):
         connection = http.client.HTTPConnection(self.host_of(node), 8100 + node)

@@ -14,7 +14,7 @@ KEYS = int(os.environ.get("TROUPE_BENCH_KEYS", 1_000_000))
 
 
 def describe(done: Any) -> str:
-    return (f"{done['changes'] / done['seconds']:.0f} calls/s, "
+    return (f"{done['changes'] / done['seconds']:,.0f} calls/s, "
             f"p99 {done['p99_ms']:.0f} ms, longest {done['longest_ms']:.0f} ms, "
             f"{done['refused'] + done['unknown']} failed")
 
@@ -26,7 +26,7 @@ class Bench(LedgerCase):
         self.load("fill", KEYS, 0, 8192, 0)
         full = self.load("write", KEYS, 10, 1024, 0)
         half = int(full["changes"] / full["seconds"] / 2)
-        print("half load:", describe(self.load("write", KEYS, 10, 4096, half)))
+        print("At half load:", describe(self.load("write", KEYS, 10, 4096, half)))
         self.begin("write", KEYS, 3600, 4096, half)
         began = time.monotonic()
         self.ctl("region", "account", "--partitions", 64, "--wait")
@@ -35,10 +35,10 @@ class Bench(LedgerCase):
 
     def report(self, label: str, rate: int) -> None:
         paced = self.load("zipf", 10_000, 15, 4096, rate)
-        print(f"{label}: busiest node {self.imbalance():.2f} times the best; "
-              f"at {rate} calls/s, p99 {paced['p99_ms']:.0f} ms;",
-              "saturated:", describe(self.load("zipf", 10_000, 15, 256, 0)),
-              flush=True)
+        imbalance = self.imbalance()
+        full = self.load("zipf", 10_000, 15, 256, 0)
+        print(f"| {label} | {imbalance:.2f} | {paced['p99_ms']:.0f} |",
+              f"{full['changes'] / full['seconds']:,.0f} |", flush=True)
 
     def serve(self, seconds: int, rate: int) -> None:
         print(f"  for {seconds} s:",
@@ -52,10 +52,10 @@ class Bench(LedgerCase):
 
     def test_skew(self) -> None:
         self.found_small_nodes(5)
-        self.report("balanced", 1100)
+        self.report("`balanced`", 1100)
         self.ctl("region", "account", "--strategy", "load")
         self.serve(45, 1100)
-        self.report("load", 1100)
+        self.report("`load`", 1100)
         print("  moves:", self.events().count("of its share") // 3)
 
     def test_growth(self) -> None:

@@ -1,4 +1,4 @@
-"""Reports memory, failover, rates and backups with many entities of 200 bytes.
+"""Reports memory, failover and rates with many entities of 200 bytes.
 
 TROUPE_BENCH_KEYS sets their number. Use an optimised build."""
 
@@ -6,7 +6,6 @@ import glob
 import os
 import shutil
 import subprocess
-import time
 import unittest
 
 from ledger_case import LedgerCase
@@ -17,38 +16,37 @@ KEYS, PARTITIONS = int(os.environ.get("TROUPE_BENCH_KEYS", 10_000_000)), 64
 class Bench(LedgerCase):
     def report(self, label: str, *command: object) -> None:
         done = self.load(*command)
-        print(f"{label}: {done['changes'] / done['seconds']:.0f} calls/s,",
-              f"{done['refused']} refused; resident MiB",
-              *map(self.resident_mib, self.nodes), "; peak",
-              *(self.resident_mib(i, "VmHWM") for i in self.nodes), flush=True)
+        print(f"{label}: {done['changes'] / done['seconds']:,.0f} calls/s,",
+              f"{done['refused']:,} refused", flush=True)
 
     def failovers(self, label: str) -> None:
+        times = []
         for i in 1, 2, 3:
             self.await_health()
             self.ctl("rebalance", "--wait")
             self.kill(i)
-            done = self.load("fill", 1000, 0, 1000, 0)  # reaches every partition
-            print(f"failover, {label}: {done['seconds']:.2f} s", flush=True)
+            times.append(self.load("fill", 1000, 0, 1000, 0)["seconds"])
             self.start(i)
+        print(f"From `kill -9` until all partitions answer, {label}:",
+              f"{min(times):.1f} to {max(times):.1f} s", flush=True)
+        self.await_health()
+        self.ctl("rebalance", "--wait")
 
     def test_entities(self) -> None:
+        self.delay_reads(0)
         self.found(3, partitions=PARTITIONS)
         self.start_client(PARTITIONS)
         self.load("sum")
         self.failovers("empty")
-        self.await_health()
-        self.ctl("rebalance", "--wait")
-        for keys in KEYS // 10, KEYS:
-            self.report(f"fill {keys}", "fill", keys, 0, 8192, 0)
-            self.report(f"uniform over {keys}", "write", keys, 20, 1024, 0)
-        self.report("uniform, 64 outstanding", "write", KEYS, 10, 64, 0)
-        self.report("65,536 hot keys", "write", 65536, 10, 1024, 0)
-        self.begin("write", 65536, 30, 64, 2000)
-        began = time.monotonic()
-        print(self.ctl("backup", "create", "backup").splitlines()[-1],
-              f"in {time.monotonic() - began:.0f} s;",
-              f"longest call {self.result()['longest_ms']:.0f} ms")
-        self.failovers(f"{KEYS} keys")
+        self.report("New entities", "fill", KEYS, 0, 8192, 0)
+        self.report("Updates of all keys", "write", KEYS, 20, 1024, 0)
+        self.report("The same, 64 outstanding", "write", KEYS, 10, 64, 0)
+        self.delay_reads(1)
+        self.report("The same, if each read takes 1 ms", "write", KEYS, 10, 64, 0)
+        self.delay_reads(0)
+        peak = max(self.resident_mib(i, "VmHWM") for i in self.nodes)
+        print(f"Peak memory of the largest node: {peak} MiB")
+        self.failovers("full")
 
     def test_postgresql(self) -> None:
         """The same update on one server without replicas."""
@@ -76,8 +74,9 @@ class Bench(LedgerCase):
         (self.folder / "update").write_text(
             f"\\set id random(1, {KEYS})\nupdate account set changes = changes + 1, "
             "note = repeat('x', 194) where id = :id;\n")
-        print("PostgreSQL, 64 outstanding:", run(
-            "pgbench", *"-n -f update -M prepared -c 64 -T 20".split()).split("\n")[-2])
+        report = run("pgbench", *"-n -f update -M prepared -c 64 -T 20".split())
+        rate = float(report.split("tps = ")[1].split()[0])
+        print(f"One PostgreSQL server, all keys, 64 outstanding: {rate:,.0f} updates/s")
 
 
 if __name__ == "__main__":

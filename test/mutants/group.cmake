@@ -7,8 +7,8 @@ set(histories "*group: every history is linearizable*")
 mutant(lease_never_ends sim_group cluster/group/lease_clock.hpp
   "return now < end_;" "return end_ != boot_time{0};"
   cluster/group/group_core*.cpp ${histories})
-mutant(lease_is_longer_than_an_election sim_group cluster/group/settings.cpp
-  "return sure_wait(x) *" "return 3 * sure_wait(x) *" ${histories})
+mutant(lease_is_longer_than_an_election unit_group cluster/group/settings.cpp
+  "return sure_wait(x) *" "return 3 * sure_wait(x) *" "*presets are sound*")
 mutant(messages_leave_before_the_disk sim_group cluster/raft/driver.cpp
   "waiting_.front().first <= written_" "true" ${histories})
 mutant(unknown_is_told_as_replaced sim_group cluster/group/own_batches.cpp

@@ -28,9 +28,13 @@ def arguments():
     parser.add_argument("--idle-partitions", type=int, default=200_000)
     output = parser.add_mutually_exclusive_group()
     output.add_argument("--json", action="store_true")
+    output.add_argument("--columns")
     output.add_argument("--against")
     out = parser.parse_args()
     out.only = out.only.split(",")
+    if out.columns:
+        out.columns = [x.split(":") for x in out.columns.split(",")]
+        out.only = list(dict.fromkeys(row for row, _ in out.columns))
     out.systems = out.systems.split(",")
     for given, known in ((out.only, ROWS),
                          (out.systems, [x.name for x in SYSTEMS])):
@@ -119,6 +123,8 @@ def main():
         shutil.rmtree(scratch, ignore_errors=True)
     if wanted.json:
         print(json.dumps({"runs": runs, "summary": report.headlines(runs)}))
+    elif wanted.columns:
+        report.print_columns(runs, wanted.columns)
     else:
         report.print_tables(runs)
     return 0

@@ -100,6 +100,16 @@ def print_row(title, row, rows):
         print("| " + " | ".join(cols) + " |")
 
 
+def print_columns(runs, columns):
+    """One row for each system, and one column for each pair of row and figure."""
+    found = cells(runs)
+    print("| |", *(f"{row}, {LABELS[x]} |" for row, x in columns))
+    print("|---|" + "---:|" * len(columns))
+    for system in dict.fromkeys(system for _, system in found):
+        print(f"| {system} |", *(shown(found.get((row, system), {}).get(x)) + " |"
+                                 for row, x in columns))
+
+
 def print_tables(runs):
     found = cells(runs)
     for row, kind in ROWS.items():

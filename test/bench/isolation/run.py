@@ -29,20 +29,16 @@ def sends(count: int, work: str, keys: int = 1) -> str:
     return f'send {{ prefix: "bad" keys: {keys} count: {count} work {{ {work} }} }}'
 
 
-# The Work, the first burst of calls, further calls a second, the handler's time in ms.
+# The Work, the first burst of calls, and further calls a second.
 TROUBLES = {
-    "slow-calls": ("sleep_ms: 10", 500, 200, 10),
-    "slow-messages": (sends(100, "sleep_ms: 10"), 50, 10, 10),
-    "poisoned": (sends(100, f'fails: true ballast: "{"x" * 1000}"'), 100, 20, 0),
-    "timer-loop": ("loops: true", 1, 0, 0),
-    "mail-loop": ("multiplies: true", 1, 0, 0),
-    "fan-out": (sends(40_000, "sleep_ms: 3", keys=40_000), 1, 0, 3),
-    "hanging-effects": ("hanging_effects: 10", 100, 10, 0),
+    "slow-calls": ("sleep_ms: 10", 500, 200),
+    "slow-messages": (sends(100, "sleep_ms: 10"), 50, 10),
+    "poisoned": (sends(100, f'fails: true ballast: "{"x" * 1000}"'), 100, 20),
+    "timer-loop": ("loops: true", 1, 0),
+    "mail-loop": ("multiplies: true", 1, 0),
+    "fan-out": (sends(40_000, "sleep_ms: 3", keys=40_000), 1, 0),
+    "hanging-effects": ("hanging_effects: 10", 100, 10),
 }
-
-
-def verdict(found: float, limit: float) -> str:
-    return f"limit {limit:.1f}: {'ok' if found <= limit < float('inf') else 'MISSED'}"
 
 
 class Cluster(ClusterCase):
@@ -95,7 +91,7 @@ def neighbours(args: argparse.Namespace) -> None:
     """The healthy keys and the bad one also share one client."""
     healthy = f"seconds: {args.seconds or 4} rate: {args.rate or 250} keys: 50 pings: 1"
     for name in args.troubles:
-        work, burst, rate, handler_ms = TROUBLES[name]
+        work, burst, rate = TROUBLES[name]
         alone, beside = [], []
         for _ in range(args.rounds):
             with Cluster() as cluster:  # a new one, because the trouble never ends
@@ -104,16 +100,14 @@ def neighbours(args: argparse.Namespace) -> None:
                 beside.append(cluster.load(f'name: "b" {healthy} trouble {{ {work} }} '
                                            f"burst: {burst} trouble_rate: {rate}"))
                 assert beside[-1][2] > 0, "no call of the bad key has succeeded"
-        for column, kind in enumerate(["calls", "messages"]):
-            before, after = (median(x[column] for x in xs) for xs in (alone, beside))
-            print(f"{name:16}{kind:9}p99 {before:6.1f} ms alone, {after:7.1f} beside;",
-                  verdict(after, 3 * before + handler_ms), flush=True)
+        print(f"| `{name}` |", *(f"{median(x[column] for x in loads):.0f} |"
+                                 for column in (0, 1) for loads in (alone, beside)))
 
 
 def memory(args: argparse.Namespace) -> None:
     step = min(args.pending[0], 10_000)
     poison = dict(prefix="bad", keys=1000, count=step, work={"fails": True})
-    sent, used = 0, []
+    sent = 0
     with Cluster() as cluster:
         cluster.found(3, SMALL_CACHE, partitions=16)
         for count in args.pending:
@@ -123,10 +117,8 @@ def memory(args: argparse.Namespace) -> None:
                 cluster.await_parked(sent - 100_000)
             cluster.await_parked(sent)
             time.sleep(args.seconds or 10)
-            used.append(cluster.largest_mib("VmRSS"))
-            print(f"{sent} pending messages: the largest node has {used[-1]:.0f} MiB, "
-                  f"at its peak {cluster.largest_mib('VmHWM'):.0f}", flush=True)
-    print(f"ratio {used[1] / used[0]:.2f};", verdict(used[1] / used[0], 1.5))
+            print(f"Memory of the largest node with {sent:,} pending messages:",
+                  f"{cluster.largest_mib('VmRSS'):.0f} MiB", flush=True)
 
 
 def p99_of_second_load(load: str, expires: bool) -> float:
@@ -148,8 +140,7 @@ def expiry(args: argparse.Namespace) -> None:
     runs = [(p99_of_second_load(load, False), p99_of_second_load(load, True))
             for _ in range(args.rounds)]
     before, after = (median(x[column] for x in runs) for column in (0, 1))
-    print(f"p99 {before:.1f} ms before, {after:.1f} while keys expire;",
-          verdict(after, 1.5 * before))
+    print(f"p99 while idempotency keys expire: {after:.0f} ms; otherwise {before:.0f}")
 
 
 def messages(args: argparse.Namespace) -> None:
@@ -164,7 +155,7 @@ def messages(args: argparse.Namespace) -> None:
             cluster.eventually(
                 lambda: len(cluster.call(end, "Get").get("pingDelaysMs", [])) >= chains)
             rates.append(chains * (args.hops + 2) / (time.monotonic() - began))
-    print(f"{median(rates):.0f} messages/s ({min(rates):.0f} to {max(rates):.0f})")
+    print(f"Messages between durable entities: {median(rates):,.0f}/s")
 
 
 def main() -> None:

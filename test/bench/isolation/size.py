@@ -18,8 +18,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
+from statistics import median
 
-from run import Cluster, verdict
+from run import Cluster
 
 CPU_TIME = "process_cpu_seconds_total"
 SETTINGS = f"entity_memory = {128 << 20}"
@@ -59,22 +60,21 @@ def memory(cluster: Cluster, args: argparse.Namespace) -> None:
         began = time.monotonic()
         yield
         peak = cluster.largest_mib("VmHWM")
-        print(f"{name}: {time.monotonic() - began:.0f} s, peak {peak:.0f} MiB;",
-              verdict(peak, 1.5 * before), flush=True)
+        print(f"{name}: {time.monotonic() - began:.0f} s, peak {peak:.0f} MiB")
 
     cluster.found(1, SETTINGS, partitions=1)
     fill(cluster, args)
-    before = cluster.largest_mib("VmRSS")
-    print(f"before: {before:.0f} MiB", flush=True)
-    with measured("copy and move"):
+    print(f"A node with one partition of {args.mib:,} MiB:",
+          f"{cluster.largest_mib('VmRSS'):.0f} MiB resident")
+    with measured("Its copy and move"):
         cluster.start(2)
         cluster.eventually(lambda: len(cluster.get("/v1/regions/subject")["hosts"]) > 1)
         cluster.ctl("--timeout", 900, "move", "subject", 0, "--to", "n2", "--wait")
-    with measured("backup"):
+    with measured("Its backup"):
         cluster.ctl("backup", "create", "backup")
     cluster.destroy()
     cluster.found(1, SETTINGS, partitions=1)
-    with measured("restore"):
+    with measured("Its restore"):
         cluster.ctl("backup", "restore", "backup")
         assert cluster.call("0000-0", "Get")["handled"] == "1"
 
@@ -86,8 +86,8 @@ def splits(cluster: Cluster, args: argparse.Namespace) -> None:
     cluster.ctl("region", "subject", "--partitions", 4)
     while "growing" in cluster.get("/v1/regions/subject"):
         during.append(calls(cluster, args))
-    print("p99 of each load in ms, before:", [round(x) for x in before],
-          "during:", [round(x) for x in during])
+    print(f"p99 of calls during splits: {median(during):.0f} ms;",
+          f"before them {median(before):.0f}")
 
 
 def backup(cluster: Cluster, args: argparse.Namespace) -> None:
@@ -100,11 +100,11 @@ def backup(cluster: Cluster, args: argparse.Namespace) -> None:
 
     cluster.found(3, SETTINGS, partitions=9)
     fill(cluster, args)
-    print("idle:", *(rate() for _ in range(3)), "MB/s")
+    print(f"A full backup: {median(rate() for _ in range(3))} MB/s")
     with ThreadPoolExecutor() as pool:
         p99 = pool.submit(calls, cluster, args)
         time.sleep(1)
-        print(f"beside calls: {rate()} MB/s, p99 {p99.result():.0f} ms")
+        print(f"The same beside calls: {rate()} MB/s, p99 {p99.result():.0f} ms")
 
 
 def increment(cluster: Cluster, args: argparse.Namespace) -> None:
@@ -116,8 +116,7 @@ def increment(cluster: Cluster, args: argparse.Namespace) -> None:
     before = add_cut()[1]
     calls(cluster, args)
     size, after = add_cut()
-    print(f"{size} bytes for {after - before:.0f} in one node's log;",
-          verdict(size / (after - before), 1.2))
+    print(f"An increment: {size / (after - before):.2f} times the bytes logged")
 
 
 def main() -> None:

@@ -75,3 +75,10 @@ def print_tables(runs):
         label = (f"{x['what']}, {x['outstanding']} at once, "
                  f"{x['figure'].removesuffix('_us')} beside {x['beside']}")
         print(f"{label:46} {x['value']:12,.2f}")
+    found = summary(runs)
+    systems = ("troupe", "libraft", "hashicorp", "etcd")
+    print("\n| a second | at once | " + " | ".join(systems) + " |\n" + "|---" * 6)
+    for what, n in dict.fromkeys(key[1:] for key in found):
+        print(f"| {what} | {n:,} |", *(
+            f"{found[x, what, n]['rate']:,.0f} |" if (x, what, n) in found else "|"
+            for x in systems))

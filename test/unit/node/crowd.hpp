@@ -104,7 +104,6 @@ public:
   /// The longest that one node was busy with one thing, of processor time.
   std::chrono::microseconds longest_turn() const { return longest_; }
   std::chrono::microseconds busy() const { return busy_; }
-  std::uint64_t frames() const { return frames_; }
   std::size_t elections() const { return terms_.size(); }
 
 private:
@@ -206,7 +205,6 @@ private:
   }
 
   void send(std::uint64_t from, send_frame frame) {
-    ++frames_;
     auto at = inputs_[from].clock += cost_of(frame);
     auto to = inputs_.find(frame.to.value);
     if (to == inputs_.end())
@@ -252,7 +250,6 @@ private:
   std::set<std::string> lost_;
   std::chrono::microseconds longest_{0};
   std::chrono::microseconds busy_{0};
-  std::uint64_t frames_ = 0;
 };
 
 } // namespace troupe

@@ -19,7 +19,7 @@ TEST_CASE("node: a hundred nodes start, and lose one, without losing another",
 TEST_CASE(
     "node: a thousand nodes need no further election to start and to lose one",
     "[unit][node][long]") {
-  crowd c{1000, 10, 1000};
+  crowd c{1000, 1, 1000};
   c.spends = crowd::real_links;
   REQUIRE(c.reach(30s, [&] { return c.all_run(); }));
   CHECK(c.lost().empty());
