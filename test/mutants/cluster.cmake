@@ -1050,7 +1050,7 @@ mutant(others_write_into_what_is_half_written unit_link
   [==[    out.sums.swap(direct_batch_.sums);
     writing_ = writing::now;]==]
   "    out.sums.swap(direct_batch_.sums);"
-  "*left half written*")
+  "*the rest of a frame*")
 mutant(small_frames_overtake_what_has_their_order unit_link
   cluster/link/outbox.cpp "!large_.add_behind(x)" "true"
   "*holds up only what has its order*")

@@ -21,6 +21,8 @@ namespace {
 
 // Released by the next write of this thread, of which little is taken.
 thread_local std::counting_semaphore<>* at_short_write = nullptr;
+// Runs before this thread's next write that is not cut short.
+thread_local std::function<void()>* before_whole_write = nullptr;
 
 bool run_only_on(int processor) {
   cpu_set_t one{};
@@ -35,8 +37,11 @@ extern "C" ssize_t sendmsg(int socket, const msghdr* what, int flags) {
   static auto* const real =
       reinterpret_cast<decltype(&sendmsg)>(::dlsym(RTLD_NEXT, "sendmsg"));
   auto* waiting = std::exchange(at_short_write, nullptr);
-  if (waiting == nullptr)
+  if (waiting == nullptr) {
+    if (auto* hook = std::exchange(before_whole_write, nullptr))
+      (*hook)();
     return real(socket, what, flags);
+  }
   waiting->release();
   return ::send(socket, what->msg_iov->iov_base, 1, flags);
 }
@@ -93,4 +98,35 @@ TEST_CASE("transport: a sender writes nothing ahead of what the transport's "
   const std::lock_guard guard{b.mutex};
   REQUIRE(b.closed.empty());
   CHECK(b.frames[1].payload == text);
+}
+
+TEST_CASE("transport: a sender waits while the rest of a frame is written",
+          "[unit][link]") {
+  if (usual_protection().own)
+    return; // encrypted links do not pass the hook
+  auto what = quick();
+  what.ping_interval = 10min;
+  what.silence_timeout = 1h;
+  std::counting_semaphore<> was_short{0};
+  std::function<void()> interrupt;
+  test_node a{who(1), what};
+  test_node b{who(2), what};
+  interrupt = [&] {
+    std::this_thread::sleep_for(1ms); // senders write only to a quiet link
+    std::thread{[&] { a.send(b, "third"); }}.join();
+  };
+  acquaint(a, b);
+  REQUIRE(a.wait_connected(b));
+  a.send(b, "first");
+  REQUIRE(b.wait([&] { return b.frames.size() == 1; }));
+  a.at_once([&] {
+    at_short_write = &was_short;
+    before_whole_write = &interrupt;
+    return a.send(b, "second");
+  });
+  REQUIRE(was_short.try_acquire_for(patience));
+  REQUIRE(b.wait([&] { return b.frames.size() == 3 || !b.closed.empty(); }));
+  const std::lock_guard guard{b.mutex};
+  REQUIRE(b.closed.empty());
+  CHECK(b.frames[1].payload == "second");
 }
