@@ -21,6 +21,8 @@ mutant(backup_holds_no_output actor_entity actors/replication/replication_driver
 # INV-STORE-5
 mutant(store_scan_ignores_errors unit_rocks runtime/store/rocks/rocks_database.cpp
   "check(next->status());" "" "*after any damage*")
+mutant(store_scan_misses_a_write unit_rocks runtime/store/rocks/rocks_database.cpp
+  "&batch));\n  iterators_.expire();" "&batch));" "*consecutive scans*")
 # INV-STORE-6
 mutant(store_salvage_is_not_resumed sim_store runtime/store/log_applier.cpp
   "if (deps_.now() >= next_salvage_)" "if (damage().found > 0)" "*interrupted salvage*")

@@ -88,12 +88,17 @@ void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
                           std::string_view until, const record_visitor& visit,
                           scan_order order) const {
   bool ascends = order == scan_order::ascending;
-  rocksdb::Slice first{from}, bound{until};
-  auto options = read_options(at);
-  options.iterate_lower_bound = ascends ? nullptr : &first;
-  options.iterate_upper_bound = &bound;
-  options.ignore_range_deletions = true;
-  std::unique_ptr<rocksdb::Iterator> next{db().NewIterator(options)};
+  auto used = at ? std::make_unique<iterator_pool::entry>() : iterators_.take();
+  used->from = from;
+  used->until = until;
+  auto& next = used->iterator;
+  if (!next) {
+    auto options = read_options(at);
+    options.iterate_lower_bound = &used->from;
+    options.iterate_upper_bound = &used->until;
+    options.ignore_range_deletions = true;
+    next.reset(db().NewIterator(options));
+  }
   std::string unused;
   std::uint64_t live = 0, before = tombstones_skipped();
   for (ascends ? next->Seek(from) : next->SeekToLast(); next->Valid();
@@ -104,11 +109,14 @@ void rocks_database::scan(const rocksdb::Snapshot* at, std::string_view from,
       break;
   }
   check(next->status());
+  if (at)
+    return;
   auto skipped = tombstones_skipped() - before;
   if (next->Valid())
     (ascends ? until : from) = next->key().ToStringView();
-  if (!at && tombstone_ranges::is_dense(skipped, live))
+  if (tombstone_ranges::is_dense(skipped, live))
     tombstones_.skipped(from, until, skipped);
+  iterators_.give_back(std::move(used));
 }
 
 std::uint64_t rocks_database::disk_bytes() const {
@@ -128,6 +136,7 @@ void rocks_database::write(std::span<const change> changes) {
   rocksdb::WriteOptions options;
   options.disableWAL = true;
   check(db().Write(options, &batch));
+  iterators_.expire();
 }
 
 void rocks_database::flush() {
@@ -174,6 +183,7 @@ void rocks_database::erased(std::string from, std::string until,
 
 // Waiting for a share of the store bounds the bytes rewritten per byte freed.
 void rocks_database::maintain(bool is_disk_full) {
+  iterators_.expire();
   check_writable();
   if (std::exchange(is_disk_full_, is_disk_full) != is_disk_full)
     std::ignore = db().SetOptions(

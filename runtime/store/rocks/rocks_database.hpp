@@ -5,6 +5,7 @@
 
 #include <troupe/runtime/store/ordered_store.hpp>
 #include <troupe/runtime/store/rocks/fault_listener.hpp>
+#include <troupe/runtime/store/rocks/iterator_pool.hpp>
 #include <troupe/runtime/store/rocks/rocks_files.hpp>
 #include <troupe/runtime/store/rocks/tombstone_ranges.hpp>
 
@@ -76,6 +77,7 @@ private:
   bool is_disk_full_ = false;
   key_ranges erased_; // at most one for each partition
   std::uint64_t erased_bytes_ = 0;
+  mutable iterator_pool iterators_;
   mutable tombstone_ranges tombstones_;
   std::future<void> reclaiming_; // last, because it uses the others
 };
