@@ -107,7 +107,8 @@ struct core::impl {
   void on(const message& msg, const heartbeat_reply& x);
   void tick_leader();
   bool has_many_learners() const;
-  std::uint64_t start_round(audience who);
+  /// Of the learners that are up to date, one in `stride` takes part.
+  std::uint64_t start_round(audience who, std::size_t stride = 1);
   void check_rounds();
   void place(std::vector<entry> xs);
   bool advance_commit();
@@ -181,7 +182,7 @@ struct core::impl {
   std::size_t uncommitted_bytes_ = 0; // of own entries above the commit index
   std::uint64_t won_ack_age_ = 0;
   std::uint64_t round_ = 0;
-  std::uint64_t beats_ = 0; // the rounds that included learners
+  std::uint64_t beats_ = 0; // the periodic rounds
   std::uint64_t confirmed_round_ = 0;
   read_rounds reads_;
 

@@ -29,7 +29,11 @@ void core::impl::tick_leader() {
     leave_joint(); // a transfer may have kept it from doing so
   if (heartbeat_elapsed_ >= cfg_.heartbeat_ticks) {
     heartbeat_elapsed_ = 0;
-    start_round(audience::all);
+    ++beats_;
+    auto learners = members_.conf().learners.size();
+    start_round(audience::all, has_many_learners()
+                                   ? learners / cfg_.eager_learners_max + 1
+                                   : 1);
   }
 }
 
@@ -38,13 +42,8 @@ bool core::impl::has_many_learners() const {
          && members_.conf().learners.size() > cfg_.eager_learners_max;
 }
 
-std::uint64_t core::impl::start_round(audience who) {
+std::uint64_t core::impl::start_round(audience who, std::size_t stride) {
   ++round_;
-  beats_ += who == audience::all ? 1 : 0;
-  auto stride =
-      has_many_learners()
-          ? members_.conf().learners.size() / cfg_.eager_learners_max + 1
-          : 1;
   for (auto& [id, x] : members_.all()) {
     if (id == cfg_.self
         || (who == audience::voters && !is_voter(members_.conf(), id)))

@@ -498,4 +498,8 @@ TEST_CASE("raft: many learners get committed entries, and take turns at beats",
     x.settle();
   }
   CHECK(reached.size() == members - 1);
+
+  REQUIRE(x[1].start_round(core::audience::all)); // as before a promotion
+  x.work(1);
+  CHECK(x.waiting.size() == members - 1);
 }
