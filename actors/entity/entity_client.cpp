@@ -15,6 +15,7 @@ namespace troupe::entities {
 namespace {
 
 constexpr std::chrono::milliseconds tick_period{10};
+constexpr auto at_once = boot_time::min(), never = boot_time::max();
 
 } // namespace
 
@@ -177,11 +178,12 @@ void entity_client::send(const outbox_link_ptr& source,
 
 // -- batches ------------------------------------------------------------------
 
-std::optional<boot_time> entity_client::time_to_flush() {
+// The result is `at_once`, `never`, or in the future.
+boot_time entity_client::flush_time() {
   if (!dispatcher_->has_batches())
-    return std::nullopt;
-  auto now = plane_.now();
-  return std::max(dispatcher_->batches_due(now), now) - now;
+    return never;
+  auto now = plane_.now(), due = dispatcher_->batches_due(now);
+  return due > now ? due : at_once;
 }
 
 // The flush queues behind the replies that have arrived, so that the calls of
@@ -189,17 +191,20 @@ std::optional<boot_time> entity_client::time_to_flush() {
 void entity_client::schedule(lock guard, bool may_flush) {
   if (stopped_)
     return;
-  auto delay = may_flush && !flush_posted_ ? time_to_flush() : std::nullopt;
-  bool flushes = delay == boot_time{} && !std::exchange(flush_posted_, true);
-  bool waits = delay > boot_time{} && !std::exchange(awaits_wave_, true);
+  auto due = may_flush && !flush_posted_ ? flush_time() : never;
+  bool flushes = due == at_once && !std::exchange(flush_posted_, true);
+  bool waits = due != at_once && due < wave_timer_;
+  if (waits)
+    wave_timer_ = due;
   bool ticks = !dispatcher_->is_idle() && !std::exchange(tick_posted_, true);
   guard.unlock();
   if (flushes)
     loop_.post([this] { flush(); });
   if (waits)
-    loop_.after(*delay, [this] {
+    loop_.after(std::max(due - plane_.now(), boot_time{}), [this, due] {
       lock later{mutex_};
-      awaits_wave_ = false;
+      if (wave_timer_ == due)
+        wave_timer_ = never;
       schedule(std::move(later));
     });
   if (ticks)
@@ -211,7 +216,7 @@ void entity_client::flush() {
   flush_posted_ = false;
   if (stopped_ || !dispatcher_)
     return;
-  if (time_to_flush() != boot_time{})
+  if (flush_time() != at_once)
     return schedule(std::move(guard));
   auto batches = dispatcher_->take_batches(now_of(plane_));
   schedule(std::move(guard));

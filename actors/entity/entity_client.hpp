@@ -76,7 +76,7 @@ private:
   void measure(const finished_call& finished, region_meter& meter);
   void measure_procedure(const call& request, errc code, boot_time began);
   failure add_procedure(call& request, unsigned depth);
-  std::optional<boot_time> time_to_flush();
+  boot_time flush_time();
   void schedule(lock guard, bool may_flush = true);
   void transmit(dispatcher::batch& batch, const caf::strong_actor_ptr& sender,
                 caf::execution_unit* context);
@@ -101,7 +101,7 @@ private:
   std::size_t deferred_calls_ = 0;
   std::size_t procedure_bytes_ = 0;
   bool flush_posted_ = false;
-  bool awaits_wave_ = false; // a delayed flush is posted
+  boot_time wave_timer_ = boot_time::max(); // the earliest delayed flush
   bool tick_posted_ = false;
   std::atomic<bool> stopped_{false};
   event_loop loop_;

@@ -43,7 +43,8 @@ auto dispatcher::route_of(region_entry& region, const call& request,
   if (!found)
     found.reset(new route{
         region.first, p, layout.modulus_of(p), {last_order_, batch_bytes_}});
-  found->is_durable = is_durable;
+  // The number of messages varies, so a wave would often wait in vain.
+  found->has_durable_calls = is_durable && !message;
   return *found;
 }
 

@@ -82,12 +82,12 @@ private:
     channel queue;
     std::uint64_t batch_id = 0;
     bool is_active = false; // it is in `active_`
-    bool is_durable = false;
+    bool has_durable_calls = false;
     /// Its last batch was overtaken, or answered only in part.
     bool is_slow = false;
 
     /// Its items wait for a wave, and waves wait for them.
-    bool is_paced() const { return is_durable && !is_slow; }
+    bool is_paced() const { return has_durable_calls && !is_slow; }
   };
   struct flight {
     route* to;

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <utility>
 
 namespace troupe::entities {
 
@@ -43,24 +42,28 @@ public:
     callers_ = std::max(callers_, in_flight_ + ready_);
     auto callers = static_cast<std::int64_t>(callers_);
     auto processors = static_cast<std::int64_t>(config_.processors);
-    if (deadline_ == time::max())
+    if (deadline_ == time::max()) {
+      began_ = now;
       deadline_ =
           now + std::min(config_.delay_max, item_time * callers / processors);
+    }
     bool is_complete =
         callers_ < items_min || ready_ >= std::min(callers_, items_max);
-    return is_complete ? time::min() : deadline_;
+    return is_complete ? time::min() : wait_end();
   }
 
   /// All ready batches have left. Their ids ascend.
   void sent(time now, std::uint64_t first_batch, std::size_t items) {
+    bool is_incomplete = now >= wait_end();
     if (items > 0) {
       waves_.push_back({first_batch, items});
       in_flight_ += items;
     }
     if (waves_.size() > waves_max)
       drop_before(waves_[1].first_batch);
-    if (now >= std::exchange(deadline_, time::max()))
+    if (is_incomplete)
       callers_ = in_flight_;
+    deadline_ = time::max();
     ready_ = 0;
     active_at_ = now;
   }
@@ -88,6 +91,13 @@ private:
     std::size_t items; // in flight
   };
 
+  // A call that stays alone may follow a fan-out of its own caller.
+  time wait_end() const {
+    return in_flight_ + ready_ < items_min
+               ? std::min(deadline_, began_ + item_time)
+               : deadline_;
+  }
+
   void drop_before(std::uint64_t batch) {
     for (; waves_.front().first_batch < batch; waves_.pop_front())
       in_flight_ -= waves_.front().items;
@@ -100,6 +110,7 @@ private:
   std::size_t in_flight_ = 0; // of `waves_`
   std::size_t ready_ = 0;
   std::size_t callers_ = 0; // the most open items since a wave was incomplete
+  time began_{};            // of the next wave, like the deadline
   time deadline_ = time::max();
   time active_at_{};
 };

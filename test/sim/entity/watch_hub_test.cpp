@@ -1,6 +1,6 @@
 #include <troupe/cluster/entity/watch_hub.hpp>
 
-#include <catch2/catch.hpp>
+#include <test/catch.hpp>
 
 #include <troupe/proto/entity.pb.h>
 

@@ -1,6 +1,6 @@
 #include <troupe/cluster/entity/wave_pacer.hpp>
 
-#include <catch2/catch.hpp>
+#include <test/catch.hpp>
 
 #include <troupe/cluster/entity/dispatcher.hpp>
 
@@ -43,6 +43,39 @@ struct paced_node {
   wave_pacer::time now = 1s;
   std::size_t ready = 0;
   std::uint64_t next_batch = 1;
+};
+
+struct two_partitions final : troupe::entities::dispatcher::directory {
+  two_partitions() { // a tick tells it that the region is durable
+    add_calls(0, 1);
+    node.tick(now);
+    answer(send(), 1);
+  }
+  troupe::key_layout layout_of(std::string_view) override { return {2, 2}; }
+  bool is_durable(std::string_view) override { return true; }
+
+  void add_calls(troupe::partition_id partition, int count) {
+    for (; count > 0; --count) {
+      troupe::entities::call request{
+          .region = "r", .key = "k", .partition = partition};
+      REQUIRE_FALSE(node.add_call(now, request));
+    }
+  }
+  bool waits() { return node.batches_due(now.steady) > now.steady; }
+  std::uint64_t send() {
+    now.steady = std::max(now.steady, node.batches_due(now.steady));
+    return node.take_batches(now).at(0).id;
+  }
+  void answer(std::uint64_t batch, std::size_t count) {
+    std::string reply;
+    for (std::size_t i = 0; i < count; ++i)
+      troupe::entities::item_result{}.write(reply);
+    REQUIRE(node.answered(now, batch, reply).size() == count);
+  }
+
+  troupe::entities::dispatcher node{
+      "n1", *this, troupe::entities::batch_bytes_max, {4ms, 2}};
+  troupe::entities::moment now{{}, 1s};
 };
 
 } // namespace
@@ -116,37 +149,35 @@ TEST_CASE("waves: a stalled partition soon delays nobody", "[sim][entity]") {
   CHECK(node.wait_after(1) == 0ns);
 }
 
+TEST_CASE("waves: a call after a fan-out waits briefly, unless others follow",
+          "[sim][entity]") {
+  paced_node node;
+  node.answer(node.send(64), 64);
+  CHECK(node.wait_after(1) == 400us);
+  CHECK(node.wait_after(3) == 4ms);
+}
+
 TEST_CASE("waves: nobody waits for the callers of a slow partition",
           "[sim][entity]") {
-  using namespace troupe::entities;
-  struct two_partitions final : dispatcher::directory {
-    troupe::key_layout layout_of(std::string_view) override { return {2, 2}; }
-    bool is_durable(std::string_view) override { return true; }
-  } regions;
-  dispatcher node{"n1", regions, batch_bytes_max, {4ms, 2}};
-  moment now{{}, 1s};
-  auto add_call = [&](troupe::partition_id partition) {
-    call request{.region = "r", .key = "k", .partition = partition};
-    REQUIRE_FALSE(node.add_call(now, request));
-  };
-  auto send = [&] {
-    now.steady = std::max(now.steady, node.batches_due(now.steady));
-    return node.take_batches(now).at(0).id;
-  };
-  auto answer_one = [&](std::uint64_t batch) {
-    std::string reply;
-    item_result{}.write(reply);
-    REQUIRE(node.answered(now, batch, reply).size() == 1);
-  };
-  add_call(0);
-  node.tick(now);
-  for (int i = 0; i < 31; ++i)
-    add_call(0);
-  answer_one(send());
-  send();
+  two_partitions x;
+  x.add_calls(0, 32);
+  x.answer(x.send(), 1);
+  x.send();
   for (int i = 0; i < 3; ++i) {
-    add_call(1);
-    CHECK(node.batches_due(now.steady) <= now.steady);
-    answer_one(send());
+    x.add_calls(1, 1);
+    CHECK_FALSE(x.waits());
+    x.answer(x.send(), 1);
   }
+}
+
+TEST_CASE("waves: calls wait, but messages do not", "[sim][entity]") {
+  using namespace troupe::entities;
+  two_partitions x;
+  x.add_calls(0, 32);
+  x.answer(x.send(), 32);
+  x.add_calls(1, 8);
+  CHECK(x.waits());
+  x.node.add_message(nullptr, std::make_shared<outgoing>(outgoing{
+                                  .to = {target_kind::entity, 0, "r"}}));
+  CHECK_FALSE(x.waits());
 }
