@@ -281,13 +281,13 @@ private:
     auto missing = host_->uncached_records(batch);
     if (missing.empty())
       return false;
-    queries_.emplace(++last_poll_, make_response_promise());
-    runtime_.reader().start(
+    bool has_started = runtime_.reader().start(
         runtime_.records(), key(), missing,
-        [self = caf::actor_cast<caf::actor>(this), ticket = last_poll_, batch] {
-          caf::anon_send(self, caf::ok_atom::value, ticket, batch);
-        });
-    return true;
+        [self = caf::actor_cast<caf::actor>(this), ticket = ++last_poll_,
+         batch] { caf::anon_send(self, caf::ok_atom::value, ticket, batch); });
+    if (has_started)
+      queries_.emplace(last_poll_, make_response_promise());
+    return has_started;
   }
 
   void set_backlogged(bool value) {

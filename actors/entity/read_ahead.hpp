@@ -18,19 +18,26 @@ namespace troupe::entities {
 /// Threads: any.
 class read_ahead {
 public:
-  /// `done` runs after the last read, unless this stops before.
-  void start(record_provider& store, partition_key partition,
+  /// Below a second of work, if a read takes 10 ms.
+  static constexpr std::size_t pending_max = 2048;
+
+  /// Returns false if there is no room. Otherwise `done` runs after the last
+  /// read, unless this stops before.
+  bool start(record_provider& store, partition_key partition,
              const std::set<record_name>& records, std::function<void()> done) {
     auto all = std::make_shared<reads>(records.size(), std::move(done));
     std::lock_guard guard{mutex_};
-    if (!pool_)
-      return;
+    if (!pool_ || pending_ + records.size() > pending_max)
+      return false;
+    pending_ += records.size();
     for (auto& one : records)
-      pool_->post(one.key, false, [&store, partition, one, all] {
+      pool_->post(one.key, false, [this, &store, partition, one, all] {
         read(*store.open(partition), one);
+        --pending_;
         if (--all->left == 0)
           all->done();
       });
+    return true;
   }
 
   /// Waits for the reads that have begun.
@@ -58,6 +65,7 @@ private:
     return; // the partition's own read reports it
   }
 
+  std::atomic<std::size_t> pending_{0};
   std::mutex mutex_;
   std::unique_ptr<effect_pool> pool_ =
       std::make_unique<effect_pool>(threads_max, thread_name{"troupe.fetch"});

@@ -155,15 +155,17 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
 }
 
 std::set<record_name> host::uncached_records(std::string_view batch) {
-  constexpr std::size_t records_max = 1024;
+  constexpr std::size_t records_max = 128;
   std::set<record_name> missing;
   batch_header header;
   if (!header.read(batch) || header.modulus == 0)
     return missing;
   data_.clients().cursors.add_if_uncached(header.client, missing);
   for (batch_item item; missing.size() < records_max && item.read(batch);) {
+    auto before = missing.size();
     data_.states().add_if_uncached(item.key, missing);
-    if (data_.timers().schedule.count > 0)
+    // A handler that uses no timer leaves the names uncached for good.
+    if (missing.size() > before && data_.timers().schedule.count > 0)
       data_.timers().names.add_if_uncached(item.key, missing);
     if (item.idempotency_key.empty())
       continue;
