@@ -3,8 +3,13 @@
 Usage: test/python test/chaos/upgrade/entities_test.py BUILD_DIR OLD_BUILD_DIR"""
 
 import importlib
+import itertools
+import operator
 import sys
+import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -87,6 +92,51 @@ class Upgrade(ClusterCase):
         for x in self.entities():
             self.assertEqual(list(map(int, x["state"]["message"]["notes"])), ids)
         self.assertEqual([x["effects"] for x in self.entities()], effects)
+
+    def test_calls_run_once_through_an_upgrade_and_a_rollback(self) -> None:
+        counts = [0] * 16  # enough callers for waves
+        stop = threading.Event()
+
+        def call(caller: int) -> None:
+            for via in itertools.cycle((1, 2, 3)):
+                n = counts[caller] + 1
+                body = {"type": "probe.Step",
+                        "message": {"id": n, "route": [f"to{caller}"]}}
+                counts[caller] += self.request(
+                    f"{REGION}/send?key=from{caller}", body, via, str(n))[0] == 200
+                if stop.wait(0.01):
+                    return
+
+        def await_progress() -> None:
+            goals = [n + 30 for n in counts]
+            self.eventually(lambda: all(map(operator.ge, counts, goals)))
+
+        def numbers(key: str, field: str) -> list[int]:
+            state = self.get(f"{REGION}/entity?key={key}")["state"]["message"]
+            return list(map(int, state[field]))
+
+        self.use(OLD, broken=False)
+        self.found(3, broken=False)
+        with ThreadPoolExecutor(len(counts)) as pool, ExitStack() as at_end:
+            at_end.callback(stop.set)
+            callers = pool.map(call, range(len(counts)))
+            for build, i in itertools.product((NEW, OLD, NEW), (1, 2, 3)):
+                await_progress()
+                self.ctl("restart", f"n{i}")
+                self.nodes[i].wait(60)
+                self.use(build, broken=False)
+                self.start(i)
+                self.await_health()
+            self.ctl("upgrade", "finish")
+            await_progress()
+        list(callers)  # raises their exceptions
+        for caller, count in enumerate(counts):
+            # The outcome of the last attempt may be unknown.
+            self.step(f"from{caller}", str(count + 1), id=count + 1,
+                      route=[f"to{caller}"])
+            expected = list(range(1, count + 2))
+            self.assertEqual(numbers(f"from{caller}", "steps"), expected)
+            self.eventually(lambda: numbers(f"to{caller}", "notes") == expected)
 
     def test_a_stuck_seal_finishes(self) -> None:
         """The old release fails to log 250 MB of clients' cursors as one entry."""
