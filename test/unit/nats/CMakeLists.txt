@@ -13,5 +13,5 @@ if(NATS_SERVER)
   target_link_libraries(actor_nats PRIVATE troupe_options test_main troupe_nats
     test_chaos_harness troupe_test_protos ${NATS_LIBRARY})
   add_test(NAME actor_nats COMMAND ${launch} $<TARGET_FILE:actor_nats>)
-  set_tests_properties(actor_nats PROPERTIES LABELS actor TIMEOUT ${time_limit})
+  set_tests_properties(actor_nats PROPERTIES LABELS actor TIMEOUT ${time_limit} COST 800)
 endif()
