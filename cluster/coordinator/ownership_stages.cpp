@@ -231,7 +231,11 @@ ownership_planner::way_out
 ownership_planner::way_out_of(const entry_builder& b, partition_key key,
                               const assignment& a, boot_time since) const {
   auto* region = b.map.region(key.region);
-  bool fence = region->settings.overrun == overrun_policy::fence;
+  auto* owner = b.map.node(a.owner);
+  // Entities hang with their disk, and act only through commits in their epoch.
+  bool fence = region->settings.overrun == overrun_policy::fence
+               || (region->settings.entities && region->settings.durable()
+                   && owner && owner->intent == intent::drain);
   bool late =
       b.now - since > view_.settings.stop_deadline + view_.settings.move_step;
   bool hangs = view_.reports.of(a.owner).hanging.contains(key);
@@ -241,7 +245,6 @@ ownership_planner::way_out_of(const entry_builder& b, partition_key key,
     return late && fence && hangs ? way_out::fail : way_out::none;
   if (a.replicas && a.awaits_restart() && fails_over_to_replica(b, key, a))
     return way_out::forward;
-  auto* owner = b.map.node(a.owner);
   if (a.stage != stage::pausing || !owner || owner->liveness != liveness::up)
     return way_out::none;
   if (!a.awaits_restart()) {

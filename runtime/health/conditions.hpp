@@ -139,7 +139,7 @@ TROUPE_CONDITION(
     handler_hangs, urgent,
     "partition {partition} of region {region} on {node} has been processing "
     "one message for {time}: its other messages are waiting",
-    "look for a call in its handler that blocks");
+    "look for a call in its handler that blocks, unless the disk hangs too");
 TROUPE_CONDITION(
     constructor_hangs, urgent,
     "a constructor of partition {partition} of region {region} on {node} has "
@@ -310,6 +310,13 @@ TROUPE_CONDITION(
     disk_hangs, urgent,
     "the disk of {node} has not completed a read or write for {time}",
     "check the disk: {directory}");
+TROUPE_CONDITION(reads_slow, remark,
+                 "reads from the entity store of {node} keep taking over 20 ms",
+                 "check the disk, or raise entity_memory");
+TROUPE_CONDITION(connections_refused, remark,
+                 "{node} has run out of HTTP connections or file descriptors "
+                 "in the last minute",
+                 "use fewer connections or more nodes, and check ulimit -n");
 TROUPE_CONDITION(disk_slow, warning,
                  "the disk of {node} is ten times slower than those of other "
                  "nodes, and delays the durable partitions that run there",

@@ -63,7 +63,8 @@ void node_observer::check_and_log(const node_core& core, boot_time now) {
                          + " leads, term " + std::to_string(led.term.value)});
   node_.log_all(lines);
   node_.health.clock.check(core, now);
-  node_.health.check_disk_speed(now, disk_wait(node_, now));
+  node_.health.check_disk_speed(now, disk_wait(node_, now),
+                                node_.store.read_age());
   if (node_.phase != node_phase::started)
     return;
   auto heard = core.lease_end();

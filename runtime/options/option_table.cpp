@@ -326,7 +326,9 @@ std::string range_of(const option_row& r) {
   std::string unit = r.unit;
   return "it takes a number " + (unit.empty() ? "" : "of " + unit + " ")
          + "from " + std::to_string(r.min) + " to " + std::to_string(r.max)
-         + (r.kind == option_kind::time ? ", or a time such as 2s" : "");
+         + (r.kind != option_kind::time ? ""
+            : r.max < 2000              ? ", or a time such as 20ms"
+                                        : ", or a time such as 2s");
 }
 
 // Empty: the program set it, or nobody.

@@ -1,6 +1,8 @@
 """The table of conditions, as `health`, the metrics and the log show it."""
 
+import resource
 import shutil
+import socket
 import unittest
 
 from harness import ClusterCase, quick
@@ -32,6 +34,15 @@ class Health(ClusterCase):
         self.start(3, "--set", "memory_limit=1000000")
         self.eventually(lambda: "n3 uses over" in self.health())
         self.assertIn(("memory_high", "node=n3"), self.conditions())
+
+    def test_a_shortage_of_connections_is_reported(self) -> None:
+        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        self.found(1)
+        for _ in range(1030):
+            self.enterContext(socket.create_connection((self.host, 8101)))
+        self.eventually(lambda: "[connections_refused]" in self.health())
+        self.assertIn("[connections_refused]", self.log())
 
     def test_errors_name_the_condition_and_the_next_step(self) -> None:
         self.found(1)

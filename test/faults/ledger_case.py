@@ -59,15 +59,16 @@ class LedgerCase(ClusterCase):
         best = max([sum(busy) / len(self.nodes), *busy])  # a lower bound
         return float(max(nodes) / best) if best else math.inf
 
-    def delay_reads(self, milliseconds: int) -> None:
-        """Of the stores' files. The first call must precede the nodes' start."""
+    def delay_reads(self, milliseconds: int, of: str = ".sst") -> None:
+        """Of files with `of` in their path. Nodes take that from the last call
+        before their start."""
         path = self.folder / "delay"
         path.touch()
         with path.open("r+b") as file:
             file.write(milliseconds.to_bytes(8, sys.byteorder))
         self.program = [
             "env", f"LD_PRELOAD={BUILD}/test/chaos/harness/libchaos_slow_disk.so",
-            f"SLOW_DISK={path}", "SLOW_DISK_OF=.sst", "SLOW_DISK_READS=1",
+            f"SLOW_DISK={path}", f"SLOW_DISK_OF={of}", "SLOW_DISK_READS=1",
             *LedgerCase.program]
 
     def delete_store(self, i: int) -> None:

@@ -5,6 +5,7 @@ import json
 import random
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 from harness import quick
 from ledger_case import LedgerCase
@@ -16,8 +17,7 @@ class SlowReads(LedgerCase):
             "type": "ledger.Get", "message": {}, "timeout_ms": 30000}, via)
         return status == 200 and int(json.loads(text)["message"]["cents"])
 
-    @quick
-    def test_a_hung_read_is_reported_and_holds_up_no_other_node(self) -> None:
+    def fill_and_stop(self) -> None:
         self.delay_reads(0)
         self.found(3, partitions=1)
         (self.folder / "in").write_text("".join(json.dumps({"key": n, "state": {
@@ -26,6 +26,35 @@ class SlowReads(LedgerCase):
         self.ctl("import", "account", "in")
         self.eventually(lambda: self.try_ctl("compact").returncode == 0)
         self.kill(1, 2, 3)
+
+    def test_a_partition_leaves_a_disk_that_hangs(self) -> None:
+        def row() -> Any:
+            return self.get("/v1/regions/account")["partitions"][0]
+
+        def moves_to_n1() -> bool:
+            self.try_ctl("move", "account", 0, "--to", "n1", "--wait")
+            return (row()["owner"], row()["stage"]) == ("n1", "running")
+
+        self.fill_and_stop()
+        self.delay_reads(0, of="n1/entities/")
+        self.found(3, partitions=1)
+        self.eventually(moves_to_n1)
+        self.assertEqual(self.cents(10), 10)
+        self.delay_reads(600_000)
+        self.eventually(lambda: self.request(
+            "/v1/regions/account/call/ledger.Write?key=77", {"note": "YQ=="},
+            via=2, once="once")[0] == 200)
+        self.assertNotEqual(row()["owner"], "n1")
+        self.assertIn("[reads_slow]", self.health())
+        self.delay_reads(0)  # the first attempt runs now, and must have no effect
+        self.await_health()
+        self.eventually(moves_to_n1)
+        state = json.loads(self.send("77", "Get")[1])["message"]
+        self.assertEqual((state["cents"], state["changes"]), ("77", "1"))
+
+    @quick
+    def test_a_hung_read_is_reported_and_holds_up_no_other_node(self) -> None:
+        self.fill_and_stop()
         self.found(3, partitions=1)
         self.delay_reads(2)
         for key in range(10, 40):

@@ -163,6 +163,8 @@ public:
   /// The process has no descriptor left for a connection that waits. Told again
   /// and again while that is so.
   virtual void out_of_descriptors() {}
+  /// A connection is beyond the limit.
+  virtual void out_of_connections() {}
 };
 
 } // namespace troupe::http

@@ -218,11 +218,13 @@ client_requests::run_batch(v1::Request& request, const std::string& client_id,
          modulus = batch.modulus(),
          hides =
              !who_.may(role::data, request.region())](const outcome& reply) {
-          if (reply.code != errc::none) {
+          auto fail = [&](const outcome& error) {
             if (observer)
-              observer->failed(reply);
-            return out->add_error(id, reply.code, reply.bytes);
-          }
+              observer->failed(error);
+            out->add_error(id, error.code, error.bytes);
+          };
+          if (reply.code != errc::none)
+            return fail(reply);
           if (reply.bytes.size() >= release_bytes_min) {
             std::lock_guard guard{holders->mutex};
             holders->moduli[place] = modulus;
@@ -230,8 +232,8 @@ client_requests::run_batch(v1::Request& request, const std::string& client_id,
           response_frame response{id};
           auto& results = *response->mutable_results();
           if (!protocol::from_host_reply(reply.bytes, results))
-            return out->add_error(id, errc::outcome_unknown,
-                                  "the host's reply is malformed");
+            return fail(
+                {errc::outcome_unknown, {}, "the host's reply is malformed"});
           if (observer)
             observer->answered(results);
           if (hides)

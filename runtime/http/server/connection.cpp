@@ -88,6 +88,8 @@ connection::~connection() {
 bool connection::start() {
   std::tie(number_, place_) = core_->enter(weak_from_this());
   last_ = place_ != place::regular;
+  if (last_)
+    core_->backend().out_of_connections();
   if (!number_)
     return false;
   error_code ignored;
@@ -498,11 +500,13 @@ void connection::promote(api_reply reply) {
   if (stopping_)
     return refuse_and_close(stopping_error());
   promoted_ = core_->promote();
-  if (!promoted_)
+  if (!promoted_) {
+    core_->backend().out_of_connections();
     return refuse_and_close(
         {api_errc::too_many_connections,
          "this node has no connection left for clients and watchers",
          "raise its limit of open files (ulimit -n), or ask another node"});
+  }
   auto* upgrade = std::get_if<client_upgrade>(&reply);
   core_->count_request(meter_, route_, upgrade ? 101 : 200, 0);
   long_response_ =

@@ -9,6 +9,7 @@ namespace troupe::http {
 server_core::server_core(const http_settings& settings, api_backend& backend,
                          metrics::registry& metrics)
     : settings_(settings),
+      backend_(backend),
       api_(backend, settings.limits, settings.guests),
       metrics_(metrics),
       open_(metrics.level("troupe_http_connections", "Open HTTP connections.")),

@@ -43,6 +43,7 @@ public:
   const http_settings& settings() const { return settings_; }
 
   http::api& api() { return api_; }
+  api_backend& backend() { return backend_; }
 
   /// For a connection that begins now.
   http::protection protection() const {
@@ -113,6 +114,7 @@ private:
   const http_settings settings_;
   const std::shared_ptr<memory_pool> client_memory_ =
       std::make_shared<memory_pool>(settings_.client_bytes_total_max);
+  api_backend& backend_;
   http::api api_;
   metrics::registry& metrics_;
   metrics::gauge& open_;

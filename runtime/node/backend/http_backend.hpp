@@ -64,7 +64,15 @@ public:
   std::shared_ptr<void> on_events(http::event_sequence sequence,
                                   std::function<void()> wake) override;
   void judged(const http::judgement& what) override;
-  void out_of_descriptors() override { warn_of_no_descriptors(); }
+  void out_of_descriptors() override {
+    warn_of_no_descriptors();
+    out_of_connections();
+  }
+  void out_of_connections() override {
+    node_.health.table.set_for(
+        std::chrono::minutes{1}, "node connections",
+        health::make<health::connections_refused>(own_.self.name));
+  }
 
 private:
   const parts node_;

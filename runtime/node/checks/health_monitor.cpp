@@ -205,10 +205,16 @@ void health_monitor::check_disk_space(bool is_log_starved) {
               health::scope::local);
 }
 
-void health_monitor::check_disk_speed(boot_time now, boot_time waiting_for) {
+void health_monitor::check_disk_speed(boot_time now, boot_time waiting_for,
+                                      boot_time reading_for) {
   if (now < next_disk_check_)
     return;
   next_disk_check_ = now + std::chrono::milliseconds{500};
+  bool reads_slowly = reading_for > std::chrono::milliseconds{20};
+  slow_read_checks_ = reads_slowly ? slow_read_checks_ + 1 : 0;
+  if (slow_read_checks_ >= 6)
+    table.set_for(std::chrono::seconds{30}, "node reads",
+                  health::make<health::reads_slow>(name()));
   table.set("node disk",
             health::check_disk_speed(name(), node_.data, waiting_for,
                                      node_.actors->has_slow_disk()));

@@ -50,7 +50,8 @@ public:
   void check_handlers();
 
   // -- on the coordinator's thread --------------------------------------------
-  void check_disk_speed(boot_time now, boot_time waiting_for);
+  void check_disk_speed(boot_time now, boot_time waiting_for,
+                        boot_time reading_for);
   /// A lease has ended, and no pause of this process explains that.
   void set_quorum_lost(bool is_lost);
   bool has_lost_quorum() const { return has_lost_quorum_; }
@@ -77,6 +78,7 @@ private:
   metrics::registry& metrics_;
   health::disk_space_check disk_space_;
   boot_time next_disk_check_{};
+  unsigned slow_read_checks_ = 0; // in a row
   std::atomic<boot_time> next_cluster_check_{};
   std::atomic<boot_time> cluster_check_took_{};
   std::atomic<bool> has_lost_quorum_{false};
