@@ -60,9 +60,10 @@ TEST_CASE("detour: a session continues through a member, and returns",
   REQUIRE(x.b.wait([&] { return x.b.frames.size() == 121; }));
   for (std::size_t i = 0; i <= 120; ++i)
     REQUIRE((x.b.frames[i].payload == text(i)));
+  CHECK(x.relay.transport.metrics().relayed_bytes > 4'000'000);
+  std::scoped_lock guard{x.b.mutex, x.relay.mutex};
   CHECK(x.b.ended.empty());
   CHECK(x.relay.frames.empty());
-  CHECK(x.relay.transport.metrics().relayed_bytes > 4'000'000);
 }
 
 TEST_CASE("detour: a goodbye arrives through it", "[unit][link]") {
@@ -74,6 +75,7 @@ TEST_CASE("detour: a goodbye arrives through it", "[unit][link]") {
   x.a.transport.stop(patience);
   for (auto* peer : {&x.b, &x.relay}) {
     REQUIRE(peer->wait_ended());
+    std::lock_guard guard{peer->mutex};
     CHECK(peer->ended.front().reason == end_reason::goodbye);
   }
 }

@@ -58,7 +58,7 @@ TEST_CASE(
   REQUIRE(b.wait([&] { return got.size() == sent; }));
   for (std::uint32_t i = 0; i < sent; ++i)
     REQUIRE(got[i] == i);
-  CHECK(a.ended.empty());
+  CHECK(a.at_once([&] { return a.ended.empty(); }));
   CHECK(b.malformed_sum() == 0);
 }
 

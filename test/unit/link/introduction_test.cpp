@@ -130,7 +130,7 @@ TEST_CASE("introduction: at most so many at a time, each way", "[unit][link]") {
   for (int i = 0; i < 5; ++i)
     a.transport.introduce(b.address, "x", 60s, done);
   REQUIRE(a.wait([&] { return overloaded == 2; }));
-  for (auto& x : kept)
+  for (auto& x : b.at_once([&] { return kept; }))
     x("welcome");
   REQUIRE(a.wait([&] { return answered == 3; }));
 

@@ -105,6 +105,7 @@ TEST_CASE("transport: a sender waits while the rest of a frame is written",
   if (usual_protection().own)
     return; // encrypted links do not pass the hook
   auto what = quick();
+  what.threads = 1; // a reader may write the rest, and has no hook
   what.ping_interval = 10min;
   what.silence_timeout = 1h;
   std::counting_semaphore<> was_short{0};
