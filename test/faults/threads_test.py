@@ -1,5 +1,6 @@
 """Nodes with as many HTTP and link threads as on a large machine."""
 
+import os
 import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -46,7 +47,9 @@ class Threads(LedgerCase):
             f"/proc/{self.nodes[1].pid}/task").glob("*/comm"))
         self.assertEqual(names["troupe.http"], 8, names)
         self.assertGreaterEqual(names["troupe.read"], 8)  # and their stand-ins
-        self.assertLessEqual(names["ledger_node"], 2, names)  # main, and a sanitizer
+        # The main thread, RocksDB's timer, and perhaps a sanitizer's thread.
+        unnamed = 3 if "TSAN_OPTIONS" in os.environ else 2
+        self.assertLessEqual(names["ledger_node"], unnamed, names)
 
 
 if __name__ == "__main__":

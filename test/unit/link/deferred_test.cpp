@@ -157,7 +157,9 @@ TEST_CASE("transport: others do not write into what the work left half written",
 TEST_CASE("transport: short work is done where its frames were read, and what "
           "it sends leaves with its end",
           "[unit][link]") {
-  test_node a{who(1)}, b{who(2)};
+  auto what = quick();
+  what.threads = 1; // on a reader, `after_messages` combines the writes
+  test_node a{who(1)}, b{who(2), what};
   worker w{b};
   w.what = [&] {
     for (int i = 0; i < 10; ++i)

@@ -60,8 +60,9 @@ TEST_CASE("introduction: the answer may come later, from any thread, once",
           "[unit][link]") {
   test_node a{identity{}}, b{identity{}};
   std::vector<std::thread> threads;
+  std::string origin;
   b.introduce = [&](std::string, std::string remote, auto reply) {
-    CHECK(remote.find("127.0.0.1:") == 0);
+    origin = std::move(remote);
     threads.emplace_back([reply] {
       reply("first");
       reply("second");
@@ -71,6 +72,7 @@ TEST_CASE("introduction: the answer may come later, from any thread, once",
   b.transport.stop(0ms);
   for (auto& x : threads)
     x.join();
+  CHECK(origin.starts_with("127.0.0.1:"));
 }
 
 TEST_CASE("introduction: what cannot be answered is a refusal",
