@@ -7,6 +7,7 @@
 #include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/cluster/feed/types.hpp>
 #include <troupe/runtime/logger.hpp>
 
 namespace troupe::nats {
