@@ -91,7 +91,8 @@ void mirror_sender::send_batch(view& mirror, progress& at) {
   for (auto& key : mirror.unchanged)
     TROUPE_ASSERT(context_.own().has(key),
                   "[INV-VIEW-4] a batch has a key of another partition");
-  TROUPE_ASSERT(data_.window().bytes_for({target_kind::effect, 0, type}) == 0,
+  destination to{target_kind::effect, 0, type};
+  TROUPE_ASSERT(data_.window().bytes_for(to) == 0,
                 "[INV-VIEW-5] a mirror has two batches");
   TROUPE_ASSERT(version > mirror.sent_version,
                 "[INV-VIEW-6] the version does not rise");
@@ -99,7 +100,7 @@ void mirror_sender::send_batch(view& mirror, progress& at) {
   mirror.stored.set_version(version);
   views_.save(mirror);
   at.number = outbox_.enqueue(
-      {.to = {target_kind::effect, 0, type},
+      {.to = std::move(to),
        .type = type,
        .payload = joined_fields(version) + rows,
        .queued_at = item_position{{}, data_.next_item_number()}});

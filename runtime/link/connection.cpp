@@ -18,12 +18,24 @@ namespace {
 // a millisecond, and while the second cache of a processor holds it.
 constexpr std::size_t read_bytes_max = 64 << 10;
 
+// After an error, the result is closed and its first read fails.
+tcp_socket move_to_reader(tcp_socket& socket, reader& to) {
+  tcp_socket moved{to.io.get_executor()};
+  error_code failed;
+  auto descriptor = socket.release(failed);
+  if (!failed)
+    troupe::detail::take_descriptor(moved, tcp::v4(), descriptor, failed);
+  return moved;
+}
+
 } // namespace
 
 connection::connection(line x, context& in, owner& to)
     : in_(in),
       reads_on_(in.readers.least_used()),
-      socket_(std::move(x.socket)),
+      reader_use_(reads_on_ ? reads_on_->in_use : nullptr),
+      socket_(reads_on_ ? move_to_reader(x.socket, *reads_on_)
+                        : std::move(x.socket)),
       seal_(std::move(x.seal)),
       era_(x.era),
       via_(x.via),
@@ -35,18 +47,6 @@ connection::connection(line x, context& in, owner& to)
   error_code e;
   auto from = socket_.remote_endpoint(e);
   remote_ = via_ ? name_of_detour(via_) : e ? "?" : to_string(from);
-  if (reads_on_)
-    move_to_reader();
-}
-
-// After an error, the socket is closed and the first read fails.
-void connection::move_to_reader() {
-  reader_use_ = reads_on_->in_use;
-  error_code failed;
-  auto descriptor = socket_.release(failed);
-  socket_ = tcp_socket{reads_on_->io.get_executor()};
-  if (!failed)
-    troupe::detail::take_descriptor(socket_, tcp::v4(), descriptor, failed);
 }
 
 // For the socket's completions.

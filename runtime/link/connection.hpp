@@ -117,7 +117,6 @@ public:
 private:
   enum class taken : std::uint8_t { all, some, malformed, broken };
 
-  void move_to_reader();
   void on_transport(auto task);
   void read();
   void begin_read();

@@ -47,7 +47,8 @@ struct careless : troupe::entity<careless, Record> {
   using api = troupe::messages<Step, Read>;
   // Its body must not be checked with another type.
   static auto on(auto cx, const Read&) -> troupe::task<void> {
-    (co_await cx.template erase<correct>("k")).ignore();
+    auto erased = co_await cx.template erase<correct>("k");
+    erased.ignore();
   }
 #ifdef SLIPS
   void on(const Note&) {
