@@ -27,12 +27,25 @@ json one_of_texts(const std::vector<std::string>& texts) {
   return {{"type", "string"}, {"enum", texts}};
 }
 
+bool is_null_value(const pb::EnumDescriptor& type) {
+  return type.full_name() == "google.protobuf.NullValue";
+}
+
+// A number that an open enum does not name appears as that number. The enum's
+// own schema has only the names, so that generators make constants of them.
+json enum_field_schema(const pb::EnumDescriptor& type) {
+  auto names = schema_reference(std::string{type.full_name()});
+  if (is_null_value(type))
+    return names;
+  return {{"anyOf", json::array({names, typed("integer", "int32")})}};
+}
+
 json element_schema(const pb::FieldDescriptor& field) {
   switch (field.cpp_type()) {
   case pb::FieldDescriptor::CPPTYPE_MESSAGE:
     return schema_reference(std::string{field.message_type()->full_name()});
   case pb::FieldDescriptor::CPPTYPE_ENUM:
-    return schema_reference(std::string{field.enum_type()->full_name()});
+    return enum_field_schema(*field.enum_type());
   case pb::FieldDescriptor::CPPTYPE_INT32:
     return typed("integer", "int32");
   case pb::FieldDescriptor::CPPTYPE_UINT32:
@@ -54,15 +67,13 @@ json element_schema(const pb::FieldDescriptor& field) {
   }
 }
 
-// A number that an open enum does not name appears as that number.
 json enum_schema(const pb::EnumDescriptor& type) {
-  if (type.full_name() == "google.protobuf.NullValue")
+  if (is_null_value(type))
     return {{"nullable", true}, {"enum", json::array({nullptr})}};
   std::vector<std::string> names(type.value_count());
   for (int i = 0; i < type.value_count(); ++i)
     names[i] = type.value(i)->name();
-  return {
-      {"anyOf", json::array({one_of_texts(names), typed("integer", "int32")})}};
+  return one_of_texts(names);
 }
 
 json field_schema(const pb::FieldDescriptor& field) {
