@@ -22,17 +22,18 @@ KINDS = {
 async def run_lane(client, kind, key, counts, stop):
     """As load.hpp: each total must follow the one before."""
     region, message, step = KINDS[kind]
-    least = most = 0
+    last = pending = 0
     while not stop.exists():
         try:
             total = (await client.call(region, key, message, timeout=90)).total
-            counts["wrong"] += not least <= total - step <= most
+            late = total - step - last
+            counts["wrong"] += not 0 <= late <= pending
             counts["ok"] += 1
-            least = most = total
+            last, pending = total, max(pending - late, 0)
         except troupe.CallError as error:
             is_unknown = isinstance(error, troupe.OutcomeUnknown)
             counts["unknown" if is_unknown else "failed"] += 1
-            most += step * is_unknown
+            pending += step * is_unknown
             print(kind, error)
 
 

@@ -1,6 +1,7 @@
 // A closed-loop load for a client or for a node, which checks every reply.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <filesystem>
@@ -48,8 +49,9 @@ public:
 private:
   struct lane {
     std::string key;
-    std::int64_t least = 0; // its total so far
-    std::int64_t most = 0;
+    std::int64_t total = 0;
+    /// What calls with an unknown outcome can still add, at any later time.
+    std::int64_t pending = 0;
   };
 
   void next(lane& one) {
@@ -66,13 +68,14 @@ private:
   void count(lane& one, const troupe::reply<Total>& result) {
     if (result) {
       ++ok_;
-      auto before = result->total() - step_;
-      wrong_ += before < one.least || before > one.most;
-      one.least = one.most = result->total();
+      auto late = result->total() - step_ - one.total;
+      wrong_ += late < 0 || late > one.pending;
+      one.total = result->total();
+      one.pending = std::max<std::int64_t>(one.pending - late, 0);
       return;
     }
     bool is_unknown = result.code() == troupe::errc::outcome_unknown;
-    one.most += is_unknown ? step_ : 0;
+    one.pending += is_unknown ? step_ : 0;
     if (++(is_unknown ? unknown_ : failed_) < 5)
       std::cerr << to_string(result.code()) << ": " << result.why() << '\n';
   }
