@@ -91,7 +91,7 @@ class Failures(ConsoleCase):
         self.start(1)
         self.await_gone(".banner, .stale")
         self.click("Events")
-        self.see("Node up n1 start · incarnation 2")
+        self.see("Node up n1 incarnation 2 · start")
 
         def has_each_event_once() -> bool:
             last = json.loads(self.events().splitlines()[-1])["seq"]
