@@ -105,8 +105,7 @@ void message_service::call_entity(const entities::entity_type& type,
     return done(http::api_error{http::api_errc::starting,
                                 "the node has not joined its cluster yet"});
   auto& region = *view_.plane().find(request.region);
-  http::send_reply reply;
-  reply.partition = region.partition_for(*key);
+  auto partition = region.partition_for(*key);
   entities::call call{.kind = kind,
                       .key = std::move(*key),
                       .type = request.type,
@@ -122,7 +121,7 @@ void message_service::call_entity(const entities::entity_type& type,
         call.timeout, entities::timeout_default);
     auto code = service.start_external(type, std::move(call));
     if (code == errc::none)
-      return done(std::move(reply));
+      return done(http::send_reply{.partition = partition});
     return done(
         http::api_error{to_api(code), "the message is refused: "
                                           + std::string{to_string(code)}});
@@ -130,8 +129,8 @@ void message_service::call_entity(const entities::entity_type& type,
   auto only =
       request.type == entities::scan_type || request.type == entities::find_type
           ? std::nullopt
-          : std::optional{reply.partition};
-  call.done = [this, &region, reply, only, done = std::move(done)](
+          : std::optional{partition};
+  call.done = [this, &region, partition, only, done = std::move(done)](
                   const entities::outcome& result) mutable {
     if (result.code != errc::none) {
       auto error = entity_error(result);
@@ -139,11 +138,13 @@ void message_service::call_entity(const entities::entity_type& type,
         add_cause(error, node_.map, view_, region.name, only);
       return done(std::move(error));
     }
-    auto owner = region.known_route(reply.partition);
+    auto owner = region.known_route(partition);
+    http::send_reply reply{.partition = partition};
     reply.type = result.type;
     reply.payload = result.bytes;
     reply.node = node_.map.name_of(owner.owner);
     reply.epoch = owner.epoch;
+    reply.path.reserve(2);
     if (auto self = view_.plane().cfg().self; self != owner.owner)
       reply.path.push_back(node_.map.name_of(self));
     reply.path.push_back(reply.node);
