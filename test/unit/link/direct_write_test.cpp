@@ -84,6 +84,12 @@ TEST_CASE("transport: a frame now and then costs no wake-up of the sending "
       std::mt19937 random{kind};
       for (std::uint32_t i = 0; i < each; ++i) {
         std::string text(100, 'x');
+#ifdef _GLIBCXX_TSAN
+        // Each write outlasts the pause that makes a link quiet, so only large
+        // frames are left to the transport's thread: the last one for certain.
+        if ((i + 1) % 100 == 0)
+          text.resize(20'000);
+#endif
         std::memcpy(text.data(), &i, sizeof i);
         a.send(b, text, frame_class::reserved, kind);
         if (random() % 3 == 0)

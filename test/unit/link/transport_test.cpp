@@ -30,8 +30,10 @@ TEST_CASE("transport: three nodes that all dial each other are linked once",
     REQUIRE(x->wait([&] { return x->connected.size() == 2; }));
     for (auto& frame : x->frames)
       CHECK(frame.payload == "from n" + std::to_string(frame.from.value));
-    REQUIRE(x->wait(
-        [&] { return x->transport.metrics().unacknowledged_bytes == 0; }));
+    REQUIRE(x->wait([&] { // frames are counted after their handlers have run
+      auto now = x->transport.metrics();
+      return now.unacknowledged_bytes == 0 && now.data_frames_in >= 2;
+    }));
     auto m = x->at_once([&] { return x->transport.metrics(); });
     CHECK(m.connections == 2);
     CHECK(m.sessions == 2);
