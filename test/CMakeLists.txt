@@ -54,9 +54,9 @@ function(long_only)
   endif()
 endfunction()
 
-# add_cluster_test(name script [launcher...]): a script that uses harness/.
+# add_cluster_test(name script): a script that uses harness/.
 function(add_cluster_test name script)
-  add_test(NAME ${name} COMMAND ${ARGN} ${PROJECT_SOURCE_DIR}/test/python
+  add_test(NAME ${name} COMMAND ${launch} ${PROJECT_SOURCE_DIR}/test/python
     ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR} ${script_tier} -v)
   set_tests_properties(${name} PROPERTIES LABELS chaos TIMEOUT ${time_limit} COST 900)
 endfunction()

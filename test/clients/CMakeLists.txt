@@ -8,14 +8,14 @@ target_link_libraries(client_caller PRIVATE client_tally troupe::client)
 add_dependencies(client_node troupectl)
 
 foreach(script transcripts calls protocol access http faults tracing generated network proxy)
-  add_cluster_test(clients_${script} ${script}_test.py ${launch})
+  add_cluster_test(clients_${script} ${script}_test.py)
 endforeach()
 long_only(clients_network) # needs namespaces
 long_only(clients_proxy) # needs nginx, and waits for its timeout
 long_only(clients_generated) # installs tools from npm
 if(TROUPE_BUILD_SAMPLES)
   foreach(script package shop transactions)
-    add_cluster_test(clients_${script} ${script}_test.py ${launch})
+    add_cluster_test(clients_${script} ${script}_test.py)
     long_only(clients_${script})
   endforeach()
 endif()

@@ -3,9 +3,9 @@ add_executable(entity_node main.cpp)
 target_include_directories(entity_node PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(entity_node PRIVATE troupe_entities troupe_test_protos)
 add_dependencies(entity_node troupectl)
-add_cluster_test(entity_process process_test.py ${launch})
-add_cluster_test(entity_pending pending_test.py ${launch})
-add_cluster_test(entity_catalog catalog_test.py ${launch})
+add_cluster_test(entity_process process_test.py)
+add_cluster_test(entity_pending pending_test.py)
+add_cluster_test(entity_catalog catalog_test.py)
 
 add_test(NAME entity_compile_errors
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.py ${CMAKE_CXX_COMPILER}

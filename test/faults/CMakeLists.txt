@@ -30,6 +30,9 @@ endif()
 foreach(script ${scripts})
   add_cluster_test(faults_${script} ${script}_test.py)
 endforeach()
+# Their handlers crash on purpose, which sanitizers are not to report.
+set_tests_properties(faults_crashes faults_telemetry PROPERTIES ENVIRONMENT
+  "ASAN_OPTIONS=handle_segv=0;UBSAN_OPTIONS=handle_segv=0;TSAN_OPTIONS=handle_segv=0")
 add_cluster_test(storage_soak storage_soak.py)
 long_only(storage_soak)
 

@@ -23,6 +23,7 @@ int overflow(const volatile int& depth) {
   return next == 0 ? 0 : overflow(next) + next;
 }
 
+__attribute__((no_sanitize("undefined"))) // "segv" is to crash
 void misbehave(const std::string& fault) {
   static int* volatile nowhere = nullptr;
   volatile int depth = 0;
