@@ -1,5 +1,6 @@
 #include <troupe/actors/error.hpp>
 
+#include <caf/actor_system_config.hpp>
 #include <caf/make_message.hpp>
 #include <caf/message.hpp>
 
@@ -7,6 +8,17 @@
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
+
+void add_error_category(caf::actor_system_config& config) {
+  config.error_renderers.emplace(
+      error_category,
+      [](std::uint8_t code, caf::atom_value, const caf::message& context) {
+        std::string out{to_string(static_cast<errc>(code))};
+        if (context.size() == 1 && context.match_element<std::string>(0))
+          out += ": " + context.get_as<std::string>(0);
+        return out;
+      });
+}
 
 caf::error make_error(errc code, std::string detail) {
   auto number = static_cast<std::uint8_t>(code);

@@ -8,6 +8,7 @@
 
 #include <caf/atom.hpp>
 #include <caf/error.hpp>
+#include <caf/fwd.hpp>
 
 #include <troupe/cluster/map/error.hpp>
 
@@ -15,6 +16,10 @@ namespace troupe {
 
 /// The category of troupe's errors in CAF.
 inline constexpr caf::atom_value error_category = caf::atom("troupe");
+
+/// Lets a system with this configuration render troupe's errors, unless it has
+/// a renderer for them.
+void add_error_category(caf::actor_system_config& config);
 
 /// A refusal as CAF shows it: `to_string` gives code, detail and hint.
 caf::error make_error(errc code, std::string detail = {});

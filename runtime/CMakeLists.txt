@@ -1,3 +1,4 @@
+add_subdirectory(call)
 add_subdirectory(config)
 add_subdirectory(metrics)
 add_subdirectory(log)
@@ -14,8 +15,8 @@ add_subdirectory(ctl)
 add_subdirectory(testing)
 troupe_library(troupe_runtime troupe_actors troupe_node_options troupe_store
                troupe_link troupe_http troupe_metrics troupe_otlp spdlog::spdlog)
-troupe_sources(troupe_runtime support backup node)
-target_link_libraries(troupe_runtime PUBLIC troupe_backup_cut)
+troupe_sources(troupe_runtime support backup node typed)
+target_link_libraries(troupe_runtime PUBLIC troupe_backup_cut troupe_replies)
 set_source_files_properties(support/version.cpp PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}")
 add_subdirectory(nats)

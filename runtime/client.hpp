@@ -46,12 +46,13 @@ private:
 /// whenever that is necessary.
 ///
 /// Each function has two forms. One takes an entity class `E`, and checks the
-/// message at compile time. The other takes the name of any region.
+/// message at compile time. The other takes the name of any region. `ask`,
+/// `ask_all` and `tell` also take the declaration of a typed region.
 ///
 /// Errors:  the constructor throws `std::invalid_argument` for unusable
 ///          options. All later errors are replies.
 /// Threads: any. Callbacks run on the client's own thread, and must not block.
-class client {
+class client : public calls::ask_access<client> {
 public:
   explicit client(client_options options)
       : port_(clients::start(std::move(options))) {}
@@ -79,7 +80,8 @@ public:
   /// A call whose reply is not needed. It waits while the client is full.
   /// Returns an error code if it is refused at once. All failures also go to
   /// `client_options::on_failure`.
-  template <class E, class M>
+  using ask_access::tell;
+  template <clients::entity_class E, class M>
   errc tell(std::string_view key, const M& message) {
     check_public<E, M>();
     return port_->start(make_call(E::name, key, message));
@@ -146,6 +148,9 @@ public:
   }
 
 private:
+  friend ask_access;
+  calls::ask_origin asks() { return {*port_}; }
+
   template <class E, class M>
   static void check_public() {
     entities::check_accepts<E, M>();

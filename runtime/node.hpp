@@ -9,12 +9,16 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
+#include <troupe/actors/plane/view_feed.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/placement/strategy.hpp>
 #include <troupe/proto/map.pb.h>
 #include <troupe/runtime/entity/access.hpp>
 #include <troupe/runtime/node_options.hpp>
 #include <troupe/runtime/region.hpp>
+#include <troupe/runtime/typed/typed_hosting.hpp>
+#include <troupe/runtime/typed/typed_region.hpp>
 
 namespace troupe {
 
@@ -35,8 +39,13 @@ using event = proto::Event;
 class node : public entities::host_access<node> {
 public:
   explicit node(node_options options = {});
-  /// Without a stop before it this is `stop_kind::now`. Waits until the actors
-  /// that the program has spawned in its system have ended.
+  /// A node in the program's own actor system, which must outlive it. Load
+  /// `troupe::module` into that system, or messages cost two to three times as
+  /// much. `options.configure_caf` must be empty.
+  explicit node(caf::actor_system& system, node_options options = {});
+  /// Without a stop before it this is `stop_kind::now`. Waits until its
+  /// partition actors have ended. If the node has a system of its own, it also
+  /// waits for the actors that the program has spawned there.
   ~node();
   node(const node&) = delete;
   node& operator=(const node&) = delete;
@@ -56,10 +65,21 @@ public:
 
   /// Hosts a region whose partitions are actors of a class.
   template <class Actor, class... Ts>
-  region spawn_region(const std::string& name, region_options options = {},
-                      Ts... xs) {
+  requires(!detail::typed_partition_class<Actor>) region
+      spawn_region(const std::string& name, region_options options = {},
+                   Ts... xs) {
     return host(name, std::move(options),
                 detail::make_partition_class_factory<Actor>(std::move(xs)...));
+  }
+
+  /// Hosts a typed region; see `typed_partition`. Its constructor gets `xs`.
+  template <detail::typed_partition_class Actor, class... Ts>
+  auto spawn_region(region_options options = {}, Ts... xs) {
+    using declared = typename Actor::declaration;
+    return typed_region<declared>{host(
+        declared::name, detail::declared_options<declared>(std::move(options)),
+        detail::make_typed_factory<Actor>(typename declared::api{},
+                                          std::move(xs)...))};
   }
 
   /// This program has called `spawn_region` with that name, and this node has
@@ -69,6 +89,14 @@ public:
   /// Sends to a region that other nodes host, with the same options. Of one
   /// that this node hosts it is the same as `spawn_region` returned.
   region proxy_region(const std::string& name, region_options options = {});
+  /// The same for the typed region that `R` declares.
+  template <class R>
+  typed_region<R> proxy_region(region_options options = {}) {
+    return typed_region<R>{
+        proxy_region(R::name, detail::declared_options<R>(std::move(options)))};
+  }
+
+  // `ask`, `ask_all` and `tell` are in call/ask_access.hpp.
 
   /// A strategy of the user's own, for regions that name it. Every node has to
   /// add the same one, before `start`. While it throws or its answer is wrong,
@@ -150,7 +178,20 @@ public:
   std::string http_address() const;
   /// The same for people, "https://127.0.0.1:8101/"; empty: there is none.
   std::string http_url() const;
+  /// Before `start`, only a name that the options give.
   std::string name() const;
+
+  /// The members and owners as this node knows them. Empty before it has
+  /// joined.
+  cluster_view view() const;
+  /// Sends `(troupe::cluster_view, troupe::event)` to `who`: first the current
+  /// view with an empty event, as soon as the node has joined, and then each
+  /// cluster event with the view after its change. An observer that is 4096
+  /// messages behind, or whose node has missed events, gets the newest view
+  /// with an event of the kind `gap` instead.
+  void observe(const caf::actor& who);
+  /// The same for a function, whose calls run one at a time and must not block.
+  void observe(std::function<void(const cluster_view&, const event&)> f);
 
   /// Sends every event from now on to `who`, as a message (troupe::event), in
   /// the order of their numbers: the cluster's, and those of this node alone,
@@ -166,6 +207,8 @@ private:
   friend class program;
   friend host_access;
   friend caller_access;
+  friend ask_access;
+  calls::ask_origin asks();
   entities::call_port& entity_port();
   region add_entity(const entities::entity_type& type,
                     const entity_options& options, entities::presence role);

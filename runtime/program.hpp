@@ -60,6 +60,8 @@ public:
 private:
   friend host_access;
   friend caller_access;
+  friend ask_access;
+  calls::ask_origin asks();
   entities::call_port& entity_port();
   void add_entity(const entities::entity_type& type,
                   const entity_options& options, entities::presence role);
@@ -82,36 +84,48 @@ namespace detail {
 int run_program(int argc, char** argv, const node_options* defaults,
                 const program_setup& setup);
 
-template <class... Entities>
-program_setup with_entities(const program_setup& setup) {
+// `App` is a parameter because `node` is incomplete here.
+template <class T, class App>
+void host_unless_hosted(App& app) {
+  if constexpr (calls::entity_class<T>) {
+    if (!app.hosts(T::name))
+      app.template host<T>();
+  } else if (!app.hosts(T::declaration::name)) {
+    app.node().template spawn_region<T>();
+  }
+}
+
+template <class... Types>
+program_setup with_types(const program_setup& setup) {
   return [&setup](program& app) {
     if (setup)
       setup(app);
-    ((app.hosts(Entities::name) ? void() : app.host<Entities>()), ...);
+    (host_unless_hosted<Types>(app), ...);
   };
 }
 
 } // namespace detail
 
 /// A complete `main`: reads the node's options, calls `setup`, hosts those
-/// `Entities` that `setup` has not, and runs the node until it is stopped.
+/// `Types` that `setup` has not, and runs the node until it is stopped. Each
+/// type is an entity class or a `typed_partition`.
 /// SIGTERM and SIGINT drain it; SIGHUP reloads its options.
 ///
 /// Returns 0 after a clean stop, 1 if the node has failed, and 2 for invalid
 /// options.
-template <class... Entities>
+template <class... Types>
 int run(int argc, char** argv, const program_setup& setup = {}) {
   return detail::run_program(argc, argv, nullptr,
-                             detail::with_entities<Entities...>(setup));
+                             detail::with_types<Types...>(setup));
 }
 
 /// The same with other defaults, which flags, variables and the file override.
 /// The option `insecure` always defaults to false.
-template <class... Entities>
+template <class... Types>
 int run(int argc, char** argv, const node_options& defaults,
         const program_setup& setup = {}) {
   return detail::run_program(argc, argv, &defaults,
-                             detail::with_entities<Entities...>(setup));
+                             detail::with_types<Types...>(setup));
 }
 
 } // namespace troupe

@@ -71,6 +71,8 @@ struct region_options {
   std::optional<ordinal> only{};
   /// Internal: set for entity types, from `entity_options::grows_to`.
   std::optional<std::uint32_t> entities_grow_to{};
+  /// Internal: set for typed regions, from their declaration.
+  const calls::region_api* api = nullptr;
 
   static constexpr std::chrono::milliseconds never = never_spills;
 };
@@ -83,6 +85,11 @@ namespace detail {
 template <class F>
 concept partition_function = requires {
   typename caf::detail::get_callable_trait<F>::type;
+};
+
+template <class Actor>
+concept typed_partition_class = requires {
+  typename Actor::declaration::api;
 };
 
 /// From `caf::behavior f(Self*)`, where Self is `partition` or a

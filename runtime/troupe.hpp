@@ -14,6 +14,7 @@
 #include <troupe/actors/payload/packed_state.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/map/event_kind.hpp>
 #include <troupe/runtime/node.hpp>
 #include <troupe/runtime/program.hpp>
 #include <troupe/runtime/region.hpp>

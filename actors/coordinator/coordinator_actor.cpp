@@ -65,6 +65,7 @@ void coordinator_actor::on_exit() {
   maker_.end();
   maker_.take();
   ordered_.clear();
+  hosted_.clear(); // a timer may keep this object longer than its node
 }
 
 caf::behavior coordinator_actor::make_behavior() {
@@ -223,7 +224,7 @@ void coordinator_actor::host(hosted_region region) {
       &plane_, settings.name,
       known ? known->settings.keep_running : settings.keep_running,
       core_->config().settings.stop_deadline, region.on_exception,
-      region.threads, settings.durable(), region.standby);
+      region.threads, settings.durable(), region.standby, region.api);
   if (region.make) // each order has a copy, but not of the user's arguments
     region.make =
         [make = std::make_shared<partition_factory>(std::move(region.make))](
@@ -410,6 +411,10 @@ void coordinator_actor::on(const lease_extended& x) {
 }
 
 void coordinator_actor::on(const happened& x) {
+  if (x.view && x.is_history)
+    plane_.views().skip_to(*x.view);
+  else if (x.view)
+    plane_.views().publish(*x.view, x.events);
   for (auto& event : x.events)
     x.is_history ? ports_.had_happened(event) : ports_.happened(event);
 }

@@ -43,6 +43,7 @@ struct hosted_region {
   bool standby = false;
   std::optional<partition_id> only{};     // others are other processes'
   caf::execution_unit* threads = nullptr; // of its actors; null: all actors'
+  const calls::region_api* api = nullptr; // null: it is untyped
 };
 
 /// One node's member of the coordinator group: feeds `node_core` and performs

@@ -8,6 +8,7 @@
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
+#include <troupe/cluster/call/results.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
@@ -94,7 +95,24 @@ void entity_client::begin_span(call& request, unsigned depth) {
                       request.region, request.type};
 }
 
+// The callbacks of procedures run on this loop.
+errc entity_client::ask_partition_actor(call&& request) {
+  if (request.done)
+    request.done = [this, asked = call{.region = request.region,
+                                       .type = request.type,
+                                       .done = std::move(request.done)}](
+                       const outcome& result) mutable {
+      loop_.post([this, asked = std::move(asked), code = result.code,
+                  type = result.type, bytes = calls::bytes_of(result)] {
+        complete(asked, {code, type, bytes});
+      });
+    };
+  return plane_.asks().start(std::move(request));
+}
+
 errc entity_client::submit(call&& request, unsigned depth) {
+  if (request.to != calls::receiver::entity) [[unlikely]]
+    return ask_partition_actor(std::move(request));
   if (plane_.tracer())
     begin_span(request, depth);
   if (auto why = check_limits(request))

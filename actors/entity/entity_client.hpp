@@ -6,10 +6,10 @@
 #include <set>
 #include <string_view>
 
-#include <troupe/actors/entity/event_loop.hpp>
+#include <troupe/actors/caller/event_loop.hpp>
+#include <troupe/actors/caller/partition_requester.hpp>
 #include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
-#include <troupe/actors/entity/partition_requester.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/entity/dispatcher.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
@@ -71,6 +71,7 @@ private:
 
   using lock = std::unique_lock<std::mutex>;
 
+  errc ask_partition_actor(call&& request);
   failure check_running();
   void begin_span(call& request, unsigned depth);
   void measure(const finished_call& finished, region_meter& meter);

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include <troupe/actors/caller/ask_service.hpp>
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
@@ -34,14 +35,16 @@ public:
 
 private:
   void leave(parcel sent) override {
-    call request;
+    bool is_typed = sent.what.match_elements<std::string, call>();
+    auto request =
+        is_typed ? std::move(sent.what.get_mutable_as<call>(1)) : call{};
     request.trace = std::move(sent.trace);
     if (sent.answer.waits())
       request.done = [caller = std::make_shared<asker>(std::move(sent.answer))](
                          const outcome& result) {
         caller->tell(answer_for(result));
       };
-    start(sent.what, std::move(request));
+    is_typed ? start(std::move(request)) : start(sent.what, std::move(request));
   }
 
   errc start(const caf::message& content, call&& request) {
@@ -55,6 +58,10 @@ private:
     request.key = content.get_as<std::string>(0);
     request.type = message->GetDescriptor()->full_name();
     request.payload = message->SerializePartialAsString();
+    return start(std::move(request));
+  }
+
+  errc start(call&& request) {
     if (!request.done) // nobody could repeat it
       request.timeout = timeout_max;
     return service_.start_external(type_, std::move(request));

@@ -60,11 +60,11 @@ public:
       adopt_feed_positions();
     });
     on_start([this](troupe::epoch owner_epoch) { start(owner_epoch); });
-    partition_runtime::of(*this).own_hooks().drain = [this] {
+    on_pause([this] {
       if (!polls_.empty() || !queries_.empty())
         caf::anon_send(caf::actor_cast<caf::actor>(this),
                        caf::flush_atom::value);
-    };
+    });
     set_default_handler(
         [this](caf::scheduled_actor*,
                caf::message_view& x) -> caf::result<caf::message> {

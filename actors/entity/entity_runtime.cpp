@@ -1,6 +1,5 @@
 #include <troupe/actors/entity/entity_runtime.hpp>
 
-#include <future>
 #include <stdexcept>
 #include <utility>
 
@@ -12,7 +11,6 @@
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/actors/router/router.hpp>
-#include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/cluster/entity/control.hpp>
 #include <troupe/cluster/entity/executor.hpp>
 #include <troupe/cluster/entity/mirror_batch.hpp>
@@ -62,7 +60,7 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
     : is_simulated(kind == threads::simulated),
       system_(system),
       plane_(plane),
-      requester_(system, plane),
+      requester_(plane),
       client_(system, plane, requester_, is_simulated),
       watches_(plane, requester_),
       jobs_(system, plane, client_.loop(), *this, kind == threads::real) {
@@ -123,23 +121,12 @@ errc entity_runtime::start(call&& request) {
     throw std::logic_error{
         "a handler must not call through the node, because the call would not "
         "wait for the handler's commit: an entity uses send(), and a partition "
-        "actor uses self->region(name)"};
+        "actor uses its own call() or self->region(name)"};
   return submit(std::move(request));
 }
 
 void entity_runtime::start_and_wait(call&& request) {
-  if (event_loop::current() || after_messages::are_handled())
-    throw std::logic_error{"get() would block a thread that runs actors and "
-                           "callbacks: use then() or co_await"};
-  auto finished = std::make_shared<std::promise<void>>();
-  auto future = finished->get_future();
-  request.done = [finished = std::move(finished),
-                  done = std::move(request.done)](const outcome& result) {
-    done(result);
-    finished->set_value();
-  };
-  start(std::move(request));
-  future.get();
+  wait_for_call(*this, std::move(request));
 }
 
 errc entity_runtime::start_external(const entity_type& type, call&& request) {

@@ -3,7 +3,7 @@
 #include <deque>
 #include <string>
 
-#include <troupe/actors/entity/partition_requester.hpp>
+#include <troupe/actors/caller/partition_requester.hpp>
 #include <troupe/cluster/entity/records.hpp>
 
 namespace troupe::entities {

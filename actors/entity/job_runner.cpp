@@ -314,7 +314,12 @@ void job_runner::send_message(const job& next, const outgoing& entry,
     return done({});
   }
   auto awaited = std::make_shared<awaited_answer>();
-  awaited->done = std::move(done);
+  // An outlet may answer after the node is destroyed.
+  awaited->done = [done = std::move(done),
+                   lifetime = plane_.lifetime()](caf::error error) {
+    if (rundown::use node{*lifetime})
+      done(std::move(error));
+  };
   auto request = make_payload_element(
       make_plain_actor<ask_sink>(system_, plane_.cfg().self,
                                  [awaited](const traced_answer& answer) {

@@ -9,8 +9,8 @@
 
 #include <caf/actor.hpp>
 
+#include <troupe/actors/caller/event_loop.hpp>
 #include <troupe/actors/entity/effect_pool.hpp>
-#include <troupe/actors/entity/event_loop.hpp>
 #include <troupe/actors/entity/job_call.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>

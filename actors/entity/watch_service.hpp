@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/actors/entity/partition_requester.hpp>
+#include <troupe/actors/caller/partition_requester.hpp>
 #include <troupe/cluster/entity/watch_hub.hpp>
 
 namespace troupe::entities {

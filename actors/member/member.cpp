@@ -7,6 +7,11 @@ namespace troupe {
 member::member(caf::actor_system& sys, plane_listener& listener)
     : system_(sys),
       plane_(std::make_shared<data_plane>(sys, listener, make_router)) {
+  plane_->set_asks(asks_);
+}
+
+member::~member() {
+  plane_->lifetime()->close();
 }
 
 const node_core& member::start(const surroundings& in, node_config config,
@@ -59,6 +64,8 @@ region_plane& member::host(const hosted_region& region) {
   auto& out = plane_->region(region.settings.name, region.settings.partitions);
   if (region.only)
     out.only = *region.only;
+  if (region.hosts || region.api)
+    out.api = region.api;
   post([region](coordinator_actor& self) { self.host(region); });
   return out;
 }
@@ -77,6 +84,7 @@ entities::entity_service& member::add_entities(
 caf::actor member::end() {
   if (replication_)
     replication_->stop();
+  asks_.stop();
   if (auto* service = entities())
     service->stop();
   std::lock_guard guard{mutex_};

@@ -14,6 +14,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 
+#include <troupe/actors/caller/ask_service.hpp>
 #include <troupe/actors/coordinator/coordinator_actor.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/member/session_table.hpp>
@@ -30,6 +31,7 @@ namespace troupe {
 class member {
 public:
   member(caf::actor_system& sys, plane_listener& listener);
+  ~member();
 
   struct surroundings {
     coordinator_ports& process;
@@ -53,6 +55,8 @@ public:
     return static_cast<bool>(coordinator_);
   }
   data_plane& plane() { return *plane_; }
+
+  ask_service& asks() { return asks_; }
 
   /// Null until the program uses entities.
   entities::entity_service* entities() const { return entities_.load(); }
@@ -118,6 +122,7 @@ public:
 private:
   caf::actor_system& system_;
   std::shared_ptr<data_plane> plane_;
+  ask_service asks_{*plane_};
   std::optional<replication::replication_driver>
       replication_; // once it is started
   std::unique_ptr<entities::entity_service> entity_owner_;

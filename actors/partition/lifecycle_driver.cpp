@@ -359,8 +359,8 @@ void lifecycle_driver::drain() {
   if (!mailbox.empty() && !is_cut_off() && machine_.waits.take_round())
     return mailbox.post({kind::stop});
   machine_.drain();
-  if (auto* hooks = self_.hooks(); hooks && hooks->drain)
-    hooks->drain();
+  if (auto* hooks = self_.hooks())
+    hooks->run_pause();
   // A request that is already older than the deadline may never get a response.
   auto deadline = self_.region().stop_deadline;
   auto patience = static_cast<std::uint32_t>(
@@ -422,6 +422,7 @@ void lifecycle_driver::schedule_blocked_poll() {
 // Routers hold requests to pausing partitions until these have moved, so two
 // such partitions could wait for each other. A durable actor must tolerate lost
 // responses anyway, and the requests of `before_stop` would delay every drain.
+// A typed ask fails, which its caller has to expect in any case.
 // Other requests are dropped only if they wait for this node's own restart.
 void lifecycle_driver::drop_blocked_requests() {
   bool is_in_hook = state() == life_state::before_stop;
@@ -438,8 +439,11 @@ void lifecycle_driver::drop_blocked_requests() {
     };
     if (!plane.sender().held_in_pauses(self_.address(), restarts_here).empty())
       is_first(once::blocked_by_restart);
+    fail_blocked_asks();
     for (auto request :
          plane.sender().held_in_pauses(self_.address(), is_blocking)) {
+      if (self_.mailbox.is_typed_request(request))
+        continue;
       cutoff_ = plane.now(); // further messages would make such requests too
       plane.ends_waiting(self_.address(), request);
       if (is_in_hook)
@@ -456,6 +460,21 @@ void lifecycle_driver::drop_blocked_requests() {
   advance_stop();
   report_outlet_wait();
   schedule_blocked_poll();
+}
+
+void lifecycle_driver::fail_blocked_asks() {
+  auto& plane = self_.plane();
+  for (auto request : plane.sender().held_in_pauses(
+           self_.address(), [](const route&) { return true; })) {
+    if (!self_.mailbox.is_typed_request(request))
+      continue;
+    cutoff_ = plane.now(); // further messages would make such asks too
+    plane.refusals().fail_request(
+        self_.address(), request,
+        make_error(errc::outcome_unknown,
+                   "the asking and the asked partition are both moving; the "
+                   "ask may run after the move"));
+  }
 }
 
 void lifecycle_driver::report_outlet_wait() {

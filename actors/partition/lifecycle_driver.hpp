@@ -108,6 +108,7 @@ private:
   void on_stop_deadline();
   void schedule_blocked_poll();
   void drop_blocked_requests();
+  void fail_blocked_asks();
   void report_outlet_wait();
   bool waits_for_snapshot();
   void finish();

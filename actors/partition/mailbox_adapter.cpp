@@ -12,6 +12,7 @@
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -233,6 +234,12 @@ mailbox_adapter::dispatch_routed(caf::mailbox_element& x) {
   default:
     return caf::invoke_message_result::consumed;
   }
+}
+
+bool mailbox_adapter::is_typed_request(caf::message_id request) const {
+  auto found = actor_.multiplexed_responses_.find(request.response_id());
+  return found != actor_.multiplexed_responses_.end()
+         && troupe::is_typed_request(found->second);
 }
 
 void mailbox_adapter::forget_request(caf::message_id request) {

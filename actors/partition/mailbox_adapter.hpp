@@ -75,6 +75,7 @@ public:
     return is_awaiting() || !actor_.multiplexed_responses_.empty();
   }
   caf::message_id last_request() const { return actor_.last_request_id_; }
+  bool is_typed_request(caf::message_id request) const;
   void forget_awaited() { actor_.awaited_responses_.clear(); }
   void forget_request(caf::message_id request);
 

@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/partition/message_runner.hpp>
+#include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -16,10 +17,16 @@ partition_runtime& runtime_of(const caf::scheduled_actor* actor) {
 
 caf::result<caf::message> no_handler(caf::scheduled_actor* self,
                                      caf::message_view& x) {
+  auto& content = x.content();
+  auto& region = runtime_of(self).region();
   auto error =
-      make_error(errc::handler_failed,
-                 std::string{"no handler of "} + self->name() + " takes "
-                     + for_people(x.content().stringify(), 200));
+      region.api && content.size() > 1 && content.match_element<std::string>(0)
+          ? make_error(errc::unknown_type,
+                       "region '" + region.name + "' does not accept "
+                           + type_name_of(self->home_system(), content, 1))
+          : make_error(errc::handler_failed,
+                       std::string{"no handler of "} + self->name() + " takes "
+                           + for_people(content.stringify(), 200));
   runtime_of(self).report_failure("a message", error);
   return error;
 }
@@ -119,6 +126,14 @@ void partition::on_start(std::function<void(troupe::epoch)> hook) {
   runtime_of(this).own_hooks().set_start(std::move(hook));
 }
 
+void partition::on_pause(std::function<void()> hook) {
+  runtime_of(this).own_hooks().pause = std::move(hook);
+}
+
+bool partition::is_pausing() const {
+  return runtime_of(this).life->is_stopping();
+}
+
 void partition::before_stop(std::function<void()> hook) {
   runtime_of(this).own_hooks().stop = std::move(hook);
 }
@@ -181,6 +196,7 @@ void partition::enqueue(caf::mailbox_element_ptr x, caf::execution_unit* ctx) {
 }
 
 void partition::launch(caf::execution_unit* ctx, bool lazy, bool hide) {
+  runtime_of(this).plane().partition_launched();
   super::launch(runtime_of(this).threads_or(ctx), lazy, hide);
 }
 
@@ -200,11 +216,14 @@ caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
 bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   auto& self = runtime_of(this);
   self.forget_hooks();
-  if (getf(is_cleaned_up_flag) || self.life.state() == life_state::stopped)
+  if (getf(is_cleaned_up_flag))
     return super::cleanup(std::move(reason), host);
-  auto text = self.life.close_after_quit(reason);
+  bool has_stopped = self.life.state() == life_state::stopped;
+  auto text = has_stopped ? "" : self.life.close_after_quit(reason);
   auto result = super::cleanup(std::move(reason), host);
-  self.life.report_end(text);
+  if (!has_stopped)
+    self.life.report_end(text);
+  self.plane().partition_ended();
   return result;
 }
 

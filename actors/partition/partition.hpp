@@ -81,6 +81,13 @@ public:
   /// throws, or a request fails without an error handler, the hook runs again
   /// after a second.
   void on_start(std::function<void(troupe::epoch)> hook);
+  /// Runs when a move or a graceful shutdown has drained the mailbox, before
+  /// the actor waits for its open requests. Use it to answer or delegate the
+  /// requests that would wait for further messages. An exception is reported,
+  /// and the stop continues. After a rollback it can run again.
+  void on_pause(std::function<void()> hook);
+  /// True from `on_pause` on, unless the move is rolled back.
+  bool is_pausing() const;
   /// Runs after the drain and before `on_save`, unless the start is unfinished.
   /// Responses to its requests are awaited for the rest of `stop_deadline`;
   /// routed messages and timers wait meanwhile. For exceptions, see `on_save`.

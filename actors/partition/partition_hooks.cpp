@@ -19,7 +19,7 @@ thread_local constinit std::vector<partition_hooks::timer>* timers_of_start =
 
 void partition_hooks::clear() {
   start_ = {};
-  drain = {};
+  pause = {};
   stop = {};
   save = {};
   load = {};
@@ -54,6 +54,24 @@ void partition_hooks::run_start() {
   auto running_hook = user_hook("on_start");
   if (start_)
     self_.without_quit("on_start", [&] { start_(self_.epoch()); });
+}
+
+// -- on_pause -----------------------------------------------------------------
+
+// Its failure only delays the move, so the state stays whatever the policy is.
+void partition_hooks::run_pause() {
+  if (!pause)
+    return;
+  handling_scope scope{&self_};
+  try {
+    auto running_hook = user_hook("on_pause");
+    pause();
+    self_.commit();
+  } catch (...) {
+    if (self_.roll_back())
+      throw;
+    self_.hook_failed("on_pause");
+  }
 }
 
 // -- on_load and on_save ------------------------------------------------------

@@ -20,8 +20,7 @@ public:
   explicit partition_hooks(partition_runtime& self) : self_(self) {}
   void clear();
 
-  /// For entities: a stop now waits for the open requests. It may only send.
-  std::function<void()> drain;
+  std::function<void()> pause;
   std::function<void()> stop;
   std::function<std::string()> save;
   std::function<void(std::string_view)> load;
@@ -35,6 +34,7 @@ public:
   using timer = std::shared_ptr<std::function<void()>>;
   static timer make_timer(std::function<void()> callback);
 
+  void run_pause();
   void run_load(std::string_view saved);
   std::string run_save();
   /// In a region that is not durable, `state` includes the feed positions.

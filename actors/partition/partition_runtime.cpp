@@ -136,9 +136,10 @@ void partition_runtime::deliver(envelope&& message,
 void partition_runtime::deliver_local(caf::mailbox_element_ptr element,
                                       std::size_t payload,
                                       caf::execution_unit* context) {
-  if (payload > 0) [[unlikely]] {
-    element = caf::mailbox_element_ptr{new extended_element{
-        std::move(element), {{}, boot_time{0}, false, false, payload, {}}}};
+  if (payload > 0) {
+    if (!exactly<wire_element>(*element))
+      element = caf::mailbox_element_ptr{new extended_element{
+          std::move(element), {{}, boot_time{0}, false, false, payload, {}}}};
     plane().counters().mailbox_payload.add(payload);
     local_payload.fetch_add(payload, std::memory_order_relaxed);
   }

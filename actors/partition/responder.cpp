@@ -25,17 +25,26 @@ TROUPE_IN_PLACE ledger::ended responder::close(caller_id caller,
 
 // -- responses ----------------------------------------------------------------
 
+caf::error responder::check_travel(const caf::type_erased_tuple& response) {
+  auto& plane = self_.plane();
+  if (!self_.region().api && !plane.checks_all_messages())
+    return {};
+  return plane.travel().of_response(response);
+}
+
 // The element still has the request's sender and id. The result of a one-way
 // message goes only to a further stage.
 void responder::respond(caf::mailbox_element_ptr response, bool has_acted,
                         bool is_direct, caf::execution_unit* context) {
   auto id = response->mid;
   auto* caller = response->sender.get();
-  if (has_acted || (self_.journal() && handling_now() != &self_))
-    if (auto error = after_acting(response->content()))
-      response = caf::make_mailbox_element(std::move(response->sender), id,
-                                           std::move(response->stages),
-                                           std::move(error));
+  auto error = is_direct ? caf::error{} : check_travel(response->content());
+  if (!error && (has_acted || (self_.journal() && handling_now() != &self_)))
+    error = after_acting(response->content());
+  if (error)
+    response = caf::make_mailbox_element(std::move(response->sender), id,
+                                         std::move(response->stages),
+                                         std::move(error));
   if (auto* feeds = self_.feeds()) { // before the feed can send again
     auto& content = response->content();
     feeds->answered(caller, id,
@@ -70,6 +79,8 @@ bool responder::try_return(caf::mailbox_element& request,
   request.mid.mark_as_answered();
   if (!close(request.sender.get(), id).found)
     return true;
+  if (auto error = check_travel(result))
+    result = caf::make_message(std::move(error));
   auto* remote = remote_sender::of(request.sender);
   auto make_element = [&] {
     return caf::make_mailbox_element(std::move(request.sender), id, {},

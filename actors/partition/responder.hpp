@@ -50,6 +50,7 @@ public:
   void fail_all(const caf::error& error);
 
 private:
+  caf::error check_travel(const caf::type_erased_tuple& response);
   ledger::ended close(caller_id caller, caf::message_id request);
   ledger::list<ledger::request> take_broken();
   void fail_after_commit(const ledger::request& request,

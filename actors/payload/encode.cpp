@@ -217,6 +217,15 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
   return err;
 }
 
+void encode_payload(std::string_view type, std::string_view bytes,
+                    std::string& out) {
+  payload_writer writer{out};
+  writer.write_varint(1);
+  writer.write_byte(static_cast<std::uint8_t>(element_kind::protobuf));
+  writer.write_text(type);
+  writer.write_text(bytes);
+}
+
 payload_result<std::size_t> payload_size(caf::actor_system& sys,
                                          const caf::type_erased_tuple& xs,
                                          std::size_t first) {

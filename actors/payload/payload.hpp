@@ -43,6 +43,10 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
                                             std::size_t first,
                                             std::string& out);
 
+/// Appends the payload of one protobuf message that is encoded already.
+void encode_payload(std::string_view type, std::string_view bytes,
+                    std::string& out);
+
 /// How many bytes `encode_payload` would append.
 payload_result<std::size_t> payload_size(caf::actor_system& sys,
                                          const caf::type_erased_tuple& xs,

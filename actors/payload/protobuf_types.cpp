@@ -131,17 +131,20 @@ static std::size_t inspected_bytes(const caf::type_erased_tuple& xs,
   return counter.size();
 }
 
-std::size_t bytes_of_values(const caf::type_erased_tuple& xs) {
+std::size_t bytes_of_values(const caf::type_erased_tuple& xs, bool* has_other) {
   std::size_t sum = 0;
   for (std::size_t pos = 0; pos < xs.size(); ++pos) {
-    if (xs.type(pos).first == caf::type_nr<std::string>::value)
+    if (xs.type(pos).first == caf::type_nr<std::string>::value) {
       sum += xs.get_as<std::string>(pos).size();
-    else if (auto* msg = as_protobuf(xs, pos))
+    } else if (auto* msg = as_protobuf(xs, pos)) {
       sum += msg->ByteSizeLong();
-    else if (xs.type(pos).first == caf::type_nr<caf::message>::value)
-      sum += bytes_of_values(xs.get_as<caf::message>(pos));
-    else
-      sum += inspected_bytes(xs, pos);
+    } else {
+      if (has_other)
+        *has_other = true;
+      sum += xs.type(pos).first == caf::type_nr<caf::message>::value
+                 ? bytes_of_values(xs.get_as<caf::message>(pos))
+                 : inspected_bytes(xs, pos);
+    }
   }
   return sum;
 }

@@ -43,7 +43,9 @@ const google::protobuf::Message* as_protobuf(const caf::type_erased_tuple& xs,
                                              std::size_t pos);
 
 /// About what they take: quickly, unlike `payload_size`, and whether their
-/// types are registered or not.
-std::size_t bytes_of_values(const caf::type_erased_tuple& xs);
+/// types are registered or not. Sets `has_other` if there are values besides
+/// strings and protobuf messages.
+std::size_t bytes_of_values(const caf::type_erased_tuple& xs,
+                            bool* has_other = nullptr);
 
 } // namespace troupe

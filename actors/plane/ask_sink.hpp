@@ -41,6 +41,12 @@ public:
     finish({caf::make_message(std::move(why)), {}, {}});
   }
 
+  /// The callback will not run.
+  void abandon() {
+    if (state_.exchange(state::finished) != state::finished)
+      done_ = nullptr;
+  }
+
   /// The message is about to be processed, or to leave this node. False: it
   /// must not, as who asked was told so.
   bool begin() {

@@ -43,6 +43,7 @@ void data_plane::stop() {
 // holds.
 void data_plane::end() {
   flow_.end();
+  views_.end();
   std::vector<caf::strong_actor_ptr> released; // destroyed after unlocking
   {
     std::lock_guard guard{mutex_};
@@ -55,6 +56,16 @@ void data_plane::end() {
     if (timers_) // timeouts keep their senders alive
       timers_->cancel_timeouts(router);
   }
+}
+
+void data_plane::await_partitions() {
+  while (auto running = running_partitions_.load())
+    running_partitions_.wait(running);
+}
+
+void data_plane::partition_ended() {
+  if (--running_partitions_ == 0)
+    running_partitions_.notify_all();
 }
 
 void data_plane::tick() {
@@ -200,6 +211,10 @@ void data_plane::ends_waiting(const caf::strong_actor_ptr& who,
   stopwatches_.stop(stopwatch_id(who, request));
   if (timers_ && who->home_system == &sys_) // ids are unique only per system
     timers_->answered(who, request);
+}
+
+std::shared_ptr<data_plane> share(data_plane& plane) {
+  return plane.shared_from_this();
 }
 
 region_meter& meter_of(data_plane& plane, const std::string& region) {

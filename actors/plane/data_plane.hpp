@@ -21,6 +21,9 @@
 #include <troupe/actors/plane/remote_streams.hpp>
 #include <troupe/actors/plane/sender_table.hpp>
 #include <troupe/actors/plane/stopwatch_table.hpp>
+#include <troupe/actors/plane/travel_check.hpp>
+#include <troupe/actors/plane/view_feed.hpp>
+#include <troupe/actors/scheduling/rundown.hpp>
 #include <troupe/actors/scheduling/thread_number.hpp>
 #include <troupe/cluster/node/cluster_time.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
@@ -29,6 +32,9 @@
 namespace troupe {
 
 class actor_timers;
+namespace calls {
+class call_port;
+}
 namespace replication {
 class replication_driver;
 }
@@ -51,7 +57,7 @@ inline std::uint64_t stopwatch_id(const caf::mailbox_element& message) {
 ///
 /// Threads: any. Messages arrive on their senders' threads, frames on the
 ///          links', and changes of the map on the coordinator's.
-class data_plane {
+class data_plane : public std::enable_shared_from_this<data_plane> {
 public:
   struct config {
     node_id self;
@@ -75,6 +81,11 @@ public:
   bool is_stopped() const { return stopped_.load(std::memory_order_relaxed); }
   /// Ends the routers, and releases all partitions.
   void end();
+  /// Waits until all partition actors have ended, which their kill begins.
+  void await_partitions();
+  /// Guards the node's parts against handles that outlive them. The node closes
+  /// it before it destroys any.
+  const std::shared_ptr<rundown>& lifetime() const { return lifetime_; }
   /// Due after each `settings.tick`, unless the plane `rests`.
   void tick();
   bool rests() { return sender_.is_idle() && flow_.is_idle(); }
@@ -89,6 +100,11 @@ public:
   refusal_handler& refusals() { return refusals_; }
   sender_table& senders() { return *senders_; }
   message_blocklist& blocklist() { return blocklist_; }
+  travel_check& travel() { return travel_; }
+  view_feed& views() { return views_; }
+  /// Carries the typed asks of this node. Its member sets it.
+  calls::call_port& asks() { return *asks_; }
+  void set_asks(calls::call_port& port) { asks_ = &port; }
   load_meter& meter() { return meter_; }
   /// Times messages in mailboxes by their address, and requests by
   /// `stopwatch_id`.
@@ -181,6 +197,12 @@ public:
   bool has_durable() const { return durable_.load(std::memory_order_relaxed); }
   void set_has_durable() { durable_ = true; }
 
+  /// For simulations: untyped messages must be able to travel too.
+  bool checks_all_messages() const { return checks_all_messages_; }
+  void check_all_messages() { checks_all_messages_ = true; }
+
+  void partition_launched() { ++running_partitions_; }
+  void partition_ended();
   /// The reporter runs on the partitions' threads. It may be null.
   using reporter = std::function<void(partition_report)>;
   void report_to(reporter whom);
@@ -197,6 +219,9 @@ private:
   plane_listener& listener_;
   router_factory* make_router_;
   replication::replication_driver* replication_ = nullptr;
+  calls::call_port* asks_ = nullptr;
+  const std::shared_ptr<rundown> lifetime_ = std::make_shared<rundown>();
+  bool checks_all_messages_ = false;
   std::atomic<bool> durable_{false};
   actor_timers* timers_; // null if the actor system uses another clock
   config config_;
@@ -215,6 +240,7 @@ private:
   std::atomic<std::uint64_t> malformed_{0};
   std::atomic<std::uint32_t> second_{0};
   std::atomic<std::uint32_t> level_{0};
+  std::atomic<std::uint32_t> running_partitions_{0};
 
   region_table regions_;
   message_blocklist blocklist_;
@@ -223,6 +249,8 @@ private:
   remote_streams streams_{*this};
   message_receiver receiver_{*this};
   refusal_handler refusals_{*this};
+  travel_check travel_{*this};
+  view_feed views_;
 
   std::mutex reporter_mutex_;
   reporter reporter_;

@@ -40,10 +40,10 @@ std::string_view key_of(const caf::mailbox_element& x) {
   return x.content().get_as<std::string>(0);
 }
 
-std::size_t large_payload(const caf::mailbox_element& x) {
+std::size_t large_payload(const caf::mailbox_element& x, bool* has_other) {
   if (exactly<wire_element>(x))
     return 0;
-  auto bytes = bytes_of_values(x.content());
+  auto bytes = bytes_of_values(x.content(), has_other);
   return bytes < 1024 ? 0 : bytes;
 }
 

@@ -49,7 +49,9 @@ std::string_view key_of(const caf::mailbox_element& x);
 
 /// What a message that has not travelled counts for in mailboxes beside
 /// `element_bytes`: the size of its values from 1 KiB on, else 0.
-std::size_t large_payload(const caf::mailbox_element& x);
+/// `has_other` is that of `bytes_of_values`.
+std::size_t large_payload(const caf::mailbox_element& x,
+                          bool* has_other = nullptr);
 
 /// The type of the payload's first element, as people call it.
 std::string type_of(caf::actor_system& sys, const caf::mailbox_element& x);

@@ -25,15 +25,18 @@ static void time_request(data_plane& plane, region_plane& to,
 
 errc message_sender::accept(region_plane& to, caf::mailbox_element_ptr&& what,
                             caf::execution_unit* ctx, overload keeps) {
-  if (!plane_.is_attached())
-    return plane_.refusals().refuse(*what, to, errc::wrong_state,
-                                    "this node is not started");
   // A response that is forwarded to a router has its key in the payload.
-  if (exactly<wire_element>(*what)) {
+  bool lacks_key = what->content().size() == 1 && to.is_singleton();
+  if (lacks_key || exactly<wire_element>(*what)) {
     auto text = what->move_content_to_message();
+    if (lacks_key)
+      text = caf::make_message(std::string{}) + text;
     what = caf::make_mailbox_element(std::move(what->sender), what->mid,
                                      std::move(what->stages), std::move(text));
   }
+  if (!plane_.is_attached())
+    return plane_.refusals().refuse(*what, to, errc::wrong_state,
+                                    "this node is not started");
   auto& content = what->content();
   auto partitions = to.partitions.load(std::memory_order_acquire);
   if (content.size() < 2)
@@ -98,6 +101,10 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
                                caf::execution_unit* ctx, boot_time expires,
                                overload keeps) {
   to.slots[p].prefetch();
+  if (to.api.load(std::memory_order_relaxed) || exactly<wire_element>(*what)
+      || plane_.checks_all_messages())
+    if (auto why = plane_.travel().of_message(*what))
+      return plane_.refusals().refuse(*what, to, why.code, why.detail);
   time_request(plane_, to, *what);
   auto* by = handling_now();
   caf::strong_actor_ptr earlier; // the partition that delegated the message
@@ -125,7 +132,7 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
   bool plain = what->stages.empty() && expires == boot_time{0}
                && !trace_scope::innermost()
                && !(what->sender && remote_sender::of(what->sender));
-  if (plain && enter(to.slots[p], what, ctx))
+  if (plain && enter(to, to.slots[p], what, ctx))
     return errc::none;
   return accept_locked(to, p, std::move(what), ctx, expires, keeps);
 }
@@ -142,12 +149,16 @@ void message_sender::release(replication::held_message& message,
 }
 
 // The local fast path: enqueues without the lock if the slot's door is open.
-TROUPE_IN_PLACE bool message_sender::enter(slot& at,
+TROUPE_IN_PLACE bool message_sender::enter(const region_plane& to, slot& at,
                                            caf::mailbox_element_ptr& what,
                                            caf::execution_unit* ctx) {
   if (!at.door.is_open())
     return false;
-  auto payload = large_payload(*what);
+  bool has_other = false;
+  auto* wire = exactly<wire_element>(*what);
+  auto payload = wire ? wire->size() : large_payload(*what, &has_other);
+  if (has_other)
+    plane_.travel().warn_of_types(to.name, what->content());
   auto count = at.door.enter();
   if (!count)
     return false;

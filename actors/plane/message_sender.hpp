@@ -64,7 +64,7 @@ public:
                  const std::function<bool(const route&)>& filter);
 
 private:
-  bool enter(slot& at, caf::mailbox_element_ptr& what,
+  bool enter(const region_plane& to, slot& at, caf::mailbox_element_ptr& what,
              caf::execution_unit* ctx);
   errc accept_locked(region_plane& to, partition_id p,
                      caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,

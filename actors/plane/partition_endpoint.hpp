@@ -50,7 +50,7 @@ public:
   // -- input ------------------------------------------------------------------
 
   virtual void deliver(envelope&& message, caf::execution_unit* context) = 0;
-  /// The same for a plain message of this node, with its `large_payload`.
+  /// The same for a plain message of this node, with its `counted_payload`.
   virtual void deliver_local(caf::mailbox_element_ptr element,
                              std::size_t payload,
                              caf::execution_unit* context) = 0;

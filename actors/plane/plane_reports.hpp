@@ -71,7 +71,12 @@ struct plane_listener {
   virtual ~plane_listener() = default;
   virtual void lost_message(dead_letter) = 0;
   virtual void handler_failed(handler_failure) {}
+  /// The callback of an ask has thrown an exception with this text.
+  virtual void callback_failed(const std::string&) {}
   virtual void feed_reported(const feed_report&) {}
+  /// A message to the region has a type that only this node can receive.
+  virtual void local_only_type(const std::string& /*region*/,
+                               const std::string& /*type*/) {}
   /// The plane was idle, and needs ticks again.
   virtual void plane_wakes() {}
 };

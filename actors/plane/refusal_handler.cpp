@@ -5,6 +5,7 @@
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/plane/to_partition.hpp>
 #include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/plane/wire_element.hpp>
 
 namespace troupe {
 
@@ -29,17 +30,19 @@ refusal_handler::fail_request(const caf::strong_actor_ptr& source,
   if (forwarded && code == errc::not_owner)
     code = errc::outcome_unknown; // its handler began
   plane_.counters().accepted.add(1);
-  auto& content = what.content();
   dead_letter letter{region.name, 0, {}, code, {}};
-  if (content.size() > 0 && content.match_element<std::string>(0)) {
-    letter.key = content.get_as<std::string>(0).substr(0, key_shown_max);
-    letter.partition = region.partition_for(content.get_as<std::string>(0));
-  } else if (content.size() > 0 && content.match_element<to_partition>(0)) {
-    auto& target = content.get_as<to_partition>(0);
+  bool is_encoded = exactly<wire_element>(what) != nullptr;
+  bool is_empty = !is_encoded && what.content().empty();
+  if (is_encoded
+      || (!is_empty && what.content().match_element<std::string>(0))) {
+    letter.key = key_of(what).substr(0, key_shown_max);
+    letter.partition = region.partition_for(key_of(what));
+  } else if (!is_empty && what.content().match_element<to_partition>(0)) {
+    auto& target = what.content().get_as<to_partition>(0);
     letter.key = target.key.substr(0, key_shown_max);
     letter.partition = target.partition;
   }
-  letter.type = type_name_of(plane_.system(), content, 1);
+  letter.type = type_of(plane_.system(), what);
   fail_request(what.sender, what.mid, make_error(code, std::move(detail)),
                acted);
   drop(std::move(letter));
@@ -121,6 +124,15 @@ void refusal_handler::drop_orphan(const std::string& region, partition_id p,
                                   const caf::mailbox_element& what) {
   plane_.counters().accepted.add(1);
   dropped(region, p, what, errc::stopping);
+}
+
+void refuse_after_end(const caf::mailbox_element& what) {
+  if (what.sender && what.mid.is_request())
+    what.sender->enqueue(
+        caf::make_mailbox_element(
+            nullptr, what.mid.response_id(), {},
+            make_error(errc::stopping, "this node has stopped")),
+        nullptr);
 }
 
 } // namespace troupe

@@ -37,11 +37,15 @@ public:
                    const caf::mailbox_element& what);
 
 private:
-  static constexpr std::size_t key_shown_max = 256;
-
   void drop(dead_letter letter);
 
   data_plane& plane_;
 };
+
+/// A dead letter has at most this many bytes of its key.
+inline constexpr std::size_t key_shown_max = 256;
+
+/// Fails a request to a node that is destroyed with `stopping`.
+void refuse_after_end(const caf::mailbox_element& what);
 
 } // namespace troupe

@@ -4,9 +4,11 @@
 #include <caf/fwd.hpp>
 #include <caf/ref_counted.hpp>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
+#include <troupe/cluster/call/region_api.hpp>
 #include <troupe/cluster/map/settings.hpp>
 
 namespace troupe {
@@ -14,6 +16,7 @@ namespace troupe {
 class data_plane;
 struct region_meter;
 
+std::shared_ptr<data_plane> share(data_plane& plane);
 region_meter& meter_of(data_plane& plane, const std::string& region);
 
 /// The effect of a handler's exception on its actor. The caller receives an
@@ -28,8 +31,10 @@ struct region_context : caf::ref_counted {
   region_context(data_plane* p, std::string n, bool keeps, boot_time limit,
                  exception_policy thrown = exception_policy::keep,
                  caf::execution_unit* own = nullptr, bool lasts = false,
-                 bool ahead = false)
+                 bool ahead = false,
+                 const calls::region_api* declared = nullptr)
       : plane(p),
+        plane_owner(share(*p)),
         meter(meter_of(*p, n)),
         name(std::move(n)),
         durable(lasts),
@@ -37,9 +42,12 @@ struct region_context : caf::ref_counted {
         keep_running(keeps),
         stop_deadline(limit),
         on_exception(thrown),
-        threads(own) {}
+        threads(own),
+        api(declared) {}
 
-  data_plane* const plane; // outlives the actors
+  data_plane* const plane;
+  /// A promise or a handle may keep an ended actor after its node is gone.
+  const std::shared_ptr<data_plane> plane_owner;
   region_meter& meter;
   const std::string name;
   const bool durable; // events are committed before they are acknowledged
@@ -48,6 +56,7 @@ struct region_context : caf::ref_counted {
   const boot_time stop_deadline;
   const exception_policy on_exception;
   caf::execution_unit* const threads; // dedicated pool; null: the shared one
+  const calls::region_api* const api; // null: the region is untyped
 };
 
 } // namespace troupe

@@ -19,6 +19,7 @@
 #include <troupe/actors/plane/slot_door.hpp>
 #include <troupe/actors/plane/slot_table.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
+#include <troupe/cluster/call/region_api.hpp>
 #include <troupe/cluster/handoff/partition_slot.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 
@@ -84,8 +85,14 @@ struct region_plane {
   caf::actor router;
   /// Of an entity region: takes the messages that actors send to the router.
   std::atomic<region_gateway*> gateway{nullptr};
+  /// Null unless this node hosts or proxies it as a typed region.
+  std::atomic<const calls::region_api*> api{nullptr};
   key_list keys; // its source calls the router until it ends
 
+  bool is_singleton() const {
+    auto* declared = api.load(std::memory_order_acquire);
+    return declared && declared->is_singleton;
+  }
   /// Handler runs on this node. The mailboxes of entities hold whole batches.
   std::uint64_t calls() const {
     return gateway ? meter->entity_handlers : meter->finished;

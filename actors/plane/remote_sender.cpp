@@ -6,6 +6,15 @@
 
 namespace troupe {
 
+remote_sender::remote_sender(caf::actor_config& cfg, data_plane& plane,
+                             node_start origin, std::uint64_t sender)
+    : monitorable_actor(cfg),
+      plane_(plane),
+      lifetime_(plane.lifetime()),
+      origin_(origin),
+      sender_(sender) {
+}
+
 void remote_sender::answer(caf::message_id asked, epoch at,
                            const caf::type_erased_tuple& content) const {
   plane_.receiver().send_response(*this, asked.request_id().integer_value(), at,
@@ -19,6 +28,9 @@ void remote_sender::enqueue(caf::mailbox_element_ptr what,
     return unlink_from(content.get_as<caf::exit_msg>(0).source);
   if (handle_system_message(*what, ctx, false))
     return;
+  rundown::use node{*lifetime_};
+  if (!node)
+    return refuse_after_end(*what);
   if (what->sender && what->mid.is_request())
     what->sender->enqueue(
         nullptr, what->mid.response_id(),

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include <caf/monitorable_actor.hpp>
 
 #include <troupe/actors/plane/exactly.hpp>
@@ -8,6 +10,7 @@
 namespace troupe {
 
 class data_plane;
+class rundown;
 
 /// Stands for an actor on another node that sent a message here: what is sent
 /// to it, a response first of all, travels back to that node's router, but to
@@ -28,11 +31,7 @@ public:
   }
 
   remote_sender(caf::actor_config& cfg, data_plane& plane, node_start origin,
-                std::uint64_t sender)
-      : monitorable_actor(cfg),
-        plane_(plane),
-        origin_(origin),
-        sender_(sender) {}
+                std::uint64_t sender);
 
   node_start origin() const { return origin_; }
   std::uint64_t sender() const { return sender_; }
@@ -52,6 +51,7 @@ public:
 
 private:
   data_plane& plane_;
+  const std::shared_ptr<rundown> lifetime_; // of the plane
   node_start origin_;
   std::uint64_t sender_; // 0: nobody listens but who asked
 };

@@ -1,6 +1,7 @@
 #include <troupe/actors/plane/reply_gate.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/partition_endpoint.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 
@@ -39,8 +40,11 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   bool direct = voucher::is_direct(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));
   what->stages.pop_back();
-  partition_endpoint::of(partition_ptr)
-      .respond(std::move(what), acted, direct, ctx);
+  auto& owner = partition_endpoint::of(partition_ptr);
+  if (rundown::use node{*owner.plane().lifetime()})
+    owner.respond(std::move(what), acted, direct, ctx);
+  else if (direct) // routed requests have failed with their partition
+    refuse_after_end(*what);
 }
 
 } // namespace troupe

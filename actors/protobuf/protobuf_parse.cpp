@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/coded_stream.h>
@@ -126,7 +127,25 @@ bool may_be_deeper(std::string_view bytes, const pb::Descriptor& type,
   return false;
 }
 
+// An extension may have any type. `known` is true for the types on the path.
+bool is_recursive(const pb::Descriptor& type,
+                  std::unordered_map<const pb::Descriptor*, bool>& known) {
+  if (auto [found, is_new] = known.emplace(&type, true); !is_new)
+    return found->second;
+  bool recurs = type.extension_range_count() > 0;
+  for (int i = 0; i < type.field_count() && !recurs; ++i)
+    if (auto* inner = type.field(i)->message_type())
+      recurs = is_recursive(*inner, known);
+  return known[&type] = recurs;
+}
+
 } // namespace
+
+bool is_too_deep(const pb::Message& message) {
+  thread_local std::unordered_map<const pb::Descriptor*, bool> known;
+  return is_recursive(*message.GetDescriptor(), known)
+         && is_too_deep(message.SerializePartialAsString(), message);
+}
 
 bool is_too_deep(std::string_view bytes, const pb::Message& of) {
   constexpr std::size_t always_read = 100; // by protobuf's own parser

@@ -19,4 +19,7 @@ bool parse_protobuf(std::string_view bytes, google::protobuf::Message& to);
 /// its depth. Costs next to nothing for most.
 bool is_too_deep(std::string_view bytes, const google::protobuf::Message& of);
 
+/// The same before it is written. Only recursive types cost time.
+bool is_too_deep(const google::protobuf::Message& message);
+
 } // namespace troupe

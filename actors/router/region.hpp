@@ -1,8 +1,10 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <caf/actor.hpp>
@@ -13,7 +15,8 @@
 
 namespace troupe {
 
-/// A node's handle for a region. Cheap to copy; good as long as its node.
+/// A node's handle for a region. Cheap to copy. It may outlive its node, and
+/// then refuses messages with `stopping`.
 class region {
 public:
   region() = default;
@@ -53,6 +56,23 @@ public:
   /// `overloaded`: there are more than a million.
   errc set_keys(key_weights all) const { return at().set_keys(std::move(all)); }
 
+  partition_id partition_of(std::string_view key) const {
+    return at().partition_of(key);
+  }
+  /// The name of the node that has the key's partition, as far as this node
+  /// knows. None while it has no owner.
+  std::optional<std::string> owner(std::string_view key) const {
+    return at().owner(partition_of(key));
+  }
+
+protected:
+  troupe::router& at() const {
+    if (!router_)
+      throw std::logic_error{"this troupe::region is empty: it was copied or "
+                             "used before spawn_region gave it a value"};
+    return *caf::actor_cast<troupe::router*>(router_);
+  }
+
 private:
   template <class... Ts>
   static caf::message message_of(to_partition where, Ts&&... payload) {
@@ -61,13 +81,6 @@ private:
   template <class... Ts>
   static caf::message message_of(std::string key, Ts&&... payload) {
     return caf::make_message(std::move(key), std::forward<Ts>(payload)...);
-  }
-
-  troupe::router& at() const {
-    if (!router_)
-      throw std::logic_error{"this troupe::region is empty: it was copied or "
-                             "used before spawn_region gave it a value"};
-    return *caf::actor_cast<troupe::router*>(router_);
   }
 
   std::string name_;

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <thread>
+#include <vector>
 
+#include <caf/detail/scope_guard.hpp>
 #include <caf/system_messages.hpp>
 
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/exactly.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/router/outlet.hpp>
 
 namespace troupe {
@@ -16,6 +19,20 @@ namespace troupe {
 caf::actor make_router(data_plane& plane, region_plane& region) {
   return caf::actor_cast<caf::actor>(
       make_plain_actor<router>(plane.system(), plane, region));
+}
+
+router::router(caf::actor_config& cfg, data_plane& plane, region_plane& region)
+    : monitorable_actor(cfg),
+      plane_(plane),
+      region_(region),
+      lifetime_(plane.lifetime()) {
+}
+
+// The plane calls it when it ends.
+bool router::cleanup(caf::error&& reason, caf::execution_unit* host) {
+  if (rundown::use node{*lifetime_})
+    last_layout_ = region_.layout();
+  return monitorable_actor::cleanup(std::move(reason), host);
 }
 
 // Its key, if that is a text of its own: what nearly all messages begin with.
@@ -30,6 +47,9 @@ static const std::string* key_in_front(const caf::mailbox_element& x) {
 }
 
 void router::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
+  rundown::use node{*lifetime_};
+  if (!node) [[unlikely]]
+    return refuse_after_end(*what);
   if (auto* gateway = region_.gateway.load(std::memory_order_acquire);
       gateway && what->content().size() > 1)
     return gateway->enqueue(std::move(what), ctx);
@@ -55,14 +75,65 @@ caf::mailbox_element_ptr from_nobody(caf::message what) {
                                    std::move(what));
 }
 
+// There is no other thread to run it on. A callback that asks again after each
+// error must neither overflow the stack nor run forever.
+void complete_without_node(calls::completion done) {
+  constexpr int rounds_max = 100;
+  thread_local std::vector<calls::completion>* nested = nullptr;
+  if (nested)
+    return nested->push_back(std::move(done));
+  std::vector<calls::completion> due;
+  due.push_back(std::move(done));
+  nested = &due;
+  auto reset = caf::detail::make_scope_guard([] { nested = nullptr; });
+  for (int round = 0; round < rounds_max && !due.empty(); ++round)
+    for (auto& next : std::exchange(due, {}))
+      next({errc::stopping, {}, "this node has stopped"});
+}
+
 } // namespace
 
+errc router::start(calls::call&& request) {
+  if (rundown::use node{*lifetime_}; node && !plane_.is_stopped())
+    return plane_.asks().start(std::move(request));
+  failure why{errc::stopping, "this node has stopped", {}};
+  if (request.done && request.actor)
+    refuse_in_actor(std::move(request), why);
+  else if (request.done)
+    complete_without_node(std::move(request.done));
+  return why.code;
+}
+
+// The node ends all asks before it closes `lifetime_`.
+void router::start_and_wait(calls::call&& request) {
+  if (rundown::use node{*lifetime_}; node && !plane_.is_stopped())
+    return plane_.asks().start_and_wait(std::move(request));
+  request.done({errc::stopping, {}, "this node has stopped"});
+}
+
+partition_id router::partition_of(std::string_view key) const {
+  rundown::use node{*lifetime_};
+  return (node ? region_.layout() : last_layout_).partition_for(key);
+}
+
+std::optional<std::string> router::owner(partition_id partition) const {
+  rundown::use node{*lifetime_};
+  if (!node || plane_.is_stopped())
+    return std::nullopt;
+  return plane_.views().current().owner(region_.name, partition);
+}
+
 std::optional<partition_id> router::only() const {
-  auto out = region_.only.load(std::memory_order_relaxed);
+  rundown::use node{*lifetime_};
+  auto out = node ? region_.only.load(std::memory_order_relaxed)
+                  : region_plane::any_partition;
   return out == region_plane::any_partition ? std::nullopt : std::optional{out};
 }
 
 errc router::set_keys(key_weights all) {
+  rundown::use node{*lifetime_};
+  if (!node)
+    return errc::stopping;
   if (all.size() > key_list::keys_max)
     return errc::overloaded;
   region_.keys.set(plane_.now(), std::move(all));
@@ -70,15 +141,20 @@ errc router::set_keys(key_weights all) {
 }
 
 void router::keep_keys_of(std::shared_ptr<void> source) {
-  region_.keys.keep(std::move(source));
+  if (rundown::use node{*lifetime_})
+    region_.keys.keep(std::move(source));
 }
 
 void router::keys_problem(std::string why) {
-  region_.keys.set_problem(std::move(why));
+  if (rundown::use node{*lifetime_})
+    region_.keys.set_problem(std::move(why));
 }
 
 errc router::send(stream_place from, caf::mailbox_element_ptr what) {
-  return plane_.sender().accept(region_, std::move(from), std::move(what));
+  if (rundown::use node{*lifetime_})
+    return plane_.sender().accept(region_, std::move(from), std::move(what));
+  refuse_after_end(*what);
+  return errc::stopping;
 }
 
 errc router::send(caf::message what) {
@@ -86,6 +162,9 @@ errc router::send(caf::message what) {
 }
 
 errc router::try_send(caf::message what, bool sender_retries) {
+  rundown::use node{*lifetime_};
+  if (!node) [[unlikely]]
+    return errc::stopping;
   if (auto* gateway = region_.gateway.load(std::memory_order_acquire))
     return gateway->send(what, sender_retries);
   return plane_.sender().accept(region_, from_nobody(std::move(what)), nullptr,

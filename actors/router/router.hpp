@@ -4,12 +4,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <caf/monitorable_actor.hpp>
 
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/actors/plane/to_partition.hpp>
+#include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
@@ -17,21 +19,22 @@
 namespace troupe {
 
 class data_plane;
+class rundown;
 struct region_plane;
 
 /// A node's handle for a region: takes `(key, payload...)` from any actor and
 /// relays it to the partition that owns the key, wherever that is.
 ///
-/// Routes in the sender's thread: it has no mailbox. Lives as long as its node.
+/// Routes in the sender's thread: it has no mailbox. It may outlive its node,
+/// and then refuses everything with `stopping`.
 ///
 /// Errors:  as responses to requests, always as a dead letter; who sends a
 ///          plain message is sent nothing. What is lost with its
 ///          owner is counted, and only requests hear of it (outcome_unknown).
 /// Threads: any number at once.
-class router : public caf::monitorable_actor {
+class router : public caf::monitorable_actor, public calls::call_port {
 public:
-  router(caf::actor_config& cfg, data_plane& plane, region_plane& region)
-      : monitorable_actor(cfg), plane_(plane), region_(region) {}
+  router(caf::actor_config& cfg, data_plane& plane, region_plane& region);
 
   using caf::abstract_actor::enqueue;
   void enqueue(caf::mailbox_element_ptr what,
@@ -50,6 +53,13 @@ public:
   /// threads, not for actors that share theirs.
   errc send_within(std::chrono::milliseconds limit, const caf::message& what);
 
+  /// For the asks of typed handles.
+  errc start(calls::call&& request) override;
+  void start_and_wait(calls::call&& request) override;
+
+  partition_id partition_of(std::string_view key) const;
+  std::optional<std::string> owner(partition_id partition) const;
+
   /// The partition that this process runs where others run the rest alone.
   std::optional<partition_id> only() const;
 
@@ -60,11 +70,15 @@ public:
   /// Why that cannot be read right now; empty: it can.
   void keys_problem(std::string why);
 
+  bool cleanup(caf::error&& reason, caf::execution_unit* host) override;
+
 private:
   errc try_send(caf::message what, bool sender_retries);
 
   data_plane& plane_;
   region_plane& region_;
+  const std::shared_ptr<rundown> lifetime_; // of these two
+  key_layout last_layout_;                  // for the time after them
 };
 
 caf::actor make_router(data_plane& plane, region_plane& region);

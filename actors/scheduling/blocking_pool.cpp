@@ -3,25 +3,11 @@
 #include <caf/actor_system.hpp>
 #include <caf/logger.hpp>
 #include <caf/resumable.hpp>
-#include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/scheduling/hooked_thread.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
 
 namespace troupe {
-
-namespace {
-
-// For what the actors themselves cause: that belongs to the workers.
-class runner final : public caf::execution_unit {
-public:
-  using caf::execution_unit::execution_unit;
-  void exec_later(caf::resumable* job) override {
-    system().scheduler().enqueue(job);
-  }
-};
-
-} // namespace
 
 blocking_pool::blocking_pool(caf::actor_system& sys, std::size_t threads)
     : caf::execution_unit(&sys) {
@@ -61,9 +47,11 @@ void blocking_pool::run() {
   name_thread("troupe.blocking");
   CAF_SET_LOGGER_SYS(&system());
   const hooked_thread hooks{system()};
-  runner here{&system()};
+  // Actors keep their last context, so it must outlive this pool. It passes
+  // the jobs that they cause to the workers.
+  auto* context = system().dummy_execution_unit();
   while (auto* job = take()) {
-    if (job->resume(&here, 1) == caf::resumable::resume_later)
+    if (job->resume(context, 1) == caf::resumable::resume_later)
       exec_later(job); // it keeps its reference
     else
       intrusive_ptr_release(job);

@@ -32,7 +32,7 @@ constexpr auto slow_one = std::chrono::milliseconds{1};
 constexpr std::chrono::steady_clock::time_point not_yet{};
 
 // A blocking actor that a job has begun keeps its context, in another thread.
-thread_local const job_batch* runs_here = nullptr;
+thread_local job_batch* runs_here = nullptr;
 
 } // namespace
 
@@ -44,8 +44,11 @@ std::size_t job_batch::default_max() {
                                  : std::numeric_limits<std::size_t>::max();
 }
 
-job_batch::runner::runner(job_batch& of)
-    : caf::execution_unit(&of.system()), all_(of) {
+void job_batch::runner::exec_later(caf::resumable* job) {
+  if (runs_here && &runs_here->system() == &system())
+    runs_here->caused(job);
+  else
+    system().scheduler().enqueue(job);
 }
 
 job_batch::job_batch(caf::actor_system& sys, std::size_t jobs_max)
@@ -53,7 +56,7 @@ job_batch::job_batch(caf::actor_system& sys, std::size_t jobs_max)
       queue_(run_queue::of(sys)),
       throughput_(std::min(sys.scheduler().max_throughput(), messages_max)),
       jobs_max_(jobs_max),
-      runner_(*this) {
+      context_(runner::of(sys)) {
 }
 
 void job_batch::put(std::span<caf::resumable* const> jobs) {
@@ -65,8 +68,6 @@ void job_batch::put(std::span<caf::resumable* const> jobs) {
 
 // A worker that is woken for each would take the processor each time.
 void job_batch::caused(caf::resumable* job) {
-  if (!queue_ || runs_here != this)
-    return put({&job, 1});
   queue_->put_quietly(job);
   if (caused_++ == 0 || handed_over_.load() != not_yet)
     put({});
@@ -111,7 +112,7 @@ void job_batch::run() {
     if (i + 1 < jobs_.size())
       warm_job(jobs_[i + 1]);
     auto* job = jobs_[i];
-    switch (job->resume(&runner_, throughput_)) {
+    switch (job->resume(&context_, throughput_)) {
     case caf::resumable::resume_later: // it keeps its reference
       put({&job, 1});
       break;

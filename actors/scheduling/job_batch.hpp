@@ -44,17 +44,16 @@ public:
   void run() override;
   void hand_over() override;
 
-private:
-  /// For what the actors themselves cause.
+  /// The context of the actors that batches run. An actor keeps its last
+  /// context, so this belongs to the scheduler, which outlives all nodes.
   class runner final : public caf::execution_unit {
   public:
-    explicit runner(job_batch& of);
-    void exec_later(caf::resumable* job) override { all_.caused(job); }
-
-  private:
-    job_batch& all_;
+    using execution_unit::execution_unit;
+    static caf::execution_unit& of(caf::actor_system& sys);
+    void exec_later(caf::resumable* job) override;
   };
 
+private:
   static std::size_t default_max();
   void put(std::span<caf::resumable* const> jobs);
   void caused(caf::resumable* job);
@@ -62,7 +61,7 @@ private:
   run_queue* queue_ = nullptr; // null: of another scheduler
   std::size_t throughput_;     // messages that an actor may take in turn
   std::size_t jobs_max_;
-  runner runner_;
+  caf::execution_unit& context_; // of its jobs
   std::vector<caf::resumable*> waiting_;
   std::vector<caf::resumable*> jobs_; // of the last `take`
   std::atomic<std::size_t> begun_{0}; // of them

@@ -38,6 +38,10 @@ void client_core::route(time now, timed_call call) {
     return singles_.add(now, std::move(call), kind::read);
   if (!region.has_entities())
     return singles_.add(now, std::move(call), kind::actor);
+  if (request.to != calls::receiver::entity)
+    return out_.finished(
+        request, request.bytes(),
+        {errc::unknown_type, {}, "the region has entities: use call, not ask"});
   if (region.procedures.contains(request.type))
     return singles_.add(now, std::move(call), kind::procedure);
   request.timeout =

@@ -1,9 +1,9 @@
 #include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/index_pages.hpp>
 #include <troupe/cluster/entity/procedure.hpp>
 #include <troupe/cluster/entity/view_definitions.hpp>
 #include <troupe/cluster/entity/view_report.hpp>
+#include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::entities {
 

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/call/call.hpp>
+
 /// An idempotency key begins with its scope, so that a caller cannot obtain the
 /// reply that is stored for another caller or for a procedure. [INV-CLIENT-1]
 ///
@@ -16,14 +18,7 @@
 ///     it
 namespace troupe::entities {
 
-/// An empty text means no key.
-inline std::string scoped_idempotency_key(std::string_view text,
-                                          std::string_view caller) {
-  if (text.empty())
-    return {};
-  auto scope = caller.empty() ? "u" : 'n' + std::string{caller} + '\0';
-  return scope.append(text);
-}
+using calls::scoped_idempotency_key;
 
 /// Such a key is needed only as long as its client retries.
 inline bool is_temporary_key(std::string_view key) {

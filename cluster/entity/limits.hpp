@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/map/error.hpp>
 
 namespace troupe::entities {
@@ -23,15 +24,14 @@ inline constexpr std::size_t batch_bytes_max = 256u << 10;
 /// Calls that wait on one node: for one partition, and for all.
 inline constexpr std::size_t channel_bytes_max = 32u << 20;
 inline constexpr std::size_t queued_bytes_max = 256u << 20;
-/// Added to the size of each queued or stored item.
-inline constexpr std::size_t item_overhead_bytes = 160;
+using calls::item_overhead_bytes;
 inline constexpr std::size_t procedures_max = 65536; // per node
 inline constexpr std::size_t watches_max = 262144;   // per node
 inline constexpr unsigned procedure_depth_max = 8;
 inline constexpr std::uint32_t page_keys_max = 1000;
 
-inline constexpr std::chrono::seconds timeout_default{30};
-inline constexpr std::chrono::minutes timeout_max{10};
+using calls::timeout_default;
+using calls::timeout_max;
 /// No retry of a call arrives later than this, unless a process was stalled.
 inline constexpr auto retry_window = 3 * timeout_max;
 inline constexpr std::chrono::hours cursor_lifetime{1};

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/map_changes.hpp>
+#include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::entities {
 

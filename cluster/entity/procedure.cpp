@@ -20,6 +20,11 @@ bool is_builtin(const call& request) {
   return request.procedure && request.kind == item_kind::control;
 }
 
+// A partition actor may have run it before any error, so it is never repeated.
+bool is_ask(const call& request) {
+  return request.to != calls::receiver::entity;
+}
+
 /// Lives as long as one of its calls is open.
 class procedure_run final : public procedure_port,
                             public std::enable_shared_from_this<procedure_run> {
@@ -66,7 +71,8 @@ public:
           .region = request_.region,
           .key = request_.key,
           .type = claim_type,
-          .done = run});
+          .done = run,
+          .trace = request_.trace});
   }
 
   std::string_view region() const override { return request_.region; }
@@ -106,6 +112,10 @@ public:
       inner.kind = item_kind::internal_call;
     if (!is_builtin(request_) && !is_builtin(inner))
       ++calls_;
+    if (!inner.trace)
+      inner.trace = request_.trace;
+    if (!inner.done) // a `tell`
+      return environment_.submit(std::move(inner), depth_ + 1);
     send(std::move(inner));
     return errc::none;
   }
@@ -118,9 +128,7 @@ private:
   using call_ptr = std::shared_ptr<const call>;
 
   void send(call&& inner) {
-    if (!inner.trace)
-      inner.trace = request_.trace;
-    if (!request_.idempotency_key.empty()) {
+    if (!request_.idempotency_key.empty() && !is_ask(inner)) {
       inner.idempotency_key = joined_fields(
           is_temporary_key(request_.idempotency_key) ? 't' : 'p',
           request_.region, request_.key, request_.type,
@@ -162,7 +170,7 @@ private:
     }
     auto pause = backoff(number, std::chrono::milliseconds{10},
                          std::chrono::milliseconds{500});
-    if (result.code == errc::overloaded
+    if (result.code == errc::overloaded && !is_ask(*inner)
         && environment_.steady_now() + pause < deadline_)
       return environment_.after(pause,
                                 [self = shared_from_this(), inner, number] {
@@ -174,7 +182,7 @@ private:
     bool is_hidden =
         result.code == errc::handler_failed && inner->region != request_.region;
     std::string cause{is_hidden ? "see the log of its owner" : result.bytes};
-    bool is_only_call = calls_ == 1 && !is_builtin(*inner);
+    bool is_only_call = calls_ == 1 && !is_builtin(*inner) && !is_ask(*inner);
     finish({is_only_call || request_.is_read_only ? result.code
                                                   : code_after(result.code),
             {},
@@ -189,6 +197,7 @@ private:
     case errc::overloaded:
     case errc::expired:
     case errc::stopping:
+    case errc::moved:
     case errc::outcome_unknown:
       return errc::outcome_unknown;
     default:

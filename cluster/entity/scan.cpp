@@ -10,9 +10,9 @@
 #include <vector>
 
 #include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/pause_list.hpp>
 #include <troupe/cluster/entity/pending_report.hpp>
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/proto/entity.pb.h>
 
 namespace troupe::entities {

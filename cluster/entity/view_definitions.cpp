@@ -2,10 +2,10 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include <troupe/cluster/entity/hex_text.hpp>
 #include <troupe/cluster/entity/index_values.hpp>
 #include <troupe/cluster/entity/records.hpp>
 #include <troupe/cluster/entity/view_keys.hpp>
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {

@@ -68,8 +68,8 @@ enum class errc : std::uint8_t {
   overrun = 26,
   /// The partition lost its progress in a stream, which must be replayed.
   needs_replay = 27,
-  /// An entity or procedure has rejected the call with `troupe::reject`. The
-  /// rejecting handler has changed nothing.
+  /// A handler or procedure has rejected the call with `troupe::reject`. An
+  /// entity's handler has then changed nothing.
   rejected = 28,
   /// A client has no valid token or certificate, or does not trust the node's
   /// certificate.

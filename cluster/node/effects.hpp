@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include <troupe/cluster/handoff/partition_host.hpp>
 #include <troupe/cluster/handoff/route.hpp>
+#include <troupe/cluster/map/cluster_view.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/node/departure.hpp>
@@ -74,6 +76,9 @@ struct happened {
   /// The events predate this start or come from a snapshot. They can be
   /// queried, but subscribers do not receive them.
   bool is_history = false;
+  /// The map after these events, once this node has joined. Then `events` may
+  /// be empty.
+  std::optional<cluster_view> view{};
 };
 
 /// The answer to a command of this node.

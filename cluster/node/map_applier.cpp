@@ -96,8 +96,9 @@ void map_applier::publish(boot_time now, troupe::applied what) {
   node_.host.lost(what.lost);
   begin_routing();
   node_.planner.applied(now, what, node_.map);
-  if (!what.events.empty())
-    node_.emit(happened{std::move(what.events), map_predates_start()});
+  auto view = next_view(&what);
+  if (!what.events.empty() || view)
+    node_.emit(happened{std::move(what.events), map_predates_start(), view});
   tell_leader(now);
   // An earlier start may be somebody else's, whose id was free.
   if (auto* self = node_.map.node(node_.self());
@@ -116,6 +117,18 @@ void map_applier::publish(boot_time now, troupe::applied what) {
          "of its node",
          "restore the newest copy, or start with an empty directory; if most "
          "nodes were restored from backups, use troupectl raft recover DIR"}});
+}
+
+// `changes` is null after a snapshot. Returns none if there is no new view.
+std::optional<cluster_view>
+map_applier::next_view(const troupe::applied* changes) {
+  if (!routing_)
+    return std::nullopt;
+  auto next = view_ && changes ? view_->after(node_.map, *changes)
+                               : cluster_view{node_.map};
+  if (next)
+    view_ = next;
+  return next;
 }
 
 void map_applier::forget_deleted(boot_time now) {
@@ -262,11 +275,11 @@ void map_applier::restore(boot_time now, const raft::snapshot_meta& meta,
   publish_all(now, lost);
   if (node_.lease.applied(node_.applied()))
     node_.emit(lease_extended{node_.lease.end()});
-  happened missed{{}, true};
+  happened missed{{}, true, next_view(nullptr)};
   for (auto& event : node_.map.events())
     if (event.seq() >= first_untold)
       missed.events.push_back(event);
-  if (!missed.events.empty())
+  if (!missed.events.empty() || missed.view)
     node_.emit(std::move(missed));
 }
 

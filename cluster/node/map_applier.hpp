@@ -46,6 +46,7 @@ private:
   void publish(boot_time now, troupe::applied what);
   void publish_gone(const std::map<region_id, region_settings>& before);
   void publish_all(boot_time now, const std::vector<node_id>& lost);
+  std::optional<cluster_view> next_view(const troupe::applied* changes);
   void forget_deleted(boot_time now);
   void begin_routing();
   void lose(boot_time now, node_id id);
@@ -59,6 +60,7 @@ private:
   map_snapshots& snapshots_;
   partition_watch& partitions_;
   std::map<node_id, farewell> farewells_; // of nodes that left gracefully
+  std::optional<cluster_view> view_;      // once it is routing
   std::size_t published_ = 0;
   bool routing_ = false;    // routers get the changes
   bool unreadable_ = false; // the log: nothing is applied any more

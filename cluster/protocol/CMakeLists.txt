@@ -1,1 +1,1 @@
-troupe_library(troupe_protocol troupe_map troupe_trace)
+troupe_library(troupe_protocol troupe_call)

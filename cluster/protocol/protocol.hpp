@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include <troupe/cluster/call/results.hpp>
 #include <troupe/cluster/entity/call.hpp>
 #include <troupe/cluster/entity/deferral.hpp>
 #include <troupe/proto/client.pb.h>
@@ -15,6 +16,7 @@ namespace troupe::protocol {
 inline constexpr std::string_view path = "/v1/connect";
 inline constexpr std::string_view subprotocol = "troupe.v1";
 
+inline constexpr std::string_view ask_all_type = "troupe.v1.AskAll";
 inline constexpr std::string_view erase_type = "troupe.v1.Erase";
 inline constexpr std::string_view scan_type = "troupe.v1.Scan";
 inline constexpr std::string_view schema_type = "troupe.v1.GetSchema";
@@ -42,12 +44,9 @@ inline bool is_transient(errc code) {
          || code == errc::no_quorum;
 }
 
-void write_error(errc code, std::string_view text, v1::Error& to);
-/// Never `errc::none`.
-errc code_of(const v1::Error& error);
-
-void write_result(const entities::outcome& result, v1::Result& to);
-/// The views point into `result`.
-entities::outcome outcome_of(const v1::Result& result);
+using calls::code_of;
+using calls::outcome_of;
+using calls::write_error;
+using calls::write_result;
 
 } // namespace troupe::protocol

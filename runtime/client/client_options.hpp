@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include <troupe/runtime/entity/reply.hpp>
+#include <troupe/runtime/call/reply.hpp>
 
 namespace troupe {
 

@@ -6,15 +6,13 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/call.hpp>
+#include <troupe/runtime/call/declaration.hpp>
 #include <troupe/runtime/client/client_options.hpp>
 
 /// A client without its C++ types.
 namespace troupe::clients {
 
-template <class E>
-concept entity_class = requires {
-  typename E::state_type;
-};
+using calls::entity_class;
 
 class client_port : public entities::call_port {
 public:

@@ -38,6 +38,15 @@ failure check_target(const call& request) {
   return entities::check_limits(request);
 }
 
+// The node asks the partitions.
+void wrap_ask_all(call& request) {
+  v1::AskAll all;
+  all.set_type(std::string{request.type});
+  all.set_payload(std::move(request.payload));
+  request.type = protocol::ask_all_type;
+  request.payload = all.SerializeAsString();
+}
+
 call_error exception_of_callback() try {
   throw;
 } catch (const std::exception& error) {
@@ -96,6 +105,8 @@ void engine::start_and_wait(call&& request) {
 }
 
 errc engine::submit(call&& request, bool may_wait) {
+  if (request.to == calls::receiver::all_partitions)
+    wrap_ask_all(request);
   auto made_at = boot_now();
   auto bytes = request.bytes();
   auto why = check_target(request);

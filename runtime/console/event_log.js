@@ -1,7 +1,7 @@
 // Follows /v1/events. It uses fetch because EventSource cannot send a token.
 import {ApiError, open, url} from './api.js';
 import {redraw} from './dom.js';
-import {checkStatus, session} from './session.js';
+import {checkStatus} from './session.js';
 
 /** @typedef {import('./types.js').ClusterEvent} ClusterEvent */
 
@@ -22,7 +22,8 @@ class EventLog {
     /** @type {?AbortController} */
     this.connection = null;
     this.since = 0;
-    this.process = '';
+    /** The cluster, or the run of a node, whose numbers `since` counts. */
+    this.history = '';
   }
 
   /**
@@ -40,10 +41,6 @@ class EventLog {
   }
 
   async connect() {
-    // Each process numbers its local events from 1.
-    const process = `${session.status?.node.name} ${session.status?.node.incarnation}`;
-    if (this.isLocal && process !== this.process)
-      Object.assign(this, {process, data: [], since: 0});
     const {signal} = this.connection = new AbortController();
     try {
       await this.read(signal);
@@ -60,7 +57,7 @@ class EventLog {
 
   /** @param {AbortSignal} signal */
   async read(signal) {
-    const query = {since: this.since, local: Number(this.isLocal)};
+    const query = {since: this.since, history: this.history, local: Number(this.isLocal)};
     const {body} = await open(url(['events'], query), {signal});
     if (!body) return;
     this.error = undefined;
@@ -77,6 +74,16 @@ class EventLog {
   /** @param {ClusterEvent[]} events */
   append(events) {
     if (!events.length) return;
+    const restart = events.map(x => x.event === 'gap' && !x.lost).lastIndexOf(true);
+    if (restart >= 0) {
+      this.data = [];
+      this.since = events[restart].seq;
+      this.history = events[restart].history ?? '';
+      this.append(events.slice(restart + 1));
+      redraw();
+      return;
+    }
+    this.history = events[events.length - 1].history ?? '';
     this.since = events[events.length - 1].seq;
     this.data = this.data.concat(events).slice(-RETAINED);
     if (!this.isLocal) checkStatus();

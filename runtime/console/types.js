@@ -9,7 +9,7 @@
  * @typedef {{seq:number, event:string, time_ms?:number, region?:string, partition?:number,
  *   epoch?:number, node?:string, from?:string, to?:string, cause?:string, duration_ms?:number,
  *   move_ms?:number, detail?:string, message_type?:string, first?:number, last?:number,
- *   lost?:number}} ClusterEvent
+ *   lost?:number, history?:string}} ClusterEvent
  * @typedef {{region:string, level:string, seconds:number}} Degraded
  * @typedef {{}} Empty
  * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
@@ -90,7 +90,8 @@
  * @typedef {{regions:RegionSummary[], quorum:boolean, age_ms:number, has_map?:boolean}} RegionList
  * @typedef {{region:string, nodes:string[], owners:number[], stages:string}} RegionMap
  * @typedef {{region:string, kind:string, state:string|null, messages:Method[],
- *   types:Record<string,TypeDefinition>, indexes?:Index[]}} RegionSchema
+ *   types:Record<string,TypeDefinition>, indexes?:Index[], typed?:boolean,
+ *   singleton?:boolean}} RegionSchema
  * @typedef {{partitions:number, strategy:string, strategy_options:Record<string,string>,
  *   roles:string[], keep_running:boolean, overrun:string, durability:string,
  *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings

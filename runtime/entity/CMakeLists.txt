@@ -1,6 +1,6 @@
 # Clients share the codec, which needs no CAF.
 add_library(troupe_codec STATIC codec.cpp)
-target_link_libraries(troupe_codec PUBLIC troupe_options troupe_parse troupe_proto)
+target_link_libraries(troupe_codec PUBLIC troupe_options troupe_replies)
 
 add_library(troupe_entities STATIC hosting.cpp node_entities.cpp typed_api.cpp)
 target_link_libraries(troupe_entities PUBLIC troupe_codec troupe_entity_actors

@@ -10,6 +10,7 @@
 
 #include <troupe/cluster/map/durability.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/runtime/call/ask_access.hpp>
 
 namespace troupe {
 
@@ -42,15 +43,17 @@ struct typed_api;
 template <auto Function>
 struct typed_effect;
 
-class call_port;
+using calls::call_port;
 struct effect;
 struct entity_type;
 struct find_request;
 
-/// `Self` has `call_port& entity_port()`.
+/// `Self` has `call_port& entity_port()`, and what `ask_access` needs.
 template <class Self>
-class caller_access {
+class caller_access : public calls::ask_access<Self> {
 public:
+  using calls::ask_access<Self>::tell;
+
   /// Prepares a call; see `pending_call`.
   template <class E, class M>
   auto call(std::string_view key, const M& message) {
@@ -58,7 +61,7 @@ public:
   }
   /// A call whose reply is not needed. Returns an error code if it is refused
   /// at once. Any failure is reported as a dead letter.
-  template <class E, class M>
+  template <calls::entity_class E, class M>
   errc tell(std::string_view key, const M& message) {
     return typed_api<E>::tell(port(), key, message);
   }

@@ -4,7 +4,8 @@
 #include <vector>
 
 #include <troupe/cluster/entity/transaction_plan.hpp>
-#include <troupe/runtime/entity/pending_call.hpp>
+#include <troupe/runtime/call/pending_call.hpp>
+#include <troupe/runtime/entity/codec.hpp>
 
 namespace troupe {
 
@@ -42,6 +43,13 @@ struct call_group {
     for (auto& one : all)
       add(std::move(one));
     return {all.size()};
+  }
+
+  template <class T>
+  single<T> add(pending_ask<T>) {
+    static_assert(sizeof(T*) == 0, "a transaction cannot ask a partition "
+                                   "actor, which cannot undo its changes");
+    return {};
   }
 
   template <class... Parts>
@@ -87,8 +95,9 @@ auto atomically(Calls... calls) {
   std::tuple parts{group.add(std::move(calls))...};
   using result_type = decltype(call_group::decode({}, 0, parts));
   auto count = group.calls.size();
-  auto request = count > 0 ? atomic_call(group.calls) : entities::call{};
-  return entities::await_calls<result_type>(
+  auto request =
+      count > 0 ? entities::atomic_call(group.calls) : entities::call{};
+  return calls::await_calls<result_type>(
       1, [=, port = group.port, request = std::move(request)](
              result_type& slot, auto arrive) mutable {
         if (count == 0)

@@ -39,11 +39,6 @@ std::string encode(const google::protobuf::Message& message) {
   return bytes;
 }
 
-void decode(std::string_view bytes, google::protobuf::Message& to) {
-  if (!parse_protobuf(bytes, to))
-    throw std::runtime_error{"the bytes are not a valid " + type_name_of(to)};
-}
-
 migration_progress decode_progress(std::string_view bytes) {
   proto::ViewReport report;
   decode(bytes, report);

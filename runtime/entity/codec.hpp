@@ -1,77 +1,73 @@
 #pragma once
 
-#include <concepts>
 #include <string>
 #include <string_view>
-#include <type_traits>
+#include <utility>
+#include <vector>
 
-#include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
 #include <troupe/cluster/entity/call.hpp>
 #include <troupe/cluster/entity/entity_type.hpp>
-#include <troupe/runtime/entity/reply.hpp>
+#include <troupe/runtime/call/reply_codec.hpp>
+
+namespace troupe {
+
+struct migration_progress {
+  bool is_complete = false;
+  std::uint64_t entities = 0; // that have handled the message
+  std::uint64_t rejected = 0; // of these
+  /// Why some partition cannot continue; empty if all can.
+  std::string error;
+};
+
+/// One page of a scan or find.
+template <class State>
+struct scan_page {
+  std::vector<std::pair<std::string, State>> entries; // key and state
+  /// The cursor of the next page; empty on the last page.
+  std::string next;
+};
+
+} // namespace troupe
 
 /// Converts between users' protobuf types and the bytes that the runtime moves.
 namespace troupe::entities {
 
-template <class T>
-concept protobuf_message = std::derived_from<T, google::protobuf::Message>;
-
-/// The full protobuf name, with static storage; empty for void.
-template <class M>
-std::string_view name_of() {
-  if constexpr (std::is_void_v<M>) {
-    return {};
-  } else {
-    static const std::string_view name = M::descriptor()->full_name();
-    return name;
-  }
-}
+using calls::decode;
+using calls::decode_reply;
+using calls::error_in;
+using calls::name_of;
+using calls::protobuf_message;
 
 void encode_unchecked(const google::protobuf::Message& message,
                       std::string& to);
 /// Throws `handler_refusal` if the message is too large or too deeply nested.
 void encode(const google::protobuf::Message& message, std::string& to);
 std::string encode(const google::protobuf::Message& message);
-/// Keeps unknown fields. Throws if the bytes are not such a message.
-void decode(std::string_view bytes, google::protobuf::Message& to);
 scan_page<std::string> decode_page(std::string_view bytes);
 migration_progress decode_progress(std::string_view bytes);
-
-inline call_error error_in(const outcome& result) {
-  return {result.code, std::string{result.bytes},
-          result.is_examined ? *result.is_examined : nullptr};
-}
 
 /// The payload of the effect that runs a job.
 std::string encode_job(std::string_view region, std::string_view key,
                        const google::protobuf::Message& request, wall_time now);
 
-template <class T>
-reply<T> decode_reply(const outcome& result) try {
-  if (result.code != errc::none)
-    return error_in(result);
-  typename reply<T>::value_type value;
-  if constexpr (protobuf_message<T>) {
-    if (result.type != name_of<T>())
-      throw std::runtime_error{"its type is '" + std::string{result.type}
-                               + "', not " + std::string{name_of<T>()}};
-    decode(result.bytes, value);
-  } else if constexpr (std::same_as<T, migration_progress>) {
-    value = decode_progress(result.bytes);
-  } else if constexpr (!std::is_void_v<T>) {
-    auto page = decode_page(result.bytes);
-    for (auto& [key, state] : page.entries) {
-      value.entries.push_back({std::move(key), {}});
-      decode(state, value.entries.back().second);
-    }
-    value.next = std::move(page.next);
-  }
-  return value;
-} catch (const std::runtime_error& error) {
-  return call_error{errc::outcome_unknown,
-                    std::string{"the reply cannot be read: "} + error.what()};
+} // namespace troupe::entities
+
+namespace troupe::calls {
+
+inline void read_reply(const outcome& result, migration_progress& to) {
+  to = entities::decode_progress(result.bytes);
 }
 
-} // namespace troupe::entities
+template <class State>
+void read_reply(const outcome& result, scan_page<State>& to) {
+  auto page = entities::decode_page(result.bytes);
+  for (auto& [key, state] : page.entries) {
+    to.entries.push_back({std::move(key), {}});
+    decode(state, to.entries.back().second);
+  }
+  to.next = std::move(page.next);
+}
+
+} // namespace troupe::calls

@@ -3,8 +3,9 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/runtime/call/task.hpp>
 #include <troupe/runtime/entity/access.hpp>
-#include <troupe/runtime/entity/task.hpp>
+#include <troupe/runtime/entity/codec.hpp>
 
 namespace troupe {
 
@@ -41,7 +42,10 @@ protected:
 };
 
 /// The first parameter of any other procedure.
-class context : public read_context {
+///
+/// It can also `ask` and `tell` partition actors. A procedure that is repeated
+/// does so again.
+class context : public read_context, public calls::ask_access<context> {
 public:
   using read_context::read_context;
 
@@ -54,6 +58,10 @@ public:
   auto erase(std::string_view key) const {
     return entities::typed_api<E>::erase(*port_, key);
   }
+
+private:
+  friend ask_access;
+  calls::ask_origin asks() { return {*port_}; }
 };
 
 } // namespace troupe

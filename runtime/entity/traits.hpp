@@ -6,14 +6,11 @@
 #include <utility>
 
 #include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/runtime/call/declaration.hpp>
 #include <troupe/runtime/entity/context.hpp>
 #include <troupe/runtime/entity/indexes.hpp>
 
 namespace troupe {
-
-/// The protobuf types that an entity accepts.
-template <class... Ms>
-struct messages {};
 
 /// The effect functions of an entity. Each has the form
 /// `Result f(const troupe::attempt&, const Request&)`; `Result` may be void.

@@ -36,6 +36,8 @@ void fail_procedure(procedure_port& port);
 /// Translates between the entity class `E` and the untyped runtime.
 template <class E>
 struct typed_api {
+  static_assert(calls::entity_class<E>,
+                "this is no entity class: a typed region takes ask, not call");
   using state_type = typename E::state_type;
   using base = entity<E, state_type>;
 
@@ -65,6 +67,17 @@ struct typed_api {
     check_public<E, M>();
     return call_any(port, key, message);
   }
+
+  /// The call of a partition actor.
+  template <class M>
+  static call actor_call(void* actor, std::string_view key, const M& message) {
+    check_public<E, M>();
+    auto request = make_call(key, message);
+    request.actor = actor;
+    return request;
+  }
+  template <class M>
+  using reply_to = typename result_of<E, M>::value;
 
   template <class M>
   static auto call_reader(call_port& port, std::string_view key,

@@ -21,7 +21,7 @@ static names voters(const std::vector<node_row>& nodes, bool are_running) {
   return out;
 }
 
-problems check_quorum(cluster_view& view) {
+problems check_quorum(status_source& view) {
   auto now = view.health();
   if (!now.has_map)
     return {make<not_member>(now.full_reason(),
@@ -79,7 +79,7 @@ static bool needs_check(const region_row& row) {
          || !row.settings.roles.empty();
 }
 
-problems check_cluster(cluster_view& view) {
+problems check_cluster(status_source& view) {
   problems found;
   auto now = view.health();
   if (!now.has_map)
@@ -114,7 +114,7 @@ problems check_cluster(cluster_view& view) {
   return found;
 }
 
-std::optional<problem> explain_unavailable(cluster_view& view,
+std::optional<problem> explain_unavailable(status_source& view,
                                            const std::string& region,
                                            partition_id partition,
                                            bool is_durable) {
@@ -139,7 +139,7 @@ std::optional<problem> explain_unavailable(cluster_view& view,
 }
 
 // Otherwise a region with one host needs only one replica.
-void check_recovery(cluster_view& view, std::size_t expected_nodes,
+void check_recovery(status_source& view, std::size_t expected_nodes,
                     problems& found) {
   if (view.nodes().size() >= expected_nodes) // also those that have left again
     return;

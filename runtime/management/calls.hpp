@@ -88,6 +88,9 @@ struct region_schema {
   TROUPE_FIELD(std::vector<method_view>, messages){};
   TROUPE_FIELD(std::vector<named<type_definition>>, types){};
   TROUPE_FIELD(std::vector<index_view>, indexes, .if_default = omit){};
+  // Of partition actors.
+  TROUPE_FIELD(bool, typed, .if_default = omit){};
+  TROUPE_FIELD(bool, singleton, .if_default = omit){};
 };
 
 } // namespace troupe::management

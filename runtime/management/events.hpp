@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+
 #include <troupe/runtime/management/fields.hpp>
 
 /// The lines of the event stream.
@@ -22,6 +24,7 @@ struct event_row {
   TROUPE_FIELD(std::optional<double>, move_ms, .if_default = omit){};
   TROUPE_FIELD(std::string, detail, .if_default = omit){};
   TROUPE_FIELD(std::string, message_type, .if_default = omit){};
+  TROUPE_FIELD(std::string, history, .if_default = omit){};
   // Of a gap.
   TROUPE_FIELD(std::uint64_t, first, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, last, .if_default = omit){};
@@ -41,19 +44,24 @@ enum class event_sequence { cluster, local };
 struct event_gap {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
-  bool anew = false; // the numbers began at 1 again, so the count is unknown
 
   event_row row() const {
-    if (anew)
-      return {.seq = last,
-              .kind = "gap",
-              .cause = "the node was started again, and counts from 1"};
     return {.seq = last,
             .kind = "gap",
             .first = first,
             .last = last,
             .lost = last - first + 1};
   }
+};
+
+/// The end of a sequence, as one node knows it.
+struct event_position {
+  /// Numbers are comparable only within one history: a cluster, or for local
+  /// events one run of a node. Empty: the node has no cluster yet.
+  std::string history;
+  std::uint64_t last = 0;
+  /// The node has all events from before this time of its `boot_now`.
+  std::chrono::nanoseconds complete_until = std::chrono::nanoseconds::max();
 };
 
 struct event_page {

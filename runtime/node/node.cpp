@@ -11,7 +11,11 @@
 namespace troupe {
 
 node::node(node_options options)
-    : impl_(std::make_unique<impl>(std::move(options))) {
+    : impl_(std::make_unique<impl>(nullptr, std::move(options))) {
+}
+
+node::node(caf::actor_system& system, node_options options)
+    : impl_(std::make_unique<impl>(&system, std::move(options))) {
 }
 
 node::~node() {
@@ -77,6 +81,22 @@ std::string node::http_url() const {
 
 std::string node::name() const {
   return impl_->node_.identity.name;
+}
+
+cluster_view node::view() const {
+  return impl_->node_.actors->plane().views().current();
+}
+
+void node::observe(const caf::actor& who) {
+  impl_->node_.actors->plane().views().add_observer(who);
+}
+
+void node::observe(std::function<void(const cluster_view&, const event&)> f) {
+  impl_->observe(std::move(f));
+}
+
+calls::ask_origin node::asks() {
+  return {impl_->node_.actors->asks()};
 }
 
 void node::subscribe(const caf::actor& who) {

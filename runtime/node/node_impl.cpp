@@ -3,32 +3,28 @@
 #include <filesystem>
 #include <future>
 
+#include <caf/scoped_actor.hpp>
+
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/region_settings.hpp>
 
 namespace troupe {
 
-node::impl::impl(node_options options) : node_(std::move(options)) {
+node::impl::impl(caf::actor_system* borrowed, node_options options)
+    : node_(std::move(options)) {
   tidy(node_.options);
-  use_run_queue(node_.caf_config);
-  node_.caf_config.add_error_category(
-      error_category,
-      [](std::uint8_t code, caf::atom_value, const caf::message& context) {
-        std::string out{to_string(static_cast<errc>(code))};
-        if (context.size() == 1 && context.match_element<std::string>(0))
-          out += ": " + context.get_as<std::string>(0);
-        return out;
-      });
-  if (node_.options.configure_caf)
-    node_.options.configure_caf(node_.caf_config);
-  if (caf::get_or(node_.caf_config, "scheduler.max-threads", std::size_t{1})
-      == 0)
-    node_.caf_config.set("scheduler.max-threads",
-                         1); // as half of one processor
-  node_.system = std::make_unique<caf::actor_system>(node_.caf_config);
+  node_.identity.name = node_.options.name;
+  if (!borrowed) {
+    node_.caf_config.load<module>();
+    add_error_category(node_.caf_config); // also if the module is replaced
+    if (node_.options.configure_caf)
+      node_.options.configure_caf(node_.caf_config);
+    node_.own_system = std::make_unique<caf::actor_system>(node_.caf_config);
+  }
+  node_.system = borrowed ? borrowed : node_.own_system.get();
   node_.actors.emplace(*node_.system, observer_);
 }
 
@@ -51,14 +47,47 @@ node::impl::~impl() {
   node_.events.let_go();
   if (node_.links)
     node_.links->join();
+  end_function_observers();
   // What the system does first, too; but they could not reach it by then.
-  if (node_.system->await_actors_before_shutdown())
+  if (node_.own_system && node_.system->await_actors_before_shutdown())
     shutdown_.await_actors();
+  node_.actors->plane().await_partitions();
+  node_.actors->plane().lifetime()->close();
   node_.activity.reset(); // its thread reads the plane
   pools_.clear();
-  node_.system.reset();
-  node_.arrivals.clear(); // the last context of actors that ran there
+  node_.own_system.reset();
+  node_.arrivals.clear();
   node_.actors.reset();
+}
+
+void node::impl::observe(
+    std::function<void(const cluster_view&, const event&)> f) {
+  auto actor = node_.system->spawn([f = std::move(f)]() -> caf::behavior {
+    return {[f](const cluster_view& now, const event& cause) {
+      try {
+        f(now, cause);
+      } catch (...) {
+        logger().error("the function of an observer has failed: {}",
+                       text_of(error_of(std::current_exception())));
+      }
+    }};
+  });
+  node_.actors->plane().views().add_observer(actor);
+  std::lock_guard guard{regions_mutex_};
+  function_observers_.push_back(std::move(actor));
+}
+
+// They handle what they have got, and are never called after the node's end.
+void node::impl::end_function_observers() {
+  std::unique_lock guard{regions_mutex_};
+  auto observers = std::exchange(function_observers_, {});
+  guard.unlock();
+  if (observers.empty())
+    return;
+  caf::scoped_actor self{*node_.system};
+  for (auto& one : observers)
+    self->send_exit(one, caf::exit_reason::user_shutdown);
+  self->wait_for(observers);
 }
 
 node::end node::impl::wait() {

@@ -14,7 +14,8 @@ namespace troupe {
 /// Assembles a node's parts, starts and stops them, and registers its regions.
 class node::impl {
 public:
-  explicit impl(node_options options);
+  /// Without a `borrowed` system, it makes its own.
+  impl(caf::actor_system* borrowed, node_options options);
   ~impl();
 
   bool is_forked() const { return ::getpid() != process_; }
@@ -27,12 +28,14 @@ public:
               partition_factory make);
   void refuse_region(const std::string& name, const failure& why);
   bool hosts(const std::string& region) const;
+  void observe(std::function<void(const cluster_view&, const event&)> f);
 
   node_parts node_;
   option_reloader reloader_{node_};
   graceful_shutdown shutdown_{node_};
 
 private:
+  void end_function_observers();
   failure check_region(const hosted_region& region) const;
   failure check_regions() const;
   failure open_data();
@@ -60,11 +63,12 @@ private:
       "troupe_durable_bytes_total",
       "Bytes written for durable partitions, including replicas.");
 
-  mutable std::mutex regions_mutex_; // guards the next three
+  mutable std::mutex regions_mutex_; // guards the rest
   // Of regions whose handlers block.
   std::vector<std::unique_ptr<blocking_pool>> pools_;
   std::map<std::string, hosted_region> regions_; // as told before `start`
   std::map<std::string, failure> flaws_;         // of their options
+  std::vector<caf::actor> function_observers_;
 };
 
 } // namespace troupe

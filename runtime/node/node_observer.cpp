@@ -33,6 +33,19 @@ void node_observer::handler_failed(handler_failure what) {
     node_.happened(to_event(std::move(what), node_.view.time_ms()));
 }
 
+void node_observer::callback_failed(const std::string& why) {
+  if (failed_callbacks_.add("", "ask"))
+    logger().warn("{}: the callback of an ask failed: {}", node_.name(), why);
+}
+
+void node_observer::local_only_type(const std::string& region,
+                                    const std::string& type) {
+  logger().warn("{}: a message to region '{}' has a {}, which will be refused "
+                "once its key is on another node: send a protobuf message, or "
+                "register a struct with add_message_type",
+                node_.name(), for_people(region), type);
+}
+
 void node_observer::lost_message(dead_letter letter) {
   node_.happened(to_event(std::move(letter), node_.view.time_ms()));
 }

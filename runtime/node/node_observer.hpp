@@ -4,6 +4,7 @@
 #include <troupe/runtime/node/membership/drain_watch.hpp>
 #include <troupe/runtime/node/node_parts.hpp>
 #include <troupe/runtime/node/telemetry/handler_failures.hpp>
+#include <troupe/runtime/support/complaints.hpp>
 
 namespace troupe {
 
@@ -19,6 +20,9 @@ public:
   void feed_reported(const feed_report& news) override {
     node_.health.feeds.record(news);
   }
+  void callback_failed(const std::string& why) override;
+  void local_only_type(const std::string& region,
+                       const std::string& type) override;
   void plane_wakes() override;
 
   // -- coordinator_ports: on the coordinator's thread -------------------------
@@ -57,6 +61,7 @@ private:
   void warn_if_founder(const shard_map& map);
 
   node_parts& node_;
+  complaints failed_callbacks_;
   handler_failures failures_{node_.metrics};
   metrics::gauge& loading_ = node_.metrics.level(
       "troupe_standbys_loading",

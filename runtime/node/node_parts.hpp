@@ -62,7 +62,8 @@ struct node_parts {
   live_options live;
   std::optional<tracing::span_exporter> spans; // outlives all actors
   caf::actor_system_config caf_config;
-  std::unique_ptr<caf::actor_system> system;
+  std::unique_ptr<caf::actor_system> own_system; // null: the program has one
+  caf::actor_system* system = nullptr;
   std::optional<member> actors;
   coordinator::strategies strategies;
   std::deque<job_batch> arrivals; // of one read, by `link::loop_number`

@@ -48,6 +48,10 @@ failure node::impl::start() {
                 &impl::enter_cluster,    &impl::open_core,
                 &impl::wait_until_joined};
   auto why = check(node_.options);
+  if (!why && !node_.own_system && node_.options.configure_caf)
+    why = {errc::invalid_setting,
+           "configure_caf cannot change the program's own actor system",
+           "apply it to that system's configuration instead"};
   if (!why)
     why = reloader_.refuse_open_ports(node_.options);
   if (!why && !node_.options.log.empty())

@@ -33,6 +33,10 @@ node& program::node() {
   return impl_.node;
 }
 
+calls::ask_origin program::asks() {
+  return node().asks();
+}
+
 bool program::hosts(const std::string& region) {
   return node().hosts(region);
 }

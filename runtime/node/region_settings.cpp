@@ -65,6 +65,7 @@ failure read_region(const std::string& name, const region_options& from,
   to.make = std::move(make);
   to.on_exception = from.on_exception;
   to.standby = from.standby;
+  to.api = from.api;
   if (from.only && !flaw)
     to.only = from.only->number();
   return flaw;

@@ -79,6 +79,14 @@ void cluster::subscribe(std::size_t node, const caf::actor& who) {
   impl_->live(node).subscribe(who);
 }
 
+void cluster::observe(std::size_t node, const caf::actor& who) {
+  impl_->live(node).plane().views().add_observer(who);
+}
+
+cluster_view cluster::view(std::size_t node) const {
+  return impl_->live(node).plane().views().current();
+}
+
 std::size_t cluster::add_node(node_traits traits) {
   return impl_->add_node(std::move(traits));
 }

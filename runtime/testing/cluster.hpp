@@ -25,6 +25,8 @@ namespace troupe::testing {
 
 class region;
 class stream;
+template <class R>
+class typed_region;
 
 /// How a node differs from a plain one.
 struct node_traits {
@@ -56,6 +58,9 @@ struct cluster_options {
   /// Durable partitions call `on_save` behind each event, not behind kilobytes
   /// of them, so that starts go through `on_load` instead of `on_event`.
   bool saves_at_once = false;
+  /// Refuses an untyped message or response that could not cross the network,
+  /// even if it stays on its node. Typed regions always do.
+  bool checks_local_messages = false;
 };
 
 /// A message that reached nobody.
@@ -74,11 +79,13 @@ struct message_books {
   std::uint64_t under_way() const { return accepted - settled - unknown; }
 };
 
-/// Calls entities through one node of a simulated cluster.
+/// Calls entities and asks typed regions through one node of a simulated
+/// cluster.
 class node_caller : public entities::caller_access<node_caller> {
 public:
   explicit node_caller(entities::call_port& port) : port_(&port) {}
   entities::call_port& entity_port() { return *port_; }
+  calls::ask_origin asks() { return {*port_}; }
 
 private:
   entities::call_port* port_;
@@ -126,8 +133,13 @@ public:
   region spawn_region(const std::string& name, F f,
                       region_options options = {});
   template <class Actor, class... Ts>
-  region spawn_region(const std::string& name, region_options options = {},
-                      Ts... xs);
+  requires(!troupe::detail::typed_partition_class<Actor>) region
+      spawn_region(const std::string& name, region_options options = {},
+                   Ts... xs);
+  /// `ask`, `ask_all` and `tell` reach it as calls reach entities.
+  template <troupe::detail::typed_partition_class Actor, class... Ts>
+  typed_region<typename Actor::declaration>
+  spawn_region(region_options options = {}, Ts... xs);
 
   // -- entities ---------------------------------------------------------------
   //
@@ -180,6 +192,9 @@ public:
   caf::actor_system& system(std::size_t node);
   /// Sends every event of the node from now on to `who`, as a message.
   void subscribe(std::size_t node, const caf::actor& who);
+  /// As `node::observe` and `node::view`.
+  void observe(std::size_t node, const caf::actor& who);
+  cluster_view view(std::size_t node) const;
 
   /// RUNS until the cluster lets another node in. Returns its number.
   std::size_t add_node(node_traits traits = {});
@@ -257,6 +272,8 @@ private:
   friend class stream;
   friend host_access;
   friend caller_access;
+  friend ask_access;
+  calls::ask_origin asks() { return {entity_port()}; }
   entities::call_port& entity_port();
   region add_entity(const entities::entity_type& type,
                     const entity_options& options, entities::presence role);

@@ -16,35 +16,6 @@ entities::entity_runtime& entities_of(process& node) {
       node.actors(), entities::entity_runtime::threads::simulated);
 }
 
-/// Calls through the current process of one machine.
-class machine_port final : public entities::call_port {
-public:
-  machine_port(cluster::impl& all, std::size_t node) : all_(all), node_(node) {}
-
-  errc start(entities::call&& request) override {
-    return entities_of(all_.live(node_)).start(std::move(request));
-  }
-
-  void start_and_wait(entities::call&& request) override {
-    if (all_.running_)
-      throw std::logic_error{"get() would block a thread that runs actors and "
-                             "callbacks: use then() or co_await"};
-    // The completion must not run after a timeout of the test.
-    auto done = std::make_shared<entities::completion>(std::move(request.done));
-    request.done = [weak = std::weak_ptr{done}](auto& result) {
-      if (auto waiting = weak.lock())
-        std::exchange(*waiting, nullptr)(result);
-    };
-    start(std::move(request));
-    all_.run_until([&] { return !*done; }, 2 * entities::timeout_max,
-                   "the call did not finish");
-  }
-
-private:
-  cluster::impl& all_;
-  std::size_t node_;
-};
-
 void open_store(process& node, std::size_t memory) {
   if (node.disk().applier())
     return;
@@ -99,22 +70,6 @@ std::string describe_parked(entities::call_port& port,
 }
 
 } // namespace
-
-node_caller cluster::via(std::size_t node) {
-  auto& port = impl_->at(node).entity_port;
-  if (!port)
-    port = std::make_unique<machine_port>(*impl_, node);
-  return node_caller{*port};
-}
-
-entities::call_port& cluster::entity_port() {
-  if (auto* gate = impl_->gate())
-    return via(impl_->index_of(gate->core().config().self)).entity_port();
-  for (std::size_t node = 0; node < size(); ++node)
-    if (running(node) && !impl_->live(node).paused())
-      return via(node).entity_port();
-  throw std::logic_error{"no node is running"};
-}
 
 region cluster::add_entity(const entities::entity_type& type,
                            const entity_options& options,

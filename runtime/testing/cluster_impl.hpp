@@ -37,7 +37,7 @@ public:
     std::string ended; // why nothing runs
     bool left = false; // for good
     std::vector<event> local_events;
-    std::unique_ptr<entities::call_port> entity_port;
+    std::unique_ptr<calls::call_port> port;
     std::set<std::shared_ptr<answer::shared>> asked; // by its present process
   };
 
@@ -83,6 +83,7 @@ public:
   answer send_request(std::size_t node, const std::string& region,
                       caf::message what);
   message_books books(process& who);
+  calls::call_port& port_of(std::size_t node); // cluster_calls.cpp
 
   std::string picture() const;
 

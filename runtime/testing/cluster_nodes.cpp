@@ -132,9 +132,11 @@ void cluster::impl::start(std::size_t node) {
       what.first_peers.push_back(other->id);
   what.configure_caf = options_.configure_caf;
   what.saves_at_once = options_.saves_at_once;
+  what.checks_local_messages = options_.checks_local_messages;
   note(m.id.value << 8 | what.node.started.value);
   m.running =
       std::make_unique<process>(std::move(what), time_, net_, m.disk, *this);
+  m.running->actors().asks().wait_through(port_of(node));
   m.ended.clear();
   auto recovered = m.disk.recover();
   for (auto& prepare : preparations_)

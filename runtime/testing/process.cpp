@@ -45,20 +45,15 @@ process::process(config what, timeline& time, memory_network& net,
       links_(&net.open(*this)) {
   virtual_scheduler::use_in(caf_config_);
   caf_config_.set("logger.verbosity", caf::atom("quiet"));
-  caf_config_.add_error_category(
-      error_category,
-      [](std::uint8_t code, caf::atom_value, const caf::message& context) {
-        std::string out{to_string(static_cast<errc>(code))};
-        if (context.size() == 1 && context.match_element<std::string>(0))
-          out += ": " + context.get_as<std::string>(0);
-        return out;
-      });
+  add_error_category(caf_config_);
   if (what_.configure_caf)
     what_.configure_caf(caf_config_);
   disk_.attend([this](auto done) { return later(std::move(done)); });
   system_ = std::make_unique<caf::actor_system>(caf_config_);
   set_time(time_.now());
   member_.emplace(*system_, *this);
+  if (what_.checks_local_messages)
+    plane().check_all_messages();
   caf::actor_config cfg;
   sender_ = caf::make_actor<plain_sender, caf::actor>(
       system_->next_actor_id(), system_->node(), system_.get(), cfg);
@@ -70,6 +65,7 @@ process::~process() {
   sender_ = nullptr;
   // An actor that outlives its end (detached, blocking) is not waited for.
   system_->await_actors_before_shutdown(system_->registry().running() == 0);
+  plane().lifetime()->close();
   system_.reset();
   member_.reset();
 }
@@ -172,6 +168,10 @@ void process::plane_wakes() {
 void process::handler_failed(handler_failure what) {
   if (!what.ends)
     happened(to_event(std::move(what), wall_ms()));
+}
+
+void process::callback_failed(const std::string& why) {
+  handler_failed({{}, 0, {}, "the callback of an ask", why});
 }
 
 void process::lost_message(dead_letter letter) {

@@ -51,6 +51,7 @@ public:
     std::vector<node_id> first_peers;
     std::function<void(caf::actor_system_config&)> configure_caf;
     bool saves_at_once = false;
+    bool checks_local_messages = false;
   };
 
   process(config what, timeline& time, memory_network& net, memory_disk& disk,
@@ -102,6 +103,7 @@ public:
   // -- plane_listener ---------------------------------------------------------
   void lost_message(dead_letter letter) override;
   void handler_failed(handler_failure what) override;
+  void callback_failed(const std::string& why) override;
   void plane_wakes() override;
 
   // -- disk_port --------------------------------------------------------------

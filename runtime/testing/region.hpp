@@ -153,6 +153,30 @@ private:
   std::string name_;
 };
 
+/// A typed region of a simulated cluster.
+template <class R>
+class typed_region : public region {
+public:
+  explicit typed_region(region untyped) : region(std::move(untyped)) {}
+
+  /// The handle that the node's program would have, for actors in its system.
+  /// Another one after each start.
+  troupe::typed_region<R> on(std::size_t node) const {
+    return troupe::typed_region<R>{{name(), router(node)}};
+  }
+};
+
+template <troupe::detail::typed_partition_class Actor, class... Ts>
+typed_region<typename Actor::declaration>
+cluster::spawn_region(region_options options, Ts... xs) {
+  using declared = typename Actor::declaration;
+  return typed_region<declared>{
+      host(declared::name,
+           troupe::detail::declared_options<declared>(std::move(options)),
+           troupe::detail::make_typed_factory<Actor>(typename declared::api{},
+                                                     std::move(xs)...))};
+}
+
 template <troupe::detail::partition_function F>
 region cluster::spawn_region(const std::string& name, F f,
                              region_options options) {
@@ -161,8 +185,9 @@ region cluster::spawn_region(const std::string& name, F f,
 }
 
 template <class Actor, class... Ts>
-region cluster::spawn_region(const std::string& name, region_options options,
-                             Ts... xs) {
+requires(!troupe::detail::typed_partition_class<Actor>)
+    region cluster::spawn_region(const std::string& name,
+                                 region_options options, Ts... xs) {
   return host(
       name, std::move(options),
       troupe::detail::make_partition_class_factory<Actor>(std::move(xs)...));

@@ -7,10 +7,9 @@
 #include <thread>
 #include <unordered_map>
 
-#include <caf/scoped_actor.hpp>
-
 #include <troupe/cluster/entity/fields.hpp>
 
+#include "actor_load.hpp"
 #include "compare/entity_load.hpp"
 #include "envelope.pb.h"
 #include "three_nodes.hpp"
@@ -67,46 +66,6 @@ caf::behavior counter_partition(troupe::stateful_partition<counters>* self) {
   }};
 }
 
-struct requester {
-  void ask(caf::event_based_actor* self) {
-    self->request(router, 30s, std::to_string(random() % entity_keys), request)
-        .then(
-            [this, self, sent = steady_clock::now()](const Count&) {
-              times.done_since(sent);
-              if (!all.over())
-                ask(self);
-            },
-            [this](const caf::error&) { ++times.failed; });
-  }
-  caf::actor router;
-  const Envelope& request;
-  load& all;
-  recorder& times;
-  std::minstd_rand random;
-};
-
-// Each actor has 16 requests at most, because CAF searches them linearly.
-void measure_actors(troupe::node& node, load& all, const Envelope& request,
-                    std::size_t outstanding, load::result& to) {
-  caf::scoped_actor self{node.system()};
-  std::deque<requester> requesters;
-  std::vector<caf::actor> actors;
-  for (std::size_t first = 0; first < outstanding; first += 16) {
-    requesters.push_back({node.proxy_region("actors").router(), request, all,
-                          all.add_recorder(),
-                          std::minstd_rand(first * 7919 + 1)});
-    actors.push_back(
-        self->spawn([one = &requesters.back(),
-                     count = std::min<std::size_t>(16, outstanding)](
-                        caf::event_based_actor* actor) {
-          for (std::size_t i = 0; i < count; ++i)
-            one->ask(actor);
-        }));
-  }
-  all.measure(to, [] {});
-  self->wait_for(actors);
-}
-
 void report(troupe::node& node, const arguments& args,
             std::size_t outstanding) {
   Envelope request;
@@ -117,7 +76,9 @@ void report(troupe::node& node, const arguments& args,
       load all{300ms, load::seconds{args.number("seconds", 1)}};
       load::result result;
       if (kind == 0) {
-        measure_actors(node, all, request, outstanding, result);
+        measure_requests<Count>(node.system(),
+                                node.proxy_region("actors").router(), request,
+                                outstanding, all, result);
       } else {
         auto calls = entity_load<counter>(node, all, request, outstanding);
         all.measure(result, [] {});

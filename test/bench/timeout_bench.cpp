@@ -17,7 +17,7 @@
 #include <caf/all.hpp>
 
 #include <troupe/actors/scheduling/actor_timers.hpp>
-#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 
 namespace {
 
@@ -61,7 +61,7 @@ caf::behavior ask(caf::stateful_actor<asker_state>* self, caf::actor to,
 double row(bool ours, int open, seconds span) {
   caf::actor_system_config config;
   if (ours)
-    troupe::use_run_queue(config);
+    config.load<troupe::module>();
   else
     config.set("scheduler.policy", caf::atom("sharing"));
   caf::actor_system sys{config};

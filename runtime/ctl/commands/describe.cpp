@@ -39,6 +39,11 @@ std::string show_schema(const json& schema, bool colours) {
   if (text_of(schema, "kind") == "entities")
     out += printable(": entities with the state " + text_of(schema, "state"))
            + "\n\n" + show_methods(schema, colours);
+  else if (schema.value("typed", false))
+    out += (schema.value("singleton", false)
+                ? ": a singleton, which takes no key\n\n"
+                : ": typed partition actors\n\n")
+           + show_methods(schema, colours);
   else
     out += ": partition actors, which do not declare their messages.\n"
            "The node's program has these types:\n";

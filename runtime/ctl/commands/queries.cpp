@@ -27,6 +27,7 @@ void add_query(CLI::App& app, session& with, const char* name, const char* what,
 
 struct event_options {
   std::optional<std::uint64_t> since;
+  std::string history; // of `since`
   std::optional<std::uint64_t> last;
   bool all = false;
   std::string region;
@@ -34,6 +35,12 @@ struct event_options {
   bool local = false;
   std::uint64_t count = 0; // zero: no limit
   double seconds = 0;      // the same
+};
+
+/// The last event that was read.
+struct event_cursor {
+  std::uint64_t seq = 0;
+  std::string history; // empty: it is unknown
 };
 
 /// Gaps belong to every region, and are of every kind.
@@ -70,7 +77,7 @@ void check_region(session& with, const std::string& name) {
 /// `failure` (deadline) when it is `end`.
 template <class Each>
 std::optional<no_answer>
-read_events(session& with, const event_options& options, std::uint64_t& since,
+read_events(session& with, const event_options& options, event_cursor& since,
             bool follow, client::clock::time_point end, Each each) {
   auto check_time = [&] {
     if (client::clock::now() >= end)
@@ -78,17 +85,31 @@ read_events(session& with, const event_options& options, std::uint64_t& since,
                     "omit --for to watch indefinitely"};
   };
   check_time();
-  auto target = "/v1/events?since=" + std::to_string(since)
-                + (follow ? "" : "&follow=false")
-                + (options.local ? "&local=true" : "");
   auto take = [&](std::string_view line) {
     auto event = with.parse(line);
-    since = number_of(event, "seq");
+    since.seq = number_of(event, "seq");
+    if (auto history = text_of(event, "history"); !history.empty())
+      since.history = std::move(history);
     return !wanted(event, options) || each(line, event);
   };
+  auto read = [&](const std::string& history) {
+    auto target =
+        "/v1/events?since=" + std::to_string(since.seq)
+        + (history.empty() ? "" : "&history=" + http::percent_encode(history))
+        + (follow ? "" : "&follow=false")
+        + (options.local ? "&local=true" : "");
+    return with.node().follow(target, with.request_timeout(), end, take,
+                              !options.local);
+  };
   try {
-    auto broken = with.node().follow(target, with.request_timeout(), end, take,
-                                     !options.local);
+    std::optional<no_answer> broken;
+    try {
+      broken = read(since.history);
+    } catch (const failure& why) {
+      if (why.json.find("unknown_parameter") == std::string::npos)
+        throw;
+      broken = read(""); // the node runs version 0.2 or older
+    }
     if (broken)
       check_time();
     return broken;
@@ -124,7 +145,7 @@ void show_events(session& with, const event_options& options, bool follow) {
       with.write(show_event(event));
     return ++shown != options.count;
   };
-  auto since = options.since.value_or(0);
+  event_cursor since{options.since.value_or(0), options.history};
   if (options.last) {
     std::deque<std::string> lines;
     auto broken = read_events(with, options, since, false, end,
@@ -175,6 +196,9 @@ void add_events(CLI::App& app, session& with, const char* name, bool follow,
   auto* since = x->add_option("--since", options->since,
                               "Start after this sequence number")
                     ->check(not_negative);
+  x->add_option("--history", options->history,
+                "The history that the event of --since named")
+      ->needs(since);
   auto* last =
       x->add_option("--last", options->last,
                     follow ? "Start with the last N events (default: 10)"

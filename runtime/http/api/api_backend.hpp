@@ -10,9 +10,9 @@
 #include <troupe/runtime/http/access/access.hpp>
 #include <troupe/runtime/http/api/client_backend.hpp>
 #include <troupe/runtime/management/calls.hpp>
-#include <troupe/runtime/management/cluster_view.hpp>
 #include <troupe/runtime/management/events.hpp>
 #include <troupe/runtime/management/health.hpp>
+#include <troupe/runtime/management/status_source.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::http {
@@ -67,6 +67,8 @@ public:
                               const std::string& /*type*/) {
     return true;
   }
+  /// Whether this node knows the region as a typed region without keys.
+  virtual bool is_singleton(const std::string& /*region*/) { return false; }
   /// The server has no further request at hand. Calls may wait for this.
   virtual void flush() {}
   /// The server stops. Refuses the messages whose owner cannot start before
@@ -112,7 +114,7 @@ class api_backend {
 public:
   virtual ~api_backend() = default;
 
-  virtual cluster_view& view() = 0;
+  virtual status_source& view() = 0;
   virtual message_backend& messages() = 0;
   virtual command_backend& commands() = 0;
   /// Null: the node serves no clients, schemas or watches.
@@ -147,6 +149,8 @@ public:
   /// of this and the next two.)
   virtual event_page events(event_sequence sequence, std::uint64_t since,
                             std::size_t count_max) = 0;
+
+  virtual event_position last_event(event_sequence sequence) = 0;
 
   /// Calls `wake` after each change of the sequence, from any thread, until the
   /// handle is destroyed. It is not called any more once that returned, takes

@@ -55,15 +55,6 @@ event_page event_ring::after(std::uint64_t since, std::size_t count_max) const {
   return page;
 }
 
-event_page event_ring::after_start(std::uint64_t since,
-                                   std::size_t count_max) const {
-  if (since <= last())
-    return after(since, count_max);
-  auto page = after(0, count_max);
-  page.gap = event_gap{1, page.gap ? page.gap->last : 0, true};
-  return page;
-}
-
 std::shared_ptr<void> event_ring::on_change(std::function<void()> wake) {
   auto x = std::make_shared<waker>();
   x->wake = std::move(wake);

@@ -29,11 +29,6 @@ public:
 
   event_page after(std::uint64_t since, std::size_t count_max) const;
 
-  /// The same for a sequence that begins anew with each start of its node: a
-  /// number that is not reached yet is from before that, and all events follow
-  /// it. One that is reached again looks like any other.
-  event_page after_start(std::uint64_t since, std::size_t count_max) const;
-
   /// As `api_backend::on_events`.
   std::shared_ptr<void> on_change(std::function<void()> wake);
 

@@ -205,14 +205,19 @@ std::string operation_id(const std::string& region, const std::string& type,
   return id;
 }
 
-json call_operation(const std::string& region, const v1::Schema::Method& method,
-                    const std::string& id) {
+json call_operation(const std::string& region, const v1::Schema& schema,
+                    const v1::Schema::Method& method, const std::string& id) {
+  bool has_entities = !schema.state_type().empty();
   auto out = operation(
-      id, "Calls an entity of " + region + " with " + method.type() + '.',
+      id,
+      (has_entities ? "Calls an entity of " : "Asks a partition actor of ")
+          + region + " with " + method.type() + '.',
       region, role::send, 200);
-  out["parameters"] = json::array(
-      {parameter("key", "query", true), parameter("timeout_ms", "query", false),
-       parameter("Idempotency-Key", "header", false)});
+  if (!schema.singleton())
+    out["parameters"].push_back(parameter("key", "query", true));
+  out["parameters"].push_back(parameter("timeout_ms", "query", false));
+  if (has_entities)
+    out["parameters"].push_back(parameter("Idempotency-Key", "header", false));
   out["requestBody"] = {
       {"required", true},
       {"content", json_content(schema_reference(method.type()))}};
@@ -268,7 +273,7 @@ json openapi_document(api_backend& backend, const caller& who) {
     for (auto& method : schema.methods())
       paths["/v1/regions/" + percent_encode(row.region) + "/call/"
             + method.type()]["post"] =
-          call_operation(row.region, method,
+          call_operation(row.region, schema, method,
                          operation_id(row.region, method.type(), ids));
   }
   json out{

@@ -170,6 +170,8 @@ result<target> parse_target(const api_call& call, const std::string& region) {
                            + std::to_string(call.limits.key_bytes_max)};
     return target(key->second);
   }
+  if (partition == none && call.backend.messages().is_singleton(region))
+    return target(partition_id{0});
   if (partition == none)
     return api_error{api_errc::missing_target,
                      "neither a key nor a partition is given"};

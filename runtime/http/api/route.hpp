@@ -29,7 +29,8 @@ struct api_answer {
 struct event_stream {
   event_sequence sequence = event_sequence::cluster;
   std::uint64_t since = 0;
-  bool follow = true; // false: ends after what is there
+  bool follow = true;    // false: ends after what is there
+  std::string history{}; // of `since`; empty: the reader has not named it
 };
 
 /// An answer with the states of one entity, as server-sent events.
@@ -72,7 +73,7 @@ struct api_call {
   std::map<std::string, std::string> query;
   std::string body;
 
-  cluster_view& view() const { return backend.view(); }
+  status_source& view() const { return backend.view(); }
   std::string_view param(const char* name, std::string_view otherwise) const {
     auto found = query.find(name);
     return found == query.end() ? otherwise : found->second;

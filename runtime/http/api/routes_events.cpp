@@ -7,6 +7,10 @@ namespace {
 result<event_stream> get_events(api_call& call) {
   event_stream out;
   for (auto& [name, text] : call.query) {
+    if (name == "history") {
+      out.history = text;
+      continue;
+    }
     if (name == "since") {
       auto since = parse_number(name, text);
       if (!since)
@@ -29,8 +33,8 @@ result<event_stream> get_events(api_call& call) {
 
 std::vector<route> event_routes() {
   return {
-      route("GET /v1/events?since&follow&local", role::read, "streamEvents",
-            get_events,
+      route("GET /v1/events?since&history&follow&local", role::read,
+            "streamEvents", get_events,
             "Streams retained events and then new events, one JSON object per "
             "line.")
           .returns({"application/x-ndjson"}),

@@ -87,6 +87,11 @@ pending post_region(api_call& call, callback<region_reply> done) {
         "wants, spill, copies_min or grows_to"};
   if (auto refusal = refusal_of(call, needed_for(*change)))
     return *refusal;
+  if (change->partitions > 1
+      && call.backend.messages().is_singleton(call.args[0]))
+    return api_error{to_api(errc::conflict),
+                     "region '" + call.args[0] + "' is a singleton",
+                     "it must keep its one partition"};
   auto configure = command_of(*change);
   if (!configure)
     return configure.error();

@@ -77,7 +77,7 @@ bool is_own_type(std::string_view type) {
 failure read_schema(client_backend& node, const std::string& region,
                     v1::Schema& out) {
   auto why = node.schema(region, out);
-  if (!why && out.state_type().empty())
+  if (!why && out.state_type().empty() && !out.declared())
     for (auto& type : program_types())
       out.add_methods()->set_type(type);
   return why;
@@ -142,6 +142,8 @@ management::region_schema view_of(const std::string& region,
   auto& state = schema.state_type();
   management::region_schema out{
       region, state.empty() ? "partition_actors" : "entities", state};
+  out.typed = state.empty() && schema.declared();
+  out.singleton = schema.singleton();
   for (auto& x : schema.methods())
     out.messages.push_back(
         {x.type(), x.reply_type(), x.read_only(), x.procedure()});

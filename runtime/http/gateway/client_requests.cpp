@@ -304,7 +304,14 @@ failure client_requests::invoke(const v1::Request& request,
     call.done({errc::none, "troupe.v1.Schema", schema.SerializeAsString()});
     return {};
   }
-  if (asked.type() == protocol::scan_type) {
+  v1::AskAll all;
+  if (asked.type() == protocol::ask_all_type) {
+    if (!all.ParseFromString(asked.payload()) || is_own_type(all.type()))
+      return {errc::malformed_message, "the payload is no valid AskAll", {}};
+    call.to = calls::receiver::all_partitions;
+    call.type = all.type();
+    call.payload = all.payload();
+  } else if (asked.type() == protocol::scan_type) {
     if (auto why = make_scan(call))
       return why;
   } else if (asked.type() == entities::find_type) {

@@ -93,13 +93,27 @@ failure client_service::describe(const std::string& region, v1::Region& out) {
   return {};
 }
 
+static void write_schema(const calls::region_api& api, v1::Schema& out) {
+  out.set_declared(true);
+  out.set_singleton(api.is_singleton);
+  for (auto& one : api.methods) {
+    auto& method = *out.add_methods();
+    method.set_type(std::string{one.request_type});
+    method.set_reply_type(std::string{one.reply_type});
+  }
+}
+
 failure client_service::schema(const std::string& region, v1::Schema& out) {
   auto* type = messages_.entity_type_of(region);
   if (!type) {
     auto known = node_.map.find(region);
-    return known && !known->settings.entities ? failure{}
-                                              : explain_unserved(region);
+    if (!known || known->settings.entities)
+      return explain_unserved(region);
+    if (auto* plane = view_.plane().find(region); plane && plane->api)
+      write_schema(*plane->api, out);
+    return {};
   }
+  out.set_declared(true);
   out.set_state_type(std::string{type->state_type});
   for (auto& one : type->indexes) {
     auto& index = *out.add_indexes();
@@ -157,7 +171,8 @@ void client_service::invoke(const std::string& region, entities::call request,
   failure why;
   if (auto lost = messages_.refuse_if_cut_off(region))
     why = {errc::no_quorum, lost->detail, {}};
-  else if (auto* type = messages_.entity_type_of(region))
+  else if (auto* type = messages_.entity_type_of(region);
+           type && request.to == calls::receiver::entity)
     return void(
         node_.actors->entities()->start_external(*type, std::move(request)));
   else
@@ -196,6 +211,18 @@ static void complete_ask(const traced_answer& answer, caf::actor_system& system,
   done({errc::none, type_name_of(*reply), reply->SerializePartialAsString()});
 }
 
+static entities::completion without_exceptions(entities::completion done) {
+  return [done = std::move(done)](const entities::outcome& all) {
+    if (all.parsed)
+      for (auto& one :
+           *static_cast<v1::Results*>(all.parsed)->mutable_results())
+        if (one.has_error()
+            && calls::code_of(one.error()) == errc::handler_failed)
+          one.mutable_error()->set_text(std::string{http::hidden_text});
+    done(all);
+  };
+}
+
 failure client_service::ask_actor(const std::string& region,
                                   entities::call& request,
                                   bool hides_exceptions) {
@@ -217,6 +244,15 @@ failure client_service::ask_actor(const std::string& region,
   std::unique_ptr<google::protobuf::Message> message{prototype->New()};
   if (!parse_protobuf(request.payload, *message))
     return {errc::malformed_message, "the payload is not a valid " + type, {}};
+  if (request.to == calls::receiver::all_partitions) {
+    request.region = plane->name;
+    request.type = prototype->GetDescriptor()->full_name();
+    request.key.clear();
+    if (hides_exceptions)
+      request.done = without_exceptions(std::move(request.done));
+    node_.actors->asks().start(std::move(request));
+    return {};
+  }
   messages_.ask(region, request.key, std::move(message), request.timeout,
                 std::move(request.trace),
                 [this, hides_exceptions, done = std::move(request.done)](

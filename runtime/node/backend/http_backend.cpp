@@ -124,10 +124,18 @@ void http_backend::judged(const http::judgement& what) {
 http::event_page http_backend::events(http::event_sequence sequence,
                                       std::uint64_t since,
                                       std::size_t count_max) {
-  auto& ring = node_.events.ring(sequence);
-  return sequence == http::event_sequence::local
-             ? ring.after_start(since, count_max)
-             : ring.after(since, count_max);
+  return node_.events.ring(sequence).after(since, count_max);
+}
+
+// A lease shows that the node has applied all entries from before its start.
+http::event_position http_backend::last_event(http::event_sequence sequence) {
+  if (sequence == http::event_sequence::local)
+    return {run_id_, node_.events.ring(sequence).last()};
+  auto cluster = own_.self.copy().cluster;
+  auto lease_end = own_.map.state().lease_end; // first, so that it is not newer
+  return {cluster == disk::uuid{} ? "" : disk::to_string(cluster),
+          node_.events.ring(sequence).last(),
+          lease_end - own_.options.settings.lease};
 }
 
 std::shared_ptr<void> http_backend::on_events(http::event_sequence sequence,

@@ -61,6 +61,7 @@ public:
                 std::function<void(http::activity_by_node)> done) override;
   http::event_page events(http::event_sequence sequence, std::uint64_t since,
                           std::size_t count_max) override;
+  http::event_position last_event(http::event_sequence sequence) override;
   std::shared_ptr<void> on_events(http::event_sequence sequence,
                                   std::function<void()> wake) override;
   void judged(const http::judgement& what) override;
@@ -77,6 +78,7 @@ public:
 private:
   const parts node_;
   const node_view::parts& own_ = node_.view.node;
+  const std::string run_id_ = disk::to_string(disk::random_uuid());
   message_service messages_{node_.view, node_.system};
   command_service commands_{node_.view};
   client_service clients_{node_.view, messages_, node_.system};

@@ -107,6 +107,17 @@ http::send_reply with_answer(http::send_reply out,
 
 } // namespace
 
+// A partition may have delegated a request to an actor that outlives the node.
+message_service::~message_service() {
+  for (auto& one : asks_.until(boot_time::max()))
+    one.sink().abandon();
+}
+
+bool message_service::is_singleton(const std::string& region) {
+  auto* plane = view_.plane().find(region);
+  return plane && plane->is_singleton();
+}
+
 errc message_service::accept(const std::string& region,
                              const http::target& target,
                              std::unique_ptr<google::protobuf::Message> message,

@@ -8,11 +8,12 @@ namespace troupe {
 
 /// Delivers the messages of HTTP callers and clients, and awaits the replies.
 ///
-/// Threads: any. Replies may arrive until the actor system has ended.
+/// Threads: any. Replies may arrive until it is destroyed.
 class message_service final : public http::message_backend {
 public:
   message_service(node_view& view, caf::actor_system& system)
       : view_(view), system_(system) {}
+  ~message_service();
 
   void ping(http::send_request request,
             http::callback<http::ping_reply> done) override;
@@ -24,6 +25,7 @@ public:
   bool entity_handles(const std::string& region,
                       const std::string& type) override;
   std::string entity_state_type(const std::string& region) override;
+  bool is_singleton(const std::string& region) override;
   void refuse_held(bool at_last) override;
 
   /// Each tick: fails the requests that have timed out.

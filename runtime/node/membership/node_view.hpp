@@ -2,7 +2,7 @@
 
 #include <troupe/actors/member/member.hpp>
 #include <troupe/runtime/http/api_error.hpp>
-#include <troupe/runtime/management/cluster_view.hpp>
+#include <troupe/runtime/management/status_source.hpp>
 #include <troupe/runtime/node/membership/cluster_entry.hpp>
 
 namespace troupe {
@@ -13,7 +13,7 @@ inline boot_time quorum_timeout(const cluster_settings& settings) {
 }
 
 /// Presents this node's copy of the map to health checks and to HTTP.
-class node_view final : public management::cluster_view {
+class node_view final : public management::status_source {
 public:
   /// The node fills these in while it starts.
   struct parts {

@@ -7,7 +7,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/actors/scheduling/actor_timers.hpp>
-#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 
 using namespace troupe;
 using namespace std::chrono_literals;
@@ -20,7 +20,7 @@ struct timed_system {
   std::unique_ptr<caf::actor_system> sys;
 
   timed_system() {
-    use_run_queue(config);
+    config.load<troupe::module>();
     sys = std::make_unique<caf::actor_system>(config);
     REQUIRE(actor_timers::of(*sys));
   }

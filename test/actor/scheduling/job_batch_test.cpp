@@ -9,7 +9,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/actors/scheduling/job_batch.hpp>
-#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 
 using namespace troupe;
 
@@ -41,7 +41,7 @@ TEST_CASE("job batch: actors run once it is flushed", "[actor][scheduling]") {
   caf::actor_system_config config;
   bool ours = GENERATE(true, false);
   if (ours)
-    use_run_queue(config);
+    config.load<troupe::module>();
   else
     config.set("scheduler.policy", caf::atom("sharing"));
   caf::actor_system sys{config};
@@ -75,7 +75,7 @@ TEST_CASE("job batch: whoever takes it runs the actors, unless one keeps it: "
           "then workers run the others",
           "[actor][scheduling]") {
   caf::actor_system_config config;
-  use_run_queue(config);
+  config.load<troupe::module>();
   caf::actor_system sys{config};
   std::counting_semaphore<> begun{0}, go{0}, got{0};
   std::atomic<int> here{0};
@@ -137,7 +137,7 @@ TEST_CASE("job batch: whoever takes it runs the actors, unless one keeps it: "
 TEST_CASE("job batch: the oftener it took too long, the more workers do",
           "[actor][scheduling]") {
   caf::actor_system_config config;
-  use_run_queue(config);
+  config.load<troupe::module>();
   caf::actor_system sys{config};
   std::counting_semaphore<> got{0};
   auto one = counter(sys, got);
@@ -177,7 +177,7 @@ TEST_CASE("job batch: the oftener it took too long, the more workers do",
 TEST_CASE("job batch: too many for one thread go to the workers",
           "[actor][scheduling]") {
   caf::actor_system_config config;
-  use_run_queue(config);
+  config.load<troupe::module>();
   caf::actor_system sys{config};
   std::counting_semaphore<> got{0};
   std::vector<caf::actor> actors;
@@ -222,7 +222,7 @@ TEST_CASE("job batch: with CAF's scheduler for tests too",
 TEST_CASE("job batch: what its actors send is handled, also while they go on",
           "[actor][scheduling]") {
   caf::actor_system_config config;
-  use_run_queue(config);
+  config.load<troupe::module>();
   caf::actor_system sys{config};
   std::counting_semaphore<> got{0}, sent{0}, go{0};
   std::vector others{counter(sys, got), counter(sys, got), counter(sys, got)};

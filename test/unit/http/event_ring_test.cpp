@@ -51,25 +51,6 @@ TEST_CASE("event ring: what was dropped or jumped over is a gap",
   CHECK(page.events.front().seq == 9);
 }
 
-TEST_CASE("event ring: a number from before the last start is a gap before all",
-          "[unit][http]") {
-  event_ring ring(3);
-  auto page = ring.after_start(7, 10);
-  REQUIRE(page.gap);
-  CHECK(page.gap->anew);
-  CHECK(page.gap->last == 0); // where to go on
-  CHECK(page.events.empty());
-  ring.append(numbered(1));
-  CHECK_FALSE(ring.after_start(0, 10).gap);
-  CHECK_FALSE(ring.after_start(1, 10).gap);
-  CHECK(ring.after_start(7, 10).events.size() == 1);
-  for (std::uint64_t i = 2; i <= 5; ++i)
-    ring.append(numbered(i));
-  page = ring.after_start(7, 10);
-  CHECK(page.gap->last == 2);
-  CHECK(page.events.size() == 3);
-}
-
 TEST_CASE("event ring: a number that does not grow is ignored",
           "[unit][http]") {
   event_ring ring(3);

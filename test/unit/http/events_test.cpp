@@ -102,6 +102,58 @@ TEST_CASE("http: a follower that sends no more gets the events that there are",
   CHECK(std::ranges::count(client.read().body, '\n') == 50);
 }
 
+TEST_CASE("http: a position of another history gives a gap and all events",
+          "[unit][http]") {
+  server_fixture f;
+  f.backend.set_history("new", {});
+  for (std::uint64_t i = 1; i <= 5; ++i)
+    f.backend.cluster_events.append(moved(i));
+  auto reply = f.get("/v1/events?since=3&history=new&follow=0");
+  CHECK(std::ranges::count(reply.body, '\n') == 2);
+
+  raw_client client(f.port);
+  client.send("GET /v1/events?since=3&history=old HTTP/1.1\r\nHost: a\r\n\r\n");
+  CHECK(client.read_head().status == 200);
+  auto gap = line(client);
+  CHECK(gap.at("event") == "gap");
+  CHECK(gap.at("seq") == 0);
+  CHECK(gap.at("history") == "new");
+  CHECK_THAT(gap.at("cause").get<std::string>(),
+             troupe::test::has_text("another cluster"));
+  for (std::uint64_t i = 1; i <= 5; ++i) {
+    auto next = line(client);
+    CHECK(next.at("seq") == i);
+    CHECK(next.at("history") == "new");
+  }
+}
+
+TEST_CASE(
+    "http: a number beyond the end is a gap only if the node is not behind",
+    "[unit][http]") {
+  server_fixture f;
+  f.backend.set_history("one", {});
+  f.backend.cluster_events.append(moved(1));
+  raw_client client(f.port);
+  auto follow = GENERATE(as<std::string>{}, "0", "1");
+  client.send("GET /v1/events?since=3&follow=" + follow
+              + " HTTP/1.1\r\nHost: a\r\n\r\n");
+  CHECK(client.read_head().status == 200);
+  SECTION("the node catches up") {
+    for (std::uint64_t i = 2; i <= 4; ++i)
+      f.backend.cluster_events.append(moved(i));
+    if (follow == "1")
+      CHECK(line(client).at("seq") == 4);
+    else // the list may have ended at event 3
+      CHECK(client.read_line().find("gap") == std::string::npos);
+  }
+  SECTION("the node learns that it has all events") {
+    f.backend.set_history("one", std::chrono::nanoseconds::max());
+    f.backend.cluster_events.append(moved(2));
+    CHECK(line(client).at("event") == "gap");
+    CHECK(line(client).at("seq") == 1);
+  }
+}
+
 TEST_CASE("http: the local sequence is another one", "[unit][http]") {
   server_fixture f;
   f.backend.cluster_events.append(moved(1));

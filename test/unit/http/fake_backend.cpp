@@ -396,9 +396,22 @@ std::vector<judgement> fake_backend::judgements() {
 
 event_page fake_backend::events(event_sequence sequence, std::uint64_t since,
                                 std::size_t count_max) {
-  return sequence == event_sequence::local
-             ? local_events.after_start(since, count_max)
-             : cluster_events.after(since, count_max);
+  return (sequence == event_sequence::local ? local_events : cluster_events)
+      .after(since, count_max);
+}
+
+event_position fake_backend::last_event(event_sequence sequence) {
+  if (sequence == event_sequence::local)
+    return {{}, local_events.last()};
+  std::lock_guard guard(mutex_);
+  return {history_, cluster_events.last(), complete_until_};
+}
+
+void fake_backend::set_history(std::string name,
+                               std::chrono::nanoseconds complete_until) {
+  std::lock_guard guard(mutex_);
+  history_ = std::move(name);
+  complete_until_ = complete_until;
 }
 
 std::shared_ptr<void> fake_backend::on_events(event_sequence sequence,

@@ -19,13 +19,13 @@ namespace troupe::http {
 /// What tests want otherwise they say in `on_send` and `fail`. Commands take
 /// effect at once, so that whoever waits for them sees them done.
 class fake_backend : public api_backend,
-                     public cluster_view,
+                     public status_source,
                      public message_backend,
                      public command_backend {
 public:
   fake_backend();
 
-  cluster_view& view() override { return *this; }
+  status_source& view() override { return *this; }
   message_backend& messages() override { return *this; }
   command_backend& commands() override { return *this; }
   std::uint64_t map_version() override { return health().has_map ? 100 : 0; }
@@ -70,6 +70,8 @@ public:
   result<options_reloaded> reload(const std::string& node) override;
   event_page events(event_sequence sequence, std::uint64_t since,
                     std::size_t count_max) override;
+  event_position last_event(event_sequence sequence) override;
+  void set_history(std::string name, std::chrono::nanoseconds complete_until);
   std::shared_ptr<void> on_events(event_sequence sequence,
                                   std::function<void()> wake) override;
   void judged(const judgement& what) override;
@@ -155,6 +157,8 @@ private:
 
   std::mutex mutex_;
   std::vector<judgement> judgements_;
+  std::string history_;
+  std::chrono::nanoseconds complete_until_{};
   std::optional<api_error> error_;
   http::node_health health_{true, true, ""};
   std::vector<node_row> nodes_;

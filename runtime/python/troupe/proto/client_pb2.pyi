@@ -7,6 +7,14 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class AskAll(_message.Message):
+    __slots__ = ["payload", "type"]
+    PAYLOAD_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    payload: bytes
+    type: str
+    def __init__(self, type: _Optional[str] = ..., payload: _Optional[bytes] = ...) -> None: ...
+
 class Batch(_message.Message):
     __slots__ = ["calls", "modulus", "oldest_call_ms", "partition", "takes_deferred"]
     CALLS_FIELD_NUMBER: _ClassVar[int]
@@ -219,7 +227,7 @@ class Scan(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class Schema(_message.Message):
-    __slots__ = ["files", "indexes", "methods", "state_type"]
+    __slots__ = ["declared", "files", "indexes", "methods", "singleton", "state_type"]
     class Index(_message.Message):
         __slots__ = ["fields", "name"]
         FIELDS_FIELD_NUMBER: _ClassVar[int]
@@ -238,15 +246,19 @@ class Schema(_message.Message):
         reply_type: str
         type: str
         def __init__(self, type: _Optional[str] = ..., reply_type: _Optional[str] = ..., read_only: bool = ..., procedure: bool = ...) -> None: ...
+    DECLARED_FIELD_NUMBER: _ClassVar[int]
     FILES_FIELD_NUMBER: _ClassVar[int]
     INDEXES_FIELD_NUMBER: _ClassVar[int]
     METHODS_FIELD_NUMBER: _ClassVar[int]
+    SINGLETON_FIELD_NUMBER: _ClassVar[int]
     STATE_TYPE_FIELD_NUMBER: _ClassVar[int]
+    declared: bool
     files: _containers.RepeatedScalarFieldContainer[bytes]
     indexes: _containers.RepeatedCompositeFieldContainer[Schema.Index]
     methods: _containers.RepeatedCompositeFieldContainer[Schema.Method]
+    singleton: bool
     state_type: str
-    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ...) -> None: ...
+    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ..., declared: bool = ..., singleton: bool = ...) -> None: ...
 
 class StaleWatches(_message.Message):
     __slots__ = ["requests"]

@@ -4,13 +4,16 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <vector>
 
 #include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 
-namespace troupe::entities {
+#include <troupe/cluster/call/call.hpp>
+
+namespace troupe {
 
 /// Runs tasks and replies one at a time, on an actor. Callbacks and procedures
 /// run here, so they hold no lock of the data plane.
@@ -23,6 +26,9 @@ public:
       std::function<void(std::uint64_t request, caf::type_erased_tuple& reply)>;
 
   event_loop(caf::actor_system& system, reply_handler on_reply);
+  ~event_loop();
+  event_loop(const event_loop&) = delete;
+  event_loop& operator=(const event_loop&) = delete;
 
   /// Each task runs exactly once. After `stop` it runs inside these functions.
   void post(task next);
@@ -41,17 +47,27 @@ public:
 private:
   class loop_actor;
   class scope;
+  /// Shared with the actor, which may outlive the loop.
+  struct shared_state {
+    std::recursive_mutex running; // keeps `stop` apart from the actor
+    bool is_destroyed = false;    // guarded by it
+  };
 
   void run_posted();
   void run_delayed(std::uint64_t id);
 
   reply_handler on_reply_;
-  std::recursive_mutex running_; // keeps `stop` apart from the actor
-  std::mutex mutex_;             // guards the rest
+  const std::shared_ptr<shared_state> shared_ =
+      std::make_shared<shared_state>();
+  std::mutex mutex_; // guards the rest
   caf::actor actor_;
   std::vector<task> posted_;
   std::map<std::uint64_t, task> delayed_;
   std::uint64_t last_delayed_ = 0;
 };
 
-} // namespace troupe::entities
+/// Starts the call, and blocks until its completion has run. Throws on a thread
+/// that runs actors or callbacks, where it could wait for itself.
+void wait_for_call(calls::call_port& port, calls::call&& request);
+
+} // namespace troupe

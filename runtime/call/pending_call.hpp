@@ -11,13 +11,20 @@
 #include <utility>
 #include <vector>
 
-#include <troupe/runtime/entity/codec.hpp>
+#include <troupe/runtime/call/reply_codec.hpp>
 
 namespace troupe {
 
 namespace entities {
-
 struct call_group;
+} // namespace entities
+
+namespace calls {
+
+/// Stands for the reply to a message that a static_assert has refused.
+struct invalid_reply {};
+inline void read_reply(const outcome&, invalid_reply&) {
+}
 
 /// Awaits `count` calls. `start(result, arrive)` starts them; each stores its
 /// part of the result and then calls `arrive`.
@@ -68,20 +75,22 @@ void start_into(Call& call, Result& slot, const Arrive& arrive) {
   });
 }
 
-} // namespace entities
+} // namespace calls
 
 /// A call that is not sent yet. `get`, `then` or `co_await` sends it.
-template <class T>
+template <class T, bool IsRetried = true>
 class [[nodiscard("finish the call with get(), then() or co_await")]] //
 pending_call {
 public:
-  pending_call(entities::call_port & port, entities::call && request)
+  pending_call(calls::call_port & port, calls::call && request)
       : port_(&port), request_(std::move(request)) {
   }
 
   /// For 24 hours, a call with the same entity, message type and key gets the
   /// first call's reply and has no effect.
   pending_call idempotency_key(std::string_view key)&& {
+    static_assert(IsRetried, "an ask runs at most once, and takes no "
+                             "idempotency key: see partition::once");
     request_.set_idempotency_key(key);
     return std::move(*this);
   }
@@ -94,7 +103,8 @@ public:
     return std::move(*this);
   }
 
-  /// How long troupe retries the call: 30 s by default, 10 minutes at most.
+  /// How long to wait, and to retry a call: 30 s by default, 10 minutes at
+  /// most.
   pending_call timeout(std::chrono::milliseconds limit)&& {
     request_.timeout = limit;
     return std::move(*this);
@@ -104,60 +114,69 @@ public:
   /// runs actors or callbacks, where it could wait for itself.
   reply<T> get()&& {
     reply<T> out;
-    request_.done = [&out](const entities::outcome& result) {
-      out = entities::decode_reply<T>(result);
+    request_.done = [&out](const calls::outcome& result) {
+      out = calls::decode_reply<T>(result);
     };
     port_->start_and_wait(std::move(request_));
     return out;
   }
 
-  /// Calls `f(reply<T>)` once, on a thread of the node or client. `f` must not
-  /// block.
-  template <std::invocable<reply<T>> F>
+  /// Calls `f(reply<T>)` once: in the actor that has asked, or else on a thread
+  /// of the node or client. `f` must not block.
+  template <class F>
   void then(F f)&& {
-    request_.done =
-        [f = std::move(f)](const entities::outcome& result) mutable {
-          f(entities::decode_reply<T>(result));
-        };
-    port_->start(std::move(request_));
+    constexpr bool fits = std::is_invocable_v<F&, reply<T>>;
+    static_assert(
+        fits || std::is_same_v<T, calls::invalid_reply>,
+        "the callback must take a troupe::reply<T> of the declared reply type");
+    if constexpr (fits) {
+      request_.done = [f = std::move(f)](const calls::outcome& result) mutable {
+        f(calls::decode_reply<T>(result));
+      };
+      port_->start(std::move(request_));
+    }
   }
 
   auto operator co_await()&& {
-    return entities::await_calls<reply<T>>(
+    return calls::await_calls<reply<T>>(
         1, [call = std::move(*this)](auto& result, auto arrive) mutable {
-          entities::start_into(call, result, arrive);
+          calls::start_into(call, result, arrive);
         });
   }
 
 private:
   friend struct entities::call_group;
 
-  entities::call_port* port_;
-  entities::call request_;
+  calls::call_port* port_;
+  calls::call request_;
 };
+
+/// A request to a partition actor. It runs at most once, and is never retried.
+template <class T>
+using pending_ask = pending_call<T, false>;
 
 /// `co_await when_all(calls)` sends all calls at once, and returns their
 /// replies in the same order.
-template <class T>
-auto when_all(std::vector<pending_call<T>> calls) {
+template <class T, bool IsRetried = true>
+auto when_all(std::vector<pending_call<T, IsRetried>> calls) {
   auto count = calls.size();
-  return entities::await_calls<std::vector<reply<T>>>(
+  return calls::await_calls<std::vector<reply<T>>>(
       count, [calls = std::move(calls)](auto& results, auto arrive) mutable {
         results.resize(calls.size());
         for (std::size_t i = 0; i < calls.size(); ++i)
-          entities::start_into(calls[i], results[i], arrive);
+          calls::start_into(calls[i], results[i], arrive);
       });
 }
 
 /// The same for calls of different types; the result is a tuple.
-template <class... Ts>
-auto when_all(pending_call<Ts>... calls) {
-  return entities::await_calls<std::tuple<reply<Ts>...>>(
+template <class... Ts, bool... AreRetried>
+auto when_all(pending_call<Ts, AreRetried>... calls) {
+  return calls::await_calls<std::tuple<reply<Ts>...>>(
       sizeof...(Ts),
       [... calls = std::move(calls)](auto& results, auto arrive) mutable {
         std::apply(
             [&](auto&... slots) {
-              (entities::start_into(calls, slots, arrive), ...);
+              (calls::start_into(calls, slots, arrive), ...);
             },
             results);
       });

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::entities {
+namespace troupe {
 
 /// For cursors, which must be safe in any text.
 inline std::string to_hex(std::string_view bytes) {
@@ -30,4 +30,4 @@ inline bool from_hex(std::string_view text, std::string& bytes) {
   return text.empty();
 }
 
-} // namespace troupe::entities
+} // namespace troupe

@@ -5,11 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include <troupe/runtime/entity/pending_call.hpp>
+#include <troupe/runtime/call/pending_call.hpp>
 
 namespace troupe {
 
-namespace entities {
+namespace calls {
 
 template <class T>
 struct task_result {
@@ -23,18 +23,19 @@ struct task_result<void> {
   std::optional<reply<void>> result;
 };
 
-} // namespace entities
+} // namespace calls
 
-/// The return type of a procedure, and of a coroutine that a procedure awaits.
-/// It starts when it is awaited, and yields a `reply<T>`. It can await only
-/// calls, `when_all`, `atomically` and other tasks.
+/// The return type of a procedure, of a partition actor's handler that awaits,
+/// and of a coroutine that either awaits. It starts when it is awaited, and
+/// yields a `reply<T>`. It can await only calls, asks, `when_all`, `atomically`
+/// and other tasks.
 template <class T>
 class [[nodiscard]] task {
 public:
   struct promise_type;
   using handle = std::coroutine_handle<promise_type>;
 
-  struct promise_type : entities::task_result<T> {
+  struct promise_type : calls::task_result<T> {
     task get_return_object() { return task{handle::from_promise(*this)}; }
     std::suspend_always initial_suspend() { return {}; }
     auto final_suspend() noexcept {
@@ -55,12 +56,12 @@ public:
       }
     }
 
-    template <class U>
-    auto await_transform(pending_call<U> call) {
+    template <class U, bool IsRetried>
+    auto await_transform(pending_call<U, IsRetried> call) {
       return std::move(call).operator co_await();
     }
     template <class Result, class Start>
-    auto await_transform(entities::call_awaiter<Result, Start> calls) {
+    auto await_transform(calls::call_awaiter<Result, Start> calls) {
       return calls;
     }
     template <class U>
@@ -71,7 +72,7 @@ public:
 
     std::coroutine_handle<> parent = std::noop_coroutine();
     std::exception_ptr exception;
-    entities::procedure_port* port = nullptr;
+    calls::rejection_watcher* port = nullptr;
   };
 
   task(task&& other) noexcept : frame_(std::exchange(other.frame_, {})) {}
@@ -80,9 +81,11 @@ public:
       frame_.destroy();
   }
 
-  void belongs_to(entities::procedure_port* port) {
+  void belongs_to(calls::rejection_watcher* port) {
     frame_.promise().port = port;
   }
+
+  bool is_done() const { return frame_.done(); }
 
   /// Runs the task up to its first wait.
   bool await_ready() {

@@ -1,20 +1,25 @@
-#include <troupe/actors/entity/event_loop.hpp>
+#include <troupe/actors/caller/event_loop.hpp>
 
+#include <future>
+#include <stdexcept>
 #include <utility>
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/logger.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::entities {
+#include <troupe/actors/scheduling/after_messages.hpp>
+
+namespace troupe {
 
 /// Marks this thread as running a loop.
 class event_loop::scope {
 public:
-  scope(event_loop& of, caf::execution_unit* unit)
-      : loop(&of),
+  scope(const event_loop* of, shared_state& state, caf::execution_unit* unit)
+      : loop(of),
         context(unit),
-        guard_(of.running_),
+        guard_(state.running),
         outer_(std::exchange(innermost, this)) {}
   ~scope() { innermost = outer_; }
 
@@ -30,29 +35,45 @@ private:
 class event_loop::loop_actor final : public caf::event_based_actor {
 public:
   loop_actor(caf::actor_config& cfg, event_loop* loop)
-      : event_based_actor(cfg), loop_(*loop) {}
+      : event_based_actor(cfg), loop_(loop), shared_(loop->shared_) {}
 
-  const char* name() const override { return "troupe.entities"; }
+  const char* name() const override { return "troupe.event_loop"; }
 
   caf::behavior make_behavior() override {
-    return {[this](caf::flush_atom) { loop_.run_posted(); },
-            [this](std::uint64_t id) { loop_.run_delayed(id); }};
+    return {[this](caf::flush_atom) { loop_->run_posted(); },
+            [this](std::uint64_t id) { loop_->run_delayed(id); }};
   }
 
   caf::invoke_message_result consume(caf::mailbox_element& x) override {
-    scope running{loop_, context()};
+    scope running{loop_, *shared_, context()};
+    if (shared_->is_destroyed) {
+      quit();
+      return caf::invoke_message_result::consumed;
+    }
     if (!x.mid.is_response())
       return event_based_actor::consume(x);
-    loop_.on_reply_(x.mid.request_id().integer_value(), x.content());
+    loop_->on_reply_(x.mid.request_id().integer_value(), x.content());
     return caf::invoke_message_result::consumed;
   }
 
 private:
-  event_loop& loop_; // outlives the actor system
+  event_loop* loop_;
+  std::shared_ptr<shared_state> shared_;
 };
 
 event_loop::event_loop(caf::actor_system& system, reply_handler on_reply)
-    : on_reply_(std::move(on_reply)), actor_(system.spawn<loop_actor>(this)) {
+    : on_reply_(std::move(on_reply)) {
+  // A spawn gives its thread the system's logger. The system could then not end
+  // before that thread, which may belong to a caller.
+  bool had_logger = caf::logger::current_logger() != nullptr;
+  actor_ = system.spawn<loop_actor>(this);
+  if (!had_logger)
+    CAF_SET_LOGGER_SYS(nullptr);
+}
+
+event_loop::~event_loop() {
+  std::lock_guard guard{shared_->running};
+  shared_->is_destroyed = true;
 }
 
 const event_loop* event_loop::current() {
@@ -108,7 +129,7 @@ void event_loop::run_delayed(std::uint64_t id) {
 }
 
 void event_loop::stop(const task& last) {
-  scope running{*this, nullptr};
+  scope running{this, *shared_, nullptr};
   std::unique_lock guard{mutex_};
   if (auto actor = std::exchange(actor_, nullptr))
     caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
@@ -125,4 +146,20 @@ void event_loop::stop(const task& last) {
   guard.unlock();
 }
 
-} // namespace troupe::entities
+void wait_for_call(calls::call_port& port, calls::call&& request) {
+  if (event_loop::current() || after_messages::are_handled())
+    throw std::logic_error{"get() would block a thread that runs actors and "
+                           "callbacks: use then() or co_await"};
+  auto finished = std::make_shared<std::promise<void>>();
+  auto future = finished->get_future();
+  request.done = [finished = std::move(finished),
+                  done =
+                      std::move(request.done)](const calls::outcome& result) {
+    done(result);
+    finished->set_value();
+  };
+  port.start(std::move(request));
+  future.get();
+}
+
+} // namespace troupe

@@ -31,7 +31,7 @@ struct node_health {
 /// The cluster as one node knows it.
 ///
 /// Threads: any. No function waits.
-class cluster_view {
+class status_source {
 public:
   virtual node_status status() = 0;
   virtual node_health health() = 0;
@@ -51,7 +51,7 @@ public:
   virtual std::uint64_t map_version() = 0;
 
 protected:
-  ~cluster_view() = default;
+  ~status_source() = default;
 };
 
 } // namespace troupe::management

@@ -6,7 +6,6 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include <troupe/cluster/map/error.hpp>
 
@@ -30,8 +29,9 @@ private:
   std::shared_ptr<bool> is_examined_; // of a rejection in a procedure
 };
 
-/// A business error, such as an insufficient balance. A handler that returns or
-/// throws it has changed nothing, and its caller gets `errc::rejected`.
+/// A business error, such as an insufficient balance. The caller of a handler
+/// that returns or throws it gets `errc::rejected`. An entity's handler has
+/// then changed nothing, whereas a partition actor keeps its changes.
 class reject : public call_error {
 public:
   [[nodiscard("return or throw the rejection")]] explicit reject(
@@ -87,22 +87,6 @@ public:
 
 private:
   std::variant<value_type, call_error> content_;
-};
-
-struct migration_progress {
-  bool is_complete = false;
-  std::uint64_t entities = 0; // that have handled the message
-  std::uint64_t rejected = 0; // of these
-  /// Why some partition cannot continue; empty if all can.
-  std::string error;
-};
-
-/// One page of a scan or find.
-template <class State>
-struct scan_page {
-  std::vector<std::pair<std::string, State>> entries; // key and state
-  /// The cursor of the next page; empty on the last page.
-  std::string next;
 };
 
 } // namespace troupe

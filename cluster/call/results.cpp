@@ -1,10 +1,8 @@
-#include <troupe/cluster/protocol/protocol.hpp>
-
-#include <string>
+#include <troupe/cluster/call/results.hpp>
 
 #include <troupe/cluster/text.hpp>
 
-namespace troupe::protocol {
+namespace troupe::calls {
 
 void write_error(errc code, std::string_view text, v1::Error& to) {
   to.set_code(std::string{to_string(code)});
@@ -18,19 +16,26 @@ errc code_of(const v1::Error& error) {
   return errc::outcome_unknown;
 }
 
-void write_result(const entities::outcome& result, v1::Result& to) {
+void write_result(const outcome& result, v1::Result& to) {
   if (result.code != errc::none)
     return write_error(result.code, result.bytes, *to.mutable_error());
   if (!result.type.empty())
     to.set_type(result.type.data(), result.type.size());
-  if (!result.bytes.empty())
+  if (result.parsed)
+    to.set_payload(bytes_of(result));
+  else if (!result.bytes.empty())
     to.set_payload(result.bytes.data(), result.bytes.size());
 }
 
-entities::outcome outcome_of(const v1::Result& result) {
+outcome outcome_of(const v1::Result& result) {
   if (result.has_error())
     return {code_of(result.error()), {}, result.error().text()};
   return {errc::none, result.type(), result.payload()};
 }
 
-} // namespace troupe::protocol
+std::string bytes_of(const outcome& result) {
+  return result.parsed ? result.parsed->SerializePartialAsString()
+                       : std::string{result.bytes};
+}
+
+} // namespace troupe::calls

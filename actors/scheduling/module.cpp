@@ -1,7 +1,7 @@
-#include <optional>
-#include <troupe/actors/scheduling/scheduler.hpp>
+#include <troupe/actors/scheduling/module.hpp>
 
 #include <algorithm>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -10,8 +10,10 @@
 #include <caf/policy/unprofiled.hpp>
 #include <caf/scheduler/coordinator.hpp>
 
+#include <troupe/actors/error.hpp>
 #include <troupe/actors/scheduling/actor_timers.hpp>
 #include <troupe/actors/scheduling/hooked_thread.hpp>
+#include <troupe/actors/scheduling/job_batch.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
@@ -74,11 +76,24 @@ public:
   using super = caf::scheduler::coordinator<run_queue_policy>;
   using super::super;
 
-  static caf::actor_system::module* make(caf::actor_system& sys) {
-    return new run_queue_coordinator(sys);
+  void init(caf::actor_system_config& config) override {
+    auto set_default = [&](caf::string_view name, std::size_t value) {
+      if (!caf::get_if<std::size_t>(&config, name))
+        config.set(name, value);
+    };
+    set_default("scheduler.max-threads",
+                std::max<std::size_t>(2, usable_processors()));
+    // With so few, actors whose mailboxes are never empty would have them all.
+    set_default("scheduler.max-throughput", 256);
+    if (caf::get<std::size_t>(config, "scheduler.max-threads") == 0)
+      config.set("scheduler.max-threads", 1); // as half of one processor
+    add_error_category(config);
+    super::init(config);
   }
 
   actor_timers& clock() noexcept override { return timers_; }
+
+  job_batch::runner batch_context{&system()};
 
 protected:
   void start() override {
@@ -145,13 +160,16 @@ actor_timers* actor_timers::of(caf::actor_system& sys) {
   return dynamic_cast<actor_timers*>(&sys.clock());
 }
 
-void use_run_queue(caf::actor_system_config& config) {
-  config.set("scheduler.max-threads",
-             std::max<std::size_t>(2, usable_processors()));
-  // With so few, actors whose mailboxes are never empty would have them all.
-  config.set("scheduler.max-throughput", 256);
-  config.module_factories.push_back(
-      [](caf::actor_system& sys) { return run_queue_coordinator::make(sys); });
+caf::execution_unit& job_batch::runner::of(caf::actor_system& sys) {
+  auto* ours = dynamic_cast<run_queue_coordinator*>(&sys.scheduler());
+  if (!ours)
+    return *sys.dummy_execution_unit();
+  return ours->batch_context;
+}
+
+caf::actor_system::module* module::make(caf::actor_system& sys,
+                                        caf::detail::type_list<>) {
+  return new run_queue_coordinator(sys);
 }
 
 } // namespace troupe

@@ -1,0 +1,178 @@
+#include <troupe/actors/caller/ask_service.hpp>
+
+#include <optional>
+#include <stdexcept>
+#include <utility>
+
+#include <caf/scheduled_actor.hpp>
+
+#include <troupe/actors/error.hpp>
+#include <troupe/actors/payload/payload.hpp>
+#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/payload_limits.hpp>
+#include <troupe/actors/plane/scratch_bytes.hpp>
+#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/router/actor_request.hpp>
+#include <troupe/actors/router/outlet.hpp>
+#include <troupe/actors/router/router.hpp>
+#include <troupe/actors/scheduling/home_context.hpp>
+#include <troupe/cluster/call/ask_all.hpp>
+
+namespace troupe {
+
+using calls::receiver;
+
+ask_service::ask_service(data_plane& plane)
+    : plane_(plane), open_(plane, complete_with) {
+}
+
+failure ask_service::check(const calls::call& request,
+                           const region_plane* region) {
+  if (!plane_.is_attached())
+    return {errc::wrong_state, "this node is not started", {}};
+  if (plane_.is_stopped())
+    return {errc::stopping, "this node is stopping", {}};
+  if (!region || region->deleted)
+    return {errc::unknown_region,
+            "no node hosts a region '" + std::string{request.region} + "'",
+            {}};
+  if (request.to == receiver::entity && !region->gateway)
+    return {errc::unknown_region,
+            "this node neither hosts nor proxies the entity type '"
+                + region->name + "': add proxy<E>() to its program",
+            {}};
+  if (request.to != receiver::entity && region->layout().base > 0)
+    return {errc::unknown_type,
+            "region '" + region->name + "' has entities: use call, not ask",
+            {}};
+  if (request.done && !request.actor && open_.size() >= open_asks_max)
+    return {errc::overloaded, "too many asks of this node are open", {}};
+  return calls::check_timeout(request);
+}
+
+errc ask_service::refuse(calls::call&& request, const failure& why) {
+  if (!request.done)
+    plane_.refusals().drop_unaccepted({std::string{request.region}, 0,
+                                       request.key.substr(0, key_shown_max),
+                                       why.code, std::string{request.type}});
+  else if (request.actor)
+    refuse_in_actor(std::move(request), why);
+  else
+    open_.fail(std::move(request.done), why);
+  return why.code;
+}
+
+errc ask_service::start(calls::call&& request) {
+  if (request.done && !request.actor && handling_now())
+    throw std::logic_error{
+        "a handler must not ask through the node, because the callback would "
+        "run outside its actor: use the actor's own ask(), or ask(self, ...)"};
+  auto* region = plane_.find(request.region);
+  if (auto why = check(request, region)) [[unlikely]]
+    return refuse(std::move(request), why);
+  std::optional<trace_scope> traced;
+  auto trace = std::exchange(request.trace, {});
+  if (trace)
+    traced.emplace(trace);
+  switch (request.to) {
+  case receiver::entity:
+    return call_entity(*region, std::move(request));
+  case receiver::all_partitions:
+    return ask_all(*region, std::move(request));
+  default:
+    return send(*region, request);
+  }
+}
+
+void ask_service::start_and_wait(calls::call&& request) {
+  if (request.actor)
+    throw std::logic_error{
+        "get() would block an actor: use then() or co_await"};
+  if (waiter_)
+    return waiter_->start_and_wait(std::move(request));
+  wait_for_call(*this, std::move(request));
+}
+
+// The plane answers a request that it refuses.
+errc ask_service::send(region_plane& region, calls::call& request) {
+  scratch_bytes<payload_bytes> payload;
+  encode_payload(request.type, request.payload, payload.bytes);
+  auto message =
+      wire_element::make(plane_.system(), request.key, payload.bytes);
+  caf::execution_unit* context = nullptr;
+  if (request.actor) {
+    message->sender = actor_of(request).ctrl();
+    context = home_context(*region.router->ctrl(), actor_of(request).context());
+    if (request.done)
+      message->mid = await_response(request, request.timeout);
+  } else if (request.done) {
+    auto [sender, id] = open_.add(request.timeout, std::move(request.done));
+    if (!sender) {
+      open_.fail(id, {errc::stopping, "this node is stopping", {}});
+      return errc::stopping;
+    }
+    message->sender = std::move(sender);
+    message->mid = id;
+    context = open_.loop().context();
+  }
+  if (!request.partition)
+    return plane_.sender().accept(region, request.key, std::move(message),
+                                  context);
+  if (*request.partition >= region.partitions)
+    return plane_.refusals().refuse(*message, region,
+                                    errc::partition_out_of_range,
+                                    "the region has fewer partitions by now");
+  return plane_.sender().accept_at(region, *request.partition,
+                                   std::move(message), context);
+}
+
+// The gateway holds the call until its sender's events are committed. Its own
+// timeout gives the more precise error, so the actor waits a little longer.
+errc ask_service::call_entity(region_plane& region, calls::call&& request) {
+  auto id =
+      request.done
+          ? await_response(request, request.timeout + std::chrono::seconds{1})
+          : caf::make_message_id();
+  caf::strong_actor_ptr sender = actor_of(request).ctrl();
+  request.actor = nullptr;
+  auto key = request.key;
+  region.gateway.load()->enqueue(
+      caf::make_mailbox_element(std::move(sender), id, {}, std::move(key),
+                                std::move(request)),
+      nullptr);
+  return errc::none;
+}
+
+errc ask_service::ask_all(region_plane& region, calls::call&& request) {
+  request.trace = current_trace();
+  calls::ask_all_ports ports{
+      [this] { return plane_.now(); },
+      [this](calls::call&& one) { start(std::move(one)); }};
+  std::uint32_t partitions = region.partitions;
+  if (request.actor) {
+    // The actor may outlive this service, and the router knows when.
+    ports.start = [handle = region.router](calls::call&& one) {
+      caf::actor_cast<router*>(handle)->start(std::move(one));
+    };
+    ports.now = plane_.cfg().now;
+    calls::ask_all(std::move(request), partitions, std::move(ports));
+    return errc::none;
+  }
+  if (++open_ask_alls_ > open_ask_alls_max) {
+    --open_ask_alls_;
+    return refuse(
+        std::move(request),
+        {errc::overloaded, "too many ask_all of this node are open", {}});
+  }
+  request.done = [this, done = std::move(request.done)](auto& result) {
+    --open_ask_alls_;
+    done(result);
+  };
+  open_.loop().post(
+      [request = std::move(request), partitions, ports]() mutable {
+        calls::ask_all(std::move(request), partitions, std::move(ports));
+      });
+  return errc::none;
+}
+
+} // namespace troupe

@@ -1,0 +1,117 @@
+#include <troupe/actors/router/actor_request.hpp>
+
+#include <utility>
+
+#include <caf/behavior.hpp>
+#include <caf/detail/behavior_impl.hpp>
+#include <caf/scheduled_actor.hpp>
+
+#include <troupe/actors/error.hpp>
+#include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/actors/plane/exactly.hpp>
+#include <troupe/actors/plane/trace_scope.hpp>
+#include <troupe/cluster/text.hpp>
+
+namespace troupe {
+
+namespace {
+
+thread_local constinit suspended_handler* running_handler = nullptr;
+
+/// A response handler that accepts any response.
+class typed_response_handler final : public caf::detail::behavior_impl {
+public:
+  explicit typed_response_handler(calls::completion done)
+      : done_(std::move(done)),
+        owner_(running_handler ? running_handler->shared_from_this()
+                               : nullptr) {
+    begin_ = end_ = nullptr;
+  }
+
+  using behavior_impl::invoke;
+  caf::match_case::result invoke(caf::detail::invoke_result_visitor& visitor,
+                                 caf::type_erased_tuple& response) override {
+    // An exception must destroy the promises that these two hold.
+    auto owner = std::move(owner_);
+    auto done = std::move(done_);
+    trace_scope traced{trace_};
+    suspended_handler::scope resumed{owner.get()};
+    complete_with(response, done);
+    if (owner)
+      owner->after_resume();
+    caf::message none;
+    visitor(none);
+    return caf::match_case::match;
+  }
+
+private:
+  calls::completion done_;
+  std::shared_ptr<suspended_handler> owner_;
+  trace_context trace_ = current_trace();
+};
+
+[[gnu::cold]] void complete_with_error(const caf::error& error,
+                                       const calls::completion& done) {
+  if (auto code = code_of(error); code != errc::none)
+    return done({code, {}, text_of(error)});
+  if (error == caf::sec::request_timeout)
+    return done({errc::outcome_unknown, {}, "no reply before the timeout"});
+  done({is_indeterminate(error) ? errc::outcome_unknown : errc::handler_failed,
+        {},
+        for_people(in_words([&] { return to_string(error); }))});
+}
+
+} // namespace
+
+suspended_handler::scope::scope(suspended_handler* running)
+    : outer_(std::exchange(running_handler, running)) {
+}
+
+suspended_handler::scope::~scope() {
+  running_handler = outer_;
+}
+
+caf::message_id await_response(calls::call& request,
+                               std::chrono::milliseconds timeout) {
+  auto& self = actor_of(request);
+  auto id = self.new_request_id(caf::message_priority::normal);
+  caf::behavior::impl_ptr handler{
+      new typed_response_handler{std::exchange(request.done, nullptr)}, false};
+  self.add_multiplexed_response_handler(id.response_id(),
+                                        caf::behavior{std::move(handler)});
+  if (timeout.count() > 0)
+    self.request_response_timeout(caf::duration{timeout}, id);
+  return id;
+}
+
+bool is_typed_request(caf::behavior& response_handler) {
+  return exactly<typed_response_handler>(*response_handler.as_behavior_impl());
+}
+
+void refuse_in_actor(calls::call&& request, const failure& why) {
+  auto id = await_response(request, std::chrono::milliseconds{0});
+  actor_of(request).enqueue(
+      caf::make_mailbox_element(nullptr, id.response_id(), {}, make_error(why)),
+      nullptr);
+}
+
+void complete_with(caf::type_erased_tuple& response,
+                   const calls::completion& done) {
+  if (response.empty())
+    return done({});
+  bool is_shared = response.shared();
+  if (!is_shared)
+    response.get_mutable(0); // a slice of a message copies what it shares
+  if (auto* reply = as_protobuf(response, 0)) [[likely]] {
+    std::string_view type = reply->GetDescriptor()->full_name();
+    if (is_shared)
+      return done({errc::none, type, reply->SerializePartialAsString()});
+    return done({.type = type,
+                 .parsed = const_cast<google::protobuf::Message*>(reply)});
+  }
+  if (response.match_elements<caf::error>())
+    return complete_with_error(response.get_as<caf::error>(0), done);
+  done({errc::outcome_unknown, {}, "the reply is not a protobuf message"});
+}
+
+} // namespace troupe

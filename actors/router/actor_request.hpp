@@ -1,0 +1,55 @@
+#pragma once
+
+#include <memory>
+
+#include <caf/fwd.hpp>
+#include <caf/message_id.hpp>
+
+#include <troupe/cluster/call/call.hpp>
+
+/// Typed requests whose completions run in the actor that has made them.
+namespace troupe {
+
+/// A handler that is a coroutine. The requests that it makes own it, so it ends
+/// with the last of them, and at the latest with its actor.
+class suspended_handler
+    : public std::enable_shared_from_this<suspended_handler> {
+public:
+  virtual ~suspended_handler() = default;
+
+  /// Requests that are made during this scope belong to the handler.
+  class scope {
+  public:
+    explicit scope(suspended_handler* running);
+    ~scope();
+    scope(const scope&) = delete;
+    scope& operator=(const scope&) = delete;
+
+  private:
+    suspended_handler* outer_;
+  };
+
+  /// Runs after the completion of each of its requests.
+  virtual void after_resume() = 0;
+};
+
+inline caf::scheduled_actor& actor_of(const calls::call& request) {
+  return *static_cast<caf::scheduled_actor*>(request.actor);
+}
+
+/// Takes the completion out of `request`, and lets its actor await a response
+/// until `timeout`, if that is not 0. Returns the id with which to send the
+/// request.
+caf::message_id await_response(calls::call& request,
+                               std::chrono::milliseconds timeout);
+/// Whether `await_response` has made this response handler.
+bool is_typed_request(caf::behavior& response_handler);
+
+/// Completes a call that is not sent, in a later message of its actor.
+void refuse_in_actor(calls::call&& request, const failure& why);
+
+/// Calls `done` with the outcome that a response stands for.
+void complete_with(caf::type_erased_tuple& response,
+                   const calls::completion& done);
+
+} // namespace troupe

@@ -1,0 +1,1 @@
+troupe_library(troupe_call troupe_map troupe_trace)

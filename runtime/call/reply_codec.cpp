@@ -1,0 +1,27 @@
+#include <troupe/runtime/call/reply_codec.hpp>
+
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
+#include <troupe/cluster/call/results.hpp>
+#include <troupe/cluster/protobuf_compat.hpp>
+
+namespace troupe::calls {
+
+void decode(std::string_view bytes, google::protobuf::Message& to) {
+  if (!parse_protobuf(bytes, to))
+    throw std::runtime_error{"the bytes are not a valid " + type_name_of(to)};
+}
+
+void throw_other_type(std::string_view found, std::string_view expected) {
+  throw std::runtime_error{"its type is '" + std::string{found} + "', not "
+                           + std::string{expected}};
+}
+
+void each_result(const outcome& all,
+                 const std::function<void(const outcome&)>& visit) {
+  v1::Results results;
+  read_reply(all, results);
+  for (auto& one : results.results())
+    visit(outcome_of(one));
+}
+
+} // namespace troupe::calls

@@ -1,0 +1,66 @@
+#include <troupe/runtime/typed/typed_handlers.hpp>
+
+#include <stdexcept>
+
+#include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/cluster/text.hpp>
+
+namespace troupe::detail {
+
+calls::call_port& ask_port_of(partition& self) {
+  return partition_runtime::of(self).plane().asks();
+}
+
+void throw_foreign_await() {
+  throw std::logic_error{"the handler awaits a call that its actor has not "
+                         "made: use the actor's own ask() or call()"};
+}
+
+// These come from mistakes in a program. All others pass, or say nothing about
+// the handler's earlier changes.
+static bool is_mistake(errc code) {
+  switch (code) {
+  case errc::malformed_message:
+  case errc::unknown_region:
+  case errc::unknown_type:
+  case errc::key_too_long:
+  case errc::message_too_large:
+  case errc::handler_failed:
+  case errc::invalid_setting:
+  case errc::conflict:
+    return true;
+  default:
+    return false;
+  }
+}
+
+// The caller's right to see an exception's text holds for this region only.
+static caf::error passed_on(const call_error& error) {
+  if (error.code() == errc::rejected)
+    return make_error(errc::rejected, error.what());
+  std::string cause = error.code() == errc::handler_failed
+                          ? "see the log of its owner"
+                          : error.what();
+  return make_error(
+      is_mistake(error.code()) ? errc::handler_failed : errc::outcome_unknown,
+      "a request of the handler failed with "
+          + std::string{to_string(error.code())} + ": " + for_people(cause));
+}
+
+caf::error error_for_caller(partition& self, const handled_message& message,
+                            const call_error& error) {
+  auto& runtime = partition_runtime::of(self);
+  auto out = passed_on(error);
+  if (code_of(out) == errc::rejected && !message.is_request)
+    runtime.plane().refusals().drop_unaccepted(
+        {self.region(), self.number(),
+         std::string{message.key.substr(0, key_shown_max)}, errc::rejected,
+         std::string{message.type}});
+  else if (code_of(out) == errc::handler_failed || !message.is_request)
+    runtime.report_failure(std::string{message.type} + " for '"
+                               + for_people(message.key, 100) + "'",
+                           out);
+  return out;
+}
+
+} // namespace troupe::detail

@@ -1,0 +1,144 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include <caf/response_promise.hpp>
+#include <caf/result.hpp>
+
+#include <troupe/actors/payload/protobuf_inspect.hpp>
+#include <troupe/actors/router/actor_request.hpp>
+#include <troupe/runtime/typed/typed_partition.hpp>
+
+/// Runs the handlers of a `typed_partition`, and turns their results into
+/// responses.
+namespace troupe::detail {
+
+/// The message that a handler is answering.
+struct handled_message {
+  std::string_view key;
+  std::string_view type;
+  bool is_request;
+};
+
+/// The error for the caller of a handler that has ended with `error`. It never
+/// claims that the handler has not run. Reports what no caller will see.
+caf::error error_for_caller(partition& self, const handled_message& message,
+                            const call_error& error);
+[[noreturn]] void throw_foreign_await();
+
+template <class Actor, class M>
+decltype(auto) call_handler(Actor& self, const std::string& key,
+                            const M& message) {
+  if constexpr (calls::singleton<typename Actor::declaration>)
+    return self.on(message);
+  else
+    return self.on(key, message);
+}
+
+template <class Reply>
+caf::message response_for(partition& self, const handled_message& message,
+                          reply<Reply>&& result) {
+  if (!result)
+    return caf::make_message(error_for_caller(self, message, result.error()));
+  if constexpr (std::is_void_v<Reply>)
+    return {};
+  else
+    return caf::make_message(*std::move(result));
+}
+
+/// One run of a handler that returns a `task`. It copies the arguments, because
+/// the mailbox reuses them.
+template <class Reply, class M>
+class awaiting_handler final : public suspended_handler {
+public:
+  awaiting_handler(partition& self, const std::string& key, const M& message)
+      : self_(self),
+        key_(key),
+        message_(message),
+        is_request_(self.current_mailbox_element()->mid.is_request()) {}
+
+  /// A task that does not wait responds like any other handler.
+  template <class Actor>
+  caf::result<caf::message> start(Actor& self) {
+    scope running{this};
+    if (task_.emplace(call_handler(self, key_, message_)).await_ready())
+      return finish();
+    check_is_awaited();
+    promise_ = self_.make_response_promise();
+    return caf::delegated<caf::message>{};
+  }
+
+  void after_resume() override {
+    if (!task_)
+      return;
+    auto promise = std::move(promise_); // an exception breaks it
+    if (task_->is_done()) {
+      promise.deliver(finish());
+      return;
+    }
+    check_is_awaited();
+    promise_ = std::move(promise);
+  }
+
+private:
+  // Rethrows the task's exception in the actor.
+  caf::message finish() {
+    auto ended = std::move(*task_);
+    task_.reset();
+    return response_for(self_, {key_, calls::name_of<M>(), is_request_},
+                        ended.await_resume());
+  }
+
+  // The caller is one owner. Any other is a request that will resume the task.
+  void check_is_awaited() const {
+    if (weak_from_this().use_count() == 1)
+      throw_foreign_await();
+  }
+
+  partition& self_;
+  const std::string key_;
+  const M message_;
+  const bool is_request_;
+  caf::response_promise promise_;
+  std::optional<task<Reply>> task_;
+};
+
+template <class Reply, class Actor, class M>
+caf::result<caf::message> run_handler(Actor& self, const std::string& key,
+                                      const M& message) {
+  using result =
+      std::remove_cvref_t<decltype(call_handler(self, key, message))>;
+  auto handled = [&] {
+    return handled_message{key, calls::name_of<M>(),
+                           self.current_mailbox_element()->mid.is_request()};
+  };
+  try {
+    if constexpr (std::is_same_v<result, task<Reply>>) {
+      return std::make_shared<awaiting_handler<Reply, M>>(self, key, message)
+          ->start(self);
+    } else if constexpr (std::is_void_v<result>) {
+      call_handler(self, key, message);
+      return caf::message{};
+    } else if constexpr (std::is_same_v<result, Reply>) {
+      return caf::make_message(call_handler(self, key, message));
+    } else if constexpr (std::is_same_v<result, reply<Reply>>) {
+      auto value = call_handler(self, key, message);
+      return response_for(self, value ? handled_message{} : handled(),
+                          std::move(value));
+    } else {
+      caf::result<Reply> value = call_handler(self, key, message);
+      caf::result<caf::message> out{std::move(value.value)};
+      out.flag = value.flag;
+      out.err = std::move(value.err);
+      return out;
+    }
+  } catch (const call_error& error) {
+    return error_for_caller(self, handled(), error);
+  }
+}
+
+} // namespace troupe::detail

@@ -1,0 +1,74 @@
+// With -DMISTAKE=N, the compiler must give one short error with the words in
+// the comment of that mistake. Without it, the file is valid. Run by
+// compile_errors.py.
+#include <test/protos/rooms.pb.h>
+#include <troupe/entity.hpp>
+#include <troupe/troupe.hpp>
+
+using namespace rooms;
+
+struct plain {
+  caf::actor who;
+};
+
+struct room {
+  static constexpr auto name = "room";
+#if MISTAKE == 1 // plain; must be Reply(Message)
+  using api = troupe::messages<Total(Add), void(plain)>;
+#elif MISTAKE == 2 // Bump; must be Reply(Message)
+  using api = troupe::messages<Total(Add), Bump>;
+#else
+  using api = troupe::messages<Total(Add), void(Bump)>;
+#endif
+};
+
+struct lobby {
+  static constexpr auto name = "lobby";
+  static constexpr bool singleton = true;
+  using api = troupe::messages<Total(Read), Total(plain)>;
+};
+
+struct room_actor : troupe::typed_partition<room> {
+  using typed_partition::typed_partition;
+
+#if MISTAKE == 3 // Bump; needs a public on(
+  void on(const Bump&) {
+  }
+#elif MISTAKE == 4 // Bump; must return the reply
+  Total on(const std::string&, const Bump&) {
+    return {};
+  }
+#else
+  void on(const std::string&, const Bump&) {
+  }
+#endif
+
+  troupe::task<Total> on(const std::string& key, const Add& m) {
+#if MISTAKE == 5 // Seek; does not accept
+    auto unknown = co_await ask<room>(key, Seek{});
+#endif
+    co_return co_await ask<room>(key, m);
+  }
+};
+
+void use(troupe::node& node, caf::event_based_actor* self) {
+  auto rooms = node.spawn_region<room_actor>();
+  rooms.ask(self, "k", Add{}).then([](troupe::reply<Total>) {});
+#if MISTAKE == 6 // Seek; does not accept
+  rooms.ask(self, "k", Seek{}).then([](troupe::reply<Total>) {});
+#elif MISTAKE == 7  // Total; the callback must take
+  rooms.ask(self, "k", Add{}).then([](troupe::reply<Match>) {});
+#elif MISTAKE == 8  // Total; Match
+  Match match = *node.ask<room>("k", Add{}).get();
+#elif MISTAKE == 9  // plain; does not accept
+  node.tell<room>("k", plain{});
+#elif MISTAKE == 10 // plain; must be protobuf messages
+  node.tell<lobby>(plain{});
+#elif MISTAKE == 11 // lobby; a singleton takes no key
+  node.tell<lobby>("k", Read{});
+#elif MISTAKE == 12 // Total; takes no idempotency key
+  rooms.ask("k", Add{}).idempotency_key("x").get().ignore();
+#elif MISTAKE == 13 // Seek; does not accept
+  rooms.send("k", Seek{});
+#endif
+}
