@@ -34,7 +34,6 @@ troupe_sample(shop troupe_entities)
 troupe_sample_test(shop shop.cpp)
 
 troupe_sample(bank)
-target_link_libraries(bank PRIVATE CLI11::CLI11)
 troupe_sample_test(bank accounts.cpp)
 
 # Not a program but a test: of an actor, in a simulated cluster.
@@ -50,7 +49,11 @@ endif()
 
 # Gets its messages from NATS, and is built where libnats-dev is there.
 if(TARGET troupe_nats)
-  troupe_sample(orders troupe_nats CLI11::CLI11 ${NATS_LIBRARY})
+  troupe_sample(orders troupe_nats)
+  add_executable(orders_publish orders/publish/main.cpp)
+  troupe_protobuf(TARGET orders_publish ROOT orders)
+  target_link_libraries(orders_publish PRIVATE CLI11::CLI11 ${NATS_LIBRARY})
+  add_dependencies(orders orders_publish) # `run` needs both
 endif()
 troupe_sample_test(orders customers.cpp)
 

@@ -1,6 +1,9 @@
 #include "accounts.hpp"
 
-#include <troupe/actors/error.hpp>
+#include <chrono>
+#include <optional>
+
+using namespace std::chrono_literals;
 
 static accounts::letter_name name_of(const bank::Letter& letter) {
   return {letter.from(), letter.what().id()};
@@ -61,148 +64,149 @@ void accounts::load(std::string_view bytes) {
 
 namespace {
 
-using partition = troupe::stateful_partition<accounts>;
-
-caf::error refusal(const char* why) {
-  return troupe::make_error(troupe::errc::handler_failed, why);
-}
-
 // It takes more of the largest amount to overflow than a state has room for
 // ids.
-caf::error flaw_of(const std::string& id, std::int64_t cents) {
+std::optional<troupe::reject> flaw_of(const std::string& id,
+                                      std::int64_t cents) {
   if (id.empty())
-    return refusal("it has no id");
+    return troupe::reject{"it has no id"};
   if (cents < 1 || cents > 1'000'000'000)
-    return refusal("an amount is 1 to 1,000,000,000 cents");
+    return troupe::reject{"an amount is 1 to 1,000,000,000 cents"};
   return {};
 }
 
-// A letter is sent until it is taken. So all that could stop it for good is
-// refused before the money leaves. If the receiver could say no, that answer
-// would need an event that brings the money back.
-caf::error flaw_of(const bank::Transfer& what) {
+// A letter is sent until it is accepted, so anything that could block it
+// forever is rejected before the money leaves. If the receiver could reject it,
+// that reply would need an event that refunds the money.
+std::optional<troupe::reject> flaw_of(const bank::Transfer& what) {
   constexpr std::size_t name_max = 1024;
   if (what.to().empty())
-    return refusal("it names no destination account");
+    return troupe::reject{"it names no destination account"};
   if (what.to().size() > name_max || what.id().size() > name_max)
-    return refusal("its id and destination account are limited to 1,024 bytes");
+    return troupe::reject{
+        "its id and destination account are limited to 1,024 bytes"};
   return flaw_of(what.id(), what.cents());
-}
-
-// Also a copy that was held up on its way, and comes when there is enough.
-caf::error decline(partition* self, const std::string& who,
-                   const std::string& id) {
-  if (!self->state.has_declined(who, id)) {
-    bank::Declined event;
-    event.set_id(id);
-    self->persist(who, event);
-  }
-  return refusal("not enough");
-}
-
-// To the other account, again and again until it says that it has the money. It
-// leaves once the event that took it from here is kept.
-void deliver(partition* self, const std::shared_ptr<troupe::region>& others,
-             const bank::Letter& letter) {
-  if (!self->state.letters.contains(name_of(letter)))
-    return;
-  auto later = [=] {
-    self->delayed_send(self, std::chrono::seconds{1}, letter);
-  };
-  self->request(others->router(), std::chrono::seconds{5}, letter.what().to(),
-                letter)
-      .then(
-          [=](const bank::Balance&) {
-            bank::Arrived event;
-            event.set_id(letter.what().id());
-            try {
-              self->persist(letter.from(), event);
-            } catch (const troupe::refusal_thrown&) { // the disk is full
-              later();
-            }
-          },
-          [=](const caf::error&) { later(); });
 }
 
 } // namespace
 
-caf::behavior account_partition(partition* self,
-                                const std::shared_ptr<troupe::region>& others) {
-  // All that changes the state.
-  self->on_event([=](const std::string& who, const bank::Came& event) {
-    auto& to = self->state.all[who];
+caf::behavior bank_actor::make_behavior() {
+  register_events();
+  on_save([this] { return state.save(); });
+  on_load([this](std::string_view bytes) { state.load(bytes); });
+  on_start([this](troupe::epoch) {
+    for (auto& [name, letter] : state.letters)
+      send(this, letter);
+  });
+  // Without a key, a letter is the actor's reminder to itself.
+  return {[this](const bank::Letter& letter) { deliver(letter); }};
+}
+
+// Only these handlers change the state.
+void bank_actor::register_events() {
+  on_event([this](const std::string& who, const bank::Came& event) {
+    auto& to = state.all[who];
     to.cents += event.cents();
     to.known.insert(event.id());
   });
-  self->on_event([=](const std::string& who, const bank::Left& event) {
-    auto& from = self->state.all[who];
+  on_event([this](const std::string& who, const bank::Left& event) {
+    auto& from = state.all[who];
     from.cents -= event.cents();
     from.known.insert(event.id());
-    auto& letter = self->state.letters[{who, event.id()}];
+    auto& letter = state.letters[{who, event.id()}];
     letter.set_from(who);
     *letter.mutable_what() = event;
   });
-  self->on_event([=](const std::string& who, const bank::Letter& letter) {
-    auto& to = self->state.all[who];
+  on_event([this](const std::string& who, const bank::Letter& letter) {
+    auto& to = state.all[who];
     to.cents += letter.what().cents();
     to.received.insert(name_of(letter));
   });
-  self->on_event([=](const std::string& who, const bank::Declined& event) {
-    self->state.all[who].declined.insert(event.id());
+  on_event([this](const std::string& who, const bank::Declined& event) {
+    state.all[who].declined.insert(event.id());
   });
-  self->on_event([=](const std::string& who, const bank::Arrived& event) {
-    self->state.letters.erase({who, event.id()});
+  on_event([this](const std::string& who, const bank::Arrived& event) {
+    state.letters.erase({who, event.id()});
   });
-  self->on_save([=] { return self->state.save(); });
-  self->on_load([=](std::string_view bytes) { self->state.load(bytes); });
+}
 
-  self->on_start([=](troupe::epoch) {
-    for (auto& [name, letter] : self->state.letters)
-      self->send(self, letter);
-  });
-  return {
-      [=](const std::string& who,
-          const bank::Deposit& msg) -> caf::result<bank::Balance> {
-        if (auto why = flaw_of(msg.id(), msg.cents()))
-          return why;
-        if (!self->state.knows(who, msg.id())) {
-          bank::Came event;
-          event.set_id(msg.id());
-          event.set_cents(msg.cents());
-          self->persist(who, event);
+bank_actor::balance_reply bank_actor::on(const std::string& who,
+                                         const bank::Deposit& deposit) {
+  if (auto why = flaw_of(deposit.id(), deposit.cents()))
+    return *why;
+  if (!state.knows(who, deposit.id())) {
+    bank::Came event;
+    event.set_id(deposit.id());
+    event.set_cents(deposit.cents());
+    persist(who, event);
+  }
+  return state.balance(who);
+}
+
+bank_actor::balance_reply bank_actor::on(const std::string& who,
+                                         const bank::Transfer& transfer) {
+  if (auto why = flaw_of(transfer))
+    return *why;
+  if (state.knows(who, transfer.id()))
+    return state.balance(who);
+  if (state.has_declined(who, transfer.id())
+      || state.balance(who).cents() < transfer.cents())
+    return decline(who, transfer.id());
+  bank::Left event;
+  event.set_id(transfer.id());
+  event.set_to(transfer.to());
+  event.set_cents(transfer.cents());
+  persist(who, event);
+  deliver(state.letters.at({who, transfer.id()}));
+  return state.balance(who);
+}
+
+bank_actor::balance_reply bank_actor::on(const std::string& who,
+                                         const bank::Letter& letter) {
+  if (auto why = flaw_of(letter.what().id(), letter.what().cents()))
+    return *why;
+  auto to = state.all.find(who);
+  if (to == state.all.end() || !to->second.received.contains(name_of(letter)))
+    persist(who, letter);
+  return state.balance(who);
+}
+
+bank::Balance bank_actor::on(const std::string& who, const bank::Get&) const {
+  return state.balance(who);
+}
+
+// The event makes the rejection final. Otherwise a delayed copy of the request
+// could succeed once there is enough money.
+troupe::reject bank_actor::decline(const std::string& who,
+                                   const std::string& id) {
+  if (!state.has_declined(who, id)) {
+    bank::Declined event;
+    event.set_id(id);
+    persist(who, event);
+  }
+  return troupe::reject{"not enough"};
+}
+
+// Repeats until the other account confirms that it has the money. The request
+// leaves only after the event that debits this account is committed.
+void bank_actor::deliver(const bank::Letter& letter) {
+  if (!state.letters.contains(name_of(letter)))
+    return;
+  ask<bank_region>(letter.what().to(), letter)
+      .timeout(5s)
+      .then([this, letter](const balance_reply& confirmation) {
+        if (!confirmation)
+          return deliver_later(letter);
+        bank::Arrived event;
+        event.set_id(letter.what().id());
+        try {
+          persist(letter.from(), event);
+        } catch (const troupe::refusal_thrown&) { // the disk is full
+          deliver_later(letter);
         }
-        return self->state.balance(who);
-      },
-      [=](const std::string& who,
-          const bank::Transfer& msg) -> caf::result<bank::Balance> {
-        if (auto why = flaw_of(msg))
-          return why;
-        if (self->state.knows(who, msg.id()))
-          return self->state.balance(who);
-        if (self->state.has_declined(who, msg.id())
-            || self->state.balance(who).cents() < msg.cents())
-          return decline(self, who, msg.id());
-        bank::Left event;
-        event.set_id(msg.id());
-        event.set_to(msg.to());
-        event.set_cents(msg.cents());
-        self->persist(who, event);
-        deliver(self, others, self->state.letters.at({who, msg.id()}));
-        return self->state.balance(who);
-      },
-      [=](const std::string& who,
-          const bank::Letter& letter) -> caf::result<bank::Balance> {
-        if (auto why = flaw_of(letter.what().id(), letter.what().cents()))
-          return why;
-        auto to = self->state.all.find(who);
-        if (to == self->state.all.end()
-            || !to->second.received.contains(name_of(letter)))
-          self->persist(who, letter);
-        return self->state.balance(who);
-      },
-      [=](const std::string& who, const bank::Get&) {
-        return self->state.balance(who);
-      },
-      [=](const bank::Letter& letter) { deliver(self, others, letter); },
-  };
+      });
+}
+
+void bank_actor::deliver_later(const bank::Letter& letter) {
+  delayed_send(this, 1s, letter);
 }

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -33,6 +32,29 @@ struct accounts {
   void load(std::string_view bytes);
 };
 
-/// `others`: the region itself, once it is spawned.
-caf::behavior account_partition(troupe::stateful_partition<accounts>* self,
-                                const std::shared_ptr<troupe::region>& others);
+struct bank_region {
+  static constexpr auto name = "bank";
+  using api =
+      troupe::messages<bank::Balance(bank::Deposit),
+                       bank::Balance(bank::Transfer),
+                       bank::Balance(bank::Letter), bank::Balance(bank::Get)>;
+};
+
+class bank_actor : public troupe::typed_partition<bank_region, accounts> {
+public:
+  using typed_partition::typed_partition;
+  using balance_reply = troupe::reply<bank::Balance>;
+
+  caf::behavior make_behavior() override;
+
+  balance_reply on(const std::string& who, const bank::Deposit& deposit);
+  balance_reply on(const std::string& who, const bank::Transfer& transfer);
+  balance_reply on(const std::string& who, const bank::Letter& letter);
+  bank::Balance on(const std::string& who, const bank::Get&) const;
+
+private:
+  void register_events();
+  troupe::reject decline(const std::string& who, const std::string& id);
+  void deliver(const bank::Letter& letter);
+  void deliver_later(const bank::Letter& letter);
+};

@@ -33,24 +33,3 @@ void customers::load(std::string_view saved) {
   if (!in.eof()) // going on would replace it by less
     throw std::runtime_error{"the saved state cannot be read at " + name};
 }
-
-caf::behavior customer_partition(troupe::stateful_partition<customers>* self,
-                                 const caf::actor& next) {
-  self->on_event([=](const std::string& name, const orders::Placed& order) {
-    self->state.apply(name, order);
-  });
-  self->on_save([=] { return self->state.save(); });
-  self->on_load([=](std::string_view saved) { self->state.load(saved); });
-  return {
-      [=](const std::string& name, const orders::Placed& order) {
-        self->persist(name, order); // its answer acknowledges the order
-        if (next)
-          self->send(next, name, order);
-      },
-      [=](const std::string& name, const orders::Get&) {
-        auto& all = self->state.accounts;
-        auto found = all.find(name);
-        return found == all.end() ? orders::Account{} : found->second;
-      },
-  };
-}

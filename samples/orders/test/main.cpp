@@ -7,11 +7,7 @@
 
 int main() try {
   troupe::testing::cluster cluster{3};
-  auto shop = cluster.spawn_region(
-      "customer",
-      [](troupe::stateful_partition<customers>* self) {
-        return customer_partition(self, {});
-      },
+  auto shop = cluster.spawn_region<order_counter<customer_region>>(
       {.partitions = 2, .durability = troupe::durability::replicated});
   troupe::testing::stream stream{cluster, "ORDERS", shop};
   orders::Placed order;
@@ -20,7 +16,7 @@ int main() try {
     stream.publish("alice", order);
   }
   stream.finish();
-  shop.ask(0, "bob", orders::Get{});
+  cluster.ask<customer_region>("bob", orders::Get{}).get().value();
   shop.verify_replay();
 } catch (const std::exception& error) {
   std::cerr << error.what() << '\n';

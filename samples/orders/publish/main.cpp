@@ -7,9 +7,11 @@
 #include <thread>
 #include <utility>
 
+#include <CLI/CLI.hpp>
+
 #include "orders.pb.h"
 
-int publish(const char* server, int count, int customers, int rate) {
+static int publish(const char* server, int count, int customers, int rate) {
   using namespace std::chrono_literals;
   natsOptions* options = nullptr;
   natsConnection* connection = nullptr;
@@ -20,7 +22,8 @@ int publish(const char* server, int count, int customers, int rate) {
   natsOptions_SetReconnectWait(options, 100);
   if (natsConnection_Connect(&connection, options) != NATS_OK
       || natsConnection_JetStream(&streams, connection, nullptr) != NATS_OK) {
-    std::cerr << "orders: no connection to NATS; is nats-server running?\n";
+    std::cerr
+        << "orders_publish: no connection to NATS; is nats-server running?\n";
     return 1;
   }
   // Not `*`: a customer's name may have dots.
@@ -74,4 +77,17 @@ int publish(const char* server, int count, int customers, int rate) {
   natsConnection_Destroy(connection);
   natsOptions_Destroy(options);
   return 0;
+}
+
+int main(int argc, char** argv) {
+  CLI::App app{"Publishes orders to a NATS stream", "orders_publish"};
+  std::string server = "nats://127.0.0.1:4222";
+  int count = 1000, customers = 100, rate = 0;
+  app.add_option("--nats", server, "The server's address");
+  app.add_option("--orders", count, "Number of orders");
+  app.add_option("--customers", customers, "Number of customers")
+      ->check(CLI::PositiveNumber);
+  app.add_option("--rate", rate, "Orders per second; 0: unlimited");
+  CLI11_PARSE(app, argc, argv);
+  return publish(server.c_str(), count, customers, rate);
 }
