@@ -1,31 +1,39 @@
-#include <iostream>
+// Spawns a region, sends it a typed request, and prints rebalance events. Run
+// it twice to see a partition move:
+//
+//   hello --name n1 --listen 127.0.0.1:7101
+//   hello --name n2 --join 127.0.0.1:7101
+#include <cstdio>
 
-#include <caf/scoped_actor.hpp>
 #include <troupe/troupe.hpp>
 
 #include "hello.pb.h"
 
-caf::behavior greeter(troupe::partition* self) {
-  return {[=](const std::string& key, const hello::Greet& msg) {
-    hello::Greeting out;
-    out.set_text("Hello, " + msg.name() + "! This is partition "
-                 + std::to_string(self->number()) + " for '" + key + "'.");
-    return out;
-  }};
-}
+struct greeter { // the region: its name, and each Reply(Message)
+  static constexpr auto name = "greeter";
+  using api = troupe::messages<hello::Count(hello::Greet)>;
+};
 
-int main() {
-  troupe::node node;
-  auto greeters = node.spawn_region("greeter", greeter);
-  if (auto why = node.start())
-    return std::cerr << why.detail << "; " << why.hint << "\n", 1;
-  caf::scoped_actor self{node.system()};
-  hello::Greet msg;
-  msg.set_name("world");
-  self->send(greeters.router(), "alice", msg); // nobody waits for this answer
-  self->request(greeters.router(), std::chrono::seconds{5}, "alice", msg)
-      .receive([](const hello::Greeting& g) { std::cout << g.text() << "\n"; },
-               [&](const caf::error& err) {
-                 std::cerr << node.system().render(err) << "\n";
-               });
+struct greeter_actor : troupe::typed_partition<greeter, hello::Counts> {
+  using typed_partition::typed_partition;
+  hello::Count on(const std::string& key, const hello::Greet&) {
+    hello::Count count; // `state` moves with the partition
+    count.set_value(++(*state.mutable_by_key())[key]);
+    return count;
+  }
+};
+
+int main(int argc, char** argv) {
+  return troupe::run(argc, argv, [](troupe::program& app) {
+    auto greeters = app.node().spawn_region<greeter_actor>({.partitions = 2});
+    app.node().observe([](const troupe::cluster_view&, const troupe::event& e) {
+      if (e.has_partition() && !e.node_name().empty())
+        std::fprintf(stderr, "%s %u on %s\n", troupe::name_of(e.kind()).c_str(),
+                     e.partition(), e.node_name().c_str());
+    });
+    app.on_start([greeters] {
+      auto count = greeters.ask("bob", hello::Greet{}).get();
+      std::fprintf(stderr, "bob: %u\n", count->value());
+    });
+  });
 }
