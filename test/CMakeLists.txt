@@ -184,6 +184,8 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME readme_commands
     COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/readme/run_commands
             ${PROJECT_BINARY_DIR})
+  add_test(NAME readme_hello
+    COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/readme/hello.py $<TARGET_FILE:hello>)
   add_test(NAME demo
     COMMAND ${launch_nodes} ${PROJECT_SOURCE_DIR}/samples/demo
             --build ${PROJECT_BINARY_DIR})
@@ -207,8 +209,8 @@ if(TROUPE_BUILD_SAMPLES)
   # Skipped where Chromium or Selenium is not installed.
   add_test(NAME console COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run
     ${PROJECT_BINARY_DIR} ${script_tier})
-  set_tests_properties(readme_commands demo fencing chaos_fencing bank orders console
-    PROPERTIES
+  set_tests_properties(readme_commands readme_hello demo fencing chaos_fencing bank
+    orders console PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
   long_only(fencing bank orders)
   add_test(NAME manual_is_current COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python
@@ -219,11 +221,12 @@ if(TROUPE_BUILD_SAMPLES)
   set_tests_properties(manual_is_current install_help PROPERTIES
     LABELS unit TIMEOUT ${time_limit})
   set(upgrade ${CMAKE_CURRENT_SOURCE_DIR}/chaos/upgrade/from_release ${PROJECT_BINARY_DIR})
-  add_test(NAME upgrade COMMAND ${upgrade} 2498a174 quick)
+  add_test(NAME upgrade COMMAND ${upgrade} d9c15c11 quick)
+  add_test(NAME upgrade_old COMMAND ${upgrade} 2498a174 quick)
   add_test(NAME upgrade_older COMMAND ${upgrade} 600f44ab demo)
-  set_tests_properties(upgrade upgrade_older PROPERTIES
+  set_tests_properties(upgrade upgrade_old upgrade_older PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 4 SKIP_RETURN_CODE 77)
-  long_only(upgrade upgrade_older)
+  long_only(upgrade upgrade_old upgrade_older)
 endif()
 if(NOT TROUPE_SANITIZE)
   add_test(NAME unit_rocks_current

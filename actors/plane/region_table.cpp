@@ -16,11 +16,11 @@ region_plane& region_table::find_or_add(
     by_number_[slots_] = found.get();
     found->slots.grow(partitions, slots_);
     found->partitions = partitions;
+    found->router = make_router(*found);
     if (by_slot_.size() < first_made_.size())
       first_made_[by_slot_.size()].store(found.get(),
                                          std::memory_order_release);
     by_slot_.push_back(found.get());
-    found->router = make_router(*found);
   }
   return *found;
 }
@@ -54,6 +54,10 @@ region_meter& region_table::meter_of(const std::string& name) {
 }
 
 region_plane* region_table::find(std::string_view name) {
+  for (auto& one : first_made_)
+    if (auto* region = one.load(std::memory_order_acquire);
+        !region || region->name == name)
+      return region;
   std::shared_lock guard{mutex_};
   auto i = by_name_.find(name);
   return i == by_name_.end() ? nullptr : i->second.get();

@@ -8,8 +8,8 @@
  * @typedef {{name:string, roles:string[], send:string[], data:string[]}} Caller
  * @typedef {{seq:number, event:string, time_ms?:number, region?:string, partition?:number,
  *   epoch?:number, node?:string, from?:string, to?:string, cause?:string, duration_ms?:number,
- *   move_ms?:number, detail?:string, message_type?:string, first?:number, last?:number,
- *   lost?:number, history?:string}} ClusterEvent
+ *   move_ms?:number, detail?:string, message_type?:string, history?:string, first?:number,
+ *   last?:number, lost?:number}} ClusterEvent
  * @typedef {{region:string, level:string, seconds:number}} Degraded
  * @typedef {{}} Empty
  * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],

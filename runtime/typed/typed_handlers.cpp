@@ -47,20 +47,30 @@ static caf::error passed_on(const call_error& error) {
           + std::string{to_string(error.code())} + ": " + for_people(cause));
 }
 
-caf::error error_for_caller(partition& self, const handled_message& message,
-                            const call_error& error) {
+recipient current_recipient(partition& self) {
+  if (self.place())
+    return recipient::stream;
+  return self.current_mailbox_element()->mid.is_request() ? recipient::caller
+                                                          : recipient::nobody;
+}
+
+// A rejection is final, so a stream must go on with its next message.
+caf::message response_for(partition& self, const handled_message& message,
+                          const call_error& error) {
   auto& runtime = partition_runtime::of(self);
-  auto out = passed_on(error);
-  if (code_of(out) == errc::rejected && !message.is_request)
+  if (error.code() == errc::rejected && message.to != recipient::caller) {
     runtime.plane().refusals().drop_unaccepted(
         {self.region(), self.number(),
          std::string{message.key.substr(0, key_shown_max)}, errc::rejected,
          std::string{message.type}});
-  else if (code_of(out) == errc::handler_failed || !message.is_request)
+    return {};
+  }
+  auto out = passed_on(error);
+  if (code_of(out) == errc::handler_failed || message.to == recipient::nobody)
     runtime.report_failure(std::string{message.type} + " for '"
                                + for_people(message.key, 100) + "'",
                            out);
-  return out;
+  return caf::make_message(std::move(out));
 }
 
 } // namespace troupe::detail

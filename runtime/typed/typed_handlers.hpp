@@ -1,8 +1,10 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -17,17 +19,27 @@
 /// responses.
 namespace troupe::detail {
 
+/// Who gets a handler's response.
+enum class recipient : std::uint8_t {
+  nobody,
+  caller,
+  stream // a feed or an entity's outbox, which repeats a failed message
+};
+
+/// Of the message that the actor is handling.
+recipient current_recipient(partition& self);
+
 /// The message that a handler is answering.
 struct handled_message {
   std::string_view key;
   std::string_view type;
-  bool is_request;
+  recipient to;
 };
 
-/// The error for the caller of a handler that has ended with `error`. It never
-/// claims that the handler has not run. Reports what no caller will see.
-caf::error error_for_caller(partition& self, const handled_message& message,
-                            const call_error& error);
+/// The response of a handler that has ended with `error`. It never claims that
+/// the handler has not run. Reports what no caller will see.
+caf::message response_for(partition& self, const handled_message& message,
+                          const call_error& error);
 [[noreturn]] void throw_foreign_await();
 
 template <class Actor, class M>
@@ -43,7 +55,7 @@ template <class Reply>
 caf::message response_for(partition& self, const handled_message& message,
                           reply<Reply>&& result) {
   if (!result)
-    return caf::make_message(error_for_caller(self, message, result.error()));
+    return response_for(self, message, result.error());
   if constexpr (std::is_void_v<Reply>)
     return {};
   else
@@ -59,7 +71,7 @@ public:
       : self_(self),
         key_(key),
         message_(message),
-        is_request_(self.current_mailbox_element()->mid.is_request()) {}
+        to_(current_recipient(self)) {}
 
   /// A task that does not wait responds like any other handler.
   template <class Actor>
@@ -89,7 +101,7 @@ private:
   caf::message finish() {
     auto ended = std::move(*task_);
     task_.reset();
-    return response_for(self_, {key_, calls::name_of<M>(), is_request_},
+    return response_for(self_, {key_, calls::name_of<M>(), to_},
                         ended.await_resume());
   }
 
@@ -102,7 +114,7 @@ private:
   partition& self_;
   const std::string key_;
   const M message_;
-  const bool is_request_;
+  const recipient to_;
   caf::response_promise promise_;
   std::optional<task<Reply>> task_;
 };
@@ -113,8 +125,7 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
   using result =
       std::remove_cvref_t<decltype(call_handler(self, key, message))>;
   auto handled = [&] {
-    return handled_message{key, calls::name_of<M>(),
-                           self.current_mailbox_element()->mid.is_request()};
+    return handled_message{key, calls::name_of<M>(), current_recipient(self)};
   };
   try {
     if constexpr (std::is_same_v<result, task<Reply>>) {
@@ -137,7 +148,7 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
       return out;
     }
   } catch (const call_error& error) {
-    return error_for_caller(self, handled(), error);
+    return response_for(self, handled(), error);
   }
 }
 

@@ -80,6 +80,20 @@ class Calls(ClientCase):
         }
         self.assertEqual(call("counter", "a", "tally.Echo", full), full)
 
+    @quick
+    def test_a_typed_region_has_a_schema(self):
+        self.found(1, score=True)
+        call = self.client().call
+        self.assertEqual(call("score", "", "tally.Add", {"by": 2})["total"], 2)
+        self.assertEqual(call("score", "", tally.Add(by=1)), tally.Total(total=3))
+        self.assertIsNone(call("score", "", "tally.Fill"))
+        with self.assertRaisesRegex(troupe.Rejected, "negative"):
+            call("score", "", tally.Add(by=-1))
+        with self.assertRaisesRegex(troupe.CallError, "does not accept tally.Get"):
+            call("score", "", tally.Get())
+        self.assertRegex(self.ctl("describe", "score"),
+                         r"(?s)a singleton.*tally\.Add +tally\.Total")
+
     def test_dicts_hold_what_json_holds(self):
         self.found(1, chain=True)
         call = self.client().call

@@ -4,6 +4,7 @@ import itertools
 import json
 import random
 import shutil
+import signal
 import subprocess
 import threading
 import unittest
@@ -87,15 +88,15 @@ class Totals(ClusterCase):
         listed = self.ctl("--json", "backup", "list", "chain", "--all")
         return json.loads(listed)["cuts"]
 
-    def open_accounts(self, sample: str, *arguments: str) -> None:
+    def open_accounts(self, sample: str) -> None:
         self.sample, self.ids = sample, itertools.count()
-        self.program = [str(BUILD / "samples" / sample), *arguments]
+        self.program = [str(BUILD / "samples" / sample)]
         self.found(5)
         for key in ACCOUNTS:
             self.assertEqual(self.send(key, "Deposit", cents=10_000), 200)
 
-    def check_chain(self, sample: str, *arguments: str) -> None:
-        self.open_accounts(sample, *arguments)
+    def check_chain(self, sample: str) -> None:
+        self.open_accounts(sample)
         cuts, seen = self.follow_under_faults(), set()
         self.assertEqual([cut["first"] for cut in cuts if cut["full"]], [1])
         if sample == "wallet":
@@ -112,10 +113,10 @@ class Totals(ClusterCase):
         self.check_chain("wallet")
 
     def test_every_cut_of_a_bank_chain(self) -> None:
-        self.check_chain("bank", "node")
+        self.check_chain("bank")
 
-    def check_totals(self, sample: str, *arguments: str) -> None:
-        self.open_accounts(sample, *arguments)
+    def check_totals(self, sample: str) -> None:
+        self.open_accounts(sample)
         for backup, nodes in zip(self.back_up_under_faults(), (1, 3, 1)):
             self.destroy()
             self.found(nodes)
@@ -131,7 +132,7 @@ class Totals(ClusterCase):
         self.check_totals("wallet")
 
     def test_bank(self) -> None:
-        self.check_totals("bank", "node")
+        self.check_totals("bank")
 
     def test_only_programs_with_entities_link_rocksdb(self) -> None:
         for sample in "wallet", "bank", "counter", "orders":
@@ -195,6 +196,19 @@ class Procedures(ClusterCase):
         self.ctl("feed", "resume", "actor", "IN")
         self.eventually(lambda: self.orders("k") == 15)
         self.await_health()
+
+    @quick
+    def test_a_watcher_that_outlives_a_restore_is_told(self) -> None:
+        self.found(1)
+        self.ctl("backup", "create", "backup")
+        watcher = self.spawn_ctl("watch", "watch", "--last", "1")
+        self.eventually(lambda: self.log("watch"))
+        watcher.send_signal(signal.SIGSTOP)
+        self.restore("backup", 1)  # this cluster has more events than the old one
+        watcher.send_signal(signal.SIGCONT)
+        self.eventually(lambda: "another cluster" in self.log("watch")
+                        or watcher.poll() is not None)
+        self.assertIn("another cluster", self.log("watch"))
 
     def test_an_interrupted_restore_can_be_repeated(self) -> None:
         self.found(1, partitions=300)

@@ -42,7 +42,7 @@ mutant(entity_lost_batch_counts_as_not_run sim_entity cluster/entity/channel.cpp
   "end_flight(!means_not_run(code));" "end_flight(false);" ${random})
 # INV-ENTITY-10
 mutant(entity_procedure_has_no_keys actor_entity cluster/entity/procedure.cpp
-  "if (!request_.idempotency_key.empty())" "if (calls_ == 0)" "*repeats no call*")
+  "!request_.idempotency_key.empty() && !is_ask" "calls_ == 0 && !is_ask" "*repeats no call*")
 # INV-ENTITY-11
 mutant(entity_job_gets_a_new_id actor_entity actors/entity/job_runner.cpp
   "stream, origin.number.epoch," "stream, plane_.cfg().wall_ms(),"

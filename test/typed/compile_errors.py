@@ -10,6 +10,7 @@ from pathlib import Path
 
 SOURCE = Path(__file__).with_name("mistakes.cpp")
 LINES_MAX = 14
+INCLUDED = re.compile("In file included from| +from ")  # depends on the includer
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
@@ -31,7 +32,7 @@ def main() -> None:
         assert valid.returncode == 0, valid.stderr[-3000:]
         for number, words in mistakes:
             output = run(f"-DMISTAKE={number}", *flags).stderr
-            lines = len(output.splitlines())
+            lines = sum(not INCLUDED.match(line) for line in output.splitlines())
             print(f"mistake {number}: {lines} lines")
             assert output.count(" error: ") == 1, output
             assert lines <= LINES_MAX, output

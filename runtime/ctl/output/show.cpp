@@ -271,7 +271,8 @@ std::string show_event(const json& x) {
     kind.resize(20, ' ');
   auto out = seq + "  " + when + "  " + kind;
   for (auto& [name, value] : x.items())
-    if (name != "seq" && name != "event" && name != "time_ms") {
+    if (name != "seq" && name != "event" && name != "time_ms"
+        && name != "history") {
       auto text = as_text(value);
       bool quote = text.find(' ') != text.npos;
       out += "  " + name + '=' + (quote ? '"' + text + '"' : text);

@@ -61,6 +61,19 @@ TEST_CASE("ask: a rejection reaches the caller, or becomes a dead letter",
   CHECK(c.dead_letters()[0].what.key == key);
 }
 
+TEST_CASE("typed region: a rejection does not hold up an entity's messages",
+          "[actor][typed]") {
+  room_cluster c{GENERATE(troupe::durability::none, durable)};
+  c.host<vault>();
+  c.settle();
+  CHECK(c.call<vault>("v", seek("a")).get());
+  c.run_for(10s);
+  CHECK(c.total("a") == 11);
+  REQUIRE(c.dead_letters().size() == 2);
+  for (auto& one : c.dead_letters())
+    CHECK(one.what.why == errc::rejected);
+}
+
 TEST_CASE("ask: an actor's callbacks run in that actor", "[actor][typed]") {
   room_cluster c;
   std::vector<std::string> seen;

@@ -62,7 +62,7 @@ inline Echo nested(std::uint32_t depth) {
 /// An entity, whose procedure asks rooms.
 struct vault : troupe::entity<vault, Total> {
   static constexpr auto name = "vault";
-  using api = troupe::messages<Add, Read, Relay, Bump>;
+  using api = troupe::messages<Add, Read, Relay, Bump, Seek>;
 
   reply<Total> on(const Add& m) {
     if (m.amount() < 0)
@@ -71,6 +71,13 @@ struct vault : troupe::entity<vault, Total> {
     return state();
   }
   Total on(const Read&) const { return state(); }
+  /// Sends a room two messages that it rejects, and one that it accepts.
+  void on(const Seek& m) {
+    send_to(room::name, m.player(), add(-1));
+    send_to(room::name, m.player(),
+            relay({key()}, 10, Relay::IN_TURN, Relay::REJECT));
+    send_to(room::name, m.player(), add(1));
+  }
 
   static task<Total> on(troupe::context cx, Relay m) {
     Total sum;

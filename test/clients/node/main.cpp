@@ -39,6 +39,24 @@ caf::behavior count_in_actor(troupe::stateful_partition<totals>* self) {
       [&](const std::string& key, const Get&) { return state.by_key[key]; }};
 }
 
+struct score {
+  static constexpr auto name = "score";
+  static constexpr bool singleton = true;
+  using api = troupe::messages<Total(Add), void(Fill)>;
+};
+
+struct score_actor : troupe::typed_partition<score, Total> {
+  using typed_partition::typed_partition;
+
+  troupe::reply<Total> on(const Add& request) {
+    if (request.by() < 0)
+      return troupe::reject{"negative"};
+    state.set_total(state.total() + request.by());
+    return state;
+  }
+  void on(const Fill&) {}
+};
+
 void run_loads(troupe::program& app, unsigned lanes) {
   std::string prefix;
   for (double seconds = 0; std::cin >> prefix >> seconds;)
@@ -62,6 +80,8 @@ int main(int argc, char** argv) {
     app.host<vault>({.partitions = 1});
     if (app.setting("chain", false))
       app.host<chain>(options);
+    if (app.setting("score", false))
+      app.node().spawn_region<score_actor>();
     app.node().spawn_region(
         "actor", count_in_actor,
         {.partitions = 3, .durability = troupe::durability::replicated});
