@@ -219,11 +219,12 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
 
 void encode_payload(std::string_view type, std::string_view bytes,
                     std::string& out) {
-  payload_writer writer{out};
-  writer.write_varint(1);
-  writer.write_byte(static_cast<std::uint8_t>(element_kind::protobuf));
-  writer.write_text(type);
-  writer.write_text(bytes);
+  put_varint(1, out);
+  out.push_back(static_cast<char>(element_kind::protobuf));
+  for (auto text : {type, bytes}) {
+    put_varint(text.size(), out);
+    out += text;
+  }
 }
 
 payload_result<std::size_t> payload_size(caf::actor_system& sys,

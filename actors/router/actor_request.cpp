@@ -10,7 +10,6 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plane/exactly.hpp>
 #include <troupe/actors/plane/trace_scope.hpp>
-#include <troupe/actors/scheduling/block_pool.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -28,9 +27,6 @@ public:
                                : nullptr) {
     begin_ = end_ = nullptr;
   }
-
-  static void* operator new(std::size_t size) { return take_block(size); }
-  static void operator delete(void* block) { give_block(block); }
 
   using behavior_impl::invoke;
   caf::match_case::result invoke(caf::detail::invoke_result_visitor& visitor,

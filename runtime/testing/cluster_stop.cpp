@@ -1,6 +1,8 @@
 // Nodes that end in order.
 #include <troupe/runtime/testing/cluster_impl.hpp>
 
+#include <algorithm>
+
 namespace troupe::testing {
 
 void cluster::impl::request_stop(std::size_t node, node::stop_kind how) {
@@ -39,7 +41,15 @@ void cluster::impl::go_on_stopping() {
       continue;
     const bool drains = one.sequence.goal() == departure::goal::leave;
     end(node, left.in_order, drains ? "it was drained" : "it is to restart");
-    at(node).left = left.in_order && drains && !left.votes && !left.last;
+    // A voter may end before it learns that the leader has removed it.
+    auto shows_it_left = [id = at(node).id](auto& other) {
+      auto* record =
+          other->running ? other->running->core().map().node(id) : nullptr;
+      return record && record->liveness == liveness::left;
+    };
+    at(node).left =
+        left.in_order && drains && !left.last
+        && (!left.votes || std::ranges::any_of(machines_, shows_it_left));
   }
 }
 
