@@ -1,5 +1,6 @@
 #include <troupe/actors/caller/ask_service.hpp>
 
+#include <algorithm>
 #include <optional>
 #include <stdexcept>
 #include <utility>
@@ -129,10 +130,10 @@ errc ask_service::send(region_plane& region, calls::call& request) {
 // The gateway holds the call until its sender's events are committed. Its own
 // timeout gives the more precise error, so the actor waits a little longer.
 errc ask_service::call_entity(region_plane& region, calls::call&& request) {
-  auto id =
-      request.done
-          ? await_response(request, request.timeout + std::chrono::seconds{1})
-          : caf::make_message_id();
+  partition_key at{region_id{region.id}, region.partition_for(request.key)};
+  auto id = request.done ? await_response(
+                request, request.timeout + std::chrono::seconds{1}, at)
+                         : caf::make_message_id();
   caf::strong_actor_ptr sender = actor_of(request).ctrl();
   request.actor = nullptr;
   auto key = request.key;
@@ -147,6 +148,9 @@ errc ask_service::ask_all(region_plane& region, calls::call&& request) {
   request.trace = current_trace();
   calls::ask_all_ports ports{
       [this] { return plane_.now(); },
+      [view = plane_.views().current(), name = region.name](partition_id at) {
+        return view.owner(name, at).value_or("");
+      },
       [this](calls::call&& one) { start(std::move(one)); }};
   std::uint32_t partitions = region.partitions;
   if (request.actor) {
@@ -158,14 +162,15 @@ errc ask_service::ask_all(region_plane& region, calls::call&& request) {
     calls::ask_all(std::move(request), partitions, std::move(ports));
     return errc::none;
   }
-  if (++open_ask_alls_ > open_ask_alls_max) {
-    --open_ask_alls_;
+  auto load = std::min(partitions, 2 * calls::ask_all_window);
+  if ((ask_all_load_ += load) > ask_all_load_max) {
+    ask_all_load_ -= load;
     return refuse(
         std::move(request),
         {errc::overloaded, "too many ask_all of this node are open", {}});
   }
-  request.done = [this, done = std::move(request.done)](auto& result) {
-    --open_ask_alls_;
+  request.done = [this, load, done = std::move(request.done)](auto& result) {
+    ask_all_load_ -= load;
     done(result);
   };
   open_.loop().post(

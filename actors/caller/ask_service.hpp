@@ -22,7 +22,9 @@ class ask_service final : public calls::call_port {
 public:
   /// Limits of callers that are not actors.
   static constexpr std::size_t open_asks_max = 1u << 18;
-  static constexpr std::size_t open_ask_alls_max = 1024;
+  /// An `ask_all` counts as its partitions, up to twice its window. Their asks
+  /// share the event loop with all others, so this bounds the wait there.
+  static constexpr std::size_t ask_all_load_max = 1u << 14;
 
   explicit ask_service(data_plane& plane);
 
@@ -43,7 +45,7 @@ private:
 
   data_plane& plane_;
   calls::call_port* waiter_ = nullptr;
-  std::atomic<std::size_t> open_ask_alls_{0};
+  std::atomic<std::size_t> ask_all_load_{0};
   open_requests open_;
 };
 

@@ -6,10 +6,10 @@
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
-#include <caf/logger.hpp>
 #include <caf/send.hpp>
 
 #include <troupe/actors/scheduling/after_messages.hpp>
+#include <troupe/actors/scheduling/spawn_from_any_thread.hpp>
 
 namespace troupe {
 
@@ -63,12 +63,8 @@ private:
 
 event_loop::event_loop(caf::actor_system& system, reply_handler on_reply)
     : on_reply_(std::move(on_reply)) {
-  // A spawn gives its thread the system's logger. The system could then not end
-  // before that thread, which may belong to a caller.
-  bool had_logger = caf::logger::current_logger() != nullptr;
-  actor_ = system.spawn<loop_actor>(this);
-  if (!had_logger)
-    CAF_SET_LOGGER_SYS(nullptr);
+  actor_ =
+      spawn_from_any_thread([&] { return system.spawn<loop_actor>(this); });
 }
 
 event_loop::~event_loop() {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
@@ -462,10 +463,17 @@ void lifecycle_driver::drop_blocked_requests() {
   schedule_blocked_poll();
 }
 
+// Calls to entities wait in their dispatcher's batches, not under our address.
 void lifecycle_driver::fail_blocked_asks() {
   auto& plane = self_.plane();
-  for (auto request : plane.sender().held_in_pauses(
-           self_.address(), [](const route&) { return true; })) {
+  auto blocked = plane.sender().held_in_pauses(
+      self_.address(), [](const route&) { return true; });
+  for (auto& call : self_.mailbox.entity_calls())
+    plane.with_slot(call.second, [&](slot& at, slot_env&) {
+      if (at.core.out().known().stage == stage::pausing)
+        blocked.push_back(call.first);
+    });
+  for (auto request : blocked) {
     if (!self_.mailbox.is_typed_request(request))
       continue;
     cutoff_ = plane.now(); // further messages would make such asks too

@@ -242,6 +242,16 @@ bool mailbox_adapter::is_typed_request(caf::message_id request) const {
          && troupe::is_typed_request(found->second);
 }
 
+std::vector<std::pair<caf::message_id, partition_key>>
+mailbox_adapter::entity_calls() const {
+  std::vector<std::pair<caf::message_id, partition_key>> out;
+  for (auto& [response, handler] : actor_.multiplexed_responses_)
+    if (auto at = called_entity(handler))
+      out.emplace_back(
+          caf::make_message_id(response.request_id().integer_value()), *at);
+  return out;
+}
+
 void mailbox_adapter::forget_request(caf::message_id request) {
   auto id = request.response_id();
   actor_.multiplexed_responses_.erase(id);

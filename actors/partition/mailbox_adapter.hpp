@@ -2,6 +2,8 @@
 
 #include <exception>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
@@ -76,6 +78,8 @@ public:
   }
   caf::message_id last_request() const { return actor_.last_request_id_; }
   bool is_typed_request(caf::message_id request) const;
+  /// The open calls to entities, each with the entity's partition.
+  std::vector<std::pair<caf::message_id, partition_key>> entity_calls() const;
   void forget_awaited() { actor_.awaited_responses_.clear(); }
   void forget_request(caf::message_id request);
 

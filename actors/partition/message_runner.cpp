@@ -193,6 +193,8 @@ auto message_runner::run_direct() -> result {
   auto take_back = caf::detail::make_scope_guard([&] {
     if (has_voucher && !message_.stages.empty())
       pop_stages();
+    if (auto* feeds = self_.feeds()) // a response may resume a feed's message
+      feeds->current = nullptr;
   });
   auto outcome = result::consumed;
   try {

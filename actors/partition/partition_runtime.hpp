@@ -20,6 +20,7 @@ namespace troupe {
 struct feed_progress : feed_offsets {
   const stream_place* current = nullptr;
   std::uint32_t outputs = 0; // of the current message, to outlets
+  stream_place resumed{};    // `current`, after its handler has waited
 };
 
 /// The runtime's side of a `partition`: owns its parts, and connects them with

@@ -1,6 +1,7 @@
 #include <troupe/actors/plane/message_sender.hpp>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
@@ -23,10 +24,23 @@ static void time_request(data_plane& plane, region_plane& to,
                                 to.meter->request);
 }
 
+// Only an untyped region accepts what could not reach another node.
+static failure check_travel(data_plane& plane, const region_plane& to,
+                            const caf::mailbox_element& message) {
+  if (to.api.load(std::memory_order_relaxed) || exactly<wire_element>(message)
+      || plane.checks_all_messages())
+    return plane.travel().of_message(message);
+  return {};
+}
+
 errc message_sender::accept(region_plane& to, caf::mailbox_element_ptr&& what,
                             caf::execution_unit* ctx, overload keeps) {
   // A response that is forwarded to a router has its key in the payload.
-  bool lacks_key = what->content().size() == 1 && to.is_singleton();
+  // A node need not have the declaration of a singleton to send to it.
+  bool lacks_key =
+      what->content().size() == 1
+      && (to.is_singleton()
+          || (to.partitions == 1 && as_protobuf(what->content(), 0)));
   if (lacks_key || exactly<wire_element>(*what)) {
     auto text = what->move_content_to_message();
     if (lacks_key)
@@ -91,6 +105,8 @@ errc message_sender::accept(region_plane& to, stream_place from,
 errc message_sender::accept_at(region_plane& to, partition_id p,
                                stream_place from,
                                caf::mailbox_element_ptr&& what) {
+  if (auto why = to.api ? check_travel(plane_, to, *what) : failure{})
+    return plane_.refusals().refuse(*what, to, why.code, why.detail);
   time_request(plane_, to, *what);
   return accept_locked(to, p, std::move(what), nullptr, {}, overload::is_told,
                        nullptr, std::move(from));
@@ -101,10 +117,8 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
                                caf::execution_unit* ctx, boot_time expires,
                                overload keeps) {
   to.slots[p].prefetch();
-  if (to.api.load(std::memory_order_relaxed) || exactly<wire_element>(*what)
-      || plane_.checks_all_messages())
-    if (auto why = plane_.travel().of_message(*what))
-      return plane_.refusals().refuse(*what, to, why.code, why.detail);
+  if (auto why = check_travel(plane_, to, *what))
+    return plane_.refusals().refuse(*what, to, why.code, why.detail);
   time_request(plane_, to, *what);
   auto* by = handling_now();
   caf::strong_actor_ptr earlier; // the partition that delegated the message

@@ -162,7 +162,10 @@ void remote_streams::fail_requests(
         one.source, one.mid,
         make_error(errc::outcome_unknown,
                    why == errc::stopping
-                       ? "this node stopped before the owner responded"
+                       ? (remote_sender::of(one.source)
+                              ? "a node that relayed the request stopped "
+                                "before the owner responded"
+                              : "this node stopped before the owner responded")
                        : "the owner was lost before it answered"));
     here.requests.push_back(std::move(one));
   });

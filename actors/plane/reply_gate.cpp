@@ -40,6 +40,8 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
   bool direct = voucher::is_direct(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));
   what->stages.pop_back();
+  if (!partition_ptr) // its requests have failed with it
+    return;
   auto& owner = partition_endpoint::of(partition_ptr);
   if (rundown::use node{*owner.plane().lifetime()})
     owner.respond(std::move(what), acted, direct, ctx);

@@ -79,11 +79,12 @@ void sender_table::end_stand_ins(node_id node, incarnation upto) {
 TROUPE_IN_PLACE std::uint64_t
 sender_table::remember(const caf::actor_system& ours,
                        const caf::strong_actor_ptr& who) {
-  // Each actor system counts for itself.
+  // Each actor system counts for itself. A proxy of the middleman lives in
+  // ours.
   std::uint64_t id = who->id();
-  if (who->home_system != &ours)
+  if (who->home_system != &ours || who->node() != ours.node())
     id |= std::uint64_t{1} << 63
-          | std::hash<std::string>{}(to_string(who->home_system->node())) << 44;
+          | std::hash<std::string>{}(to_string(who->node())) << 44;
   // Neither actor ids nor our serials are used again: whom this thread has once
   // remembered it need not look up.
   thread_local std::array<std::pair<std::uint64_t, std::uint64_t>, 512>

@@ -46,7 +46,7 @@ bool voucher::any_in(const caf::mailbox_element& x,
                      const partition_endpoint& by) {
   return std::ranges::any_of(x.stages, [&](auto& stage) {
     auto* one = stage ? exactly<voucher>(*stage->get()) : nullptr;
-    return one && one->by_.get() == by.address();
+    return one && one->partition().get() == by.address();
   });
 }
 
@@ -56,7 +56,14 @@ void voucher::set_plain(const caf::strong_actor_ptr& stage, bool is) {
 
 void voucher::end_plain() {
   if (plain_.load(std::memory_order_relaxed) && plain_.exchange(false))
-    --partition_endpoint::of(by_).lent;
+    if (auto by = partition())
+      --partition_endpoint::of(by).lent;
+}
+
+void voucher::weaken(const caf::strong_actor_ptr& stage) {
+  auto& self = of(stage);
+  if (self.by_)
+    self.weak_by_.reset(std::exchange(self.by_, nullptr).get());
 }
 
 // Copies of a promise share one voucher.
@@ -66,8 +73,9 @@ voucher::redeem(caf::strong_actor_ptr stage) {
   self.open_.store(false, std::memory_order_relaxed);
   self.end_plain();
   if (stage->strong_refs.load(std::memory_order_acquire) > 1)
-    return self.by_;
-  auto by = std::move(self.by_);
+    return self.partition();
+  auto by = self.by_ ? std::move(self.by_)
+                     : std::exchange(self.weak_by_, nullptr).lock();
   if (!spare_voucher())
     spare_voucher() = std::move(stage);
   return by;
@@ -101,6 +109,10 @@ TROUPE_IN_PLACE node_path voucher::take_over(caf::mailbox_element& what,
     stages.pop_back();
     auto previous = redeem(std::move(stages.back()));
     stages.pop_back();
+    if (!previous) { // its requests have failed with it
+      acted = true;
+      continue;
+    }
     auto& by = partition_endpoint::of(previous);
     acted = acted || by.region().durable;
     path = by.forwarded(what.sender, what.mid);
@@ -111,7 +123,8 @@ TROUPE_IN_PLACE node_path voucher::take_over(caf::mailbox_element& what,
 void voucher::on_destroy() {
   end_plain();
   if (open_.load(std::memory_order_relaxed))
-    partition_endpoint::of(by_).promise_dropped(source_, mid_);
+    if (auto by = partition())
+      partition_endpoint::of(by).promise_dropped(source_, mid_);
 }
 
 } // namespace troupe

@@ -31,7 +31,7 @@ public:
   static bool is_direct(const caf::strong_actor_ptr& x) {
     return of(x).direct_;
   }
-  /// Marks the voucher as used or no longer needed. Returns the partition.
+  /// Marks the voucher as used or no longer needed. Returns the `issuer`.
   static caf::strong_actor_ptr redeem(caf::strong_actor_ptr stage);
 
   /// Binds the voucher to a request.
@@ -54,9 +54,13 @@ public:
   /// Whether any stage of the message is a voucher of partition `by`.
   static bool any_in(const caf::mailbox_element& x,
                      const partition_endpoint& by);
-  static const caf::strong_actor_ptr& issuer(const caf::strong_actor_ptr& x) {
-    return of(x).by_;
+  /// The partition. Null if the voucher is weak and has outlived it.
+  static caf::strong_actor_ptr issuer(const caf::strong_actor_ptr& x) {
+    return of(x).partition();
   }
+  /// The voucher no longer keeps its partition's object alive, so that a member
+  /// of that object may hold it.
+  static void weaken(const caf::strong_actor_ptr& stage);
   /// See envelope.
   static bool has_acted(const caf::strong_actor_ptr& stage) {
     return of(stage).open_.load(std::memory_order_relaxed) && of(stage).acted_;
@@ -74,8 +78,12 @@ public:
 private:
   static voucher& of(const caf::strong_actor_ptr& stage);
   void end_plain();
+  caf::strong_actor_ptr partition() const {
+    return by_ ? by_ : weak_by_.lock();
+  }
 
   caf::strong_actor_ptr by_;
+  caf::weak_actor_ptr weak_by_;                      // instead of `by_`
   const caf::actor_control_block* source_ = nullptr; // compared only
   caf::message_id mid_;
   std::atomic<bool> open_{false}; // a caller is waiting for the response

@@ -16,13 +16,15 @@ namespace troupe {
 
 namespace {
 
-thread_local constinit suspended_handler* running_handler = nullptr;
+using calls::running_handler;
 
 /// A response handler that accepts any response.
 class typed_response_handler final : public caf::detail::behavior_impl {
 public:
-  explicit typed_response_handler(calls::completion done)
-      : done_(std::move(done)),
+  typed_response_handler(calls::completion done,
+                         std::optional<partition_key> called)
+      : entity_at(called),
+        done_(std::move(done)),
         owner_(running_handler ? running_handler->shared_from_this()
                                : nullptr) {
     begin_ = end_ = nullptr;
@@ -36,6 +38,8 @@ public:
     auto done = std::move(done_);
     trace_scope traced{trace_};
     suspended_handler::scope resumed{owner.get()};
+    if (owner)
+      owner->before_resume();
     complete_with(response, done);
     if (owner)
       owner->after_resume();
@@ -43,6 +47,8 @@ public:
     visitor(none);
     return caf::match_case::match;
   }
+
+  const std::optional<partition_key> entity_at;
 
 private:
   calls::completion done_;
@@ -72,11 +78,14 @@ suspended_handler::scope::~scope() {
 }
 
 caf::message_id await_response(calls::call& request,
-                               std::chrono::milliseconds timeout) {
+                               std::chrono::milliseconds timeout,
+                               std::optional<partition_key> entity_at) {
   auto& self = actor_of(request);
   auto id = self.new_request_id(caf::message_priority::normal);
   caf::behavior::impl_ptr handler{
-      new typed_response_handler{std::exchange(request.done, nullptr)}, false};
+      new typed_response_handler{std::exchange(request.done, nullptr),
+                                 entity_at},
+      false};
   self.add_multiplexed_response_handler(id.response_id(),
                                         caf::behavior{std::move(handler)});
   if (timeout.count() > 0)
@@ -86,6 +95,12 @@ caf::message_id await_response(calls::call& request,
 
 bool is_typed_request(caf::behavior& response_handler) {
   return exactly<typed_response_handler>(*response_handler.as_behavior_impl());
+}
+
+std::optional<partition_key> called_entity(caf::behavior& response_handler) {
+  auto* typed =
+      exactly<typed_response_handler>(*response_handler.as_behavior_impl());
+  return typed ? typed->entity_at : std::nullopt;
 }
 
 void refuse_in_actor(calls::call&& request, const failure& why) {

@@ -1,11 +1,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include <caf/fwd.hpp>
 #include <caf/message_id.hpp>
 
 #include <troupe/cluster/call/call.hpp>
+#include <troupe/cluster/map/types.hpp>
 
 /// Typed requests whose completions run in the actor that has made them.
 namespace troupe {
@@ -29,7 +31,8 @@ public:
     suspended_handler* outer_;
   };
 
-  /// Runs after the completion of each of its requests.
+  /// These surround the completion of each of its requests.
+  virtual void before_resume() = 0;
   virtual void after_resume() = 0;
 };
 
@@ -39,11 +42,13 @@ inline caf::scheduled_actor& actor_of(const calls::call& request) {
 
 /// Takes the completion out of `request`, and lets its actor await a response
 /// until `timeout`, if that is not 0. Returns the id with which to send the
-/// request.
+/// request. `entity_at`: the partition of the entity that it calls.
 caf::message_id await_response(calls::call& request,
-                               std::chrono::milliseconds timeout);
+                               std::chrono::milliseconds timeout,
+                               std::optional<partition_key> entity_at = {});
 /// Whether `await_response` has made this response handler.
 bool is_typed_request(caf::behavior& response_handler);
+std::optional<partition_key> called_entity(caf::behavior& response_handler);
 
 /// Completes a call that is not sent, in a later message of its actor.
 void refuse_in_actor(calls::call&& request, const failure& why);

@@ -94,7 +94,7 @@ void complete_without_node(calls::completion done) {
 } // namespace
 
 errc router::start(calls::call&& request) {
-  if (rundown::use node{*lifetime_}; node && !plane_.is_stopped())
+  if (rundown::use node{*lifetime_})
     return plane_.asks().start(std::move(request));
   failure why{errc::stopping, "this node has stopped", {}};
   if (request.done && request.actor)

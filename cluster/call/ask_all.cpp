@@ -1,5 +1,7 @@
 #include <troupe/cluster/call/ask_all.hpp>
 
+#include <deque>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -17,26 +19,37 @@ public:
         request_(std::move(request)),
         ports_(std::move(ports)),
         deadline_(ports_.now() + request_.timeout),
-        partitions_(partitions) {
+        unfinished_(partitions) {
     request_.to = receiver::partition_actor;
+    for (partition_id partition = 0; partition < partitions; ++partition) {
+      owners_[ports_.owner_of(partition)].unasked.push_back(partition);
+      results_.add_results();
+    }
   }
 
-  void advance() {
-    while (done_ && has_unasked() && open_ < ask_all_window)
-      ask_next();
-    if (done_ && !has_unasked() && open_ == 0)
+  void start() {
+    owners_.try_emplace({}); // so that it ends without partitions too
+    for (auto& [name, one] : owners_)
+      advance(one);
+  }
+
+private:
+  struct owner {
+    std::deque<partition_id> unasked;
+    std::uint32_t open = 0;
+  };
+
+  void advance(owner& at) {
+    while (done_ && !at.unasked.empty() && at.open < ask_all_window)
+      ask_next(at);
+    if (done_ && unfinished_ == 0)
       std::exchange(done_,
                     nullptr)({.type = all_results_type, .parsed = &results_});
   }
 
-private:
-  bool has_unasked() const {
-    return std::cmp_less(results_.results_size(), partitions_);
-  }
-
-  void ask_next() {
-    auto partition = static_cast<partition_id>(results_.results_size());
-    results_.add_results();
+  void ask_next(owner& at) {
+    auto partition = at.unasked.front();
+    at.unasked.pop_front();
     auto left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline_ - ports_.now());
     if (has_node_stopped_ || left.count() <= 0)
@@ -45,17 +58,19 @@ private:
     auto one = request_;
     one.partition = partition;
     one.timeout = left;
-    one.done = [self = shared_from_this(), partition](const outcome& result) {
-      --self->open_;
+    one.done = [self = shared_from_this(), &at,
+                partition](const outcome& result) {
+      --at.open;
       self->has_node_stopped_ |= result.code == errc::stopping;
       self->store(partition, result);
-      self->advance();
+      self->advance(at);
     };
-    ++open_;
+    ++at.open;
     ports_.start(std::move(one));
   }
 
   void store(partition_id partition, const outcome& result) {
+    --unfinished_;
     if (!done_)
       return;
     auto& slot = *results_.mutable_results(static_cast<int>(partition));
@@ -72,10 +87,10 @@ private:
   call request_;
   ask_all_ports ports_;
   std::chrono::nanoseconds deadline_;
-  std::uint32_t partitions_;
-  std::uint32_t open_ = 0;
+  std::map<std::string, owner> owners_;
+  std::uint32_t unfinished_;
   bool has_node_stopped_ = false;
-  v1::Results results_; // of the partitions that were asked
+  v1::Results results_;
   std::size_t bytes_ = 0;
 };
 
@@ -84,7 +99,7 @@ private:
 void ask_all(call&& request, std::uint32_t partitions, ask_all_ports ports) {
   std::make_shared<ask_all_run>(std::move(request), partitions,
                                 std::move(ports))
-      ->advance();
+      ->start();
 }
 
 } // namespace troupe::calls

@@ -17,6 +17,10 @@ namespace google::protobuf {
 class Message;
 } // namespace google::protobuf
 
+namespace troupe {
+class suspended_handler;
+} // namespace troupe
+
 namespace troupe::entities {
 
 class procedure_port;
@@ -118,6 +122,9 @@ inline failure check_timeout(const call& request) {
     return {errc::expired, "the timeout has passed", {}};
   return {};
 }
+
+/// The coroutine of a partition actor that this thread is running, if any.
+inline thread_local constinit suspended_handler* running_handler = nullptr;
 
 /// Carries calls: a node, a simulated node, a client or a running procedure.
 class call_port {

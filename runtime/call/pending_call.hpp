@@ -5,6 +5,7 @@
 #include <coroutine>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -69,6 +70,10 @@ auto await_calls(std::size_t count, Start start) {
 
 template <class Call, class Result, class Arrive>
 void start_into(Call& call, Result& slot, const Arrive& arrive) {
+  if (running_handler && !call.is_made_by_actor())
+    throw std::logic_error{
+        "a handler would resume outside its actor: await only the actor's own "
+        "ask() or call(), or ask(self, ...)"};
   std::move(call).then([&slot, arrive](Result result) {
     slot = std::move(result);
     arrive();
@@ -135,6 +140,10 @@ public:
       };
       port_->start(std::move(request_));
     }
+  }
+
+  bool is_made_by_actor() const {
+    return request_.actor != nullptr;
   }
 
   auto operator co_await()&& {

@@ -7,6 +7,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/scheduling/module.hpp>
+#include <troupe/actors/scheduling/spawn_from_any_thread.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/region_settings.hpp>
@@ -62,7 +63,7 @@ node::impl::~impl() {
 
 void node::impl::observe(
     std::function<void(const cluster_view&, const event&)> f) {
-  auto actor = node_.system->spawn([f = std::move(f)]() -> caf::behavior {
+  auto observer = [f = std::move(f)]() -> caf::behavior {
     return {[f](const cluster_view& now, const event& cause) {
       try {
         f(now, cause);
@@ -71,7 +72,9 @@ void node::impl::observe(
                        text_of(error_of(std::current_exception())));
       }
     }};
-  });
+  };
+  auto actor = spawn_from_any_thread(
+      [&] { return node_.system->spawn(std::move(observer)); });
   node_.actors->plane().views().add_observer(actor);
   std::lock_guard guard{regions_mutex_};
   function_observers_.push_back(std::move(actor));

@@ -1,19 +1,23 @@
 #include <troupe/runtime/typed/typed_handlers.hpp>
 
-#include <stdexcept>
-
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::detail {
 
-calls::call_port& ask_port_of(partition& self) {
-  return partition_runtime::of(self).plane().asks();
+std::unique_ptr<stream_progress> suspend_stream_message(partition& self) {
+  auto& runtime = partition_runtime::of(self);
+  if (!runtime.place())
+    return nullptr;
+  return std::make_unique<stream_progress>(
+      stream_progress{*runtime.place(), runtime.feeds()->outputs});
 }
 
-void throw_foreign_await() {
-  throw std::logic_error{"the handler awaits a call that its actor has not "
-                         "made: use the actor's own ask() or call()"};
+void resume_stream_message(partition& self, const stream_progress& progress) {
+  auto& feeds = *partition_runtime::of(self).feeds();
+  feeds.resumed = progress.place;
+  feeds.current = &feeds.resumed;
+  feeds.outputs = progress.outputs;
 }
 
 // These come from mistakes in a program. All others pass, or say nothing about

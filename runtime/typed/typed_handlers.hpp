@@ -12,6 +12,7 @@
 #include <caf/result.hpp>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
+#include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/runtime/typed/typed_partition.hpp>
 
@@ -40,7 +41,16 @@ struct handled_message {
 /// the handler has not run. Reports what no caller will see.
 caf::message response_for(partition& self, const handled_message& message,
                           const call_error& error);
-[[noreturn]] void throw_foreign_await();
+
+/// Of a stream's message whose handler waits. Its later events and outputs
+/// belong to the same position, so that a repetition is recognized.
+struct stream_progress {
+  stream_place place;
+  std::uint32_t outputs;
+};
+/// Null if no stream has sent the current message.
+std::unique_ptr<stream_progress> suspend_stream_message(partition& self);
+void resume_stream_message(partition& self, const stream_progress& progress);
 
 template <class Actor, class M>
 decltype(auto) call_handler(Actor& self, const std::string& key,
@@ -79,21 +89,23 @@ public:
     scope running{this};
     if (task_.emplace(call_handler(self, key_, message_)).await_ready())
       return finish();
-    check_is_awaited();
-    promise_ = self_.make_response_promise();
+    wait(self_.make_response_promise());
     return caf::delegated<caf::message>{};
+  }
+
+  void before_resume() override {
+    if (task_ && progress_)
+      resume_stream_message(self_, *progress_);
   }
 
   void after_resume() override {
     if (!task_)
       return;
     auto promise = std::move(promise_); // an exception breaks it
-    if (task_->is_done()) {
+    if (task_->is_done())
       promise.deliver(finish());
-      return;
-    }
-    check_is_awaited();
-    promise_ = std::move(promise);
+    else
+      wait(std::move(promise));
   }
 
 private:
@@ -105,10 +117,9 @@ private:
                         ended.await_resume());
   }
 
-  // The caller is one owner. Any other is a request that will resume the task.
-  void check_is_awaited() const {
-    if (weak_from_this().use_count() == 1)
-      throw_foreign_await();
+  void wait(caf::response_promise promise) {
+    promise_ = std::move(promise);
+    progress_ = suspend_stream_message(self_);
   }
 
   partition& self_;
@@ -116,6 +127,7 @@ private:
   const M message_;
   const recipient to_;
   caf::response_promise promise_;
+  std::unique_ptr<stream_progress> progress_;
   std::optional<task<Reply>> task_;
 };
 

@@ -18,6 +18,9 @@ struct typed_api;
 namespace detail {
 
 calls::call_port& ask_port_of(partition& self);
+/// Prepares the current message for a promise that does not keep `self` alive.
+/// Returns the actor that the promise holds instead.
+caf::strong_actor_ptr detach_promise(partition& self);
 
 template <class State>
 struct partition_with : std::type_identity<stateful_partition<State>> {};
@@ -52,6 +55,19 @@ public:
 
   typed_partition(caf::actor_config& cfg, partition_context context)
       : base(cfg, std::move(context)) {}
+
+  /// As in CAF, but a member may hold the promise when the actor ends.
+  template <class... Ts>
+  typename caf::detail::make_response_promise_helper<Ts...>::type
+  make_response_promise() {
+    auto* request = this->current_mailbox_element();
+    if (!request || request->mid.is_answered())
+      return {};
+    return {detail::detach_promise(*this), *request};
+  }
+  caf::response_promise make_response_promise() {
+    return make_response_promise<caf::response_promise>();
+  }
 
   /// Prepares a call to an entity type that this node hosts or proxies. Needs
   /// <troupe/entity.hpp>.

@@ -1445,3 +1445,6 @@ mutant(strangers_are_relayed unit_link runtime/link/peer_detour.cpp
   "is_member_ && " "" "*or to a stranger*")
 mutant(voters_shrink_at_once sim_cluster cluster/coordinator/voter_plan.cpp
   "group.voters_wanted(expected)" "group.voters_wanted()" "*three of five voters*")
+
+mutant(await_forgets_stream_position actor_typed runtime/typed/typed_handlers.cpp
+  "feeds.current = &feeds.resumed;" "" "*takes effect once*")

@@ -163,25 +163,33 @@ void show_events(session& with, const event_options& options, bool follow) {
     if (!follow)
       return;
   }
-  for (;;) {
-    auto broken = read_events(with, options, since, follow, end, show);
-    if (options.count != 0 && shown >= options.count)
-      return;
-    if (!follow && !broken)
-      return;
-    bool is_silent = follow && broken && broken->code == exit_code::deadline;
-    if (is_silent && !options.local && is_ready(with))
-      continue; // nothing has happened
-    // The cluster's events have the same numbers everywhere, a node's do not.
-    if (follow && !options.local && with.node().pass_over()) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      continue;
+  for (;;)
+    try {
+      auto broken = read_events(with, options, since, follow, end, show);
+      if (options.count != 0 && shown >= options.count)
+        return;
+      if (!follow && !broken)
+        return;
+      bool is_silent = follow && broken && broken->code == exit_code::deadline;
+      if (is_silent && !options.local && is_ready(with))
+        continue; // nothing has happened
+      // The cluster's events have the same numbers everywhere, a node's do not.
+      if (follow && !options.local && with.node().pass_over()) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        continue;
+      }
+      if (broken)
+        throw *broken;
+      throw failure{exit_code::unreachable,
+                    "the node ended the stream of events",
+                    "it may be stopping: ask another with --addr"};
+    } catch (failure& why) {
+      if (why.code == exit_code::unreachable && !since.history.empty())
+        why.hint += std::string{why.hint.empty() ? "" : "; "}
+                    + "resume with --since " + std::to_string(since.seq)
+                    + " --history " + since.history;
+      throw;
     }
-    if (broken)
-      throw *broken;
-    throw failure{exit_code::unreachable, "the node ended the stream of events",
-                  "it may be stopping: ask another with --addr"};
-  }
 }
 
 /// CLI11 takes -1 for the largest number.

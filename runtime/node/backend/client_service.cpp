@@ -248,6 +248,9 @@ failure client_service::ask_actor(const std::string& region,
     request.region = plane->name;
     request.type = prototype->GetDescriptor()->full_name();
     request.key.clear();
+    // The results of the other partitions must reach the client in time.
+    request.timeout -= std::min<std::chrono::milliseconds>(
+        request.timeout / 4, std::chrono::seconds{1});
     if (hides_exceptions)
       request.done = without_exceptions(std::move(request.done));
     node_.actors->asks().start(std::move(request));

@@ -1,6 +1,8 @@
 // Asks and tells from each kind of caller, and their limits.
 #include "rooms.hpp"
 
+#include <map>
+
 #include <caf/typed_event_based_actor.hpp>
 
 using namespace rooms;
@@ -184,6 +186,30 @@ TEST_CASE("ask_all: each partition answers once, or has its own error",
   Echo large;
   large.set_reply_bytes(100'000);
   CHECK_THAT(c.ask_all<room>(large).get().why(), has_text("16 MiB"));
+}
+
+TEST_CASE("ask_all: a node that hangs costs only its own partitions",
+          "[actor][typed]") {
+  troupe::testing::cluster c{3};
+  auto rooms = c.spawn_region<room_actor>({.partitions = 1024});
+  c.settle();
+  c.pause(2);
+  auto all = *c.via(0).ask_all<room>(Read{}).timeout(500ms).get();
+  for (troupe::partition_id p = 0; p < 1024; ++p)
+    REQUIRE(static_cast<bool>(all[p]) == (rooms.owner(p) != 2));
+}
+
+TEST_CASE("ask_all: too many at once are refused, until some have ended",
+          "[actor][typed]") {
+  troupe::testing::cluster c{1};
+  c.spawn_region<room_actor>({.partitions = 300});
+  c.settle();
+  std::map<errc, int> ended;
+  for (int i = 0; i < 70; ++i)
+    c.ask_all<room>(Read{}).then([&](auto all) { ++ended[all.code()]; });
+  c.run_until([&] { return ended[errc::none] == 64; });
+  CHECK(ended[errc::overloaded] == 6);
+  CHECK(c.ask_all<room>(Read{}).get());
 }
 
 TEST_CASE("ask: a mistake of the caller names its cause", "[actor][typed]") {

@@ -217,6 +217,61 @@ TEST_CASE("await: a handler that asks through the node is refused",
   CHECK_THAT(c.ask<room>("a", Relay{}).get().why(), has_text("ask(self, ...)"));
 }
 
+TEST_CASE("await: a handler that awaits a call of its node is refused",
+          "[actor][typed]") {
+  static troupe::testing::cluster* cluster = nullptr;
+  struct careless : room_actor {
+    using room_actor::on;
+    using room_actor::room_actor;
+    task<Total> on(const std::string& key, const Relay&) {
+      ask<room>(key, Hang{}).then([](const reply<Total>&) {});
+      co_return co_await cluster->call<vault>(key, add(1));
+    }
+  };
+  troupe::testing::cluster c{1};
+  cluster = &c;
+  c.spawn_region<careless>({.partitions = 1});
+  c.host<vault>({.partitions = 1});
+  c.settle();
+  CHECK_THAT(c.ask<room>("a", Relay{}).get().why(), has_text("own ask()"));
+  CHECK(c.call<vault>("a", Read{}).get()->value() == 0);
+}
+
+TEST_CASE(
+    "await: a stream's message takes effect once, whenever a node crashes",
+    "[actor][typed]") {
+  room_cluster c{durable};
+  c.host<vault>({.partitions = 3});
+  c.settle();
+  auto key = c.key_on(0);
+  c.call<vault>("v", seek(key)).then([](const reply<void>&) {});
+  c.run_until([] { return open_frames == 1; });
+  c.run_until([] { return open_frames == 0; });
+  c.run_for(std::chrono::microseconds{GENERATE(range(0, 4000, 200))});
+  c.crash(0);
+  c.run_for(60s);
+  CHECK(c.total(key) == 11);
+}
+
+TEST_CASE("await: a call to an entity that stops too does not stall a restart",
+          "[actor][typed]") {
+  std::size_t nodes = GENERATE(1, 3);
+  auto kind = GENERATE(both_durabilities());
+  troupe::testing::cluster c{nodes};
+  c.spawn_region<room_actor>({.partitions = 6, .durability = kind});
+  c.host<vault>({.partitions = 6, .durability = kind});
+  c.settle();
+  std::vector<std::string> vaults;
+  for (int i = 0; i < 2000; ++i)
+    vaults.push_back(std::to_string(i % 20));
+  for (int i = 0; i < 12; ++i)
+    c.tell<room>(std::to_string(i), relay(vaults, 1, Relay::ENTITY));
+  c.run_until([] { return open_frames > 0; });
+  auto began = c.now();
+  c.stop(0, troupe::node::stop_kind::restart);
+  CHECK(c.now() - began < 5s);
+}
+
 TEST_CASE("await: under random faults each ask ends once, and honestly",
           "[actor][typed]") {
   for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_TYPED", 120, 40)) {

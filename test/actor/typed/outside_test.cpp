@@ -97,6 +97,9 @@ TEST_CASE("typed region: the client asks and tells it", "[actor][typed]") {
   REQUIRE(all.size() == 12);
   CHECK(all[11]->partition() == 11);
   CHECK(client.ask_all<room>(add(-1)).get()->at(3).why() == "negative");
+  auto late = client.ask_all<room>(Hang{}).timeout(4s).get();
+  REQUIRE(late);
+  CHECK(late->at(3).code() == errc::outcome_unknown);
   CHECK_THAT(client.ask<not_an_entity>("v", Read{}).get().why(),
              has_text("use call"));
   CHECK_THAT(served.node.ask<not_an_entity>("v", Read{}).get().why(),

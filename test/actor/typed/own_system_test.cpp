@@ -4,11 +4,13 @@
 #include <future>
 #include <thread>
 
+#include <caf/forwarding_actor_proxy.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/scoped_actor.hpp>
 
 #include <test/actor/node/directory.hpp>
 #include <test/actor/node/http_client.hpp>
+#include <troupe/actors/plane/sender_table.hpp>
 
 using namespace rooms;
 using troupe::test::eventually;
@@ -230,6 +232,36 @@ TEST_CASE("own system: configure_caf is refused", "[actor][typed]") {
   CHECK(troupe::node{system, options}.start().code == errc::invalid_setting);
 }
 
+TEST_CASE("own system: a remote sender is not a local one with the same id",
+          "[actor][typed]") {
+  host_config config{true};
+  caf::actor_system system{config};
+  caf::scoped_actor local{system};
+  caf::actor_config proxy_config;
+  auto remote =
+      caf::make_actor<caf::forwarding_actor_proxy, caf::strong_actor_ptr>(
+          local->id(), *caf::make_node_id(1, std::string(40, 'a')), &system,
+          proxy_config, caf::actor{local});
+  auto senders = std::make_shared<troupe::sender_table>();
+  auto local_id = senders->remember(system, local->ctrl());
+  CHECK(senders->find(senders->remember(system, remote)) == remote);
+  CHECK(senders->find(local_id) == local->ctrl());
+}
+
+TEST_CASE("singleton: its CAF handle works on a node without its declaration",
+          "[actor][typed]") {
+  troupe::node host{quiet()};
+  host.spawn_region<matchmaker_actor>();
+  REQUIRE_FALSE(host.start());
+  troupe::node other{quiet({host.address()})};
+  auto untyped = other.proxy_region(matchmaker::name, {.partitions = 1});
+  REQUIRE_FALSE(other.start());
+  auto handle = troupe::typed_region<matchmaker>{untyped}.handle();
+  CHECK(code_of_request(other.system(), caf::actor_cast<caf::actor>(handle),
+                        Read{})
+        == errc::none);
+}
+
 TEST_CASE("node: a handle may outlive a node that has its own system",
           "[actor][typed]") {
   auto node = std::make_unique<troupe::node>(quiet());
@@ -237,6 +269,7 @@ TEST_CASE("node: a handle may outlive a node that has its own system",
   REQUIRE_FALSE(node->start());
   std::atomic<int> replies{0};
   std::jthread thread{[&](const std::stop_token& stop) {
+    node->observe([](const troupe::cluster_view&, const troupe::event&) {});
     for (; !stop.stop_requested(); ++replies) {
       rooms.ask("a", add(1)).get().ignore();
       rooms.send("b", Bump{});

@@ -103,3 +103,30 @@ TEST_CASE("on_pause: an exception is reported, and costs no state",
                            &troupe::event::kind)
         == 1);
 }
+
+TEST_CASE("typed region: a promise in a member does not keep an ended actor",
+          "[actor][typed]") {
+  struct forgetful : room_actor {
+    forgetful(caf::actor_config& cfg, troupe::partition_context context,
+              std::weak_ptr<int>* last)
+        : room_actor(cfg, std::move(context)) {
+      *last = alive;
+    }
+    caf::behavior make_behavior() override { return {}; } // without on_pause
+    std::shared_ptr<int> alive = std::make_shared<int>();
+  };
+  std::weak_ptr<int> last;
+  troupe::testing::cluster c{3};
+  auto rooms = c.spawn_region<forgetful>({.partitions = 1}, &last);
+  c.settle();
+  auto first = last;
+  auto owner = *rooms.owner(0u);
+  auto result = room_cluster::begin(c.via(owner).ask<room>("a", Hang{}));
+  c.tell<room>("a", Hang{});
+  c.run_for(1s);
+  rooms.move(0u, (owner + 1) % 3);
+  c.settle();
+  REQUIRE(*result);
+  CHECK((*result)->code() == errc::moved);
+  CHECK(first.expired());
+}

@@ -158,7 +158,9 @@ struct room_actor : troupe::typed_partition<room, Totals> {
   task<Total> ask_others(const Relay& m) {
     std::vector<reply<Total>> totals;
     std::vector<troupe::pending_ask<Total>> asks;
-    for (auto& other : m.others())
+    for (auto& other : m.others()) {
+      if (!totals.empty() && !totals.back())
+        break;
       if (m.way() == Relay::AT_ONCE)
         asks.push_back(ask<room>(other, add(m.amount())));
       else if (m.way() == Relay::ENTITY)
@@ -167,6 +169,7 @@ struct room_actor : troupe::typed_partition<room, Totals> {
         totals.push_back(co_await ask<room>(other, Hang{}));
       else
         totals.push_back(co_await ask<room>(other, add(m.amount())));
+    }
     if (m.way() == Relay::AT_ONCE)
       totals = co_await troupe::when_all(std::move(asks));
     if (m.way() == Relay::ALL_PARTITIONS)
