@@ -4,7 +4,6 @@ import itertools
 import json
 import random
 import shutil
-import signal
 import subprocess
 import threading
 import unittest
@@ -203,12 +202,10 @@ class Procedures(ClusterCase):
         self.ctl("backup", "create", "backup")
         watcher = self.spawn_ctl("watch", "watch", "--last", "1")
         self.eventually(lambda: self.log("watch"))
-        watcher.send_signal(signal.SIGSTOP)
         self.restore("backup", 1)  # this cluster has more events than the old one
-        watcher.send_signal(signal.SIGCONT)
-        self.eventually(lambda: "another cluster" in self.log("watch")
-                        or watcher.poll() is not None)
-        self.assertIn("another cluster", self.log("watch"))
+        self.assertEqual(watcher.wait(timeout=60), 3)
+        position = self.log("watch").split("resume with ")[1].split()
+        self.assertIn("another cluster", self.ctl("events", *position))
 
     def test_an_interrupted_restore_can_be_repeated(self) -> None:
         self.found(1, partitions=300)

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 SOURCE = Path(__file__).with_name("mistakes.cpp")
-LINES_MAX = 14
+LINES_MAX = 16  # clang lists four constructors for a reply of the wrong type
 INCLUDED = re.compile("In file included from| +from ")  # depends on the includer
 
 
