@@ -1,6 +1,6 @@
 // With -DMISTAKE=N, the compiler must give one short error with the words in
 // the comment of that mistake. Without it, the file is valid. Run by
-// compile_errors.py.
+// check_mistakes.py.
 #include <test/protos/rooms.pb.h>
 #include <troupe/entity.hpp>
 #include <troupe/troupe.hpp>

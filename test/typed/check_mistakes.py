@@ -1,6 +1,6 @@
 """Checks that each mistake in mistakes.cpp gives one short error that names its type.
 
-Usage: compile_errors.py COMPILER [FLAG...]"""
+Usage: check_mistakes.py COMPILER [FLAG...]"""
 
 import re
 import subprocess
