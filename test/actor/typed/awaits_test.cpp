@@ -227,6 +227,7 @@ TEST_CASE("await: a handler that awaits a call of its node is refused",
       ask<room>(key, Hang{}).then([](const reply<Total>&) {});
       co_return co_await cluster->call<vault>(key, add(1));
     }
+    void on_exit() override { hanging.clear(); } // the caller is this actor
   };
   troupe::testing::cluster c{1};
   cluster = &c;
