@@ -22,6 +22,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/assert.hpp>
 
@@ -186,6 +187,9 @@ public:
       TROUPE_ASSERT(c.mailbox_payload == 0, "{} bytes in no mailbox",
                     c.mailbox_payload.value());
       one->actors.clear();
+      one->plane->end();
+      // A node's coordinator releases them. Each keeps its plane alive.
+      one->plane->each_slot([](slot& at, auto&) { at.actor = nullptr; });
     }
     sys.reset();
   }

@@ -211,6 +211,8 @@ TEST_CASE("threads: [R-10] senders on two nodes through moves: each message "
   route(stage::pausing, owner, at);
   sides[owner - 1].plane->receiver().close(key, epoch{at});
   REQUIRE(sides[owner - 1].wait_for(&side::stopped_at, at));
-  sides[0].plane->stop();
-  sides[1].plane->stop();
+  for (auto& one : sides) {
+    one.plane->stop();
+    one.plane->end();
+  }
 }
