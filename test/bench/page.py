@@ -15,13 +15,18 @@ MEASUREMENT = re.compile(
 BUILD = Path("build/release").resolve()
 
 
+def with_separators(row: str) -> str:
+    """Groups the digits of each cell that is a whole number."""
+    return re.sub(r"(?<=\| )\d{4,}(?= \|)", lambda cell: f"{int(cell[0]):,}", row)
+
+
 def rows_in(output: str, columns: int) -> list[str]:
     rows = []
     for line in re.sub(r"(?m)^\|.*\n\|---.*\n", "", output).splitlines():
         if columns == 2 and ": " in line and not line.startswith("|"):
             line = "| " + line.replace(": ", " | ", 1) + " |"
         if line.startswith("|") and line.count("|") == columns + 1:
-            rows.append(line + "\n")
+            rows.append(with_separators(line) + "\n")
     return rows
 
 

@@ -27,8 +27,10 @@ class Bench(LedgerCase):
             self.kill(i)
             times.append(self.load("fill", 1000, 0, 1000, 0)["seconds"])
             self.start(i)
-        print(f"From `kill -9` until all partitions answer, {label}:",
-              f"{min(times):.1f} to {max(times):.1f} s", flush=True)
+        least, most = f"{min(times):.1f}", f"{max(times):.1f}"
+        span = least if least == most else f"{least} to {most}"
+        print(f"From `kill -9` until all partitions answer, {label}: {span} s",
+              flush=True)
         self.await_health()
         self.ctl("rebalance", "--wait")
 

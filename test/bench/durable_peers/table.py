@@ -31,11 +31,11 @@ def of(runs, system, figure):
     return [x[figure] for x in runs if x["system"] == system and figure in x]
 
 
-def ratio(runs, peer, own="troupe"):
+def ratio(runs, peer):
     """The median of the ratios within each round; none: not measured."""
     rates = {(x["round"], x["system"]): x["rate"] for x in runs}
     both = [rate / rates[i, peer] for (i, system), rate in rates.items()
-            if system == own and rates.get((i, peer))]
+            if system == "troupe" and rates.get((i, peer))]
     return median(both) if both else None
 
 
@@ -51,8 +51,8 @@ def cell(values, form):
 def print_report(on, runs, skipped):
     print(f"Events of 100 bytes, synced before they are acknowledged, 1,024 at "
           f"once.\n{on}.\n")
-    print("| | events/s | CPU us each | the load's cores | failed "
-          "| least is | troupe is |\n|---|" + "---:|" * 6)
+    print("| | events/s | CPU us each | the load's cores | failed |\n"
+          "|---|" + "---:|" * 4)
     for name, what in WHAT.items():
         rates = of(runs, name, "rate")
         if not rates:
@@ -60,9 +60,6 @@ def print_report(on, runs, skipped):
         row = [what, cell(rates, ",.0f"), cell(of(runs, name, "cpu_us"), ".1f"),
                cell(of(runs, name, "load_cores"), ".2f"),
                str(sum(of(runs, name, "failed")))]
-        for own in ("least", "troupe"):
-            times = ratio(runs, name, own) if own != name else None
-            row.append(f"{times:.1f} times" if times else "")
         print("| " + " | ".join(row) + " |")
     print("\nCPU: of the three nodes; for troupe and least, with the load. The "
           "load's cores:\nwhat the process that sends used; near 1 it is the "
