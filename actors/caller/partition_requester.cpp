@@ -25,7 +25,8 @@ partition_requester::partition_requester(data_plane& plane)
 }
 
 void partition_requester::request(std::string_view region,
-                                  partition_id partition, std::uint8_t version,
+                                  partition_id partition,
+                                  entities::request_kind kind,
                                   std::string bytes, calls::completion done) {
   auto [sender, id] = open_.add(request_timeout, std::move(done));
   auto* to = plane_.find(region);
@@ -37,7 +38,8 @@ void partition_requester::request(std::string_view region,
     code = plane_.sender().accept_at(
         *to, partition,
         caf::make_mailbox_element(std::move(sender), id, {}, std::string{},
-                                  version, std::move(bytes)),
+                                  static_cast<std::uint8_t>(kind),
+                                  std::move(bytes)),
         loop().context(), {}, overload::is_kept);
   if (code != errc::none)
     open_.fail(id, {code, "partition " + std::to_string(partition), {}});

@@ -11,7 +11,7 @@
 #include <troupe/actors/payload/packed_state.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/values.hpp>
-#include <troupe/cluster/entity/call.hpp>
+#include <troupe/cluster/entity/format/call.hpp>
 
 /// Conversions between the messages of actors and those of entities.
 namespace troupe::entities {

@@ -7,7 +7,7 @@
 #include <thread>
 #include <troupe/actors/scheduling/signal_stack.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
-#include <troupe/cluster/entity/effect_turns.hpp>
+#include <troupe/cluster/entity/effects/effect_turns.hpp>
 #include <utility>
 #include <vector>
 

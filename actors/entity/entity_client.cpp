@@ -56,10 +56,9 @@ node_id entity_client::owner_of(std::string_view region,
 }
 
 void entity_client::ask(std::string_view region, partition_id partition,
-                        std::uint8_t version, std::string bytes,
-                        completion done) {
+                        request_kind kind, std::string bytes, completion done) {
   requester_.request(
-      region, partition, version, std::move(bytes),
+      region, partition, kind, std::move(bytes),
       [this, done = std::move(done)](const outcome& result) mutable {
         loop_.post([done = std::move(done), code = result.code,
                     reply = std::string{result.bytes}] {
@@ -256,9 +255,10 @@ void entity_client::transmit(dispatcher::batch& batch,
   if (region && batch.partition < region->partitions)
     code = plane_.sender().accept_at(
         *region, batch.partition,
-        caf::make_mailbox_element(sender, caf::make_message_id(batch.id), {},
-                                  std::string{}, batch_version,
-                                  std::move(batch.bytes)),
+        caf::make_mailbox_element(
+            sender, caf::make_message_id(batch.id), {}, std::string{},
+            static_cast<std::uint8_t>(request_kind::batch),
+            std::move(batch.bytes)),
         context, {}, overload::is_kept);
   if (code != errc::none) {
     lock guard{mutex_};

@@ -11,9 +11,9 @@
 #include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/cluster/entity/dispatcher.hpp>
-#include <troupe/cluster/entity/procedure.hpp>
-#include <troupe/cluster/entity/result_waiter.hpp>
+#include <troupe/cluster/entity/caller/dispatcher.hpp>
+#include <troupe/cluster/entity/caller/procedure.hpp>
+#include <troupe/cluster/entity/caller/result_waiter.hpp>
 
 namespace troupe::entities {
 
@@ -23,8 +23,8 @@ moment now_of(const data_plane& plane);
 std::string run_id_of(const data_plane& plane);
 
 /// Connects a node's `dispatcher` to its data plane, and runs its procedures.
-/// A batch travels as the request `("", batch_version, bytes)`, a form that
-/// neither HTTP nor a feed can produce.
+/// A batch travels as the request `("", request_kind::batch, bytes)`, a form
+/// that neither HTTP nor a feed can produce.
 ///
 /// Threads: any. Completions run on the event loop.
 class entity_client final : public procedure_environment,
@@ -58,8 +58,8 @@ public:
 private:
   bool is_durable(std::string_view region) override;
   node_id owner_of(std::string_view region, partition_id partition) override;
-  void ask(std::string_view region, partition_id partition,
-           std::uint8_t version, std::string bytes, completion done) override;
+  void ask(std::string_view region, partition_id partition, request_kind kind,
+           std::string bytes, completion done) override;
   bool supports_views() override { return plane_.level() >= map_level_queues; }
   bool has_stopped() override { return stopped_; }
   void report_mistake(std::string_view region,

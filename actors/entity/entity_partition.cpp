@@ -12,8 +12,8 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
-#include <troupe/cluster/entity/host.hpp>
-#include <troupe/cluster/entity/step_pacer.hpp>
+#include <troupe/cluster/entity/host/host.hpp>
+#include <troupe/cluster/entity/host/step_pacer.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
@@ -76,17 +76,18 @@ public:
           return step([&] { return run_single(x.content()); });
         });
     return {
-        [this](const std::string&, std::uint8_t version,
+        [this](const std::string&, std::uint8_t number,
                const std::string& bytes) -> caf::result<caf::message> {
-          if (version == gather_version)
+          auto kind = request_kind{number};
+          if (kind == request_kind::gather)
             return gather(bytes);
-          if (version == batch_version && awaits_records(bytes))
+          if (kind == request_kind::batch && awaits_records(bytes))
             return caf::delegated<caf::message>{};
-          if (version != watch_version && version != results_version)
-            return step([&] { return run_batch(version, bytes); });
+          if (kind != request_kind::watch && kind != request_kind::results)
+            return step([&] { return run_batch(kind, bytes); });
           polls_.emplace(++last_poll_, make_response_promise());
           step([&] {
-            host_->poll(last_poll_, version, bytes);
+            host_->poll(last_poll_, kind, bytes);
             return caf::message{};
           });
           return caf::delegated<caf::message>{};
@@ -98,7 +99,7 @@ public:
         [this](caf::ok_atom, std::uint64_t ticket, const std::string& batch) {
           if (auto found = queries_.extract(ticket))
             found.mapped().deliver(
-                step([&] { return run_batch(batch_version, batch); }));
+                step([&] { return run_batch(request_kind::batch, batch); }));
         },
         [this](caf::tick_atom, std::int64_t at) {
           if (at != wake_at_.count())
@@ -178,10 +179,10 @@ private:
   }
 
   void follow_mirrors() {
-    auto count = runtime_.jobs().mirror_count();
+    auto count = runtime_.effects().mirror_count();
     if (std::exchange(mirror_count_, count) == count)
       return;
-    for (auto& name : runtime_.jobs().mirrors_of(type_.name))
+    for (auto& name : runtime_.effects().mirrors_of(type_.name))
       if (records_)
         host_->declare_mirror(name);
       else // a crash would leave rows behind, and an outage would fill memory
@@ -361,10 +362,10 @@ private:
     event_.mutable_writes()->swap(writes);
   }
 
-  caf::message run_batch(std::uint8_t version, const std::string& batch) {
+  caf::message run_batch(request_kind kind, const std::string& batch) {
     std::string reply;
-    auto why = version == batch_version ? host_->run_batch(batch, reply)
-               : version == index_version
+    auto why = kind == request_kind::batch ? host_->run_batch(batch, reply)
+               : kind == request_kind::index
                    ? host_->run_query(batch, reply)
                    : failure{errc::wrong_state,
                              "the owner's release cannot read this batch",
@@ -471,7 +472,7 @@ private:
   }
 
   bool is_outlet(std::string_view target) override {
-    return runtime_.jobs().has_outlet(target);
+    return runtime_.effects().has_outlet(target);
   }
 
   text_map<std::string> feed_positions() override {

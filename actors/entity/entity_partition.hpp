@@ -3,7 +3,7 @@
 #include <caf/actor.hpp>
 
 #include <troupe/actors/partition/partition_context.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 
 namespace troupe::entities {
 

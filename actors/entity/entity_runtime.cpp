@@ -11,11 +11,10 @@
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/actors/router/router.hpp>
-#include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/executor.hpp>
-#include <troupe/cluster/entity/mirror_batch.hpp>
-#include <troupe/cluster/entity/view_definitions.hpp>
-#include <troupe/cluster/entity/view_report.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/format/mirror_batch.hpp>
+#include <troupe/cluster/entity/format/view_definitions.hpp>
+#include <troupe/cluster/entity/work/executor.hpp>
 
 namespace troupe::entities {
 
@@ -26,9 +25,9 @@ constexpr std::chrono::seconds stalled_after{30};
 void add_findings(entity_backlog::totals& sum, const survey_result& found,
                   wall_time now) {
   for (auto [kind, since] : found.oldest) {
-    auto& oldest = kind == queue_kind::timers ? sum.oldest_timer
-                   : kind == queue_kind::jobs ? sum.oldest_effect
-                                              : sum.oldest_message;
+    auto& oldest = kind == queue_kind::timers     ? sum.oldest_timer
+                   : kind == queue_kind::external ? sum.oldest_effect
+                                                  : sum.oldest_message;
     oldest = std::max(oldest, now - since);
   }
   if (found.longest_bytes > sum.backlog_bytes) {
@@ -63,14 +62,14 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
       requester_(plane),
       client_(system, plane, requester_, is_simulated),
       watches_(plane, requester_),
-      jobs_(system, plane, client_.loop(), *this, kind == threads::real) {
+      effects_(system, plane, client_.loop(), *this, kind == threads::real) {
 }
 
 partition_factory entity_runtime::add_type(const entity_type& type,
                                            std::uint32_t partitions,
                                            std::size_t effect_threads) {
   define_indexes(type); // throws now, and not in a partition
-  jobs_.add_effects(type, effect_threads);
+  effects_.add_effects(type, effect_threads);
   auto& region = plane_.region(std::string{type.name},
                                std::clamp(partitions, 1u, partitions_max));
   std::lock_guard guard{mutex_};
@@ -95,7 +94,7 @@ partition_factory entity_runtime::add_type(const entity_type& type,
 void entity_runtime::add_mirror(std::string_view region, std::string_view name,
                                 effect_function function) {
   check_view_name(name);
-  jobs_.add_mirror(region, name, std::move(function));
+  effects_.add_mirror(region, name, std::move(function));
   std::lock_guard guard{mutex_};
   for (auto& [id, weak] : links_)
     if (auto link = weak.lock())
@@ -177,8 +176,8 @@ void entity_runtime::run_batch(const entity_type& type, partition_id partition,
                                          plane_.now() + hold_patience, done);
       });
     };
-  requester_.request(type.name, partition, batch_version, std::move(batch),
-                     std::move(done));
+  requester_.request(type.name, partition, request_kind::batch,
+                     std::move(batch), std::move(done));
 }
 
 std::unique_ptr<key_watch> entity_runtime::watch(const entity_type& type,
@@ -197,8 +196,8 @@ void entity_runtime::add_link(const outbox_link_ptr& link) {
 void entity_runtime::dispatch(const outbox_link_ptr& source,
                               std::vector<outgoing_ptr> entries) {
   for (auto& entry : entries)
-    if (entry->is_job())
-      jobs_.add(source, std::exchange(entry, nullptr));
+    if (entry->is_external())
+      effects_.add(source, std::exchange(entry, nullptr));
   std::erase(entries, nullptr);
   if (!entries.empty())
     client_.send(source, entries);
@@ -248,7 +247,7 @@ entity_backlog entity_runtime::backlog() {
       }
   }
   for (auto& [region, sum] : out.regions) {
-    sum.mirrors = jobs_.mirrors_of(region);
+    sum.mirrors = effects_.mirrors_of(region);
     sum.views_await_level =
         plane_.level() < map_level_queues
         && !(sum.mirrors.empty() && find_type(region)->indexes.empty());
@@ -256,7 +255,7 @@ entity_backlog entity_runtime::backlog() {
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))
     out.messages.emplace(region, error);
-  for (auto& to : jobs_.stalled_since(before))
+  for (auto& to : effects_.stalled_since(before))
     if (to.kind == target_kind::effect)
       effects.insert(to.name);
     else
@@ -269,7 +268,7 @@ entity_backlog entity_runtime::backlog() {
 }
 
 void entity_runtime::stop() {
-  jobs_.stop();
+  effects_.stop();
   client_.stop();
   watches_.stop();
   requester_.stop();

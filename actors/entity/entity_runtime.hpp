@@ -6,14 +6,14 @@
 #include <vector>
 
 #include <troupe/actors/entity/cache_budget.hpp>
+#include <troupe/actors/entity/effect_runner.hpp>
 #include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/entity/find_service.hpp>
-#include <troupe/actors/entity/job_runner.hpp>
 #include <troupe/actors/entity/read_ahead.hpp>
 #include <troupe/actors/entity/watch_service.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
-#include <troupe/cluster/entity/record_source.hpp>
+#include <troupe/cluster/entity/store/record_source.hpp>
 
 namespace troupe {
 class member;
@@ -43,7 +43,7 @@ public:
   /// For simulations, whose partitions alone say whether they are idle.
   bool is_idle();
   const bool is_simulated;
-  job_runner& jobs() { return jobs_; }
+  effect_runner& effects() { return effects_; }
   /// Must be called once before a durable partition starts.
   void use_store(std::shared_ptr<record_provider> records,
                  std::size_t cache_bytes) {
@@ -79,7 +79,7 @@ public:
   mistake_list::entries program_mistakes() override { return mistakes().all(); }
   void stop() override;
   void join() override {
-    jobs_.join();
+    effects_.join();
     reader_.stop();
   }
 
@@ -93,7 +93,7 @@ private:
   entity_client client_;
   find_service finds_{requester_};
   watch_service watches_;
-  job_runner jobs_;
+  effect_runner effects_;
   std::shared_ptr<record_provider> records_;
   std::optional<cache_budget> budget_;
   read_ahead reader_;

@@ -1,6 +1,6 @@
 #include <troupe/actors/entity/find_service.hpp>
 
-#include <troupe/cluster/entity/index_pages.hpp>
+#include <troupe/cluster/entity/caller/index_pages.hpp>
 
 namespace troupe::entities {
 
@@ -27,7 +27,7 @@ void find_service::start_next(std::string_view region) {
   queries.waiting.pop_front();
   auto ask = [this, region](partition_id p, std::string bytes,
                             completion done) {
-    requester_.request(region, p, index_version, std::move(bytes),
+    requester_.request(region, p, request_kind::index, std::move(bytes),
                        std::move(done));
   };
   gather_index(ask, next.first,

@@ -4,7 +4,7 @@
 #include <string>
 
 #include <troupe/actors/caller/partition_requester.hpp>
-#include <troupe/cluster/entity/records.hpp>
+#include <troupe/cluster/entity/format/records.hpp>
 
 namespace troupe::entities {
 

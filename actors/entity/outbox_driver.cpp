@@ -45,7 +45,7 @@ std::optional<sequence> outbox_driver::end_step() {
     return std::nullopt;
   auto& queues = host_.data().queues();
   if (queues.total_of(queue_kind::unsent).items > 0
-      || queues.total_of(queue_kind::jobs).items > 0)
+      || queues.total_of(queue_kind::external).items > 0)
     link_->await_acknowledgement();
   auto last = host_.last_sent();
   return std::exchange(announced_, last) != last ? std::optional{last}

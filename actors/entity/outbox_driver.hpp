@@ -4,11 +4,12 @@
 #include <optional>
 
 #include <troupe/actors/entity/entity_runtime.hpp>
-#include <troupe/cluster/entity/host.hpp>
+#include <troupe/cluster/entity/host/host.hpp>
 
 namespace troupe::entities {
 
-/// Connects a host's outbox to the node's channels and jobs, for one ownership.
+/// Connects a host's outbox to the node's channels and effects, for one
+/// ownership.
 ///
 /// Threads: none of its own; used inside the partition's actor.
 class outbox_driver {

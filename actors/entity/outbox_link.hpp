@@ -12,8 +12,8 @@
 #include <caf/atom.hpp>
 #include <caf/send.hpp>
 
-#include <troupe/cluster/entity/channel.hpp>
-#include <troupe/cluster/entity/survey.hpp>
+#include <troupe/cluster/entity/caller/channel.hpp>
+#include <troupe/cluster/entity/host/survey.hpp>
 
 namespace troupe::entities {
 
@@ -103,10 +103,10 @@ public:
     pauses_ = std::move(pauses);
   }
 
-  bool is_paused(const outgoing& job) {
+  bool is_paused(const outgoing& entry) {
     std::lock_guard guard{mutex_};
-    return pauses_.holds(queue_kind::jobs, job.sender,
-                         job.to.shown_type(job.type));
+    return pauses_.holds(queue_kind::external, entry.sender,
+                         entry.to.shown_type(entry.type));
   }
 
   void set_findings(std::shared_ptr<const survey_result> found) {

@@ -7,7 +7,7 @@
 #include <set>
 
 #include <troupe/actors/entity/effect_pool.hpp>
-#include <troupe/cluster/entity/record_source.hpp>
+#include <troupe/cluster/entity/store/record_source.hpp>
 
 namespace troupe::entities {
 

@@ -79,7 +79,7 @@ void watch_service::flush() {
   schedule(std::move(guard));
   for (auto& one : polls)
     requester_.request(
-        one.region, one.partition, watch_version, std::move(one.bytes),
+        one.region, one.partition, request_kind::watch, std::move(one.bytes),
         [this, id = one.id, region = one.region](const outcome& result) {
           finished(id, region, result);
         });

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include <troupe/actors/caller/partition_requester.hpp>
-#include <troupe/cluster/entity/watch_hub.hpp>
+#include <troupe/cluster/entity/caller/watch_hub.hpp>
 
 namespace troupe::entities {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include <troupe/actors/plane/region_meter.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
-#include <troupe/cluster/entity/store.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/entity/store/store.hpp>
 
 namespace troupe::entities {
 

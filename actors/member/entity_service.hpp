@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/cluster/entity/entity_type.hpp>
-#include <troupe/cluster/entity/key_watch.hpp>
+#include <troupe/cluster/entity/caller/key_watch.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/protocol/batch_codec.hpp>
 
 namespace troupe::clients {

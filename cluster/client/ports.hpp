@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 
 namespace troupe::clients {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include <troupe/cluster/client/link_table.hpp>
-#include <troupe/cluster/entity/dispatcher.hpp>
+#include <troupe/cluster/entity/caller/dispatcher.hpp>
 
 namespace troupe::clients {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/assert.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 
 namespace troupe::protocol {
 

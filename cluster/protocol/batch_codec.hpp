@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/batch.hpp>
+#include <troupe/cluster/entity/format/batch.hpp>
 #include <troupe/cluster/protocol/protocol.hpp>
 
 /// Converts between the batches of clients and those between nodes. Only the

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include <troupe/cluster/call/results.hpp>
-#include <troupe/cluster/entity/call.hpp>
-#include <troupe/cluster/entity/deferral.hpp>
+#include <troupe/cluster/entity/format/call.hpp>
+#include <troupe/cluster/entity/format/deferral.hpp>
 #include <troupe/proto/client.pb.h>
 
 /// The parts of the client protocol that nodes and clients share. See

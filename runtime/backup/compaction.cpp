@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
-#include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/splitter.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/splits/splitter.hpp>
 #include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/keep.pb.h>
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include <troupe/cluster/entity/call.hpp>
+#include <troupe/cluster/entity/format/call.hpp>
 #include <troupe/runtime/call/declaration.hpp>
 #include <troupe/runtime/client/client_options.hpp>
 

@@ -3,7 +3,7 @@
 #include <tuple>
 #include <vector>
 
-#include <troupe/cluster/entity/transaction_plan.hpp>
+#include <troupe/cluster/entity/format/transaction_plan.hpp>
 #include <troupe/runtime/call/pending_call.hpp>
 #include <troupe/runtime/entity/codec.hpp>
 

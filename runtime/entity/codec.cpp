@@ -1,8 +1,8 @@
 #include <troupe/runtime/entity/codec.hpp>
 
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
-#include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/client.pb.h>
 #include <troupe/proto/entity.pb.h>

@@ -7,8 +7,8 @@
 
 #include <google/protobuf/message.h>
 
-#include <troupe/cluster/entity/call.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/call.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/runtime/call/reply_codec.hpp>
 
 namespace troupe {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/proto/job.pb.h>
 #include <troupe/runtime/entity/code_checks.hpp>
 #include <troupe/runtime/entity/maps.hpp>

@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 
 namespace troupe {
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include <troupe/cluster/entity/entity_type.hpp>
-#include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/entity/format/ordered_keys.hpp>
 #include <troupe/runtime/entity/codec.hpp>
 
 namespace troupe {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/entity/mirror_batch.hpp>
+#include <troupe/cluster/entity/format/mirror_batch.hpp>
 #include <troupe/runtime/entity/codec.hpp>
 
 namespace troupe {

@@ -15,7 +15,7 @@ entities::call_port& node::entity_port() {
 }
 
 void node::add_effect(const entities::effect& function) {
-  runtime_of(*impl_).jobs().replace_effect(function);
+  runtime_of(*impl_).effects().replace_effect(function);
 }
 
 void node::add_mirror(std::string_view region, std::string_view name,
@@ -24,7 +24,7 @@ void node::add_mirror(std::string_view region, std::string_view name,
 }
 
 void node::add_outlet(const std::string& name, caf::actor outlet) {
-  runtime_of(*impl_).jobs().add_outlet(name, std::move(outlet));
+  runtime_of(*impl_).effects().add_outlet(name, std::move(outlet));
 }
 
 entities::call_port& program::entity_port() {

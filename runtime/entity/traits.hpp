@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/runtime/call/declaration.hpp>
 #include <troupe/runtime/entity/context.hpp>
 #include <troupe/runtime/entity/indexes.hpp>

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include <troupe/actors/protobuf/canonical.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/runtime/entity/entity_base.hpp>
 #include <troupe/runtime/entity/mirrors.hpp>
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/cluster/entity/record_source.hpp>
+#include <troupe/cluster/entity/store/record_source.hpp>
 
 namespace troupe::storage {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/format/ordered_keys.hpp>
 
 namespace troupe::storage {
 

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include <troupe/cluster/entity/write_format.hpp>
+#include <troupe/cluster/entity/format/write_format.hpp>
 #include <troupe/cluster/replication/wire_fields.hpp>
 
 namespace troupe::storage {

@@ -14,7 +14,7 @@
 #include <caf/fwd.hpp>
 
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/node.hpp>

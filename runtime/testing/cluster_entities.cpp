@@ -2,7 +2,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/entity/entity_runtime.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/runtime/entity/codec.hpp>
 #include <troupe/runtime/entity/region_options.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
@@ -95,7 +95,7 @@ region cluster::add_entity(const entities::entity_type& type,
 
 void cluster::add_effect(const entities::effect& function) {
   prepare_all(*impl_, [function](process& node) {
-    entities_of(node).jobs().replace_effect(function);
+    entities_of(node).effects().replace_effect(function);
   });
 }
 

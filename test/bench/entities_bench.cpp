@@ -7,7 +7,7 @@
 #include <thread>
 #include <unordered_map>
 
-#include <troupe/cluster/entity/fields.hpp>
+#include <troupe/cluster/entity/format/fields.hpp>
 
 #include "actor_load.hpp"
 #include "compare/entity_load.hpp"

@@ -3,7 +3,7 @@
 #include <string>
 
 #include <troupe/cluster/client/client_core.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 #include <troupe/cluster/protocol/batch_codec.hpp>
 #include <troupe/cluster/protocol/frame_reader.hpp>

@@ -11,9 +11,9 @@ mutant(store_checkpoint_precedes_the_flush sim_store runtime/store/log_applier.c
 mutant(store_behind_its_checkpoint_is_used sim_store cluster/replication/checkpoint.cpp
   "base <= applied.index && " "" "*behind its checkpoint*")
 # INV-STORE-3
-mutant(store_cache_evicts_changes sim_store cluster/entity/paged_table.cpp
+mutant(store_cache_evicts_changes sim_store cluster/entity/store/paged_table.cpp
   "false) && is_clean(candidate))" "false))" "*store lags*")
-mutant(store_cache_forgets_erasures sim_store cluster/entity/paged_table.cpp
+mutant(store_cache_forgets_erasures sim_store cluster/entity/store/paged_table.cpp
   "!value && !context_.source" "!value" "*store lags*")
 # INV-STORE-4
 mutant(backup_holds_no_output actor_entity actors/replication/replication_driver.cpp

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/cluster/entity/pause_list.hpp>
+#include <troupe/cluster/entity/format/pause_list.hpp>
 #include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/runtime/ctl/client/session.hpp>
 

@@ -1,6 +1,6 @@
 #include <troupe/runtime/ctl/disk/cut_file.hpp>
 
-#include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/format/ordered_keys.hpp>
 #include <troupe/runtime/ctl/disk/disk_refusals.hpp>
 #include <troupe/runtime/ctl/disk/sha256.hpp>
 #include <troupe/runtime/log/crc32c.hpp>

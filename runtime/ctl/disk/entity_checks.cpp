@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include <troupe/cluster/entity/audit.hpp>
+#include <troupe/cluster/entity/store/audit.hpp>
 #include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/ctl/disk/disk_refusals.hpp>

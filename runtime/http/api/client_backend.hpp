@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/key_watch.hpp>
+#include <troupe/cluster/entity/caller/key_watch.hpp>
 #include <troupe/cluster/protocol/protocol.hpp>
 
 namespace troupe::http {

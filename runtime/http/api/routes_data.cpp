@@ -1,7 +1,7 @@
 // Moving data in bulk: export, import, and the steps of backups.
 #include <mutex>
 
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/record_lines.hpp>

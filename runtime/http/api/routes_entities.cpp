@@ -1,5 +1,5 @@
 // Listing, inspecting and repairing entities.
-#include <troupe/cluster/entity/limits.hpp>
+#include <troupe/cluster/entity/format/limits.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/api/entity_control.hpp>

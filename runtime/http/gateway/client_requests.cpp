@@ -4,7 +4,7 @@
 #include <utility>
 
 #include <troupe/actors/protobuf/fingerprint.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/protocol/batch_codec.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include <troupe/actors/protobuf/canonical.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
-#include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/entity/format/ordered_keys.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/json/json_body.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>

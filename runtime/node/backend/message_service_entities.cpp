@@ -2,7 +2,7 @@
 #include <troupe/runtime/node/backend/message_service.hpp>
 
 #include <troupe/actors/router/router.hpp>
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/cluster_checks.hpp>
 #include <troupe/runtime/node/backend/http_errors.hpp>

@@ -3,8 +3,8 @@
 #include <span>
 #include <utility>
 
-#include <troupe/cluster/entity/control.hpp>
-#include <troupe/cluster/entity/host.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/host/host.hpp>
 #include <troupe/cluster/protocol/batch_codec.hpp>
 
 namespace troupe {

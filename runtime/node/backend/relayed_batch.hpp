@@ -4,7 +4,7 @@
 #include <vector>
 
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/cluster/entity/entity_type.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/runtime/http/api/client_backend.hpp>
 
 namespace troupe {

@@ -1,5 +1,5 @@
 // Effects and messages that wait while they are withdrawn. [INV-ENTITY-13]
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 
 #include "fixture.hpp"
 

@@ -1,6 +1,6 @@
 // Backpressure, and the operator's commands for pending work.
 #include <test/tier.hpp>
-#include <troupe/cluster/entity/effect_turns.hpp>
+#include <troupe/cluster/entity/effects/effect_turns.hpp>
 
 #include "troublemakers.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <troupe/cluster/entity/index_pages.hpp>
-#include <troupe/cluster/entity/result_waiter.hpp>
+#include <troupe/cluster/entity/caller/index_pages.hpp>
+#include <troupe/cluster/entity/caller/result_waiter.hpp>
 
 #include "world.hpp"
 
@@ -61,13 +61,14 @@ private:
     return world_.entity_port().start(std::move(request));
   }
   void ask(std::string_view, troupe::partition_id partition,
-           std::uint8_t version, std::string bytes,
+           troupe::entities::request_kind kind, std::string bytes,
            troupe::entities::completion done) override {
-    if (version != troupe::entities::gather_version)
-      return world_.request(partition, version, bytes, done);
+    if (kind != troupe::entities::request_kind::gather)
+      return world_.request(partition, kind, bytes, done);
     gather_index(
         [this](auto p, auto query, auto answered) {
-          world_.request(p, troupe::entities::index_version, query, answered);
+          world_.request(p, troupe::entities::request_kind::index, query,
+                         answered);
         },
         bytes, done);
   }

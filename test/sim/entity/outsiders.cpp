@@ -76,7 +76,7 @@ void outside_client::serve(const link_ptr& from) {
     }
     auto& batch = request.batch();
     world_.request(
-        batch.partition(), troupe::entities::batch_version,
+        batch.partition(), troupe::entities::request_kind::batch,
         protocol::to_host_batch(
             batch, batch.calls_size(),
             {caller_, from->reader.client_id(), world_.now().wall, nullptr}),
@@ -181,7 +181,7 @@ void watchers::exchange() {
     hubs_[node].tick(world_.now().steady);
     for (auto& poll : hubs_[node].take_polls())
       world_.request(
-          poll.partition, troupe::entities::watch_version, poll.bytes,
+          poll.partition, troupe::entities::request_kind::watch, poll.bytes,
           [this, node, id = poll.id](const outcome& result) {
             auto now = world_.now().steady;
             if (result.code == errc::none)

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <troupe/cluster/client/client_core.hpp>
-#include <troupe/cluster/entity/watch_hub.hpp>
+#include <troupe/cluster/entity/caller/watch_hub.hpp>
 #include <troupe/cluster/protocol/frame_reader.hpp>
 
 #include "world.hpp"

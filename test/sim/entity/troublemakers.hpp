@@ -2,7 +2,7 @@
 // messages and effects that it has sent and received.
 #pragma once
 
-#include <troupe/cluster/entity/control.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 
 #include "world.hpp"
 

@@ -1,6 +1,6 @@
 #include <test/entity_catalog.hpp>
 #include <test/sim/seeds.hpp>
-#include <troupe/cluster/entity/audit.hpp>
+#include <troupe/cluster/entity/store/audit.hpp>
 
 #include "backups.hpp"
 #include "caller.hpp"

@@ -1,8 +1,8 @@
 #include "world.hpp"
 
 #include <test/entity_store.hpp>
-#include <troupe/cluster/entity/audit.hpp>
-#include <troupe/cluster/entity/effect_turns.hpp>
+#include <troupe/cluster/entity/effects/effect_turns.hpp>
+#include <troupe/cluster/entity/store/audit.hpp>
 
 namespace probe {
 
@@ -96,9 +96,9 @@ public:
     });
   }
 
-  void poll(std::uint8_t version, const std::string& request, completion done) {
+  void poll(request_kind kind, const std::string& request, completion done) {
     polls_[++last_ticket_] = std::move(done);
-    step([&] { owner->poll(last_ticket_, version, request); });
+    step([&] { owner->poll(last_ticket_, kind, request); });
   }
 
   void when_committed(std::function<void()> f) {
@@ -303,7 +303,7 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   });
 }
 
-void world::request(troupe::partition_id partition, std::uint8_t version,
+void world::request(troupe::partition_id partition, request_kind kind,
                     std::string bytes, completion done) {
   completion once =
       [left = std::make_shared<completion>(std::move(done))](auto& result) {
@@ -313,13 +313,13 @@ void world::request(troupe::partition_id partition, std::uint8_t version,
   timeouts_.emplace_back(now_.steady + 10s, once);
   auto arrive = [=, this] {
     auto& to = *replicas_[partition];
-    if (version == watch_version || version == results_version)
-      return to.poll(version, bytes, once);
+    if (kind == request_kind::watch || kind == request_kind::results)
+      return to.poll(kind, bytes, once);
     std::string reply;
     troupe::failure refused;
     to.step([&] {
-      refused = version == index_version ? to.owner->run_query(bytes, reply)
-                                         : to.owner->run_batch(bytes, reply);
+      refused = kind == request_kind::index ? to.owner->run_query(bytes, reply)
+                                            : to.owner->run_batch(bytes, reply);
     });
     to.when_committed([=, this] { send_reply(once, refused.code, reply); });
   };

@@ -11,8 +11,8 @@
 
 #include <test/entity_ledger.hpp>
 #include <troupe/cluster/backup/cut_participant.hpp>
-#include <troupe/cluster/entity/dispatcher.hpp>
-#include <troupe/cluster/entity/host.hpp>
+#include <troupe/cluster/entity/caller/dispatcher.hpp>
+#include <troupe/cluster/entity/host/host.hpp>
 
 namespace probe {
 
@@ -80,8 +80,9 @@ public:
   void run_for(std::chrono::milliseconds span);
 
   /// As a node's `partition_requester`: `done` runs once, after 10 s at most.
-  void request(troupe::partition_id partition, std::uint8_t version,
-               std::string bytes, troupe::entities::completion done);
+  void request(troupe::partition_id partition,
+               troupe::entities::request_kind kind, std::string bytes,
+               troupe::entities::completion done);
   troupe::entities::moment now() const { return now_; }
   troupe::entities::dispatcher::directory& map_of(unsigned node) {
     return node_maps_[node];

@@ -5,7 +5,7 @@
 
 #include <test/entity_store.hpp>
 #include <test/sim/seeds.hpp>
-#include <troupe/cluster/entity/store.hpp>
+#include <troupe/cluster/entity/store/store.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/overlay_file_system.hpp>

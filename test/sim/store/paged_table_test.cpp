@@ -4,7 +4,7 @@
 #include <random>
 
 #include <test/entity_store.hpp>
-#include <troupe/cluster/entity/store.hpp>
+#include <troupe/cluster/entity/store/store.hpp>
 
 using namespace troupe;
 

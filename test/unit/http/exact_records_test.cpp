@@ -9,7 +9,7 @@
 #include <test/quiet_protobuf.hpp>
 #include <test/tier.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
-#include <troupe/cluster/entity/idempotency_key.hpp>
+#include <troupe/cluster/entity/format/idempotency_key.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/http/json/record_lines.hpp>
 

@@ -2,8 +2,8 @@
 #include <thread>
 
 #include <test/tier.hpp>
-#include <troupe/cluster/entity/host.hpp>
-#include <troupe/cluster/entity/pages.hpp>
+#include <troupe/cluster/entity/control/pages.hpp>
+#include <troupe/cluster/entity/host/host.hpp>
 
 #include "small_store.hpp"
 

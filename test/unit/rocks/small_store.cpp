@@ -2,7 +2,7 @@
 
 #include <rocksdb/table.h>
 
-#include <troupe/cluster/entity/ordered_keys.hpp>
+#include <troupe/cluster/entity/format/ordered_keys.hpp>
 #include <troupe/runtime/store/memory_store.hpp>
 #include <troupe/runtime/store/rocks/rocks_options.hpp>
 

@@ -1,0 +1,228 @@
+#include <troupe/cluster/entity/control/pages.hpp>
+
+#include <algorithm>
+
+#include <troupe/cluster/entity/store/map_changes.hpp>
+#include <troupe/cluster/hex_text.hpp>
+
+namespace troupe::entities {
+
+namespace {
+
+class page_builder {
+public:
+  page_builder(store& data, key_range own, const proto::ScanEntities& request)
+      : data_(data),
+        own_(own),
+        request_(request),
+        left_(std::clamp(request.limit(), 1u, page_keys_max)) {}
+
+  void list_keys() {
+    auto& from = std::max(request_.prefix(), request_.from());
+    auto add = [&](std::string_view key, std::string_view state) {
+      if (!key.starts_with(request_.prefix()) || !has_room({}, key))
+        return false;
+      if (!own_.has(key))
+        return true;
+      bytes_ += page.add_keys()->assign(key).size();
+      if (request_.with_states())
+        bytes_ += page.add_states()->assign(state).size();
+      return true;
+    };
+    if (request_.held())
+      return data_.holds().records.scan(from, {}, add);
+    if (!request_.parked())
+      return data_.states().scan(from, prefix_end(request_.prefix()), add);
+    list_parked();
+  }
+
+  // Timers come last, so that an imported timer finds its entity complete.
+  void export_records(std::string_view state_type) {
+    if (request_.from().empty())
+      count_omitted();
+    export_table("1", table::states, [&](auto key, auto state) {
+      add_record(key, state_type, state);
+    });
+    export_table("2", table::map_entries,
+                 [&](auto key, auto value) { add_map_entry(key, value); });
+    export_table("3", table::timer_names,
+                 [&](auto key, auto names) { add_timers(key, names); });
+  }
+
+  proto::EntityPage page;
+
+private:
+  // The keys are ordered by length first.
+  void list_parked() {
+    auto& queues = data_.queues();
+    if (queues.total_of().parked_queues == 0)
+      return;
+    auto all = queues.list({}, joined_fields(request_.from()), page_keys_max);
+    for (auto& one : all) {
+      auto& key = one.id.key;
+      if (!one.is_parked || !key.starts_with(request_.prefix())
+          || !own_.has(key))
+        continue;
+      if (!has_room({}, key))
+        return;
+      bytes_ += page.add_keys()->assign(key).size();
+    }
+    if (all.size() < page_keys_max)
+      return;
+    for (auto& next :
+         queues.list({}, prefix_end(joined_fields(all.back().id.key)), 1))
+      page.set_next(next.id.key);
+  }
+
+  void count_omitted() {
+    auto& queues = data_.queues();
+    auto messages = queues.total_of(queue_kind::inbox).items
+                    + queues.total_of(queue_kind::unsent).items;
+    auto effects = queues.total_of(queue_kind::external).items;
+    for (auto& [number, entry] : data_.window().entries()) {
+      if (!entry->origin.empty())
+        continue; // its first source counts it
+      messages += entry->to.kind == target_kind::entity;
+      effects += entry->is_external() && !entry->queued_at;
+    }
+    page.set_omitted_messages(messages);
+    page.set_omitted_effects(effects);
+  }
+
+  bool has_room(std::string_view section, std::string_view key) {
+    if (left_-- > 0 && bytes_ < value_bytes_max)
+      return true;
+    page.mutable_next()->assign(section).append(key);
+    return false;
+  }
+
+  template <class F>
+  void export_table(std::string_view section, table in, F add) {
+    std::string_view from = request_.from();
+    if (!page.next().empty() || from.substr(0, 1) > section)
+      return;
+    data_.paged(in).scan(from.starts_with(section) ? from.substr(1) : "", {},
+                         [&](auto key, auto value) {
+                           if (!has_room(section, key))
+                             return false;
+                           if (own_.has_hash(entity_hash(in, key)))
+                             add(key, value);
+                           return true;
+                         });
+  }
+
+  proto::EntityRecord& add_record(std::string_view key, std::string_view type,
+                                  std::string_view value) {
+    bytes_ += key.size() + value.size();
+    auto& record = *page.add_records();
+    record.mutable_key()->assign(key);
+    record.mutable_type()->assign(type);
+    record.mutable_value()->assign(value);
+    return record;
+  }
+
+  void add_map_entry(std::string_view key, std::string_view value) {
+    std::string entity, name;
+    read_fields(key, entity, name);
+    auto summary = maps_of(data_, entity).at(name);
+    auto& entry =
+        *add_record(entity, summary.value_type, value).mutable_entry();
+    entry.set_map(name);
+    entry.set_key_kind(static_cast<std::uint32_t>(summary.keys));
+    entry.mutable_key()->assign(key);
+  }
+
+  void add_timers(std::string_view key, std::string_view names) {
+    for (auto& [name, fires_at] : timer_table::decode_names(names)) {
+      auto stored = data_.timers().get(key, name, fires_at);
+      auto& added =
+          *add_record(key, stored.type, stored.payload).mutable_timer();
+      added.set_name(name);
+      added.set_due_ms(
+          std::min(stored.due, fires_at).time_since_epoch().count());
+      added.set_period_ms(stored.period.count());
+    }
+  }
+
+  store& data_;
+  key_range own_;
+  const proto::ScanEntities& request_;
+  std::uint32_t left_;
+  std::size_t bytes_ = 0;
+};
+
+} // namespace
+
+proto::EntityPage page_of(store& data, const entity_type& type, key_range own,
+                          const proto::ScanEntities& request) {
+  page_builder builder{data, own, request};
+  if (request.modulus() < own.modulus) // [INV-SPLIT-7]
+    builder.page.set_is_split(true);
+  else if (request.records())
+    builder.export_records(type.state_type);
+  else
+    builder.list_keys();
+  return std::move(builder.page);
+}
+
+// The cursor is the bound of the next page, which is never empty.
+failure read_map(store& data, std::string_view entity,
+                 const proto::ReadMap& request, proto::EntityPage& page) {
+  auto summary = maps_of(data, entity)[request.map()];
+  auto prefix = joined_fields(entity, request.map()), bound = prefix;
+  if (!from_hex(request.cursor(), bound))
+    return {errc::malformed_message, "the cursor is not valid", {}};
+  if (summary.keys != key_kind::text && !request.prefix().empty())
+    return {errc::malformed_message,
+            "the keys of this map are numbers, which have no prefix",
+            {}};
+  auto from = prefix + request.prefix(), until = prefix_end(from);
+  if (!request.descending())
+    from = std::max(from, bound);
+  else if (!request.cursor().empty())
+    until = std::min(until, bound);
+  auto left = std::clamp(request.limit(), 1u, page_keys_max);
+  std::size_t bytes = 0;
+  auto add = [&](std::string_view key, std::string_view value) {
+    key.remove_prefix(prefix.size());
+    if (left-- == 0 || bytes >= value_bytes_max) {
+      page.set_next(to_hex(key) + (request.descending() ? "00" : ""));
+      return false;
+    }
+    auto& record = *page.add_records();
+    record.set_type(summary.value_type);
+    bytes += key.size() + record.mutable_value()->assign(value).size();
+    record.mutable_entry()->set_key_kind(
+        static_cast<std::uint32_t>(summary.keys));
+    record.mutable_entry()->mutable_key()->assign(key);
+    return true;
+  };
+  data.map_entries().scan(from, until, add,
+                          request.descending() ? scan_order::descending
+                                               : scan_order::ascending);
+  return {};
+}
+
+errc import_record(turn& current, std::string_view request) {
+  using std::chrono::milliseconds;
+  proto::EntityRecord record;
+  if (!record.ParseFromString(std::string{request}))
+    throw handler_refusal{
+        {errc::malformed_message, "the record is malformed", {}}};
+  auto value = std::move(*record.mutable_value());
+  if (auto& entry = record.entry(); record.has_entry()) {
+    current.maps().put(
+        {entry.map(), static_cast<key_kind>(entry.key_kind()), record.type()},
+        entry.key(), std::move(value));
+  } else if (auto& at = record.timer(); record.has_timer()) {
+    current.set_timer(at.name(), wall_time{milliseconds{at.due_ms()}},
+                      milliseconds{at.period_ms()}, record.type(),
+                      std::move(value));
+  } else {
+    current.edited = true;
+    current.new_state = std::move(value);
+  }
+  return errc::none;
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <troupe/cluster/entity/format/call.hpp>
+
+/// Calls that a host answers itself. The messages are in proto/entity.proto.
+namespace troupe::entities {
+
+inline constexpr std::string_view scan_type = "troupe.proto.ScanEntities";
+inline constexpr std::string_view inspect_type = "troupe.proto.InspectEntity";
+inline constexpr std::string_view erase_type = "troupe.proto.EraseEntity";
+inline constexpr std::string_view claim_type = "troupe.proto.ClaimKey";
+inline constexpr std::string_view retry_type = "troupe.proto.RetryParked";
+inline constexpr std::string_view import_type = "troupe.proto.EntityRecord";
+inline constexpr std::string_view scrub_type = "troupe.proto.ScrubReplies";
+/// These two take a ScanEntities with a PendingCommand. Earlier releases refuse
+/// them, instead of listing keys.
+inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
+inline constexpr std::string_view change_pending_type = "troupe.ChangePending";
+inline constexpr std::string_view resolve_hold_type =
+    "troupe.proto.ResolveHold";
+inline constexpr std::string_view read_map_type = "troupe.proto.ReadMap";
+/// These two take a ViewCommand.
+inline constexpr std::string_view read_views_type = "troupe.ReadViews";
+inline constexpr std::string_view change_views_type =
+    "troupe.proto.ViewCommand";
+/// Only for `start_find`.
+inline constexpr std::string_view find_type = "troupe.v1.Find";
+/// Not a call, but the type of an effect that makes one.
+inline constexpr std::string_view job_type = "troupe.proto.Job";
+/// The batch's client has closed, so its stored replies can go. It has no
+/// number, key or payload.
+inline constexpr std::string_view release_type = "troupe.ReleaseReplies";
+
+/// Proceeds once this node knows the partitions of the procedure's region, or
+/// ends the procedure.
+void await_layout(procedure_port& port,
+                  const std::function<void(key_layout)>& proceed);
+
+/// Takes a ViewCommand, and yields the ViewReport of the whole region.
+procedure_function start_view_command;
+call migration_call(std::string_view region, std::string_view name,
+                    std::string_view type, std::string payload);
+
+struct entity_type;
+/// Takes a v1::Find, and yields an EntityPage. The type needs no methods.
+std::shared_ptr<void> start_find(const entity_type& type, procedure_port& port,
+                                 std::string_view request);
+
+/// Takes a ScanEntities, and fills one page from as many partitions as
+/// necessary.
+procedure_function start_scan;
+
+/// A scan with states. `cursor` is empty or the `next` of the previous page.
+call scan_call(std::string_view region, std::string_view prefix,
+               std::string_view cursor);
+
+} // namespace troupe::entities

@@ -1,0 +1,84 @@
+#include <troupe/cluster/entity/format/pending_report.hpp>
+
+#include <algorithm>
+
+#include <troupe/cluster/entity/format/pause_list.hpp>
+
+namespace troupe::entities {
+
+static void
+add_matching(google::protobuf::RepeatedPtrField<proto::PendingGroup>& all,
+             const proto::PendingGroup& part) {
+  for (auto& sum : all)
+    if (sum.kind() == part.kind() && sum.type() == part.type()
+        && sum.key() == part.key()) {
+      sum.set_count(sum.count() + part.count());
+      sum.set_not_due(sum.not_due() + part.not_due());
+      sum.set_bytes(sum.bytes() + part.bytes());
+      return sum.set_oldest_ms(std::max(sum.oldest_ms(), part.oldest_ms()));
+    }
+  *all.Add() = part;
+}
+
+void add_group(proto::PendingReport& to, const proto::PendingGroup& part) {
+  add_matching(*to.mutable_groups(), part);
+}
+
+void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part) {
+  constexpr int count_max = 10;
+  auto& all = *to.mutable_largest();
+  add_matching(all, part);
+  for (auto i = all.size() - 1; i > 0; --i)
+    if (all[i].bytes() > all[i - 1].bytes())
+      all.SwapElements(i, i - 1);
+  if (all.size() > count_max)
+    all.RemoveLast();
+}
+
+static bool has_pause(const proto::PendingReport& in,
+                      const proto::PendingFilter& pause) {
+  return std::ranges::any_of(in.pauses(),
+                             [&](auto& x) { return is_same(x, pause); });
+}
+
+void mark_partial_pauses(proto::PendingReport& x, proto::PendingReport& y) {
+  for (auto* report : {&x, &y})
+    for (auto& one : *report->mutable_pauses())
+      if (!one.has_key() && !(has_pause(x, one) && has_pause(y, one)))
+        one.set_is_partial(true);
+}
+
+void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
+  for (auto& one : part.groups())
+    add_group(to, one);
+  for (auto& one : part.largest())
+    add_backlog(to, one);
+  for (auto& one : part.pauses())
+    if (!has_pause(to, one))
+      *to.add_pauses() = one;
+}
+
+void add_report(proto::ViewReport& to, const proto::ViewReport& part) {
+  to.set_partitions(to.partitions() + part.partitions());
+  auto& all = *to.mutable_views();
+  for (auto& one : part.views()) {
+    auto sum = std::find_if(all.begin(), all.end(),
+                            [&](auto& x) { return x.id() == one.id(); });
+    if (sum == all.end()) {
+      *all.Add() = one;
+      continue;
+    }
+    sum->set_complete(sum->complete() + one.complete());
+    sum->set_building(sum->building() + one.building());
+    sum->set_dropping(sum->dropping() + one.dropping());
+    sum->set_undeclared(sum->undeclared() + one.undeclared());
+    sum->set_paused(sum->paused() + one.paused());
+    sum->set_visited(sum->visited() + one.visited());
+    sum->set_rejected(sum->rejected() + one.rejected());
+    sum->set_records(sum->records() + one.records());
+    sum->set_lag_ms(std::max(sum->lag_ms(), one.lag_ms()));
+    sum->set_error(std::max(sum->error(), one.error()));
+  }
+}
+
+} // namespace troupe::entities

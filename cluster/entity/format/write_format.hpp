@@ -1,0 +1,112 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+#include <troupe/cluster/entity/format/fields.hpp>
+
+/// The stored format of entities. A list is the bytes "TE", a version, and then
+/// writes: (table, key, value) or (table in lower case, key). No write depends
+/// on the value that it replaces, so a list may be applied twice.
+namespace troupe::entities {
+
+/// The letters are stored.
+enum class table : std::uint8_t {
+  // Paged: an owner caches some of the records.
+  states = 'E',
+  timer_names = 'N', // by entity
+  timers = 'T',      // by time
+  recorded = 'I',
+  expiries = 'X', // of `recorded`, by time
+  maps = 'L',     // by entity
+  map_entries = 'K',
+  clients = 'C',
+  // Paged, from `map_level_queues` on.
+  queues = 'H',
+  queue_items = 'U',
+  lines = 'W',
+  reply_usage = 'R', // by the hash of the entity
+  views = 'V',       // index entries and mirrors' marks
+  holds = 'G',       // by entity
+  // Resident: an owner loads all records.
+  parked = 'Q', // the inboxes before `map_level_queues`
+  outbox = 'O',
+  sources = 'S',
+  meta = 'M',
+  /// Feed positions. The log has them beside the lists, unless they were
+  /// inherited in a split.
+  places = 'P',
+  /// Never stored: the paged tables are in the node's store, as of this entry.
+  base = 'B',
+};
+
+/// The order is stored, in the cursors of splits.
+inline constexpr std::array paged_tables{
+    table::states,      table::timer_names, table::timers,      table::recorded,
+    table::expiries,    table::maps,        table::map_entries, table::queues,
+    table::queue_items, table::lines,       table::reply_usage, table::clients,
+    table::views,       table::holds};
+/// Before `map_level_queues`, a split passes over only so many of them.
+inline constexpr std::size_t first_paged_tables = 7;
+inline constexpr std::array resident_tables{table::meta, table::parked,
+                                            table::outbox, table::sources};
+
+inline constexpr std::string_view list_header = "TE\1";
+inline constexpr std::uint8_t deletion_bit = 'a' - 'A';
+
+/// None: the record does not exist, or is to be deleted.
+using record_value = std::optional<std::string_view>;
+
+struct malformed_data : std::runtime_error {
+  using runtime_error::runtime_error;
+  malformed_data() : runtime_error("the stored entity data is malformed") {}
+};
+
+/// Takes fields of stored data. Further fields may follow.
+template <class... Ts>
+void read_fields(std::string_view& in, Ts&... xs) {
+  if (!take_fields(in, xs...))
+    throw malformed_data{};
+}
+
+/// Takes fields that earlier releases did not write. If absent, they are zero.
+template <class... Ts>
+void read_added_fields(std::string_view& in, Ts&... xs) {
+  if (in.empty())
+    ((xs = {}), ...);
+  else
+    read_fields(in, xs...);
+}
+
+/// Takes the optional last field of a message.
+inline trace_context read_trace(std::string_view& in) {
+  std::string_view packed;
+  if (!in.empty())
+    read_fields(in, packed);
+  return trace_context::unpack(packed);
+}
+
+/// Calls `use(table, key, record_value)`. Throws `malformed_data`.
+template <class F>
+void each_write(std::string_view list, F use) {
+  if (!list.starts_with(list_header))
+    throw malformed_data{
+        "the stored data is not in this release's entity format: it was "
+        "written by a partition actor or by a newer release"};
+  list.remove_prefix(list_header.size());
+  while (!list.empty()) {
+    std::uint8_t letter = 0;
+    std::string_view key;
+    record_value value;
+    read_fields(list, letter, key);
+    if ((letter & deletion_bit) == 0)
+      read_fields(list, value.emplace());
+    use(static_cast<table>(letter & ~deletion_bit), key, value);
+  }
+}
+
+} // namespace troupe::entities

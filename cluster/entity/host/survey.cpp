@@ -1,0 +1,110 @@
+#include <troupe/cluster/entity/host/survey.hpp>
+#include <troupe/cluster/entity/views/view_report.hpp>
+
+#include <algorithm>
+
+namespace troupe::entities {
+
+bool survey::has_subject() {
+  auto next_timer = data_.timers().schedule.earliest();
+  return !data_.queues().empty() || !data_.window().empty()
+         || !data_.pauses().empty() || !data_.holds().keys().empty()
+         || has_view_news(data_)
+         || (next_timer && *next_timer < context_.now.wall - timer_late_after)
+         || data_.recorded().keys_over_quota(context_.own(),
+                                             data_.reply_quota())
+                > 0;
+}
+
+auto survey::time_to_work() -> time {
+  return result_ || has_subject() ? work_at_ - context_.now.steady
+                                  : time::max();
+}
+
+void survey::add(const queue_id& id, std::uint64_t count, std::uint64_t bytes,
+                 wall_time since, bool is_stopped) {
+  since = since == wall_time{} ? first_time_.value() : since;
+  auto group = pending_group(id.kind, count, bytes, context_.now.wall - since);
+  add_group(current_.report, group);
+  group.set_key(id.key);
+  add_backlog(current_.report, group);
+  if (id.kind != queue_kind::timers && bytes > current_.longest_bytes) {
+    current_.longest_bytes = bytes;
+    current_.longest_key = id.key;
+  }
+  auto keep_older = [&](auto& all, auto& name) {
+    auto& oldest = all.try_emplace(name, since).first->second;
+    oldest = std::min(oldest, since);
+  };
+  if (!is_stopped)
+    keep_older(current_.oldest, id.kind);
+  if (!is_stopped && id.to.kind == target_kind::effect)
+    keep_older(current_.oldest_effects, id.to.name);
+}
+
+// Messages in transit are missing, because their channels report on them.
+void survey::add_resident() {
+  std::size_t left = 8192; // an earlier release may have left any number
+  for (auto& [number, x] : data_.window().entries()) {
+    if (left-- == 0)
+      break;
+    if (x->is_external() && !x->queued_at)
+      add(queue_for(x->sender, *x), 1, x->bytes(), x->since,
+          data_.pauses().holds(queue_kind::external, x->sender,
+                               x->to.shown_type(x->type)));
+  }
+  for (auto& [key, one] : data_.holds().keys())
+    if (data_.holds().is_overdue(one) && context_.own().has(key)
+        && current_.overdue_holds++ == 0)
+      current_.held_key = key;
+  for (auto& one : data_.timers().schedule.due(
+           context_.now.wall - timer_late_after, data_.limits.page_records)) {
+    queue_id id{{}, queue_kind::timers};
+    std::string_view rest = one.id;
+    read_fields(rest, id.key);
+    add(id, 1, one.value.size(), one.at, false);
+  }
+}
+
+void survey::work() {
+  constexpr std::size_t page_queues = 128;
+  first_time_ = first_time_.value_or(context_.now.wall);
+  if (next_.empty()) {
+    current_ = {};
+    queues_ = 0;
+    add_resident();
+  }
+  auto& queues = data_.queues();
+  auto page = queues.list({}, next_, page_queues);
+  for (auto& one : page)
+    if (context_.own().has(one.id.key) && one.id.kind != queue_kind::calls) {
+      auto since = one.failing_since != wall_time{}
+                       ? one.failing_since
+                       : queues.read(one, 1).at(0).since;
+      add(one.id, one.count, one.bytes, since,
+          one.is_parked || kind_of(one.line) == line_kind::paused);
+    }
+  queues_ += page.size();
+  next_ = page.size() < page_queues ? "" : page.back().id.text() + '\0';
+  work_at_ = context_.now.steady
+             + std::chrono::milliseconds{next_.empty() ? 1000 : 100};
+  publish(next_.empty());
+}
+
+// A long pass is shown as soon as it knows more than the last one.
+void survey::publish(bool is_complete) {
+  if (!is_complete && queues_ <= published_queues_)
+    return;
+  published_queues_ = queues_;
+  *current_.report.mutable_pauses() = data_.pauses().stored.filters();
+  auto& queues = data_.queues();
+  current_.views = report_views(data_, context_.now.wall);
+  current_.backlog_bytes_max = data_.backlog_bytes_max();
+  current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
+  current_.keys_over_quota =
+      data_.recorded().keys_over_quota(context_.own(), data_.reply_quota());
+  result_ =
+      has_subject() ? std::make_shared<const survey_result>(current_) : nullptr;
+}
+
+} // namespace troupe::entities

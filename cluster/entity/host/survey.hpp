@@ -1,0 +1,58 @@
+#pragma once
+
+#include <troupe/cluster/entity/format/pending_report.hpp>
+#include <troupe/cluster/entity/work/host_context.hpp>
+
+namespace troupe::entities {
+
+/// What an operator needs to know about the pending work of one partition.
+struct survey_result {
+  proto::PendingReport report;
+  proto::ViewReport views;
+  /// Since when the oldest item that is neither paused nor parked has waited.
+  std::map<queue_kind, wall_time> oldest;
+  text_map<wall_time> oldest_effects; // by type
+  std::string longest_key;            // that has the longest single queue
+  std::size_t longest_bytes = 0;
+  std::size_t backlog_bytes_max = 0;
+  std::size_t overdue_holds = 0;
+  std::string held_key; // of one of them
+  bool is_congested = false;
+  std::size_t keys_over_quota = 0;
+};
+
+/// Passes over the queues of a partition in the background. It only reads, so
+/// the queues need no index by age or size.
+class survey {
+public:
+  using time = std::chrono::nanoseconds;
+
+  explicit survey(host_context& context)
+      : context_(context), data_(context.data) {}
+
+  /// The maximum: there is nothing to survey.
+  time time_to_work();
+  /// Does one page.
+  void work();
+  /// Null if nothing is pending. It changes about once a second.
+  const std::shared_ptr<const survey_result>& result() const { return result_; }
+
+private:
+  bool has_subject();
+  void add(const queue_id& id, std::uint64_t count, std::uint64_t bytes,
+           wall_time since, bool is_stopped);
+  void add_resident();
+  void publish(bool is_complete);
+
+  host_context& context_;
+  store& data_;
+  time work_at_{};
+  std::optional<wall_time> first_time_; // stands for times that were not stored
+  std::string next_;                    // empty between passes
+  survey_result current_;
+  std::size_t queues_ = 0;           // of `current_`
+  std::size_t published_queues_ = 0; // of `result_`
+  std::shared_ptr<const survey_result> result_;
+};
+
+} // namespace troupe::entities

@@ -1,0 +1,380 @@
+#include <troupe/cluster/entity/splits/splitter.hpp>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/entity/format/key_range.hpp>
+
+namespace troupe::entities {
+
+namespace {
+
+// The types of transfers, which are stored.
+constexpr std::string_view begin_transfer =
+    "begin"; // not empty: with paged queues
+constexpr std::string_view records_transfer = "records"; // a list of writes
+constexpr std::string_view window_transfer =
+    "effect";                                      // any entry of the window
+constexpr std::string_view seal_transfer = "seal"; // the child's modulus
+
+bool is_finished(const table_cursor& at) {
+  return at.table == split_state::finished;
+}
+
+struct page_budget {
+  std::size_t records;
+  std::size_t bytes = 0;
+
+  bool has_room() const { return records > 0 && bytes < batch_bytes_max; }
+  bool spend(std::size_t record_bytes) {
+    --records;
+    bytes += record_bytes;
+    return has_room();
+  }
+};
+
+} // namespace
+
+splitter::splitter(host_context& context, outbox& sender, limits sizes)
+    : region_(context.type.name),
+      partition_(context.partition),
+      data_(context.data),
+      state_(data_.split),
+      outbox_(sender),
+      context_(context),
+      limits_(sizes) {
+}
+
+// -- the map ------------------------------------------------------------------
+
+bool splitter::is_parent() const {
+  return growth_.is_splitting() && growth_.parent() == partition_;
+}
+
+bool splitter::is_child() const {
+  return growth_.is_splitting() && growth_.child() == partition_;
+}
+
+bool splitter::is_sealed() const {
+  return state_.modulus > growth_.old_modulus();
+}
+
+bool splitter::is_copying() const {
+  return is_parent() && !is_sealed() && state_.child == growth_.child()
+         && state_.attempt == growth_.attempt;
+}
+
+// A parent that has lost its state cannot know whether the child serves
+// already.
+std::uint32_t splitter::modulus() const {
+  return is_switching() && !is_sealed() ? 0 : state_.modulus;
+}
+
+bool splitter::owns(std::string_view key) const {
+  return key_range{partition_, state_.modulus}.has(key);
+}
+
+bool splitter::is_settled() const {
+  return !is_parent() && !is_child() && is_finished(state_.purge);
+}
+
+// The stored modulus lags only in a new partition, or after a loss of data.
+void splitter::follow(const region_growth& growth) {
+  growth_ = growth;
+  auto modulus =
+      is_parent() ? growth.old_modulus() : growth.layout.modulus_of(partition_);
+  if (!is_child() && state_.modulus < modulus)
+    set_modulus(modulus);
+  watch_changes();
+}
+
+void splitter::set_modulus(std::uint32_t modulus) {
+  if (state_.modulus > 0)
+    state_.purge = {};
+  state_.modulus = modulus;
+  state_.child = 0;
+  state_.copy = {};
+  sealed_ = {};
+  if (auto pauses = data_.pauses(); !pauses.empty()) {
+    pauses.erase_if(
+        [this](auto& one) { return one.has_key() && !owns(one.key()); });
+    data_.set_pauses(std::move(pauses));
+  }
+}
+
+// -- the parent ---------------------------------------------------------------
+
+bool splitter::moves(std::uint64_t hash) const {
+  return key_range{growth_.child(), 2 * growth_.old_modulus()}.has_hash(hash);
+}
+
+// Both halves need all cursors. [INV-SPLIT-4]
+bool splitter::is_copied(table in, std::string_view key) const {
+  return in == table::clients ? data_.pages_queues()
+                              : moves(entity_hash(in, key));
+}
+
+destination splitter::to_child() const {
+  return {target_kind::child, growth_.child(), region_};
+}
+
+void splitter::watch_changes() {
+  if (!is_copying())
+    return data_.observe(nullptr);
+  data_.observe([this](table in, std::string_view key, record_value value) {
+    if (is_copied(in, key))
+      add(in, key, value); // [INV-SPLIT-2]
+  });
+}
+
+void splitter::add(table in, std::string_view key, record_value value) {
+  if (value)
+    collected_.put_record(in, key, *value);
+  else
+    collected_.erase(in, key);
+  if (collected_.size() >= batch_bytes_max)
+    send(records_transfer, collected_.take());
+}
+
+sequence splitter::send(std::string_view type, std::string payload) {
+  return outbox_.enqueue({.to = to_child(),
+                          .type = std::string{type},
+                          .payload = std::move(payload)});
+}
+
+void splitter::flush() {
+  if (collected_.size() == 0)
+    return;
+  send(records_transfer, collected_.take());
+  if (backlog() > limits_.backlog_bytes && !is_switching())
+    restart_copy();
+}
+
+void splitter::restart_copy() {
+  if (!is_copying())
+    return;
+  state_.child = 0;
+  watch_changes();
+}
+
+void splitter::begin_copy() {
+  state_.child = growth_.child();
+  state_.attempt = growth_.attempt;
+  state_.copy = {};
+  sealed_ = {};
+  send(begin_transfer, data_.pages_queues() ? "1" : "");
+  watch_changes();
+}
+
+template <class F>
+void splitter::visit_page(table_cursor& at, F visit) {
+  auto in = paged_tables.at(at.table);
+  page_budget page{limits_.page_records};
+  std::optional<std::string> next;
+  data_.paged(in).scan(at.key, {}, [&](auto key, auto value) {
+    if (!page.has_room()) {
+      next = key;
+      return false;
+    }
+    page.spend(key.size() + value.size());
+    visit(in, key, value);
+    return true;
+  });
+  at.key = next.value_or("");
+  if (!next
+      && ++at.table
+             == (data_.pages_queues() ? paged_tables.size()
+                                      : first_paged_tables))
+    at.table = split_state::finished;
+}
+
+bool splitter::has_copy_work() const {
+  if (!is_parent() || is_sealed())
+    return false;
+  if (is_copying() && is_finished(state_.copy))
+    return is_switching() && backlog() < limits_.backlog_bytes;
+  return backlog() < limits_.window_bytes;
+}
+
+bool splitter::has_work() const {
+  return has_copy_work() || !is_finished(state_.purge);
+}
+
+void splitter::work() {
+  if (!has_copy_work())
+    return purge_page();
+  if (!is_copying())
+    return begin_copy();
+  if (is_finished(state_.copy))
+    return seal();
+  visit_page(state_.copy, [this](table in, auto key, auto value) {
+    if (is_copied(in, key))
+      add(in, key, value);
+  });
+  if (is_finished(state_.copy))
+    state_.mark = send(records_transfer, collected_.take());
+}
+
+// Effects promise no order. Before `map_level_queues` the child gets no other
+// entries of the window, so it must wait for their delivery.
+bool splitter::is_ready() const {
+  bool is_complete = growth_.phase == split_phase::copying && is_copying()
+                     && is_finished(state_.copy)
+                     && backlog() < limits_.window_bytes;
+  if (!is_parent() || !(is_complete || is_sealed()))
+    return false;
+  auto& entries = data_.window().entries();
+  return std::all_of(entries.begin(), entries.upper_bound(state_.mark),
+                     [this](auto& one) { // [INV-SPLIT-5]
+                       auto kind = one.second->to.kind;
+                       return data_.pages_queues()
+                                  ? kind != target_kind::child
+                                  : kind == target_kind::effect;
+                     });
+}
+
+// -- the seal: each of these three returns whether it has finished
+// --------------
+
+// Paged inboxes are part of the copy instead.
+bool splitter::move_parked() {
+  page_budget page{limits_.page_records};
+  data_.each_resident(sealed_.inbox, [&](queue& inbox, const queue_item& item) {
+    sealed_.inbox = inbox.id.text();
+    if (!moves(hash_of(inbox.id.key)))
+      return true;
+    write_list one{true};
+    one.put_parked(inbox.id.key, item);
+    each_write(one.take(), [this](auto... write) { add(write...); });
+    data_.queues().remove(inbox, item);
+    data_.queues().save(inbox);
+    return page.spend(item.bytes);
+  });
+  return page.has_room();
+}
+
+// Effects and outlet messages follow their entities, and keep their ids. Both
+// halves send all other messages, under their first numbers, so the child's
+// later ones overtake none. [INV-SPLIT-5]
+bool splitter::pass_on_window() {
+  page_budget page{limits_.page_records};
+  auto& source = context_.source;
+  auto& entries = data_.window().entries();
+  for (auto next = entries.upper_bound(sealed_.window);
+       next != entries.end() && page.has_room();) {
+    auto entry = (next++)->second;
+    sealed_.window = entry->number;
+    auto kind = entry->to.kind;
+    bool is_shared = context_.is_numbered(*entry);
+    if (kind == target_kind::child
+        || (kind != target_kind::effect && !data_.pages_queues())
+        || (!is_shared && !moves(hash_of(entry->sender))))
+      continue;
+    if (!entry->queued_at) // otherwise the copy has it
+      send(window_transfer,
+           joined_fields(
+               entry->to.name, entry->key, entry->type, entry->payload,
+               entry->sender, entry->is_external() ? id_of(source, *entry) : "",
+               entry->trace.packed(), kind,
+               kind == target_kind::effect ? 0 : entry->to.partition,
+               is_shared ? message_origin::of(source, *entry).text() : ""));
+    if (is_shared)
+      state_.last_shared = entry->number;
+    else
+      outbox_.withdraw(entry->number);
+    page.spend(entry->bytes());
+  }
+  return page.has_room();
+}
+
+// Paged cursors are part of the copy instead. [INV-SPLIT-4]
+bool splitter::copy_client_cursors() {
+  page_budget page{limits_.page_records};
+  if (!data_.pages_queues())
+    data_.clients().cursors.scan(std::string{sealed_.client}, {},
+                                 [&](auto id, auto cursor) {
+                                   add(table::clients, id, cursor);
+                                   sealed_.client.assign(id).push_back('\0');
+                                   return page.spend(cursor.size());
+                                 });
+  return page.has_room();
+}
+
+// Nothing runs between its pages. The last gives up the keys. [INV-SPLIT-9]
+void splitter::seal() {
+  TROUPE_ASSERT(growth_.phase == split_phase::switching,
+                "[INV-SPLIT-3] keys are given up before the map has switched");
+  if (!move_parked() || !pass_on_window() || !copy_client_cursors())
+    return;
+  write_list cursors{true};
+  data_.copy_cursors(cursors); // [INV-SPLIT-4]
+  for (auto& [stream, position] : context_.environment.feed_positions())
+    cursors.put_record(table::places, stream, position);
+  each_write(cursors.take(), [this](auto... write) { add(write...); });
+  send(records_transfer, collected_.take());
+  auto modulus = 2 * growth_.old_modulus();
+  state_.mark = send(seal_transfer, joined_fields(modulus));
+  set_modulus(modulus);
+  watch_changes();
+}
+
+void splitter::purge_page() {
+  struct record {
+    table in;
+    std::string key, value;
+  };
+  std::vector<record> foreign;
+  const key_range own{partition_, state_.modulus};
+  visit_page(state_.purge, [&](table in, auto key, auto value) {
+    if (in == table::clients ? own.modulus == 0
+                             : !own.has_hash(entity_hash(in, key)))
+      foreign.push_back({in, std::string{key}, std::string{value}});
+  });
+  for (auto& [in, key, value] : foreign)
+    data_.replace_record(in, key, value, std::nullopt);
+  data_.writes().touch();
+}
+
+// -- the child ----------------------------------------------------------------
+
+bool splitter::receive(const batch_item& transfer) {
+  if (state_.modulus > 0 || transfer.number <= state_.mark)
+    return true;
+  auto payload = transfer.payload;
+  if (transfer.type == begin_transfer) {
+    data_.writes().touch();
+    state_.child = 0;
+    if (!payload.empty())
+      data_.begin_paging();
+    bool has_cursors = data_.pages_queues() && !data_.clients().empty();
+    // An earlier copy may have records that the parent has erased since.
+    if ((data_.bytes() > 0 || has_cursors) && is_finished(state_.purge))
+      state_.purge = {};
+    if (!is_finished(state_.purge))
+      return false; // [INV-SPLIT-6]
+    state_.child = partition_;
+  } else if (transfer.type == seal_transfer) {
+    std::uint32_t modulus = 0;
+    read_fields(payload, modulus);
+    set_modulus(modulus);
+  } else if (state_.child != partition_ || payload.empty()) {
+    // Without the beginning, which it has lost, the records are incomplete.
+  } else if (transfer.type == window_transfer) {
+    outgoing entry{.to = {target_kind::effect}};
+    read_fields(payload, entry.to.name, entry.key, entry.type, entry.payload,
+                entry.sender, entry.id);
+    entry.trace = read_trace(payload);
+    if (!payload.empty())
+      read_fields(payload, entry.to.kind, entry.to.partition, entry.origin);
+    state_.last_shared = outbox_.enqueue(std::move(entry));
+  } else {
+    data_.inherit(payload);
+  }
+  state_.mark = transfer.number;
+  data_.writes().touch();
+  return true;
+}
+
+} // namespace troupe::entities

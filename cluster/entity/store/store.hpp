@@ -1,0 +1,219 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <troupe/cluster/entity/format/pause_list.hpp>
+#include <troupe/cluster/entity/store/client_table.hpp>
+#include <troupe/cluster/entity/store/hold_table.hpp>
+#include <troupe/cluster/entity/store/outbox_window.hpp>
+#include <troupe/cluster/entity/store/queue_table.hpp>
+#include <troupe/cluster/entity/store/reply_table.hpp>
+#include <troupe/cluster/entity/store/timer_table.hpp>
+#include <troupe/cluster/entity/store/view_table.hpp>
+#include <troupe/cluster/entity/store/watch_table.hpp>
+
+namespace troupe::entities {
+
+/// All data of one partition of entities. Every change is also appended to a
+/// list of writes; applying these lists in order reproduces the store.
+///
+/// Threads: none of its own; used inside one actor.
+class store {
+public:
+  /// Without a source, all data stays in memory and no writes are collected.
+  explicit store(record_source* source)
+      : limits(source ? size_limits{} : limits_in_memory), context_{source} {}
+
+  size_limits limits;
+
+  // -- persistence (store_format.cpp) -----------------------------------------
+
+  write_list& writes() { return context_.writes; }
+  const write_list& writes() const { return context_.writes; }
+  /// Completes the list of writes, and begins the next.
+  std::string take_writes();
+  /// Applies a list of writes or a snapshot. Throws if it is malformed.
+  void apply(std::string_view list);
+  std::string snapshot();
+  /// The size of the paged tables: on disk if they are durable, else in memory.
+  std::size_t bytes() const;
+  /// Below map level 15, copies of a durable partition pass through memory.
+  std::size_t bytes_max() const {
+    return has_size_limit() ? limits.partition_bytes : SIZE_MAX;
+  }
+  /// One key's recorded replies never fill the partition.
+  std::size_t reply_quota() const {
+    return has_size_limit() ? bytes_max() - std::min(bytes(), bytes_max())
+                            : limits.partition_bytes / 2;
+  }
+  /// The size of the paged records, as counted when they were written.
+  std::uint64_t stored_bytes() const { return context_.stored_bytes; }
+
+  /// The paged records that this owner has added.
+  std::uint64_t insertions() const { return context_.insertions; }
+
+  // -- the cache --------------------------------------------------------------
+
+  /// Names the log entry that will hold the following changes.
+  void begin_entry(replication::entry_id next);
+  /// Rethrows the error of any failed read. The store is unusable after one.
+  void check_reads() const {
+    if (context_.read_error)
+      std::rethrow_exception(context_.read_error);
+  }
+  std::size_t cache_bytes() const { return context_.cache_bytes; }
+  /// Frees about this many bytes. Returns false if most of them are changes
+  /// that the source does not have yet.
+  bool evict(std::size_t bytes);
+
+  // -- splits -----------------------------------------------------------------
+
+  split_state split; // stored in `table::meta`
+
+  paged_table& paged(table in);
+  /// As `paged_table::replace`, for any paged table.
+  void replace_record(table in, std::string_view key, record_value before,
+                      record_value value);
+  void observe(decltype(table_context::observer) observer) {
+    context_.observer = std::move(observer);
+  }
+  /// Applies and logs a list of another partition's writes.
+  void inherit(std::string_view list);
+  /// The records that a child needs to deduplicate, pause and maintain views as
+  /// this partition does, except for the clients' cursors.
+  void copy_cursors(write_list& to);
+  /// The inherited feed positions since the last call, as StreamPlaces.
+  std::vector<std::string> take_feed_positions() {
+    return std::exchange(feed_positions_, {});
+  }
+
+  // -- entities ---------------------------------------------------------------
+
+  watch_table watches; // not stored
+  work_counts& counts() { return context_.counts; }
+
+  paged_table& states() { return states_; }
+  const state_census& census() const { return context_.census; }
+  bool needs_counting() const {
+    return census().uncounted_from && pages_queues();
+  }
+  /// Advances the census. Its progress is logged with the next write.
+  void count_page();
+  /// As `paged_table::replace`, and updates the views.
+  void replace_state(std::string_view key, record_value before,
+                     record_value value) {
+    views_.changed(key, before, value);
+    states_.replace(key, before, value);
+  }
+  view_table& views() { return views_; }
+  hold_table& holds() { return holds_; }
+  timer_table& timers() { return timers_; }
+  const timer_table& timers() const { return timers_; }
+  paged_table& maps() { return maps_; }
+  paged_table& map_entries() { return map_entries_; }
+
+  // -- pending work -----------------------------------------------------------
+
+  /// Before `map_level_queues`, the only queues are inboxes, which are
+  /// resident, and the outbox window has no limit.
+  bool pages_queues() const { return context_.has_queues; }
+  void begin_paging() { context_.has_queues = true; }
+  /// Resident inboxes are left. Until they have moved, `queues` is incomplete.
+  bool is_migrating() const { return pages_queues() && !resident_.empty(); }
+  void migrate_page(wall_time now);
+  /// Visits the messages of the resident inboxes, from this inbox on, until it
+  /// gets false.
+  void
+  each_resident(std::string from,
+                const std::function<bool(queue&, const queue_item&)>& visit);
+
+  queue_table& queues() { return pages_queues() ? queues_ : resident_; }
+  std::uint64_t next_item_number() { return ++last_item_; }
+  /// The limit for one queue of one key.
+  std::size_t backlog_bytes_max() const {
+    return pages_queues()
+               ? limits.backlog_bytes
+               : std::min(limits.backlog_bytes, limits_in_memory.backlog_bytes);
+  }
+
+  /// Takes an entity out of its timers' lines, unless one of them still waits.
+  void forget_waiting_timers(std::string_view key);
+
+  const pause_list& pauses() const { return pauses_; }
+  void set_pauses(pause_list next);
+  /// Grows with each change.
+  std::uint64_t pauses_version() const {
+    return pauses_.stored.generation() * 2 * pauses_max
+           + pauses_.stored.filters().size();
+  }
+
+  // -- channels ---------------------------------------------------------------
+
+  outbox_window& window() { return window_; }
+
+  sequence last_from(std::string_view source) const;
+  void put_source(std::string_view source, sequence last);
+
+  client_table& clients() { return clients_; }
+
+  reply_table& recorded() { return recorded_; }
+  const reply_table& recorded() const { return recorded_; }
+
+  // -- expiry -----------------------------------------------------------------
+
+  uptime running{}; // stored in `table::meta`
+  /// How far the clock of the queues is ahead of that. Stored likewise.
+  uptime retry_lead{};
+
+private:
+  bool has_size_limit() const { return !context_.source || !pages_queues(); }
+  void put_pauses(write_list& to) const;
+  void inherit_pauses(std::string_view bytes);
+  void apply_parked(std::string_view key, record_value value);
+  std::string meta() const;
+  void apply_put(table in, std::string_view key, std::string_view value);
+  void apply_erase(table in, std::string_view key);
+
+  table_context context_;
+  paged_table states_{table::states, context_};
+  timer_table timers_{context_};
+  reply_table recorded_{context_, limits};
+  paged_table maps_{table::maps, context_};
+  paged_table map_entries_{table::map_entries, context_};
+  queue_table queues_{context_};
+  client_table clients_{context_};
+  view_table views_{context_};
+  hold_table holds_{context_};
+  /// In the order of `paged_tables`.
+  std::array<paged_table*, paged_tables.size()> paged_{
+      &states_,
+      &timers_.names,
+      &timers_.schedule.records,
+      &recorded_.replies,
+      &recorded_.expiries.records,
+      &maps_,
+      &map_entries_,
+      &queues_.heads,
+      &queues_.items,
+      &queues_.turns,
+      &recorded_.usage,
+      &clients_.cursors,
+      &views_.records,
+      &holds_.records};
+  std::string logged_meta_;
+  table_context in_memory_{nullptr};
+  queue_table resident_{in_memory_, &context_.writes};
+  std::uint64_t last_item_ = 0;
+  pause_list pauses_;
+  outbox_window window_{context_.writes, limits};
+  text_map<sequence> sources_;
+  std::vector<std::string> feed_positions_;
+};
+
+} // namespace troupe::entities

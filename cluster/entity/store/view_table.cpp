@@ -1,0 +1,188 @@
+#include <troupe/cluster/entity/store/view_table.hpp>
+
+#include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/entity/format/index_values.hpp>
+#include <troupe/cluster/entity/format/view_definitions.hpp>
+
+namespace troupe::entities {
+
+static constexpr std::string_view view_counts_key = "views";
+
+static std::string meta_key_of(std::string_view id) {
+  return std::string{"view/"}.append(id);
+}
+
+static void make_entry(std::string& to, const view& index, std::string_view key,
+                       record_value state) {
+  to.clear();
+  if (!state)
+    return;
+  to += index.id;
+  append_values(to, index.stored.definition(), *state);
+  append_entity(to, key);
+}
+
+view& view_table::add(const proto::ViewDefinition& definition) {
+  auto id = view_id_of(definition);
+  auto& added = views_[id];
+  added.id = id;
+  *added.stored.mutable_definition() = definition;
+  enter(added, proto::StoredView::PHASE_BUILDING);
+  return added;
+}
+
+void view_table::enter(view& one, proto::StoredView::Phase phase) {
+  one.stored.set_phase(phase);
+  one.stored.clear_position();
+  one.stored.clear_end();
+  if (one.is_building())
+    one.stored.clear_visited();
+  save(one);
+  list_maintained();
+}
+
+void view_table::save(const view& one) {
+  unsaved_.insert(one.id);
+  context_.writes.touch();
+}
+
+void view_table::remove(const view& one) {
+  save(one);
+  views_.erase(views_.find(one.id));
+  list_maintained();
+}
+
+// Whether or not the program declares them. [INV-VIEW-2]
+void view_table::list_maintained() {
+  maintained_.clear();
+  for (auto& [id, one] : views_)
+    if (!one.is_migration() && !one.is_dropping())
+      maintained_.push_back(&one);
+}
+
+// -- entries and marks --------------------------------------------------------
+
+void view_table::update(std::string_view key, record_value before,
+                        record_value after) {
+  for (auto* one : maintained_)
+    if (one->is_mirror())
+      set_mark(*one, changed_keys, key, true);
+    else if (one->is_complete() || one->is_outside_pass(key)) // [INV-VIEW-1]
+      update_index(*one, key, before, after);
+}
+
+void view_table::update_index(const view& index, std::string_view key,
+                              record_value before, record_value after) {
+  make_entry(old_key_, index, key, before);
+  make_entry(new_key_, index, key, after);
+  if (old_key_ == new_key_)
+    return;
+  if (after)
+    replace(new_key_, std::nullopt, "");
+  if (before)
+    replace(old_key_, "", std::nullopt);
+}
+
+void view_table::add_entry(const view& index, std::string_view key,
+                           std::string_view state) {
+  update_index(index, key, std::nullopt, state);
+}
+
+void view_table::set_mark(view& mirror, mark_lane lane, std::string_view key,
+                          bool is_set) {
+  new_key_.assign(mirror.id).push_back(lane);
+  append_entity(new_key_, key);
+  if (auto found = mirror.unchanged.find(key); found != mirror.unchanged.end())
+    mirror.unchanged.erase(found); // [INV-VIEW-4]
+  auto before = records.find(new_key_);
+  if (before.has_value() == is_set)
+    return;
+  if (count_of(mirror) == 0) {
+    mirror.stored.set_behind_since_ms(now.time_since_epoch().count());
+    save(mirror);
+  }
+  replace(new_key_, before, is_set ? record_value{""} : std::nullopt);
+}
+
+void view_table::replace(std::string_view key, record_value before,
+                         record_value value) {
+  auto found =
+      counts_.try_emplace(std::string{key.substr(0, view_id_bytes)}).first;
+  TROUPE_ASSERT(!before || found->second > 0,
+                "[INV-VIEW-1] a record of an empty view is erased");
+  found->second += value.has_value() - before.has_value();
+  if (found->second == 0)
+    counts_.erase(found);
+  records.replace(key, before, value);
+}
+
+std::uint64_t view_table::count_of(const view& one) const {
+  auto found = counts_.find(one.id);
+  return found == counts_.end() ? 0 : found->second;
+}
+
+// -- the records in `table::meta` ---------------------------------------------
+
+std::string view_table::encode_counts() const {
+  std::string bytes;
+  for (auto& [id, count] : counts_)
+    put_fields(bytes, id, count);
+  return bytes;
+}
+
+void view_table::apply(std::string_view key, record_value value) {
+  if (auto rest = value.value_or(""); key == view_counts_key) {
+    logged_counts_ = rest;
+    counts_.clear();
+    for (std::string id; take_fields(rest, id);)
+      read_fields(rest, counts_[id]);
+    return;
+  }
+  std::string id{key.substr(meta_key_of({}).size())};
+  auto& one = views_[id];
+  one.id = id;
+  if (!value)
+    views_.erase(id);
+  else if (!one.stored.ParseFromString(std::string{*value}))
+    throw malformed_data{};
+  list_maintained();
+}
+
+void view_table::write_changes() {
+  TROUPE_ASSERT(
+      std::ssize(maintained_)
+          == std::ranges::count_if(views_,
+                                   [](auto& one) {
+                                     return !one.second.is_migration()
+                                            && !one.second.is_dropping();
+                                   }),
+      "[INV-VIEW-2] a stored view is not maintained");
+  auto& to = context_.writes;
+  for (auto& id : unsaved_)
+    if (auto found = views_.find(id); found == views_.end())
+      to.erase(table::meta, meta_key_of(id));
+    else
+      to.put_record(table::meta, meta_key_of(id),
+                    found->second.stored.SerializeAsString());
+  unsaved_.clear();
+  if (auto counts = encode_counts(); counts != logged_counts_)
+    to.put_record(table::meta, view_counts_key, logged_counts_ = counts);
+}
+
+void view_table::write_all(write_list& to) const {
+  for (auto& [id, one] : views_)
+    to.put_record(table::meta, meta_key_of(id), one.stored.SerializeAsString());
+  if (!counts_.empty())
+    to.put_record(table::meta, view_counts_key, encode_counts());
+}
+
+void view_table::write_for_child(write_list& to) const {
+  for (auto& [id, one] : views_) {
+    auto copy = one.stored;
+    copy.clear_visited();
+    copy.clear_rejected();
+    to.put_record(table::meta, meta_key_of(id), copy.SerializeAsString());
+  }
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,137 @@
+#include <troupe/cluster/entity/transactions/call_results.hpp>
+
+namespace troupe::entities {
+
+// After any other error nothing has happened, and a repetition may succeed.
+static bool is_final(errc code) {
+  return code == errc::none || code == errc::rejected
+         || code == errc::outcome_unknown;
+}
+
+static outcome outcome_in(const recorded_reply& known) {
+  if (known.code == errc::outcome_unknown && known.bytes.empty())
+    return {known.code,
+            {},
+            "the call took effect, but its reply was erased with its entity"};
+  return {known.code, known.type, known.bytes};
+}
+
+std::optional<outcome> call_results::find(batch_item call) {
+  auto look_up = [&] {
+    auto known = data_.recorded().find(reply_id_of(call));
+    if (!known || !is_final(known->code)
+        || !known->is_valid(context_.now.wall, data_.running))
+      return false;
+    found_ = std::move(*known);
+    return true;
+  };
+  std::string other;
+  if (!look_up()) {
+    call.idempotency_key = other = other_spelling(call.idempotency_key);
+    if (other.empty() || !look_up())
+      return std::nullopt;
+  }
+  if (!is_same_request(found_.fingerprint, call.fingerprint))
+    return outcome{
+        errc::conflict,
+        {},
+        "the idempotency key was already used for a different request"};
+  return found_.type == deferred_type ? ticket_for(call) : outcome_in(found_);
+}
+
+// Reads leave half of the quota to other calls.
+std::optional<outcome> call_results::check_quota(const batch_item& call) const {
+  auto quota =
+      data_.reply_quota() / (is_deferred_read(call.idempotency_key) ? 2 : 1);
+  if (!data_.recorded().is_over_quota(call.key, quota))
+    return std::nullopt;
+  return outcome{errc::overloaded,
+                 {},
+                 "the entity's recorded replies have reached their quota: it "
+                 "takes new idempotency keys when earlier ones have expired"};
+}
+
+void call_results::record(const batch_item& call, const outcome& result) {
+  auto key = call.idempotency_key;
+  uptime lifetime =
+      is_temporary_key(key) ? cursor_lifetime : idempotency_lifetime;
+  auto held_until = is_procedure_key(key) ? data_.running + retry_window
+                                          : uptime{};   // [INV-ENTITY-7]
+  if (is_deferral_key(key) || !is_final(result.code)) { // only for the poll
+    lifetime = is_deferred_read(key) ? uptime{read_result_lifetime}
+                                     : uptime{result_lifetime};
+    held_until = data_.running + lifetime / 2;
+  }
+  auto id = reply_id_of(call);
+  data_.recorded().put(id, {context_.now.wall + lifetime, call.fingerprint,
+                            result.code, std::string{result.type},
+                            std::string{result.bytes}, std::string{call.key},
+                            held_until});
+  if (awaited_.empty())
+    return;
+  for (auto next = awaited_.lower_bound({id, 0});
+       next != awaited_.end() && next->first == id; ++next)
+    unchecked_.insert(next->second);
+}
+
+outcome call_results::ticket_for(const batch_item& call) {
+  found_.bytes = ticket{call.type, call.idempotency_key}.text();
+  return {errc::none, deferred_type, found_.bytes};
+}
+
+outcome call_results::defer(const batch_item& call) {
+  if (!is_deferral_key(call.idempotency_key))
+    record(call, {errc::none, deferred_type}); // [INV-TX-6]
+  return ticket_for(call);
+}
+
+// -- polls --------------------------------------------------------------------
+
+void call_results::poll(std::uint64_t number, std::string_view ids) {
+  auto& added =
+      polls_[number] = {context_.now.steady + std::chrono::seconds{1}};
+  for (std::string_view id; take_fields(ids, id);)
+    awaited_.emplace(added.ids.emplace_back(id), number);
+  unchecked_.insert(number);
+}
+
+watch_table::answer call_results::answer_to(std::uint64_t number,
+                                            key_range own) {
+  watch_table::answer out{.ticket = number};
+  for (auto& id : polls_.at(number).ids) {
+    out.is_refused = !own.has_hash(entity_hash(table::recorded, id));
+    if (out.is_refused || out.reply.size() >= batch_bytes_max)
+      break;
+    if (auto known = data_.recorded().find(id);
+        known && known->type != deferred_type) {
+      auto result = outcome_in(*known);
+      put_fields(out.reply, id, result.code, result.type, result.bytes);
+    }
+  }
+  return out;
+}
+
+void call_results::close(std::uint64_t number) {
+  auto closed = polls_.extract(number);
+  for (auto& id : closed.mapped().ids)
+    awaited_.erase({std::move(id), number});
+}
+
+std::vector<watch_table::answer> call_results::take_answers(key_range own) {
+  auto is_over = [&](const open_poll& one) {
+    return own.modulus == 0 || one.deadline <= context_.now.steady;
+  };
+  for (auto next = polls_.begin();
+       next != polls_.end() && is_over(next->second); ++next)
+    unchecked_.insert(next->first);
+  std::vector<watch_table::answer> answers;
+  for (auto number : std::exchange(unchecked_, {}))
+    if (auto one = answer_to(number, own);
+        one.is_refused || !one.reply.empty() || is_over(polls_.at(number))) {
+      close(number);
+      answers.push_back(std::move(one));
+    }
+  return answers;
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,182 @@
+#include <troupe/cluster/entity/transactions/entity_gate.hpp>
+
+namespace troupe::entities {
+
+static batch_item call_in(const queue_item& stored) {
+  batch_item item;
+  if (std::string_view bytes = stored.payload; !item.read(bytes))
+    throw malformed_data{};
+  return item;
+}
+
+static bool is_step(const batch_item& item) {
+  return item.kind >= item_kind::control && is_transaction_type(item.type);
+}
+
+std::optional<queue> entity_gate::queue_of(std::string_view key) {
+  auto& queues = data_.queues();
+  return queues.empty() ? std::nullopt
+                        : queues.find({std::string{key}, queue_kind::calls});
+}
+
+// A step that waited on would keep its earlier entities held. [INV-TX-7]
+std::optional<outcome> entity_gate::check_hold(std::string_view key) {
+  auto& holds = data_.holds();
+  auto found = holds.keys().find(key);
+  if (found == holds.keys().end() || !holds.is_overdue(found->second))
+    return std::nullopt;
+  refusal_ = "a transaction has held an entity in partition " + context_.source
+             + " for over 5 s; troupectl health shows the cause";
+  return outcome{errc::overloaded, {}, refusal_};
+}
+
+std::optional<outcome> entity_gate::run(const batch_item& item) {
+  return is_step(item) ? steps_.run(item) : run_call_(item);
+}
+
+std::optional<outcome> entity_gate::enter(const batch_item& item) {
+  if (is_step(item) && data_.holds().is_reserved(item.key))
+    return outcome{
+        errc::overloaded, {}, "a feed or migration is waiting for the entity"};
+  // Otherwise a stream of new calls would keep the queue from emptying.
+  if (auto earlier =
+          data_.holds().has(item.key) ? std::nullopt : queue_of(item.key))
+    take_turn(std::move(*earlier));
+  if (!must_wait(item.key))
+    return run(item);
+  if (auto refusal = check_hold(item.key))
+    return refusal;
+  auto& queues = data_.queues();
+  auto waiting = queues.get({std::string{item.key}, queue_kind::calls});
+  if (waiting.bytes >= data_.limits.backlog_bytes
+      || queues.total_like(waiting.id).bytes >= data_.limits.pending_bytes
+      || (is_step(item) && waiting.count >= data_.limits.waiting_steps)) {
+    refusal_ = "too many calls and transactions are waiting for an entity in "
+               "partition "
+               + context_.source;
+    return outcome{errc::overloaded, {}, refusal_};
+  }
+  queue_item stored{.since = context_.now.wall,
+                    .position = {{}, data_.next_item_number()}};
+  item.write(stored.payload);
+  if (waiting.count == 0)
+    waiting.wait_in(line_name(line_kind::held), {});
+  queues.add(waiting, std::move(stored));
+  queues.save(waiting);
+  return std::nullopt;
+}
+
+outcome entity_gate::admit(const batch_item& call) {
+  auto result = enter(call);
+  return result ? *result : results_.defer(call);
+}
+
+void entity_gate::take_turn(queue waiting) {
+  auto& queues = data_.queues();
+  auto& key = waiting.id.key;
+  auto is_blocked = [&] { return data_.holds().has(key) && !check_hold(key); };
+  // Often the first call takes a hold again, so the pages begin small.
+  auto must_stop = [&](std::size_t count) {
+    return is_blocked() || (count > 1 && context_.budget.is_spent());
+  };
+  for (std::size_t count = 1; count <= data_.limits.page_records
+                              && waiting.count > 0 && !must_stop(count);
+       count *= 2)
+    for (auto& stored : queues.read(waiting, count)) {
+      if (must_stop(count))
+        break;
+      auto item = call_in(stored);
+      auto result = check_hold(key);
+      if (!result && item.kind != item_kind::message)
+        result = results_.check_quota(item);
+      if (!result)
+        result = run(item);
+      if (result && item.kind == item_kind::message)
+        steps_.conclude(item, *result);
+      else if (result)
+        results_.record(item, *result);
+      queues.remove(waiting, stored);
+      waiting.floor = stored.position.next();
+      context_.budget.count();
+    }
+  if (is_blocked())
+    waiting.wait_in(line_name(line_kind::held), {});
+  else
+    waiting.wait_in(line_name(line_kind::ready), context_.clock + uptime{1});
+  queues.save(waiting);
+}
+
+// Messages go first, so that a series of transactions cannot starve them.
+void entity_gate::released(std::string_view key) {
+  if (auto inbox = data_.queues().inbox_of(key);
+      inbox && kind_of(inbox->line) == line_kind::held)
+    inboxes_.take_turn(std::move(*inbox));
+  if (auto waiting = queue_of(key))
+    take_turn(std::move(*waiting));
+}
+
+// None of these enters an inbox. [INV-TX-5]
+void entity_gate::deliver(const batch_item& message) {
+  if (message.type == prepare_type) {
+    if (auto result = enter(message))
+      steps_.conclude(message, *result);
+  } else if (message.type == finish_type) {
+    if (steps_.finish(message.key, message.payload))
+      released(message.key);
+  } else {
+    // The decision returns behind any real outcome, which wins. [INV-TX-8]
+    transaction_plan::step sender;
+    std::string_view rest = message.payload, end;
+    read_fields(rest, sender.region, sender.key, end);
+    if (!steps_.pass_decision_on(message.key, end)
+        && !has_waiting_step(message.key, transaction_end::from(end).id))
+      steps_.send(sender, finish_type, std::string{end});
+  }
+}
+
+bool entity_gate::has_waiting_step(std::string_view key, std::string_view id) {
+  bool is_found = false;
+  if (auto waiting = queue_of(key))
+    data_.queues().each(*waiting, [&](const queue_item& stored) {
+      auto item = call_in(stored);
+      is_found = is_step(item) && transaction_plan::from(item.payload).id == id;
+      return !is_found;
+    });
+  return is_found;
+}
+
+outcome entity_gate::resolve(std::string_view key,
+                             const proto::ResolveHold& command) {
+  transaction_end end{
+      command.transaction(),
+      command.commits(),
+      {errc::outcome_unknown,
+       {},
+       "an operator has ended the transaction after a loss of data"}};
+  if (steps_.pass_decision_on(key, end.text()))
+    return {};
+  return {errc::conflict, {}, "this transaction does not hold the entity"};
+}
+
+auto entity_gate::time_to_sweep() const -> time {
+  return data_.holds().keys().empty() ? time::max()
+                                      : sweep_at_ - context_.now.steady;
+}
+
+void entity_gate::sweep() {
+  if (context_.now.steady < sweep_at_)
+    return;
+  sweep_at_ = context_.now.steady + std::chrono::milliseconds{500};
+  for (auto& [key, one] : data_.holds().keys()) {
+    if (!data_.holds().is_overdue(one) || !context_.own().has(key))
+      continue;
+    if (auto waiting = queue_of(key);
+        waiting && data_.writes().size() < data_.limits.step_bytes) {
+      waiting->wait_in(line_name(line_kind::ready), context_.clock);
+      data_.queues().save(*waiting);
+    }
+  }
+  steps_.check_receivers();
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/entity/store/map_changes.hpp>
+#include <troupe/cluster/entity/work/host_environment.hpp>
+
+namespace troupe::entities {
+
+/// Runs one handler after another, and buffers the changes of each until
+/// `commit`. Without a commit the store is unchanged.
+class change_set final : public turn {
+public:
+  change_set(store& data, host_environment& environment, wall_time time);
+
+  /// Discards the previous changes.
+  void begin(std::string_view entity_key);
+  /// Runs the handler and checks the limits. After a failure, `reply` has the
+  /// text of the error.
+  errc run(const method& to, std::string_view request);
+  /// The next handler sees the changes so far, and commits with them.
+  void carry_on();
+  /// All changes, which `load` restores after `begin`. The format is stored.
+  std::string save() const;
+  void load(std::string_view saved);
+  /// Stores all changes but the `sends`.
+  void commit(std::uint64_t timer_seed);
+
+  std::vector<outgoing>& sends() { return sends_; }
+  /// A timer that is set for an earlier time fires at this one, so that it
+  /// overtakes no timer that waits. [INV-ENTITY-14]
+  wall_time earliest_firing{};
+  /// The commit would make the partition larger.
+  bool grows() const;
+
+  void send(target_kind kind, std::string_view target, std::string_view to_key,
+            std::string_view type, std::string payload) override;
+  void set_timer(std::string_view name, wall_time due,
+                 std::chrono::milliseconds period, std::string_view type,
+                 std::string payload) override;
+  void cancel_timer(std::string_view name) override;
+  void erase() override;
+  map_changes& maps() override;
+  void note_map(std::string_view name, unsigned line) override;
+
+private:
+  void add_output(std::string_view name, std::string_view payload);
+  void commit_timers(std::uint64_t seed);
+  void check_timer_count() const;
+  std::size_t timer_count() const;
+
+  store& data_;
+  host_environment& environment_;
+  bool erased_ = false;
+  record_value stored_;                   // the state before the handler
+  std::optional<map_changes> maps_;       // once the handler uses a map
+  text_map<std::optional<timer>> timers_; // none: cancelled
+  std::vector<outgoing> sends_;
+  std::size_t output_bytes_ = 0;
+  std::string carried_state_;
+  text_map<unsigned> map_lines_; // where the program declares each map
+};
+
+} // namespace troupe::entities

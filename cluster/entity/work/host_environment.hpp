@@ -1,0 +1,51 @@
+#pragma once
+
+#include <troupe/cluster/entity/format/records.hpp>
+#include <troupe/cluster/load/load_probe.hpp>
+#include <troupe/cluster/trace/span.hpp>
+
+namespace troupe::entities {
+
+enum class write_access {
+  open,
+  lagging, // writes wait until the store has caught up
+  failed   // a disk is full or failing
+};
+
+/// The services that a host needs from its node.
+class host_environment {
+public:
+  virtual ~host_environment() = default;
+  /// The `destination::partition` of a key. None: the
+  /// node knows no such target.
+  virtual std::optional<partition_id>
+  locate(target_kind kind, std::string_view target, std::string_view key) = 0;
+  /// This target of `send_to` is no region.
+  virtual bool is_outlet(std::string_view) { return false; }
+  /// Why a transaction must not set out for this entity now. [INV-TX-7]
+  virtual failure check_participant(std::string_view /*region*/,
+                                    std::string_view /*key*/) {
+    return {};
+  }
+  /// The program works, but not as its author meant.
+  virtual void report_mistake(const std::string&) {}
+  virtual write_access writability() { return write_access::open; }
+  /// All nodes know `map_level_queues`.
+  virtual bool may_page_queues() { return true; }
+  /// A monotonic clock that also advances within a step.
+  virtual std::chrono::nanoseconds read_clock() { return {}; }
+  /// The host should let other actors run.
+  virtual bool is_out_of_time() = 0;
+  /// The current `user_code` must not run, because it has crashed before.
+  virtual bool is_blocked() { return false; }
+  virtual void handler_failed(std::string_view key, std::string_view type,
+                              std::string_view error) = 0;
+  /// The partition's position in each stream, as a serialized StreamPlace.
+  virtual text_map<std::string> feed_positions() { return {}; }
+  /// Null if the load is not measured.
+  load_probe* probe = nullptr;
+  /// Null unless spans are exported.
+  tracing::tracer* tracer = nullptr;
+};
+
+} // namespace troupe::entities
