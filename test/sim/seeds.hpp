@@ -1,14 +1,16 @@
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <numeric>
 #include <string>
 #include <vector>
 
+#include <test/catch.hpp>
 #include <test/tier.hpp>
 
-namespace troupe::sim {
+namespace troupe::test {
 
 inline std::uint64_t number_from(const std::string& name,
                                  std::uint64_t otherwise) {
@@ -16,31 +18,44 @@ inline std::uint64_t number_from(const std::string& name,
   return text ? std::strtoull(text, nullptr, 10) : otherwise;
 }
 
-/// The seeds of a run. With <name>_SEED=<n> that one alone, with
-/// <name>_SEEDS=<n> so many from <name>_FIRST on. Else the first `fixed` ones,
-/// and `fresh` more where TROUPE_FRESH_SEEDS=<n> says which part of all seeds
-/// they are from: `test/run` says what the commit says. The quick tier
-/// runs a share of both.
-inline std::vector<std::uint64_t>
-seeds_of(const std::string& name, std::uint64_t fixed, std::uint64_t fresh) {
+/// The seeds of a test: `TROUPE_SIM_SEED` alone, or `TROUPE_SIM_SEEDS` seeds
+/// from `TROUPE_SIM_FIRST` on. The default is the first `fixed` seeds, and
+/// `fresh` more from the range `TROUPE_FRESH_SEEDS`, which `test/run` derives
+/// from the commit. The quick tier runs a share of both.
+inline std::vector<std::uint64_t> seeds_of(std::uint64_t fixed,
+                                           std::uint64_t fresh = 0) {
   std::vector<std::uint64_t> out;
   auto add = [&](std::uint64_t first, std::uint64_t count) {
     auto old = out.size();
     out.resize(old + count);
     std::iota(out.begin() + static_cast<std::ptrdiff_t>(old), out.end(), first);
   };
-  auto count = number_from(name + "_SEEDS", 0);
+  auto count = number_from("TROUPE_SIM_SEEDS", 0);
   auto part = number_from("TROUPE_FRESH_SEEDS", 0);
-  if (auto one = number_from(name + "_SEED", 0); one != 0) {
+  if (auto one = number_from("TROUPE_SIM_SEED", 0); one != 0) {
     add(one, 1);
   } else if (count != 0) {
-    add(number_from(name + "_FIRST", 1), count);
+    add(number_from("TROUPE_SIM_FIRST", 1), count);
   } else {
-    add(1, test::scaled(fixed));
+    add(1, scaled(fixed));
     if (part != 0)
-      add(part * 10000, test::scaled(fresh));
+      add(part * 10000, scaled(fresh));
   }
   return out;
 }
 
-} // namespace troupe::sim
+/// The shell command that repeats the running test with this seed alone.
+inline std::string replay_of(std::uint64_t seed) {
+  constexpr std::string_view operators = R"(,[\")"; // of Catch2's filters
+  std::string name;
+  for (char c : Catch::getResultCapture().getCurrentTestName())
+    if (c == '\'')
+      name += R"('\'')";
+    else
+      name.append(operators.find(c) != operators.npos, '\\') += c;
+  return std::string{"replay: "} + (is_long_tier() ? "TROUPE_TEST_LONG=1 " : "")
+         + "TROUPE_SIM_SEED=" + std::to_string(seed) + ' '
+         + program_invocation_name + " '" + name + '\'';
+}
+
+} // namespace troupe::test

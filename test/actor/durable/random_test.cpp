@@ -484,8 +484,8 @@ private:
 
 TEST_CASE("durable: what was acknowledged is there once, whatever happened",
           "[actor][durable][random]") {
-  for (auto seed : sim::seeds_of("TROUPE_DURABLE", 100, 50)) {
-    INFO("TROUPE_DURABLE_SEED=" << seed << " runs this one alone");
+  for (auto seed : troupe::test::seeds_of(100, 50)) {
+    INFO(troupe::test::replay_of(seed));
     ordeal one{seed};
     for (int step = 0; step < 80; ++step)
       one.step();

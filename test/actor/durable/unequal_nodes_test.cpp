@@ -294,8 +294,8 @@ private:
 
 TEST_CASE("unequal: all stop in any order, soon, and lose nothing",
           "[actor][durable][restart]") {
-  for (auto seed : sim::seeds_of("TROUPE_STOPS", 100, 20)) {
-    INFO("TROUPE_STOPS_SEED=" << seed << " runs this one alone");
+  for (auto seed : troupe::test::seeds_of(100, 20)) {
+    INFO(troupe::test::replay_of(seed));
     unequal_draw draw{seed};
     auto c = draw.cluster();
     for (auto node : draw.order(c.size())) {
@@ -308,8 +308,8 @@ TEST_CASE("unequal: all stop in any order, soon, and lose nothing",
 
 TEST_CASE("unequal: stops that overlap under load lose nothing",
           "[actor][durable][restart]") {
-  for (auto seed : sim::seeds_of("TROUPE_STOPS", 100, 20)) {
-    INFO("TROUPE_STOPS_SEED=" << seed << " runs this one alone");
+  for (auto seed : troupe::test::seeds_of(100, 20)) {
+    INFO(troupe::test::replay_of(seed));
     unequal_draw draw{seed};
     auto c = draw.cluster();
     auto all = draw.order(c.size());

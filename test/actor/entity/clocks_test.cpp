@@ -29,8 +29,8 @@ static void run_on_time(probed_cluster& c, std::chrono::milliseconds span) {
 
 TEST_CASE("clocks: one wrong clock changes nothing [INV-TIME-1] [INV-TIME-2]",
           "[actor][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_CLOCK", 120, 20)) {
-    INFO("replay with TROUPE_SIM_CLOCK_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(120, 20)) {
+    INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     probed_cluster c{{3}, {.seed = seed}};
     c.advance_clock(100h); // the cluster is older than any error

@@ -34,8 +34,8 @@ void serve_from(probed_cluster& c, std::size_t node) {
 TEST_CASE(
     "copies: a replica is filled in pieces, through crashes [INV-STORE-7]",
     "[actor][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_COPY", 60, 10)) {
-    INFO("replay with TROUPE_SIM_COPY_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(60, 10)) {
+    INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     probed_cluster c{{1}, without_cache(seed)};
     auto node = (c.probes.owner(0).value() + 1) % 3;
@@ -67,8 +67,8 @@ TEST_CASE(
 
 TEST_CASE("split: growth survives the permanent loss of any node at any step",
           "[actor][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_LOSS", 200, 40)) {
-    INFO("replay with TROUPE_SIM_LOSS_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(200, 40)) {
+    INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     probed_cluster c{{1}, without_cache(seed)};
     ledger calls;

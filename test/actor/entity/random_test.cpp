@@ -42,8 +42,8 @@ static void damage_store(troupe::storage::memory_store& store,
 
 TEST_CASE("entities: everything takes effect once in a cluster with faults",
           "[actor][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_ENTITY", 150, 50)) {
-    INFO("replay with TROUPE_SIM_ENTITY_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(150, 50)) {
+    INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     bool durable = seed % 5 != 0; // otherwise all changes are planned
     ledger calls;

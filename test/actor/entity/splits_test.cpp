@@ -123,8 +123,8 @@ TEST_CASE("split: a scan returns each key once [INV-SPLIT-7]",
 
 TEST_CASE("split: a feed continues in order, through crashes",
           "[actor][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_SPLIT", 200, 40)) {
-    INFO("replay with TROUPE_SIM_SPLIT_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(200, 40)) {
+    INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     probed_cluster c{{.partitions = 1}, {.seed = seed}};
     troupe::testing::stream feed{c, "steps", c.probes};

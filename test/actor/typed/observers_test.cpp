@@ -166,8 +166,8 @@ TEST_CASE("observe: a node that installs a snapshot reports a gap",
 
 TEST_CASE("observe: under random changes the last view is the map",
           "[actor][typed]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_OBSERVE", 100, 20)) {
-    INFO("TROUPE_SIM_OBSERVE_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(100, 20)) {
+    INFO(troupe::test::replay_of(seed));
     observed seen;
     room_cluster c{seed % 2 ? durable : troupe::durability::none,
                    {.seed = seed}};

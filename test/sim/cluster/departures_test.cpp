@@ -3,7 +3,7 @@
 
 #include <random>
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::sim;
@@ -42,8 +42,8 @@ TEST_CASE("all nodes are told to stop at once: each ends in order, and none "
           "waits for those that went",
           "[sim][scenario][departure]") {
   boot_time longest{0};
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(40); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(40)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3 + static_cast<unsigned>(seed % 3), 10, true, seed};
     c.send_all(2);
     auto began = c.w.time().now();
@@ -71,8 +71,8 @@ TEST_CASE("all nodes are told to stop at once: each ends in order, and none "
 TEST_CASE("a restart without room for states becomes a farewell: others have "
           "all of them",
           "[sim][scenario][departure]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(60); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(60)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3, 10, true, seed};
     c.send_all(2);
     auto& full = c.node(c.owner(seed % 10));
@@ -91,8 +91,8 @@ TEST_CASE("a restart without room for states becomes a farewell: others have "
 TEST_CASE("a state that is damaged while its node restarts is mended, and not "
           "passed over",
           "[sim][scenario][departure]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(60); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(60)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3, 10, true, seed};
     c.send_all(2);
     auto p = static_cast<partition_id>(seed % 10);
@@ -119,8 +119,8 @@ TEST_CASE("a state that is damaged while its node restarts is mended, and not "
 
 TEST_CASE("all nodes are stopped and any one disk is lost: the others serve",
           "[sim][scenario][departure]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(60); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(60)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3 + static_cast<unsigned>(seed % 3), 10, false, seed};
     boot_time most = seed % 2 == 0 ? 20ms : 3000ms;
     auto nodes = stop_in_turn(c, seed, most);
@@ -171,8 +171,8 @@ TEST_CASE("who takes the majority along waits for a partition that takes long "
 TEST_CASE("all nodes are stopped one after another and come back one after "
           "another: nothing is lost",
           "[sim][scenario][departure]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(60); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(60)) {
+    INFO(troupe::test::replay_of(seed));
     auto options =
         cluster::with(1 + static_cast<unsigned>(seed % 5), 10, false, seed);
     cluster c{options};
@@ -195,8 +195,8 @@ TEST_CASE("all nodes are stopped one after another and come back one after "
 TEST_CASE("all nodes are told to restart at once: what they have is saved, and "
           "each has it again",
           "[sim][scenario][departure]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(20); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(20)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3 + static_cast<unsigned>(seed % 3), 10, false, seed};
     auto before = c.owners();
     c.send_all(2);

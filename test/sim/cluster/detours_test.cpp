@@ -100,10 +100,10 @@ std::size_t check_service(cluster& c, const node_group& group) {
 TEST_CASE("detours: a connected majority serves through each of its nodes "
           "[INV-DETOUR-4]",
           "[sim][detours]") {
-  auto seeds = seeds_of("TROUPE_SIM_DETOUR", 100, 20);
+  auto seeds = troupe::test::seeds_of(100, 20);
   std::size_t served = 0, taken = 0;
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_DETOUR_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     auto options = cluster::with(3 + seed % 4, 4, false, seed);
     if (seed % 5 > 0)
       options.region.durability = durability::replicated;

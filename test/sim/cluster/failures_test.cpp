@@ -4,7 +4,7 @@
 
 #include "cluster.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::sim;
@@ -223,8 +223,8 @@ TEST_CASE("[R-17] a strategy that throws or answers nonsense is skipped with "
 
 TEST_CASE("a voter and the node that could take its place are lost together",
           "[sim][scenario]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(20); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(20)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{4, 10, false, seed};
     auto* leader = c.w.leader();
     auto group = leader->core().members();

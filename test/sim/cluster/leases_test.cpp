@@ -2,7 +2,7 @@
 // stops.
 #include "cluster.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::sim;
@@ -125,8 +125,8 @@ TEST_CASE(
     "[P1] a new leader with a longer tick than its voters counts the time "
     "since the last one as they do",
     "[sim][scenario]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(30); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(30)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{5, 10, false, seed};
     auto& next = c.other_than(c.w.leader()->id());
     auto slow = quick_settings();
@@ -155,8 +155,8 @@ TEST_CASE(
 TEST_CASE("[P1] times can be changed by a rolling restart, from any to any, "
           "whoever is cut off meanwhile",
           "[sim][scenario]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(30); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(30)) {
+    INFO(troupe::test::replay_of(seed));
     auto options = cluster::with(5, 10, false, seed);
     auto& luck = seed;
     auto from = static_cast<int>(luck % 3), to = static_cast<int>(luck / 3 % 3);

@@ -1,7 +1,7 @@
 // A node that comes back with an old copy of its disk.
 #include "cluster.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::sim;
@@ -9,8 +9,8 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a node whose disk is older than what it acknowledged catches up",
           "[sim][scenario]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(40); ++seed) {
-    CAPTURE(seed);
+  for (auto seed : troupe::test::seeds_of(40)) {
+    INFO(troupe::test::replay_of(seed));
     cluster c{3 + static_cast<unsigned>(seed % 3), 10, false, seed};
     auto& node = c.other_than(c.w.leader()->id());
     auto put_back = node.disk().copy();

@@ -1,8 +1,4 @@
-// The cluster under plans drawn from seeds. TROUPE_SIM_SEED=<n> replays one,
-// TROUPE_SIM_SEEDS=<n> runs so many from TROUPE_SIM_FIRST on, and with
-// TROUPE_SIM_SECONDS=<n> each lasts that long. TROUPE_SIM_PLAN=<file> performs
-// the plan in the file instead. With TROUPE_SIM_SHRINK=<seconds> a plan that
-// fails is cut down for so long, and what is left of it is printed.
+// The cluster under plans drawn from seeds. ../README.md lists the variables.
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
@@ -39,11 +35,10 @@ void print_shrunk(const plan& what, std::uint64_t seconds) {
 }
 
 void run_plan(const plan& what, const std::string& replay) {
-  if (auto seconds = number_from("TROUPE_SIM_SHRINK", 0))
+  if (auto seconds = troupe::test::number_from("TROUPE_SIM_SHRINK", 0))
     print_shrunk(what, seconds);
   auto result = perform(what);
-  INFO(to_string(what) << "# replay: " << replay << " sim_cluster \""
-                       << kind_tag(what) << '"');
+  INFO(to_string(what) << "# " << replay);
   INFO(result.broken);
   CHECK(result.broken.empty());
   CHECK(result.count.processed > 0);
@@ -55,16 +50,17 @@ void run_file(bool strict, const char* name) {
   INFO(name << " holds a plan");
   REQUIRE(what);
   if (what->strict == strict)
-    run_plan(*what, std::string{"TROUPE_SIM_PLAN="} + name);
+    run_plan(*what, std::string{"replay: TROUPE_SIM_PLAN="} + name
+                        + " sim_cluster \"" + kind_tag(*what) + '"');
 }
 
 void run_seeds(bool strict, std::uint64_t fixed, std::uint64_t fresh) {
   if (auto* file = std::getenv("TROUPE_SIM_PLAN"))
     return run_file(strict, file);
-  auto length = std::chrono::seconds{number_from("TROUPE_SIM_SECONDS", 0)};
-  for (auto seed : seeds_of("TROUPE_SIM", fixed, fresh))
-    run_plan(draw_plan(seed, strict, length),
-             "TROUPE_SIM_SEED=" + std::to_string(seed));
+  auto length =
+      std::chrono::seconds{troupe::test::number_from("TROUPE_SIM_SECONDS", 0)};
+  for (auto seed : troupe::test::seeds_of(fixed, fresh))
+    run_plan(draw_plan(seed, strict, length), troupe::test::replay_of(seed));
 }
 
 } // namespace
@@ -84,10 +80,10 @@ TEST_CASE("durable regions keep all released events under seeds",
           "[sim][durable]") {
   if (auto* file = std::getenv("TROUPE_SIM_PLAN"))
     return run_file(GENERATE(false, true), file);
-  for (auto seed : seeds_of("TROUPE_SIM", 200, 100)) {
+  for (auto seed : troupe::test::seeds_of(200, 100)) {
     auto what = draw_plan(seed, seed % 4 == 0);
     what.durable = true;
-    run_plan(what, "TROUPE_SIM_SEED=" + std::to_string(seed));
+    run_plan(what, troupe::test::replay_of(seed));
   }
 }
 

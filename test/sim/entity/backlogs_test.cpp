@@ -1,5 +1,5 @@
 // Backpressure, and the operator's commands for pending work.
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 #include <troupe/cluster/entity/effects/effect_turns.hpp>
 
 #include "troublemakers.hpp"
@@ -234,7 +234,8 @@ TEST_CASE_METHOD(troubled_world, "backlogs: a store that lags delays calls",
 
 TEST_CASE("backlogs: calls overtake those of other keys only",
           "[sim][entity]") {
-  for (unsigned seed = 1; seed <= troupe::test::scaled(400); ++seed) {
+  for (auto seed : troupe::test::seeds_of(400)) {
+    INFO(troupe::test::replay_of(seed));
     world w{seed, {.batch_bytes = 1000}};
     std::map<std::string, ids> expected;
     std::size_t open = 0;

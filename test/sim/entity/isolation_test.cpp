@@ -156,9 +156,9 @@ private:
 
 TEST_CASE("isolation: healthy keys proceed, and memory stays bounded",
           "[sim][entity]") {
-  for (auto seed : troupe::sim::seeds_of(
-           "TROUPE_SIM_ISOLATION", troupe::test::by_tier(400, 5000), 100)) {
-    INFO("replay with TROUPE_SIM_ISOLATION_SEED=" << seed);
+  for (auto seed :
+       troupe::test::seeds_of(troupe::test::by_tier(400, 5000), 100)) {
+    INFO(troupe::test::replay_of(seed));
     bad_day{seed}.run();
   }
 }

@@ -91,8 +91,8 @@ run_with_faults(world& w, int steps, unsigned split_share,
 
 TEST_CASE("entities: everything takes effect once under random faults",
           "[sim][entity]") {
-  for (auto seed : troupe::sim::seeds_of("TROUPE_SIM_ENTITY", 1500, 500)) {
-    INFO("replay with TROUPE_SIM_ENTITY_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(1500, 500)) {
+    INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};
     run_with_faults(w, 900, 0);
   }
@@ -100,10 +100,10 @@ TEST_CASE("entities: everything takes effect once under random faults",
 
 TEST_CASE("splits: each key has one owner, and everything takes effect once",
           "[sim][entity]") {
-  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_SPLIT", 4500, 500);
+  auto seeds = troupe::test::seeds_of(4500, 500);
   std::size_t switches = 0;
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_SPLIT_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};
     switches += run_with_faults(w, 1200, 25) - world::initial_partitions;
   }
@@ -111,10 +111,10 @@ TEST_CASE("splits: each key has one owner, and everything takes effect once",
 }
 
 TEST_CASE("backups: every cut restores whole [INV-STORE-4]", "[sim][entity]") {
-  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_BACKUP", 700, 100);
+  auto seeds = troupe::test::seeds_of(700, 100);
   std::size_t during_splits = 0;
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_BACKUP_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     std::vector<backup_taker::cut> cuts;
     world w{seed, options_for(seed)};
     run_with_faults(w, 800, 25, &cuts);
@@ -148,9 +148,9 @@ TEST_CASE("backups: a cut fails if a split advances meanwhile",
 TEST_CASE("clients: calls take effect once, and watchers see committed states",
           "[sim][entity]") {
   std::size_t steps = 0;
-  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_CLIENT", 1500, 500);
+  auto seeds = troupe::test::seeds_of(1500, 500);
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_CLIENT_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};
     choose_time_faults(w);
     outside_client clients[]{{w, "alice"}, {w, "bob"}};

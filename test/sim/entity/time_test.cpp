@@ -1,4 +1,6 @@
 // The cluster time itself jumps, as it does with one node.
+#include <test/sim/seeds.hpp>
+
 #include "world.hpp"
 
 namespace probe {
@@ -79,12 +81,13 @@ TEST_CASE("time: idle cursors are bounded, and new callers work after the time "
 
 TEST_CASE("time: a repeating timer is at most one period away [INV-ENTITY-12]",
           "[sim][entity]") {
-  for (unsigned seed = 1; seed <= 20; ++seed) {
+  for (auto seed : troupe::test::seeds_of(400)) {
+    INFO(troupe::test::replay_of(seed));
     world w{seed};
     for (unsigned i = 0; i < ledger::keys; ++i)
       start_repeating(w, ledger::key_of(i), 1s * (1 << 3 * i));
     for (int round = 0; round < 10; ++round) {
-      INFO("seed " << seed << ", round " << round);
+      CAPTURE(round);
       w.shift_wall_clock(1h * (static_cast<int>(w.random.below(100)) - 50));
       w.begin_split();
       w.pass_time(1ms);

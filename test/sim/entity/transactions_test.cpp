@@ -215,10 +215,10 @@ struct three_parties {
 TEST_CASE("transactions: they are strictly serializable through faults, splits "
           "and restores [INV-TX-1..8]",
           "[sim][entity]") {
-  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_TRANSACTION", 5000, 300);
+  auto seeds = troupe::test::seeds_of(5000, 300);
   std::size_t committed = 0;
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_TRANSACTION_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};
     w.idle_cursors = 0; // lets handlers break
     sim_caller callers[]{{w, 0}, {w, 1}};

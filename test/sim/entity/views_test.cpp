@@ -212,10 +212,10 @@ struct catalog_run : catalog_world {
 TEST_CASE("views: they follow the states through faults, splits, upgrades and "
           "restores [INV-VIEW-1..7]",
           "[sim][entity]") {
-  auto seeds = troupe::sim::seeds_of("TROUPE_SIM_VIEW", 1500, 300);
+  auto seeds = troupe::test::seeds_of(1500, 300);
   std::size_t checked = 0, restored = 0;
   for (auto seed : seeds) {
-    INFO("replay with TROUPE_SIM_VIEW_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     catalog_run run{seed, options_for(seed), without_views()};
     for (unsigned i = 0; i < run.key_count; ++i)
       run.change(i);

@@ -31,10 +31,10 @@ std::uint64_t seed_that_finds(planted bug, std::uint64_t upto) {
 
 TEST_CASE("[HR-8] group: every history is linearizable, and every run heals",
           "[sim][group]") {
-  auto all = seeds_of("TROUPE_GROUP", 800, 200);
+  auto all = troupe::test::seeds_of(800, 200);
   world::reached sum;
   for (auto seed : all) {
-    INFO("replay with TROUPE_GROUP_SEED=" << seed);
+    INFO(troupe::test::replay_of(seed));
     world x{plan_of(seed)};
     auto flaw = x.run();
     REQUIRE(flaw == "");

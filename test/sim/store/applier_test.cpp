@@ -127,8 +127,8 @@ struct replica {
 } // namespace
 
 TEST_CASE("applier: store and log together always hold the whole history") {
-  for (auto seed : sim::seeds_of("TROUPE_SIM_STORE", 40, 10)) {
-    INFO("replay with TROUPE_SIM_STORE_SEED=" << seed);
+  for (auto seed : troupe::test::seeds_of(40, 10)) {
+    INFO(troupe::test::replay_of(seed));
     replica node{seed};
     node.clock_step = 40ms * (seed % 2); // rounds and loads take many ticks
     for (int step = 0; step < 800; ++step) {

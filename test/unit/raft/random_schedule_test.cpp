@@ -1,7 +1,5 @@
-#include <cstdlib>
-
 #include <test/catch.hpp>
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 #include "simulation.hpp"
 
@@ -76,17 +74,14 @@ sim::plan plan_of(std::uint64_t seed) {
 TEST_CASE(
     "raft: no schedule of faults breaks an invariant, and every one heals",
     "[unit][raft]") {
-  std::uint64_t from = 1;
-  std::uint64_t upto = troupe::test::scaled(320);
-  if (auto* one = std::getenv("TROUPE_RAFT_SEED"))
-    from = upto = std::strtoull(one, nullptr, 10);
+  auto seeds = troupe::test::seeds_of(320);
   std::size_t elections = 0;
   std::size_t reads = 0;
   std::size_t changes = 0;
   std::size_t installs = 0;
   std::uint64_t committed = 0;
-  for (auto seed = from; seed <= upto; ++seed) {
-    INFO("replay with TROUPE_RAFT_SEED=" << seed);
+  for (auto seed : seeds) {
+    INFO(troupe::test::replay_of(seed));
     auto plan = plan_of(seed);
     sim::simulation x{plan};
     x.run();
@@ -102,14 +97,14 @@ TEST_CASE(
     installs += x.installs();
     committed += x.committed().value;
   }
-  if (from == upto)
+  if (seeds.size() == 1)
     return;
   // The schedules must reach what they are to test.
-  CHECK(elections > 5 * upto);
-  CHECK(reads > 5 * upto);
-  CHECK(changes > upto);
-  CHECK(installs > upto / troupe::test::by_tier(20, 5));
-  CHECK(committed > 30 * upto);
+  CHECK(elections > 5 * seeds.size());
+  CHECK(reads > 5 * seeds.size());
+  CHECK(changes > seeds.size());
+  CHECK(installs > seeds.size() / troupe::test::by_tier(20, 5));
+  CHECK(committed > 30 * seeds.size());
 }
 
 TEST_CASE("raft: the same seed gives the same run", "[unit][raft]") {
