@@ -153,7 +153,9 @@ if(NOT TROUPE_SANITIZE)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/find_package ${PROJECT_BINARY_DIR})
   add_test(NAME tutorial
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(install_find_package tutorial PROPERTIES
+  add_test(NAME install_system_update
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/system_update ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(install_find_package install_system_update tutorial PROPERTIES
     LABELS unit TIMEOUT 900)
   long_only(tutorial)
 else()

@@ -46,9 +46,18 @@ foreach(target ${targets})
   string(MAKE_C_IDENTIFIER "precompiled_${header}${level}" shared)
   if(NOT TARGET ${shared})
     add_library(${shared} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/empty.cpp)
-    target_precompile_headers(${shared} PRIVATE
-      ${CMAKE_CURRENT_LIST_DIR}/precompiled/${header}.hpp)
-    target_compile_options(${shared} PRIVATE ${level})
+    set(source ${CMAKE_CURRENT_LIST_DIR}/precompiled/${header}.hpp)
+    # An updated package's files may be older than the precompiled header. Ninja
+    # would then keep it, and clang refuse it. The record changes with them.
+    set(record ${PROJECT_BINARY_DIR}/${shared}_inputs.hpp)
+    add_custom_target(${shared}_inputs BYPRODUCTS ${record}
+      COMMAND ${CMAKE_CURRENT_LIST_DIR}/record_headers ${record} ${CMAKE_CXX_COMPILER}
+        -std=c++20 ${source}
+        "-I$<JOIN:$<TARGET_PROPERTY:${shared},INCLUDE_DIRECTORIES>,;-I>"
+      COMMENT "Checking the system's headers" COMMAND_EXPAND_LISTS VERBATIM)
+    add_dependencies(${shared} ${shared}_inputs)
+    target_precompile_headers(${shared} PRIVATE ${source})
+    target_compile_options(${shared} PRIVATE ${level} --include=${record})
     target_link_libraries(${shared} PRIVATE troupe_options protobuf::libprotobuf
       CAF::core Boost::headers spdlog::spdlog nlohmann_json::nlohmann_json)
   endif()
