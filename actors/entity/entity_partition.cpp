@@ -1,12 +1,12 @@
 #include <troupe/actors/entity/entity_partition.hpp>
 
-#include <map>
 #include <optional>
 #include <utility>
 
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>
+#include <troupe/actors/entity/waiting_requests.hpp>
 #include <troupe/actors/entity/work_report.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
@@ -23,6 +23,10 @@ namespace troupe::entities {
 namespace {
 
 constexpr std::uint32_t lanes_per_outlet = 64;
+
+// The answers of the node's other threads to a waiting request.
+using page_gathered_atom = caf::atom_constant<caf::atom("gathered")>;
+using records_read_atom = caf::atom_constant<caf::atom("read_ahead")>;
 
 /// Each message is one step of the host, and the step's writes are one event.
 /// `partition` holds the reply until that event is committed. [INV-ENTITY-3]
@@ -61,7 +65,7 @@ public:
     });
     on_start([this](troupe::epoch owner_epoch) { start(owner_epoch); });
     on_pause([this] {
-      if (!polls_.empty() || !queries_.empty())
+      if (!polls_.empty() || !reads_.empty())
         caf::anon_send(caf::actor_cast<caf::actor>(this),
                        caf::flush_atom::value);
     });
@@ -75,43 +79,30 @@ public:
           }
           return step([&] { return run_single(x.content()); });
         });
-    return {
-        [this](const std::string&, std::uint8_t number,
-               const std::string& bytes) -> caf::result<caf::message> {
-          auto kind = request_kind{number};
-          if (kind == request_kind::gather)
-            return gather(bytes);
-          if (kind == request_kind::batch && awaits_records(bytes))
-            return caf::delegated<caf::message>{};
-          if (kind != request_kind::watch && kind != request_kind::results)
-            return step([&] { return run_batch(kind, bytes); });
-          polls_.emplace(++last_poll_, make_response_promise());
-          step([&] {
-            host_->poll(last_poll_, kind, bytes);
-            return caf::message{};
-          });
-          return caf::delegated<caf::message>{};
-        },
-        [this](caf::ok_atom, std::uint64_t ticket, const caf::message& page) {
-          if (auto found = queries_.extract(ticket))
-            found.mapped().deliver(page);
-        },
-        [this](caf::ok_atom, std::uint64_t ticket, const std::string& batch) {
-          if (auto found = queries_.extract(ticket))
-            found.mapped().deliver(
-                step([&] { return run_batch(request_kind::batch, batch); }));
-        },
-        [this](caf::tick_atom, std::int64_t at) {
-          if (at != wake_at_.count())
-            return;
-          wake_at_ = boot_time::max();
-          step([&] { return run_due(); });
-        },
-        [this](caf::flush_atom) {
-          if (outbox_)
-            outbox_->link().is_woken = false;
-          step([&] { return run_due(); });
-        }};
+    return {[this](const std::string&, std::uint8_t kind,
+                   const std::string& bytes) {
+              return serve(request_kind{kind}, bytes);
+            },
+            [this](page_gathered_atom, std::uint64_t ticket,
+                   const caf::message& page) {
+              reads_.answer(ticket, [&] { return page; });
+            },
+            [this](records_read_atom, std::uint64_t ticket,
+                   const std::string& batch) {
+              reads_.answer(
+                  ticket, [&] { return run_request(&host::run_batch, batch); });
+            },
+            [this](caf::tick_atom, std::int64_t at) {
+              if (at != wake_at_.count())
+                return;
+              wake_at_ = boot_time::max();
+              step([&] { return run_due(); });
+            },
+            [this](caf::flush_atom) {
+              if (outbox_)
+                outbox_->link().is_woken = false;
+              step([&] { return run_due(); });
+            }};
   }
 
   // Timers may keep the actor's object alive for a minute.
@@ -119,7 +110,7 @@ public:
     outbox_.reset();
     set_backlogged(false);
     polls_.clear();
-    queries_.clear();
+    reads_.clear();
     report_.withdraw();
     host_.reset();
     cache_.reset();
@@ -141,6 +132,28 @@ private:
     measured_bytes_ = 0;
     wake_at_ = boot_time::max();
     step([] { return caf::message{}; });
+  }
+
+  caf::result<caf::message> serve(request_kind kind, const std::string& bytes) {
+    switch (kind) {
+    case request_kind::batch:
+      if (awaits_records(bytes))
+        return caf::delegated<caf::message>{};
+      return run_request(&host::run_batch, bytes);
+    case request_kind::index:
+      return run_request(&host::run_query, bytes);
+    case request_kind::gather:
+      return gather(bytes);
+    case request_kind::watch:
+    case request_kind::results:
+      step([&, ticket = polls_.add(make_response_promise())] {
+        host_->poll(ticket, kind, bytes);
+        return caf::message{};
+      });
+      return caf::delegated<caf::message>{};
+    }
+    return make_error(errc::wrong_state,
+                      "the owner's release cannot read this batch");
   }
 
   // -- steps ------------------------------------------------------------------
@@ -208,9 +221,8 @@ private:
       write();
     if (!polls_.empty() || !data.watches.is_idle())
       answer_polls();
-    if (!queries_.empty() && is_moving())
-      for (auto& [ticket, promise] : std::exchange(queries_, {}))
-        promise.deliver(make_error(errc::moved, "a partition is moving"));
+    if (!reads_.empty() && is_moving())
+      reads_.refuse_all(make_error(errc::moved, "a partition is moving"));
     if (auto last = outbox_->end_step())
       when_kept([this, last] { // [INV-ENTITY-2]
         if (outbox_)
@@ -244,13 +256,12 @@ private:
   // The answers wait for the commit like any response. [INV-WATCH-1] A move
   // would wait for the polls, so they end when it begins.
   void answer_polls() {
-    for (auto& one : host_->take_answers(is_moving())) {
-      auto promise = std::move(polls_.extract(one.ticket).mapped());
-      if (one.is_refused)
-        promise.deliver(make_error(errc::moved, "the poll must begin again"));
-      else
-        promise.deliver(std::move(one.reply));
-    }
+    for (auto& one : host_->take_answers(is_moving()))
+      polls_.answer(one.ticket, [&] {
+        return one.is_refused ? caf::make_message(
+                   make_error(errc::moved, "the poll must begin again"))
+                              : caf::make_message(std::move(one.reply));
+      });
   }
 
   bool is_moving() { return partition_runtime::of(*this).life->is_stopping(); }
@@ -259,13 +270,12 @@ private:
   caf::result<caf::message> gather(const std::string& query) {
     if (is_moving())
       return make_error(errc::moved, "a partition is moving");
-    queries_.emplace(++last_poll_, make_response_promise());
     runtime_.finds().gather(
         type_.name, query,
         [self = caf::actor_cast<caf::actor>(this),
-         ticket = last_poll_](const outcome& page) {
+         ticket = reads_.add(make_response_promise())](const outcome& page) {
           std::string bytes{page.bytes};
-          caf::anon_send(self, caf::ok_atom::value, ticket,
+          caf::anon_send(self, page_gathered_atom::value, ticket,
                          page.code == errc::none
                              ? caf::make_message(std::move(bytes))
                              : caf::make_message(make_error(page.code, bytes)));
@@ -277,17 +287,19 @@ private:
   bool awaits_records(const std::string& batch) {
     constexpr std::size_t waiting_max = 256;
     if (!records_ || !runtime_.records().reads_slowly() || runtime_.is_simulated
-        || !host_ || is_moving() || queries_.size() >= waiting_max)
+        || !host_ || is_moving() || reads_.size() >= waiting_max)
       return false;
     auto missing = host_->uncached_records(batch);
     if (missing.empty())
       return false;
     bool has_started = runtime_.reader().start(
         runtime_.records(), key(), missing,
-        [self = caf::actor_cast<caf::actor>(this), ticket = ++last_poll_,
-         batch] { caf::anon_send(self, caf::ok_atom::value, ticket, batch); });
+        [self = caf::actor_cast<caf::actor>(this),
+         ticket = reads_.next_ticket(), batch] {
+          caf::anon_send(self, records_read_atom::value, ticket, batch);
+        });
     if (has_started)
-      queries_.emplace(last_poll_, make_response_promise());
+      reads_.add(make_response_promise());
     return has_started;
   }
 
@@ -325,7 +337,7 @@ private:
     auto base = growth_.layout.base;
     // Later messages must not overtake this one.
     has_delegated_ = has_delegated_ || host_->must_wait(key);
-    return (host_->splits().modulus() == 0 || !host_->splits().owns(key)
+    return (!host_->splits().is_serving() || !host_->splits().owns(key)
             || has_delegated_)
            && partition_of(key, base) == number() % base;
   }
@@ -362,19 +374,17 @@ private:
     event_.mutable_writes()->swap(writes);
   }
 
-  caf::message run_batch(request_kind kind, const std::string& batch) {
-    std::string reply;
-    auto why = kind == request_kind::batch ? host_->run_batch(batch, reply)
-               : kind == request_kind::index
-                   ? host_->run_query(batch, reply)
-                   : failure{errc::wrong_state,
-                             "the owner's release cannot read this batch",
-                             {}};
-    adopt_feed_positions();
-    pacer_.ran_batch(step_began_, plane_.now());
-    set_backlogged(host_->is_backlogged());
-    return why ? caf::make_message(make_error(why))
-               : caf::make_message(std::move(reply));
+  caf::message run_request(decltype(&host::run_batch) run,
+                           const std::string& bytes) {
+    return step([&] {
+      std::string reply;
+      auto why = std::invoke(run, *host_, bytes, reply);
+      adopt_feed_positions();
+      pacer_.ran_batch(step_began_, plane_.now());
+      set_backlogged(host_->is_backlogged());
+      return why ? caf::make_message(make_error(why))
+                 : caf::make_message(std::move(reply));
+    });
   }
 
   // From a feed, or from a node that does not know the entity type.
@@ -384,7 +394,7 @@ private:
       return answer_for(not_a_request);
     auto& key = content.get_as<std::string>(0);
     auto& splits = host_->splits();
-    if (place() && (splits.modulus() == 0 || !splits.owns(key)))
+    if (place() && (!splits.is_serving() || !splits.owns(key)))
       return answer_for(is_being_split);
     if (!splits.owns(key))
       return answer_for({errc::malformed_message,
@@ -498,7 +508,9 @@ private:
                : write_access::open;
   }
 
-  bool may_page_queues() override { return plane_.level() >= map_level_queues; }
+  partition_format newest_format() override {
+    return newest_format_at(plane_.level());
+  }
   boot_time read_clock() override { return plane_.now(); }
 
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
@@ -532,9 +544,9 @@ private:
   std::size_t measured_bytes_ = 0;
   std::optional<host> host_;            // none after the actor has ended
   std::optional<outbox_driver> outbox_; // of the current epoch
-  std::map<std::uint64_t, caf::response_promise> polls_;   // by ticket
-  std::map<std::uint64_t, caf::response_promise> queries_; // and batches
-  std::uint64_t last_poll_ = 0;
+  waiting_requests polls_;              // the host answers them
+  waiting_requests
+      reads_; // gathered queries, and batches that wait for the disk
   std::size_t mirror_count_ = 0;
   proto::EntityWrites event_;
   bool results_go_first_ = false;

@@ -16,8 +16,8 @@ image_stream::add_records(std::shared_ptr<const ordered_view> from,
   view_ = std::move(from);
   with_paged_ = with_paged;
   if (with_paged)
-    tables_.assign(entities::paged_tables.rbegin(),
-                   entities::paged_tables.rend());
+    for (auto& row : entities::paged_tables)
+      tables_.insert(tables_.begin(), row.letter);
   tables_.insert(tables_.end(), entities::resident_tables.rbegin(),
                  entities::resident_tables.rend());
   return *this;

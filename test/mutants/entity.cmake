@@ -52,7 +52,7 @@ mutant(entity_job_gets_a_new_id actor_entity actors/entity/effect_runner.cpp
 
 # INV-SPLIT-1
 mutant(split_accepts_any_modulus sim_entity cluster/entity/host/host.cpp
-  "header.modulus != splitter_.modulus()" "splitter_.modulus() == 0" "splits:*")
+  "header.modulus != parts_.splits.modulus()" "!parts_.splits.is_serving()" "splits:*")
 mutant(split_parent_fires_moved_timers sim_entity cluster/entity/work/timer_runner.cpp
   "!context_.own().has(key)" "false" "splits:*")
 mutant(split_feed_names_no_modulus actor_entity actors/partition/feed_offsets.cpp
@@ -71,8 +71,8 @@ mutant(split_child_has_no_cursors sim_entity cluster/entity/splits/splitter.cpp
 mutant(split_child_has_no_feed_position actor_entity cluster/entity/splits/splitter.cpp
   "cursors.put_record(table::places, stream, position);" "{}" "*feed continues*")
 # INV-SPLIT-5
-mutant(split_child_sends_at_once sim_entity cluster/entity/host/host.hpp
-  "splitter_.holds_outbox()" "false" test/sim/entity/world.cpp "splits:*")
+mutant(split_child_sends_at_once sim_entity cluster/entity/host/host.cpp
+  "parts_.splits.holds_outbox()" "false" "splits:*")
 # INV-SPLIT-6
 mutant(split_ignores_a_lost_copy sim_entity cluster/entity/splits/splitter.cpp
   "&& state_.attempt == growth_.attempt" "" "splits:*")
@@ -196,8 +196,9 @@ mutant(steps_descend sim_entity cluster/entity/format/transaction_plan.cpp
 mutant(hold_loses_its_messages sim_entity cluster/entity/work/executor.cpp
   "current_.load(output);"
   "current_.load(output); current_.sends().clear();" ${serial})
-mutant(child_overlooks_its_holds sim_entity cluster/entity/store/store.cpp
-  "in == table::holds" "false" ${serial})
+mutant(child_overlooks_its_holds sim_entity cluster/entity/store/store_format.cpp
+  "return paged(in).write(key, value);"
+  "{ if (in == table::holds) paged(in).on_change = {}; return paged(in).write(key, value); }" ${serial})
 # INV-TX-3
 mutant(call_passes_a_hold sim_entity cluster/entity/host/host.cpp
   "(is_read && !is_gated)" "is_read" ${serial})

@@ -112,8 +112,14 @@ std::string channel::take_batch(time now, batch_header header) {
     return batch;
   batch.reserve(bytes);
   header.write(batch);
-  for (auto i = items_.begin(); i != end; ++i)
-    view_of(**i).write(batch);
+  std::uint64_t last_call = 0;
+  for (auto i = items_.begin(); i != end; ++i) {
+    auto& item = **i;
+    TROUPE_ASSERT(item.message
+                      || std::exchange(last_call, item.number) < item.number,
+                  "[INV-ENTITY-4] the calls in a batch do not ascend");
+    view_of(item).write(batch);
+  }
   state_ = state::in_flight;
   until_ = now + batch_timeout;
   return batch;
@@ -143,6 +149,9 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
       item->source->acknowledged(item->message->number);
       item = nullptr;
     } else {
+      TROUPE_ASSERT(!item->may_have_run
+                        || one.state == item_result::status::final,
+                    "[INV-ENTITY-9] a call that may have run ends as not run");
       call_bytes_ -= item->bytes;
       prefetch(item->request.payload.data(), 128); // it is about to be reused
       out.push_back({std::move(item), one.result});

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/entity/host/control_call.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
-#include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::entities {
 
@@ -83,7 +83,7 @@ private:
       if (!entry->origin.empty())
         continue; // its first source counts it
       messages += entry->to.kind == target_kind::entity;
-      effects += entry->is_external() && !entry->queued_at;
+      effects += entry->is_unqueued_external();
     }
     page.set_omitted_messages(messages);
     page.set_omitted_effects(effects);
@@ -165,64 +165,14 @@ proto::EntityPage page_of(store& data, const entity_type& type, key_range own,
   return std::move(builder.page);
 }
 
-// The cursor is the bound of the next page, which is never empty.
-failure read_map(store& data, std::string_view entity,
-                 const proto::ReadMap& request, proto::EntityPage& page) {
-  auto summary = maps_of(data, entity)[request.map()];
-  auto prefix = joined_fields(entity, request.map()), bound = prefix;
-  if (!from_hex(request.cursor(), bound))
-    return {errc::malformed_message, "the cursor is not valid", {}};
-  if (summary.keys != key_kind::text && !request.prefix().empty())
-    return {errc::malformed_message,
-            "the keys of this map are numbers, which have no prefix",
-            {}};
-  auto from = prefix + request.prefix(), until = prefix_end(from);
-  if (!request.descending())
-    from = std::max(from, bound);
-  else if (!request.cursor().empty())
-    until = std::min(until, bound);
-  auto left = std::clamp(request.limit(), 1u, page_keys_max);
-  std::size_t bytes = 0;
-  auto add = [&](std::string_view key, std::string_view value) {
-    key.remove_prefix(prefix.size());
-    if (left-- == 0 || bytes >= value_bytes_max) {
-      page.set_next(to_hex(key) + (request.descending() ? "00" : ""));
-      return false;
-    }
-    auto& record = *page.add_records();
-    record.set_type(summary.value_type);
-    bytes += key.size() + record.mutable_value()->assign(value).size();
-    record.mutable_entry()->set_key_kind(
-        static_cast<std::uint32_t>(summary.keys));
-    record.mutable_entry()->mutable_key()->assign(key);
-    return true;
-  };
-  data.map_entries().scan(from, until, add,
-                          request.descending() ? scan_order::descending
-                                               : scan_order::ascending);
-  return {};
-}
-
-errc import_record(turn& current, std::string_view request) {
-  using std::chrono::milliseconds;
-  proto::EntityRecord record;
-  if (!record.ParseFromString(std::string{request}))
-    throw handler_refusal{
-        {errc::malformed_message, "the record is malformed", {}}};
-  auto value = std::move(*record.mutable_value());
-  if (auto& entry = record.entry(); record.has_entry()) {
-    current.maps().put(
-        {entry.map(), static_cast<key_kind>(entry.key_kind()), record.type()},
-        entry.key(), std::move(value));
-  } else if (auto& at = record.timer(); record.has_timer()) {
-    current.set_timer(at.name(), wall_time{milliseconds{at.due_ms()}},
-                      milliseconds{at.period_ms()}, record.type(),
-                      std::move(value));
-  } else {
-    current.edited = true;
-    current.new_state = std::move(value);
-  }
-  return errc::none;
+control_reply scan_entities(host_parts& host, const batch_item& call) {
+  auto request = request_of<proto::ScanEntities>(call);
+  if (!request)
+    return unknown_command;
+  key_range own{host.config.partition, host.splits.modulus()};
+  if (request->modulus() > own.modulus)
+    return is_being_split;
+  return page_of(host.data, host.context.type, own, *request);
 }
 
 } // namespace troupe::entities

@@ -51,7 +51,7 @@ bool pending_walk::take(queue_kind kind, std::string_view key,
 void pending_walk::walk_window() {
   std::vector<sequence> dropped;
   for (auto& [number, x] : data_.window().entries())
-    if (x->is_external() && !x->queued_at
+    if (x->is_unqueued_external()
         && (context_.own().has(
                 x->sender) // otherwise the other half of a split counts it
                 ? take(queue_kind::external, x->sender,

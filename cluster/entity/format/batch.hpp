@@ -96,8 +96,8 @@ struct item_result {
 
   status state = status::final;
   outcome result{};
-  /// Of a message: the parts of a `pressure`. Only the level is sent before
-  /// `map_level_queues`.
+  /// Of a message: the parts of a `pressure`. Only the level is sent without
+  /// `capability::pressure_details`.
   std::uint8_t pressure = 0;
   bool is_wide = false;
   std::string_view cause{};

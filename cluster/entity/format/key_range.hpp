@@ -10,23 +10,21 @@
 
 namespace troupe::entities {
 
-/// The hash of the entity key that a paged record belongs to. Cursors of
-/// clients belong to none.
+/// The hash of the entity that a record belongs to. The table `has_entities`.
 inline std::uint64_t entity_hash(table in, std::string_view key) {
-  if (in == table::views)
-    return hash_of(entity_in(key));
-  if (std::string_view line; in == table::lines)
+  using enum key_form;
+  auto form = paged_tables.at(index_of_table(in)).keys;
+  if (std::string_view line; form == line_time_and_field)
     read_fields(key, line);
-  if (in == table::timers || in == table::expiries || in == table::lines)
-    key = key.substr(ordered_number_bytes); // after the time
-  if (in == table::recorded || in == table::expiries
-      || in == table::reply_usage)
+  if (form == time_and_field || form == time_and_hash
+      || form == line_time_and_field)
+    key = key.substr(ordered_number_bytes);
+  if (form == hash || form == time_and_hash)
     return ordered_number<std::uint64_t>(key);
-  auto entity = key;
-  if (in != table::states && in != table::timer_names && in != table::maps
-      && in != table::holds)
-    read_fields(key, entity);
-  return hash_of(entity);
+  auto owner = form == suffix ? entity_in(key) : key;
+  if (form != entity && form != suffix)
+    read_fields(key, owner);
+  return hash_of(owner);
 }
 
 /// The keys of one partition. After a split, it stores other keys for a while.

@@ -109,6 +109,8 @@ struct outgoing {
   bool is_external() const {
     return to.kind == target_kind::actor || to.kind == target_kind::effect;
   }
+  /// Otherwise a walk over the queues finds it too.
+  bool is_unqueued_external() const { return is_external() && !queued_at; }
   std::size_t bytes() const {
     return key.size() + sender.size() + payload.size() + trace.packed().size()
            + item_overhead_bytes;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <stdexcept>
@@ -8,52 +7,12 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/format/fields.hpp>
+#include <troupe/cluster/entity/format/tables.hpp>
 
 /// The stored format of entities. A list is the bytes "TE", a version, and then
 /// writes: (table, key, value) or (table in lower case, key). No write depends
 /// on the value that it replaces, so a list may be applied twice.
 namespace troupe::entities {
-
-/// The letters are stored.
-enum class table : std::uint8_t {
-  // Paged: an owner caches some of the records.
-  states = 'E',
-  timer_names = 'N', // by entity
-  timers = 'T',      // by time
-  recorded = 'I',
-  expiries = 'X', // of `recorded`, by time
-  maps = 'L',     // by entity
-  map_entries = 'K',
-  clients = 'C',
-  // Paged, from `map_level_queues` on.
-  queues = 'H',
-  queue_items = 'U',
-  lines = 'W',
-  reply_usage = 'R', // by the hash of the entity
-  views = 'V',       // index entries and mirrors' marks
-  holds = 'G',       // by entity
-  // Resident: an owner loads all records.
-  parked = 'Q', // the inboxes before `map_level_queues`
-  outbox = 'O',
-  sources = 'S',
-  meta = 'M',
-  /// Feed positions. The log has them beside the lists, unless they were
-  /// inherited in a split.
-  places = 'P',
-  /// Never stored: the paged tables are in the node's store, as of this entry.
-  base = 'B',
-};
-
-/// The order is stored, in the cursors of splits.
-inline constexpr std::array paged_tables{
-    table::states,      table::timer_names, table::timers,      table::recorded,
-    table::expiries,    table::maps,        table::map_entries, table::queues,
-    table::queue_items, table::lines,       table::reply_usage, table::clients,
-    table::views,       table::holds};
-/// Before `map_level_queues`, a split passes over only so many of them.
-inline constexpr std::size_t first_paged_tables = 7;
-inline constexpr std::array resident_tables{table::meta, table::parked,
-                                            table::outbox, table::sources};
 
 inline constexpr std::string_view list_header = "TE\1";
 inline constexpr std::uint8_t deletion_bit = 'a' - 'A';

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/store/store.hpp>
 
 namespace troupe::entities {
@@ -63,6 +64,8 @@ public:
     next_.replies = next_replies_;
     if (next_.last > last_)
       data_.clients().put(id_, next_);
+    TROUPE_ASSERT(next_.last <= last_ || data_.writes().delays_replies(),
+                  "[INV-ENTITY-3] a reply would leave before its commit");
   }
 
 private:

@@ -48,7 +48,7 @@ void survey::add_resident() {
   for (auto& [number, x] : data_.window().entries()) {
     if (left-- == 0)
       break;
-    if (x->is_external() && !x->queued_at)
+    if (x->is_unqueued_external())
       add(queue_for(x->sender, *x), 1, x->bytes(), x->since,
           data_.pauses().holds(queue_kind::external, x->sender,
                                x->to.shown_type(x->type)));

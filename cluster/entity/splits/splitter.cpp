@@ -12,8 +12,7 @@ namespace troupe::entities {
 namespace {
 
 // The types of transfers, which are stored.
-constexpr std::string_view begin_transfer =
-    "begin"; // not empty: with paged queues
+constexpr std::string_view begin_transfer = "begin";     // "1" from level 15 on
 constexpr std::string_view records_transfer = "records"; // a list of writes
 constexpr std::string_view window_transfer =
     "effect";                                      // any entry of the window
@@ -112,8 +111,8 @@ bool splitter::moves(std::uint64_t hash) const {
 
 // Both halves need all cursors. [INV-SPLIT-4]
 bool splitter::is_copied(table in, std::string_view key) const {
-  return in == table::clients ? data_.pages_queues()
-                              : moves(entity_hash(in, key));
+  return has_entities(in) ? moves(entity_hash(in, key))
+                          : data_.has(capability::copied_cursors);
 }
 
 destination splitter::to_child() const {
@@ -164,13 +163,13 @@ void splitter::begin_copy() {
   state_.attempt = growth_.attempt;
   state_.copy = {};
   sealed_ = {};
-  send(begin_transfer, data_.pages_queues() ? "1" : "");
+  send(begin_transfer, data_.has(partition_format::level_15) ? "1" : "");
   watch_changes();
 }
 
 template <class F>
 void splitter::visit_page(table_cursor& at, F visit) {
-  auto in = paged_tables.at(at.table);
+  auto in = paged_tables.at(at.table).letter;
   page_budget page{limits_.page_records};
   std::optional<std::string> next;
   data_.paged(in).scan(at.key, {}, [&](auto key, auto value) {
@@ -184,9 +183,8 @@ void splitter::visit_page(table_cursor& at, F visit) {
   });
   at.key = next.value_or("");
   if (!next
-      && ++at.table
-             == (data_.pages_queues() ? paged_tables.size()
-                                      : first_paged_tables))
+      && (++at.table == paged_tables.size()
+          || !data_.has(paged_tables[at.table].since)))
     at.table = split_state::finished;
 }
 
@@ -217,8 +215,8 @@ void splitter::work() {
     state_.mark = send(records_transfer, collected_.take());
 }
 
-// Effects promise no order. Before `map_level_queues` the child gets no other
-// entries of the window, so it must wait for their delivery.
+// Effects promise no order. Without a shared window, the child must wait for
+// the delivery of all other entries.
 bool splitter::is_ready() const {
   bool is_complete = growth_.phase == split_phase::copying && is_copying()
                      && is_finished(state_.copy)
@@ -229,29 +227,29 @@ bool splitter::is_ready() const {
   return std::all_of(entries.begin(), entries.upper_bound(state_.mark),
                      [this](auto& one) { // [INV-SPLIT-5]
                        auto kind = one.second->to.kind;
-                       return data_.pages_queues()
+                       return data_.has(capability::shared_window)
                                   ? kind != target_kind::child
                                   : kind == target_kind::effect;
                      });
 }
 
-// -- the seal: each of these three returns whether it has finished
-// --------------
+// -- the seal: these three return whether they have finished ------------------
 
 // Paged inboxes are part of the copy instead.
 bool splitter::move_parked() {
   page_budget page{limits_.page_records};
-  data_.each_resident(sealed_.inbox, [&](queue& inbox, const queue_item& item) {
-    sealed_.inbox = inbox.id.text();
-    if (!moves(hash_of(inbox.id.key)))
-      return true;
-    write_list one{true};
-    one.put_parked(inbox.id.key, item);
-    each_write(one.take(), [this](auto... write) { add(write...); });
-    data_.queues().remove(inbox, item);
-    data_.queues().save(inbox);
-    return page.spend(item.bytes);
-  });
+  data_.resident().each(
+      sealed_.inbox, [&](queue& inbox, const queue_item& item) {
+        sealed_.inbox = inbox.id.text();
+        if (!moves(hash_of(inbox.id.key)))
+          return true;
+        write_list one{true};
+        one.put_parked(inbox.id.key, item);
+        each_write(one.take(), [this](auto... write) { add(write...); });
+        data_.queues().remove(inbox, item);
+        data_.queues().save(inbox);
+        return page.spend(item.bytes);
+      });
   return page.has_room();
 }
 
@@ -269,7 +267,8 @@ bool splitter::pass_on_window() {
     auto kind = entry->to.kind;
     bool is_shared = context_.is_numbered(*entry);
     if (kind == target_kind::child
-        || (kind != target_kind::effect && !data_.pages_queues())
+        || (kind != target_kind::effect
+            && !data_.has(capability::shared_window))
         || (!is_shared && !moves(hash_of(entry->sender))))
       continue;
     if (!entry->queued_at) // otherwise the copy has it
@@ -292,7 +291,7 @@ bool splitter::pass_on_window() {
 // Paged cursors are part of the copy instead. [INV-SPLIT-4]
 bool splitter::copy_client_cursors() {
   page_budget page{limits_.page_records};
-  if (!data_.pages_queues())
+  if (!data_.has(capability::copied_cursors))
     data_.clients().cursors.scan(std::string{sealed_.client}, {},
                                  [&](auto id, auto cursor) {
                                    add(table::clients, id, cursor);
@@ -328,12 +327,12 @@ void splitter::purge_page() {
   std::vector<record> foreign;
   const key_range own{partition_, state_.modulus};
   visit_page(state_.purge, [&](table in, auto key, auto value) {
-    if (in == table::clients ? own.modulus == 0
-                             : !own.has_hash(entity_hash(in, key)))
+    if (has_entities(in) ? !own.has_hash(entity_hash(in, key))
+                         : own.modulus == 0)
       foreign.push_back({in, std::string{key}, std::string{value}});
   });
   for (auto& [in, key, value] : foreign)
-    data_.replace_record(in, key, value, std::nullopt);
+    data_.paged(in).replace(key, value, std::nullopt);
   data_.writes().touch();
 }
 
@@ -347,8 +346,9 @@ bool splitter::receive(const batch_item& transfer) {
     data_.writes().touch();
     state_.child = 0;
     if (!payload.empty())
-      data_.begin_paging();
-    bool has_cursors = data_.pages_queues() && !data_.clients().empty();
+      data_.set_format(partition_format::level_15);
+    bool has_cursors =
+        data_.has(capability::copied_cursors) && !data_.clients().empty();
     // An earlier copy may have records that the parent has erased since.
     if ((data_.bytes() > 0 || has_cursors) && is_finished(state_.purge))
       state_.purge = {};

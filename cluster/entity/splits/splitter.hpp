@@ -44,13 +44,12 @@ public:
 
   /// 0 while it must not serve.
   std::uint32_t modulus() const;
+  bool is_serving() const { return modulus() > 0; }
   bool owns(std::string_view key) const;
   /// The parent must not change its format, because the seal depends on it.
   bool is_switching() const {
     return is_parent() && growth_.phase == split_phase::switching;
   }
-  /// No call waits for its `work`.
-  bool may_rest() const { return modulus() > 0; }
   /// The parent may still have earlier messages of the same entities.
   bool holds_outbox() const { return is_child(); }
   /// The partition stores only its own records.

@@ -7,8 +7,7 @@ namespace troupe::entities {
 void snapshot_audit::add(table in, std::string_view key, record_value value) {
   if (in == table::meta && value) {
     books_.apply(std::string{list_header} + joined_fields(in, key, *value));
-  } else if (value && in != table::clients
-             && std::ranges::count(paged_tables, in) > 0) {
+  } else if (value && has_entities(in)) {
     bytes_ += paged_table::bytes_of(key, *value);
     states_ += in == table::states;
     foreign_ += !key_range{partition_, books_.split.modulus}.has_hash(

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include <troupe/cluster/assert.hpp>
+
 namespace troupe::entities {
 
 static client_cursor decode_cursor(std::string_view bytes) {
@@ -82,18 +84,20 @@ bool client_table::expire(uptime running, std::size_t idle_max,
     }
   }
   while (pass_->idle.size() > idle_max)
-    erase_oldest();
+    erase_oldest(running);
   if (page.empty())
     pass_.reset();
   return pass_.has_value();
 }
 
-void client_table::erase_oldest() {
+void client_table::erase_oldest(uptime running) {
   auto [active_at, id] = pass_->idle.extract(pass_->idle.begin()).value();
   auto cursor = find(id);
   if (!cursor || cursor->active_at != active_at) // its client has returned
     return;
-  watermark = std::max(watermark, cursor->used); // [INV-ENTITY-7]
+  TROUPE_ASSERT(running - active_at >= retry_window,
+                "[INV-ENTITY-7] a cursor is erased while its client may retry");
+  watermark = std::max(watermark, cursor->used);
   cursors.write(id, std::nullopt);
 }
 

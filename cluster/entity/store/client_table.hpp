@@ -11,8 +11,7 @@ namespace troupe::entities {
 /// Invariants: [INV-ENTITY-6..7] in README.md.
 class client_table {
 public:
-  explicit client_table(table_context& context)
-      : cursors(table::clients, context) {}
+  explicit client_table(table_set& tables) : cursors(tables[table::clients]) {}
 
   bool empty();
   /// Its replies are valid until the cursor changes, or the step ends.
@@ -30,7 +29,7 @@ public:
   /// The table has cursors of unknown ages.
   void expire_soon() { next_pass_ = {}; }
 
-  paged_table cursors;
+  paged_table& cursors;
   /// The latest use of any cursor that has expired. Stored in `table::meta`.
   wall_time watermark{};
 
@@ -40,7 +39,7 @@ private:
     std::set<std::pair<uptime, std::string>> idle; // the latest ones so far
   };
 
-  void erase_oldest();
+  void erase_oldest(uptime running);
 
   std::optional<pass> pass_;
   uptime next_pass_{};

@@ -37,8 +37,16 @@ public:
     std::size_t bytes = 0;
   };
 
-  explicit hold_table(table_context& context)
-      : records(table::holds, context) {}
+  explicit hold_table(table_set& tables) : records(tables[table::holds]) {
+    records.on_change = [this](auto key, auto, auto value) {
+      if (auto found = keys_.find(key); found != keys_.end()) {
+        bytes_ -= found->second.bytes;
+        keys_.erase(found);
+      }
+      if (value)
+        remember(key, *value);
+    };
+  }
 
   /// Finds the holds, after the table was loaded.
   void start() {
@@ -75,18 +83,7 @@ public:
     return found != reserved_until_.end() && now < found->second;
   }
 
-  /// As `paged_table::replace`.
-  void replace(std::string_view key, record_value before, record_value value) {
-    if (auto found = keys_.find(key); found != keys_.end()) {
-      bytes_ -= found->second.bytes;
-      keys_.erase(found);
-    }
-    if (value)
-      remember(key, *value);
-    records.replace(key, before, value);
-  }
-
-  paged_table records;
+  paged_table& records;
   uptime now{}; // the monotonic clock
 
 private:

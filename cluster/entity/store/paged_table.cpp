@@ -1,12 +1,14 @@
 #include <troupe/cluster/entity/store/paged_table.hpp>
 
+#include <troupe/cluster/assert.hpp>
+
 namespace troupe::entities {
 
 static constexpr std::size_t gap_records_min = 32;
 
 record_value paged_table::find(std::string_view key) try {
   auto* cached = cache_.find(key);
-  if (letter_ != table::clients) // a cursor is no record of an entity
+  if (has_entities_)
     ++(cached || is_complete_ ? context_.counts.cache_hits
                               : context_.counts.cache_misses);
   if (cached) {
@@ -119,12 +121,15 @@ void paged_table::replace_sized(std::string_view key,
                                 record_value value) {
   if (!before && !value)
     return;
+  TROUPE_ASSERT(context_.format >= since_,
+                "table {} is written in a format that lacks it",
+                static_cast<char>(letter_));
   if (context_.observer)
     context_.observer(letter_, key, value);
-  if (letter_ != table::clients)
+  if (has_entities_)
     context_.stored_bytes += (value ? bytes_of(key, *value) : 0)
                              - (before ? bytes_of(key, {}) + *before : 0);
-  context_.insertions += !before && letter_ != table::clients;
+  context_.insertions += !before && has_entities_;
   if (letter_ == table::states && context_.census.covers(key))
     context_.census.count += value.has_value() - before.has_value();
   if (value)

@@ -30,15 +30,14 @@ struct table_context {
   write_list writes{source != nullptr};
   std::uint64_t next_entry = 1;    // the log entry that gets the next changes
   std::uint64_t applied_entry = 0; // the source has the changes up to here
-  std::uint64_t stored_bytes = 0;  // of all paged records but clients' cursors
+  std::uint64_t stored_bytes = 0;  // of the paged records of entities
   /// A failed read is remembered, because a handler may catch the exception.
   std::exception_ptr read_error{};
   /// If set, sees each change of a paged record.
   std::function<void(table, std::string_view, record_value)> observer{};
   work_counts counts{};
-  /// The tables of `map_level_queues` may be written. Stored in `table::meta`.
-  bool has_queues = false;
-  std::uint64_t insertions = 0; // of paged records but clients' cursors
+  partition_format format = partition_format::level_14; // in `table::meta`
+  std::uint64_t insertions = 0; // of paged records of entities
   state_census census{};        // stored in `table::meta`
   std::size_t cache_bytes = 0;  // of all paged tables
   bool drops_absent = false;    // some table has work for `drop_absent`
@@ -53,6 +52,12 @@ class paged_table {
 public:
   paged_table(table letter, table_context& context)
       : letter_(letter), context_(context) {}
+
+  /// If set, precedes each `write` and `replace`, including those of a split.
+  /// It keeps a summary in memory up to date, and does not see `replay`.
+  std::function<void(std::string_view key, record_value before,
+                     record_value value)>
+      on_change;
 
   /// A record's share of `table_context::stored_bytes`.
   static std::size_t bytes_of(std::string_view key, std::string_view value) {
@@ -76,10 +81,13 @@ public:
   }
   /// The same without a read, for a caller that knows the current value.
   void replace(std::string_view key, record_value before, record_value value) {
+    if (on_change)
+      on_change(key, before, value);
     replace_sized(key, before ? std::optional{before->size()} : std::nullopt,
                   value);
   }
-  /// The same for a caller that knows only the size of the current value.
+  /// The same for a caller that knows only the size of the current value, in a
+  /// table without `on_change`.
   void replace_sized(std::string_view key, std::optional<std::size_t> before,
                      record_value value);
   /// Repeats a logged change.
@@ -113,6 +121,8 @@ private:
   }
 
   table letter_;
+  partition_format since_ = paged_tables.at(index_of_table(letter_)).since;
+  bool has_entities_ = has_entities(letter_);
   bool is_complete_ = true;
   table_context& context_;
   state_table cache_;
@@ -121,6 +131,18 @@ private:
   std::size_t unevictable_bytes_ = 0; // at the current `applied_entry`
   std::optional<std::string> drop_from_;
   std::string clock_hand_; // the key at which eviction continues
+};
+
+/// All paged tables of one partition.
+struct table_set : table_context {
+  explicit table_set(record_source* from) : table_context{from} {}
+
+  paged_table& operator[](table in) { return all.at(index_of_table(in)); }
+
+#define TROUPE_ROW(name, ...) paged_table{table::name, *this},
+  std::array<paged_table, paged_tables.size()> all{
+      TROUPE_PAGED_TABLES(TROUPE_ROW)};
+#undef TROUPE_ROW
 };
 
 } // namespace troupe::entities

@@ -68,13 +68,34 @@ std::string_view take_line(std::string_view& place) {
 
 } // namespace
 
+queue_table::queue_table(paged_table& queues, paged_table& queue_items,
+                         paged_table& lines, write_list* parked_log)
+    : heads_(queues),
+      items_(queue_items),
+      turns_(lines),
+      parked_log_(parked_log) {
+  heads_.on_change = [this](auto key, auto before, auto value) {
+    if (value)
+      count(decode_queue(key, *value), 1);
+    if (before)
+      count(decode_queue(key, *before), -1);
+  };
+  turns_.on_change = [this](auto key, auto, auto value) {
+    if (auto rest = key; value) {
+      auto& floor = lines_[std::string{take_line(rest)}];
+      if (floor.empty() || key < floor)
+        floor = key;
+    }
+  };
+}
+
 // -- queues -------------------------------------------------------------------
 
 std::optional<queue> queue_table::find(const queue_id& id) {
   if (total_like(id).queues == 0)
     return std::nullopt;
   auto key = id.text();
-  auto value = heads.find(key);
+  auto value = heads_.find(key);
   return value ? std::optional{decode_queue(key, *value)} : std::nullopt;
 }
 
@@ -85,17 +106,17 @@ queue queue_table::get(queue_id id) {
 
 void queue_table::save(const queue& changed) {
   auto key = changed.id.text(), bytes = encode_queue(changed);
-  auto before = heads.find(key);
+  auto before = heads_.find(key);
   auto value = changed.count > 0 ? record_value{bytes} : std::nullopt;
   if (before == value)
     return;
   auto from = before ? turn_key(decode_queue(key, *before)) : "";
   auto to = value ? turn_key(changed) : "";
   if (before && from != to)
-    replace_turn(from, "", std::nullopt);
+    turns_.replace(from, "", std::nullopt);
   if (value && from != to)
-    replace_turn(to, std::nullopt, "");
-  replace_head(key, before, value);
+    turns_.replace(to, std::nullopt, "");
+  heads_.replace(key, before, value);
 }
 
 std::vector<queue> queue_table::list(std::string_view prefix,
@@ -103,11 +124,11 @@ std::vector<queue> queue_table::list(std::string_view prefix,
                                      std::size_t count_max) {
   std::vector<queue> found;
   if (!empty())
-    heads.scan(std::max(prefix, from), prefix_end(std::string{prefix}),
-               [&](auto key, auto value) {
-                 found.push_back(decode_queue(key, value));
-                 return found.size() < count_max;
-               });
+    heads_.scan(std::max(prefix, from), prefix_end(std::string{prefix}),
+                [&](auto key, auto value) {
+                  found.push_back(decode_queue(key, value));
+                  return found.size() < count_max;
+                });
   return found;
 }
 
@@ -123,10 +144,10 @@ void queue_table::add(queue& to, queue_item item) {
     parked_log_->put_parked(to.id.key, item);
   if (!item.name.empty()) {
     ++to.named_count;
-    items.replace(name_key(to, item.name), std::nullopt,
-                  joined_fields(item.position.number, item.payload));
+    items_.replace(name_key(to, item.name), std::nullopt,
+                   joined_fields(item.position.number, item.payload));
   }
-  items.replace(item_key(to, item.position), std::nullopt, encode_item(item));
+  items_.replace(item_key(to, item.position), std::nullopt, encode_item(item));
 }
 
 void queue_table::remove(queue& from, const queue_item& item) {
@@ -140,17 +161,18 @@ void queue_table::remove(queue& from, const queue_item& item) {
                        joined_fields(from.id.key, item.position.number));
   if (!item.name.empty()) {
     --from.named_count;
-    items.write(name_key(from, item.name), std::nullopt);
+    items_.write(name_key(from, item.name), std::nullopt);
   }
-  items.replace(item_key(from, item.position), encode_item(item), std::nullopt);
+  items_.replace(item_key(from, item.position), encode_item(item),
+                 std::nullopt);
 }
 
 void queue_table::postpone(queue& in, queue_item item, uptime until) {
-  items.write(item_key(in, item.position), std::nullopt);
+  items_.write(item_key(in, item.position), std::nullopt);
   ++item.failures;
   item.position.at = until;
   in.floor = std::min(in.floor, item.position);
-  items.replace(item_key(in, item.position), std::nullopt, encode_item(item));
+  items_.replace(item_key(in, item.position), std::nullopt, encode_item(item));
 }
 
 std::vector<queue_item> queue_table::read(queue& in, std::size_t count_max,
@@ -158,13 +180,13 @@ std::vector<queue_item> queue_table::read(queue& in, std::size_t count_max,
   std::vector<queue_item> found;
   std::size_t bytes = 0;
   if (in.count > 0)
-    items.scan(item_key(in, std::max(from, in.floor)),
-               prefix_end(items_prefix(in)), [&](auto key, auto value) {
-                 bytes += found.emplace_back(decode_item(key, value)).bytes;
-                 return found.size()
-                            < std::min<std::size_t>(count_max, in.count)
-                        && bytes < batch_bytes_max;
-               });
+    items_.scan(item_key(in, std::max(from, in.floor)),
+                prefix_end(items_prefix(in)), [&](auto key, auto value) {
+                  bytes += found.emplace_back(decode_item(key, value)).bytes;
+                  return found.size()
+                             < std::min<std::size_t>(count_max, in.count)
+                         && bytes < batch_bytes_max;
+                });
   if (from <= in.floor && !found.empty())
     in.floor = found.front().position;
   return found;
@@ -181,14 +203,14 @@ void queue_table::each(queue& in,
 std::optional<queue_item> queue_table::item_at(const queue& in,
                                                item_position at) {
   auto key = item_key(in, at);
-  auto value = items.find(key);
+  auto value = items_.find(key);
   return value ? std::optional{decode_item(key, *value)} : std::nullopt;
 }
 
 void queue_table::load(const queue& in, queue_item& item) {
   if (item.name.empty())
     return;
-  auto value = items.find(name_key(in, item.name)).value_or("");
+  auto value = items_.find(name_key(in, item.name)).value_or("");
   std::uint64_t number = 0;
   read_fields(value, number, item.payload);
 }
@@ -198,12 +220,12 @@ text_map<std::uint64_t> queue_table::named(const queue& in,
   text_map<std::uint64_t> found;
   auto from = name_key(in, name);
   if (in.named_count > 0)
-    items.scan(from, name.empty() ? prefix_end(from) : from + '\0',
-               [&](auto key, auto value) {
-                 key.remove_prefix(from.size() - name.size());
-                 read_fields(value, found[std::string{key}]);
-                 return true;
-               });
+    items_.scan(from, name.empty() ? prefix_end(from) : from + '\0',
+                [&](auto key, auto value) {
+                  key.remove_prefix(from.size() - name.size());
+                  read_fields(value, found[std::string{key}]);
+                  return true;
+                });
   return found;
 }
 
@@ -213,7 +235,7 @@ void queue_table::start() {
   lines_.clear();
   std::string from;
   for (bool more = !empty(); std::exchange(more, false);)
-    turns.scan(std::string{from}, {}, [&](auto key, auto) {
+    turns_.scan(std::string{from}, {}, [&](auto key, auto) {
       auto rest = key;
       auto line = take_line(rest);
       lines_.emplace(line, key);
@@ -232,17 +254,18 @@ std::optional<queue> queue_table::first_in(const std::string& line,
                                            key_range own) {
   auto prefix = joined_fields(line);
   auto& floor = lines_.at(line);
-  turns.scan(std::exchange(floor, {}), prefix_end(prefix), [&](auto key, auto) {
-    floor = key;
-    return false;
-  });
+  turns_.scan(std::exchange(floor, {}), prefix_end(prefix),
+              [&](auto key, auto) {
+                floor = key;
+                return false;
+              });
   if (floor.empty()) {
     lines_.erase(line);
     return std::nullopt;
   }
   auto id = queue_id::from(floor.substr(prefix.size() + ordered_number_bytes));
   if (!own.has(id.key)) { // the child has it [INV-SPLIT-1]
-    turns.replace(floor, "", std::nullopt);
+    turns_.replace(floor, "", std::nullopt);
     return std::nullopt;
   }
   auto found = find(id);
@@ -251,26 +274,7 @@ std::optional<queue> queue_table::first_in(const std::string& line,
   return found;
 }
 
-void queue_table::replace_turn(std::string_view key, record_value before,
-                               record_value value) {
-  if (auto rest = key; value) {
-    auto& floor = lines_[std::string{take_line(rest)}];
-    if (floor.empty() || key < floor)
-      floor = key;
-  }
-  turns.replace(key, before, value);
-}
-
 // -- totals -------------------------------------------------------------------
-
-void queue_table::replace_head(std::string_view key, record_value before,
-                               record_value value) {
-  if (value)
-    count(decode_queue(key, *value), 1);
-  if (before)
-    count(decode_queue(key, *before), -1);
-  heads.replace(key, before, value);
-}
 
 void queue_table::count(const queue& one, int sign) {
   auto found = totals_.try_emplace(total_key(one.id)).first;

@@ -24,11 +24,8 @@ public:
   };
 
   /// With `parked_log`, messages are logged there as `table::parked`.
-  explicit queue_table(table_context& context, write_list* parked_log = nullptr)
-      : heads(table::queues, context),
-        items(table::queue_items, context),
-        turns(table::lines, context),
-        parked_log_(parked_log) {}
+  queue_table(paged_table& queues, paged_table& queue_items, paged_table& lines,
+              write_list* parked_log = nullptr);
 
   // -- queues -----------------------------------------------------------------
 
@@ -65,7 +62,7 @@ public:
 
   /// Finds the lines, after the tables were loaded.
   void start();
-  /// By name: no key in `turns` is less. A line may have become empty.
+  /// By name: no key in `table::lines` is less. A line may have become empty.
   const text_map<std::string>& lines() const { return lines_; }
   /// No turn in the line that has this floor is earlier.
   static uptime first_turn(std::string_view floor);
@@ -86,19 +83,12 @@ public:
   std::string encode_totals() const;
   void decode_totals(std::string_view bytes);
 
-  /// As `paged_table::replace`.
-  void replace_head(std::string_view key, record_value before,
-                    record_value value);
-  void replace_turn(std::string_view key, record_value before,
-                    record_value value);
-
-  paged_table heads;
-  paged_table items;
-  paged_table turns;
-
 private:
   void count(const queue& one, int sign);
 
+  paged_table& heads_;
+  paged_table& items_;
+  paged_table& turns_;
   write_list* parked_log_;
   text_map<total> totals_;
   text_map<std::string> lines_;

@@ -46,7 +46,9 @@ void reply_table::put(std::string_view id, const recorded_reply& reply) {
   auto size = bytes.size() + (context_.source ? 70 : 320); // with both keys
   auto grain = limits_.partition_bytes / 16384 + 1;
   auto counted = static_cast<std::int64_t>(
-      context_.has_queues ? (size + hash_of(id) % grain) / grain * grain : 0);
+      context_.format >= capability::stored_counts
+          ? (size + hash_of(id) % grain) / grain * grain
+          : 0);
   replies.replace(id, std::nullopt, bytes);
   expiries.add(reply.expires, id,
                joined_fields(bytes.size(), counted, reply.held_until));
@@ -59,8 +61,8 @@ void reply_table::erase(const time_index::item& expiry) {
     replies.replace_sized(expiry.id, summary.bytes, std::nullopt);
   else
     replies.write(expiry.id, std::nullopt);
-  expiries.replace(time_index::key_of(expiry.at, expiry.id), expiry.value,
-                   std::nullopt);
+  expiries.records.replace(time_index::key_of(expiry.at, expiry.id),
+                           expiry.value, std::nullopt);
   add_usage(expiry.id, -summary.counted_bytes);
 }
 

@@ -13,11 +13,11 @@ namespace troupe::entities {
 /// count.
 class reply_table {
 public:
-  reply_table(table_context& context, const size_limits& limits)
-      : replies(table::recorded, context),
-        expiries(table::expiries, context, std::chrono::minutes{1}),
-        usage(table::reply_usage, context),
-        context_(context),
+  reply_table(table_set& tables, const size_limits& limits)
+      : replies(tables[table::recorded]),
+        expiries(tables[table::expiries], std::chrono::minutes{1}),
+        usage(tables[table::reply_usage]),
+        context_(tables),
         limits_(limits) {}
 
   std::optional<recorded_reply> find(std::string_view id);
@@ -31,9 +31,9 @@ public:
   bool is_over_quota(std::string_view key, std::size_t quota) const;
   std::size_t keys_over_quota(key_range own, std::size_t quota) const;
 
-  paged_table replies;
+  paged_table& replies;
   time_index expiries;
-  paged_table usage;
+  paged_table& usage;
 
 private:
   void erase(const time_index::item& expiry);

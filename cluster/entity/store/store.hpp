@@ -12,8 +12,8 @@
 #include <troupe/cluster/entity/store/client_table.hpp>
 #include <troupe/cluster/entity/store/hold_table.hpp>
 #include <troupe/cluster/entity/store/outbox_window.hpp>
-#include <troupe/cluster/entity/store/queue_table.hpp>
 #include <troupe/cluster/entity/store/reply_table.hpp>
+#include <troupe/cluster/entity/store/resident_inboxes.hpp>
 #include <troupe/cluster/entity/store/timer_table.hpp>
 #include <troupe/cluster/entity/store/view_table.hpp>
 #include <troupe/cluster/entity/store/watch_table.hpp>
@@ -28,14 +28,14 @@ class store {
 public:
   /// Without a source, all data stays in memory and no writes are collected.
   explicit store(record_source* source)
-      : limits(source ? size_limits{} : limits_in_memory), context_{source} {}
+      : limits(source ? size_limits{} : limits_in_memory), tables_(source) {}
 
   size_limits limits;
 
   // -- persistence (store_format.cpp) -----------------------------------------
 
-  write_list& writes() { return context_.writes; }
-  const write_list& writes() const { return context_.writes; }
+  write_list& writes() { return tables_.writes; }
+  const write_list& writes() const { return tables_.writes; }
   /// Completes the list of writes, and begins the next.
   std::string take_writes();
   /// Applies a list of writes or a snapshot. Throws if it is malformed.
@@ -43,7 +43,6 @@ public:
   std::string snapshot();
   /// The size of the paged tables: on disk if they are durable, else in memory.
   std::size_t bytes() const;
-  /// Below map level 15, copies of a durable partition pass through memory.
   std::size_t bytes_max() const {
     return has_size_limit() ? limits.partition_bytes : SIZE_MAX;
   }
@@ -53,10 +52,15 @@ public:
                             : limits.partition_bytes / 2;
   }
   /// The size of the paged records, as counted when they were written.
-  std::uint64_t stored_bytes() const { return context_.stored_bytes; }
+  std::uint64_t stored_bytes() const { return tables_.stored_bytes; }
 
   /// The paged records that this owner has added.
-  std::uint64_t insertions() const { return context_.insertions; }
+  std::uint64_t insertions() const { return tables_.insertions; }
+
+  partition_format format() const { return tables_.format; }
+  /// Takes a `capability`.
+  bool has(partition_format first) const { return format() >= first; }
+  void set_format(partition_format next) { tables_.format = next; }
 
   // -- the cache --------------------------------------------------------------
 
@@ -64,10 +68,10 @@ public:
   void begin_entry(replication::entry_id next);
   /// Rethrows the error of any failed read. The store is unusable after one.
   void check_reads() const {
-    if (context_.read_error)
-      std::rethrow_exception(context_.read_error);
+    if (tables_.read_error)
+      std::rethrow_exception(tables_.read_error);
   }
-  std::size_t cache_bytes() const { return context_.cache_bytes; }
+  std::size_t cache_bytes() const { return tables_.cache_bytes; }
   /// Frees about this many bytes. Returns false if most of them are changes
   /// that the source does not have yet.
   bool evict(std::size_t bytes);
@@ -76,12 +80,9 @@ public:
 
   split_state split; // stored in `table::meta`
 
-  paged_table& paged(table in);
-  /// As `paged_table::replace`, for any paged table.
-  void replace_record(table in, std::string_view key, record_value before,
-                      record_value value);
+  paged_table& paged(table in) { return tables_[in]; }
   void observe(decltype(table_context::observer) observer) {
-    context_.observer = std::move(observer);
+    tables_.observer = std::move(observer);
   }
   /// Applies and logs a list of another partition's writes.
   void inherit(std::string_view list);
@@ -96,12 +97,12 @@ public:
   // -- entities ---------------------------------------------------------------
 
   watch_table watches; // not stored
-  work_counts& counts() { return context_.counts; }
+  work_counts& counts() { return tables_.counts; }
 
-  paged_table& states() { return states_; }
-  const state_census& census() const { return context_.census; }
+  paged_table& states() { return paged(table::states); }
+  const state_census& census() const { return tables_.census; }
   bool needs_counting() const {
-    return census().uncounted_from && pages_queues();
+    return census().uncounted_from && has(capability::stored_counts);
   }
   /// Advances the census. Its progress is logged with the next write.
   void count_page();
@@ -109,35 +110,30 @@ public:
   void replace_state(std::string_view key, record_value before,
                      record_value value) {
     views_.changed(key, before, value);
-    states_.replace(key, before, value);
+    states().replace(key, before, value);
   }
   view_table& views() { return views_; }
   hold_table& holds() { return holds_; }
   timer_table& timers() { return timers_; }
   const timer_table& timers() const { return timers_; }
-  paged_table& maps() { return maps_; }
-  paged_table& map_entries() { return map_entries_; }
+  paged_table& maps() { return paged(table::maps); }
+  paged_table& map_entries() { return paged(table::map_entries); }
 
   // -- pending work -----------------------------------------------------------
 
-  /// Before `map_level_queues`, the only queues are inboxes, which are
-  /// resident, and the outbox window has no limit.
-  bool pages_queues() const { return context_.has_queues; }
-  void begin_paging() { context_.has_queues = true; }
+  resident_inboxes& resident() { return resident_; }
   /// Resident inboxes are left. Until they have moved, `queues` is incomplete.
-  bool is_migrating() const { return pages_queues() && !resident_.empty(); }
-  void migrate_page(wall_time now);
-  /// Visits the messages of the resident inboxes, from this inbox on, until it
-  /// gets false.
-  void
-  each_resident(std::string from,
-                const std::function<bool(queue&, const queue_item&)>& visit);
+  bool is_upgrading() const {
+    return has(capability::paged_queues) && !resident_.queues.empty();
+  }
 
-  queue_table& queues() { return pages_queues() ? queues_ : resident_; }
+  queue_table& queues() {
+    return has(capability::paged_queues) ? queues_ : resident_.queues;
+  }
   std::uint64_t next_item_number() { return ++last_item_; }
   /// The limit for one queue of one key.
   std::size_t backlog_bytes_max() const {
-    return pages_queues()
+    return has(capability::paged_queues)
                ? limits.backlog_bytes
                : std::min(limits.backlog_bytes, limits_in_memory.backlog_bytes);
   }
@@ -172,46 +168,28 @@ public:
   uptime retry_lead{};
 
 private:
-  bool has_size_limit() const { return !context_.source || !pages_queues(); }
+  bool has_size_limit() const {
+    return !tables_.source || !has(capability::unlimited_size);
+  }
   void put_pauses(write_list& to) const;
   void inherit_pauses(std::string_view bytes);
-  void apply_parked(std::string_view key, record_value value);
   std::string meta() const;
   void apply_put(table in, std::string_view key, std::string_view value);
   void apply_erase(table in, std::string_view key);
 
-  table_context context_;
-  paged_table states_{table::states, context_};
-  timer_table timers_{context_};
-  reply_table recorded_{context_, limits};
-  paged_table maps_{table::maps, context_};
-  paged_table map_entries_{table::map_entries, context_};
-  queue_table queues_{context_};
-  client_table clients_{context_};
-  view_table views_{context_};
-  hold_table holds_{context_};
-  /// In the order of `paged_tables`.
-  std::array<paged_table*, paged_tables.size()> paged_{
-      &states_,
-      &timers_.names,
-      &timers_.schedule.records,
-      &recorded_.replies,
-      &recorded_.expiries.records,
-      &maps_,
-      &map_entries_,
-      &queues_.heads,
-      &queues_.items,
-      &queues_.turns,
-      &recorded_.usage,
-      &clients_.cursors,
-      &views_.records,
-      &holds_.records};
+  table_set tables_;
+  timer_table timers_{tables_};
+  reply_table recorded_{tables_, limits};
+  queue_table queues_{tables_[table::queues], tables_[table::queue_items],
+                      tables_[table::lines]};
+  resident_inboxes resident_{tables_.writes};
+  client_table clients_{tables_};
+  view_table views_{tables_};
+  hold_table holds_{tables_};
   std::string logged_meta_;
-  table_context in_memory_{nullptr};
-  queue_table resident_{in_memory_, &context_.writes};
   std::uint64_t last_item_ = 0;
   pause_list pauses_;
-  outbox_window window_{context_.writes, limits};
+  outbox_window window_{tables_.writes, limits};
   text_map<sequence> sources_;
   std::vector<std::string> feed_positions_;
 };

@@ -78,12 +78,12 @@ void store::put_pauses(write_list& to) const {
 
 std::string store::meta() const {
   auto bytes = joined_fields(
-      clients_.watermark, last_item_, context_.stored_bytes,
+      clients_.watermark, last_item_, tables_.stored_bytes,
       timers_.schedule.count, recorded_.expiries.count, split.modulus,
       split.child, split.attempt, split.mark.epoch, split.mark.counter,
       split.copy.table, split.copy.key, split.purge.table, split.purge.key,
       running, timers_.latest_time);
-  if (pages_queues())
+  if (has(partition_format::level_15))
     put_fields(bytes, retry_lead, queues_.encode_totals(),
                split.last_shared.epoch, split.last_shared.counter,
                census().count, !census().uncounted_from,
@@ -114,12 +114,12 @@ std::string store::take_writes() {
 std::string store::snapshot() {
   write_list all{true};
   all.put_record(table::meta, {}, meta());
-  for (std::size_t i = 0; i < paged_.size(); ++i)
-    paged_[i]->scan({}, {}, [&](auto key, auto value) {
-      all.put_record(paged_tables[i], key, value);
+  for (auto& row : paged_tables)
+    paged(row.letter).scan({}, {}, [&](auto key, auto value) {
+      all.put_record(row.letter, key, value);
       return true;
     });
-  each_resident({}, [&](auto& inbox, auto& item) {
+  resident_.each({}, [&](auto& inbox, auto& item) {
     all.put_parked(inbox.id.key, item);
     return true;
   });
@@ -138,9 +138,8 @@ std::string store::snapshot() {
 void store::apply(std::string_view list) {
   auto pending = std::exchange(writes(), write_list{false});
   each_write(list, [this](table in, std::string_view key, record_value value) {
-    if (auto found = std::ranges::find(paged_tables, in);
-        found != paged_tables.end())
-      paged_[found - paged_tables.begin()]->replay(key, value);
+    if (is_paged(in))
+      paged(in).replay(key, value);
     else if (value)
       apply_put(in, key, *value);
     else
@@ -151,8 +150,8 @@ void store::apply(std::string_view list) {
 
 void store::inherit(std::string_view list) {
   each_write(list, [this](table in, std::string_view key, record_value value) {
-    if (std::ranges::count(paged_tables, in) > 0)
-      return replace_record(in, key, paged(in).find(key), value);
+    if (is_paged(in))
+      return paged(in).write(key, value);
     auto rest = value.value_or("");
     if (in == table::meta && key.empty()) {
       clients_.expire_soon();
@@ -177,26 +176,9 @@ void store::inherit_pauses(std::string_view bytes) {
   put_pauses(writes());
 }
 
-// The message counts as parked, and is retried at once.
-void store::apply_parked(std::string_view key, record_value value) {
-  queue_id id;
-  queue_item item;
-  read_fields(key, id.key, item.position.number);
-  auto inbox = resident_.get(std::move(id));
-  if (auto before = resident_.item_at(inbox, item.position))
-    resident_.remove(inbox, *before);
-  if (value) {
-    read_fields(*value, item.type, item.payload, item.name);
-    item.trace = read_trace(*value);
-    resident_.add(inbox, std::move(item));
-  }
-  inbox.is_parked = true;
-  resident_.save(inbox);
-}
-
 void store::apply_put(table in, std::string_view key, std::string_view value) {
   if (in == table::parked) {
-    apply_parked(key, value);
+    resident_.apply(key, value);
   } else if (in == table::outbox) {
     outgoing x;
     read_fields(key, x.number.epoch, x.number.counter);
@@ -217,30 +199,31 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
   } else if (in == table::meta && view_table::has_key(key)) {
     views_.apply(key, value);
   } else if (in == table::meta) {
-    read_fields(value, clients_.watermark, last_item_, context_.stored_bytes,
+    read_fields(value, clients_.watermark, last_item_, tables_.stored_bytes,
                 timers_.schedule.count, recorded_.expiries.count, split.modulus,
                 split.child, split.attempt, split.mark.epoch,
                 split.mark.counter, split.copy.table, split.copy.key,
                 split.purge.table, split.purge.key);
     read_added_fields(value, running, timers_.latest_time);
-    context_.has_queues = !value.empty();
+    set_format(value.empty() ? partition_format::level_14
+                             : partition_format::level_15);
     std::string_view totals;
     read_added_fields(value, retry_lead, totals, split.last_shared.epoch,
                       split.last_shared.counter);
     queues_.decode_totals(totals);
     bool is_counted = false;
-    auto& from = context_.census.uncounted_from.emplace();
-    read_added_fields(value, context_.census.count, is_counted, from);
+    auto& from = tables_.census.uncounted_from.emplace();
+    read_added_fields(value, tables_.census.count, is_counted, from);
     if (is_counted)
-      context_.census.uncounted_from.reset();
+      tables_.census.uncounted_from.reset();
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
-  } else if (in == table::base && context_.source) {
+  } else if (in == table::base && tables_.source) {
     replication::entry_id base;
     read_fields(value, base.epoch.value, base.index);
-    context_.source->require(base);
-    for (auto* one : paged_)
-      one->set_partial();
+    tables_.source->require(base);
+    for (auto& one : tables_.all)
+      one.set_partial();
   } else {
     throw malformed_data{};
   }
@@ -249,7 +232,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
 void store::apply_erase(table in, std::string_view key) {
   sequence number;
   if (in == table::parked) {
-    apply_parked(key, std::nullopt);
+    resident_.apply(key, std::nullopt);
   } else if (in == table::outbox) {
     read_fields(key, number.epoch, number.counter);
     window_.take(number);

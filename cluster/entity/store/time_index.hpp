@@ -21,9 +21,14 @@ public:
     std::string value;
   };
 
-  time_index(table letter, table_context& context,
-             std::chrono::milliseconds lookahead)
-      : records(letter, context), lookahead_(lookahead) {}
+  time_index(paged_table& in, std::chrono::milliseconds lookahead)
+      : records(in), lookahead_(lookahead) {
+    records.on_change = [this](auto key, auto before, auto value) {
+      if (value && (count == 0 || key < floor_))
+        floor_ = key;
+      count += value.has_value() - before.has_value();
+    };
+  }
 
   static std::string key_of(wall_time at, std::string_view id) {
     return ordered_key(at.time_since_epoch().count()).append(id);
@@ -37,19 +42,10 @@ public:
 
   /// The item must not exist yet.
   void add(wall_time at, std::string_view id, std::string_view value) {
-    replace(key_of(at, id), std::nullopt, value);
+    records.replace(key_of(at, id), std::nullopt, value);
   }
-  /// As `paged_table::replace`.
-  void replace(std::string_view key, record_value before, record_value value) {
-    if (value && (count == 0 || key < floor_))
-      floor_ = key;
-    count = count + (value ? 1 : 0) - (before ? 1 : 0);
-    records.replace(key, before, value);
-  }
-  /// The item must exist.
   void erase(wall_time at, std::string_view id) {
     records.write(key_of(at, id), std::nullopt);
-    --count;
   }
 
   /// No item is due before this time. None: there are no items.
@@ -75,7 +71,7 @@ public:
     return found;
   }
 
-  paged_table records;
+  paged_table& records;
   std::uint64_t count = 0; // stored in `table::meta`
 
 private:

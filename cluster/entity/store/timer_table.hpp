@@ -19,9 +19,9 @@ struct named_timer {
 /// The timers of one partition, by entity and by time.
 class timer_table {
 public:
-  explicit timer_table(table_context& context)
-      : names(table::timer_names, context),
-        schedule(table::timers, context, std::chrono::seconds{2}) {}
+  explicit timer_table(table_set& tables)
+      : names(tables[table::timer_names]),
+        schedule(tables[table::timers], std::chrono::seconds{2}) {}
 
   /// The times at which an entity's timers fire, by name.
   text_map<wall_time> of(std::string_view key);
@@ -43,7 +43,7 @@ public:
 
   /// No timer was scheduled at a later time. Stored in `table::meta`.
   wall_time latest_time{};
-  paged_table names;
+  paged_table& names;
   time_index schedule;
 
 private:

@@ -22,6 +22,19 @@ static void make_entry(std::string& to, const view& index, std::string_view key,
   append_entity(to, key);
 }
 
+view_table::view_table(table_set& tables)
+    : records(tables[table::views]), context_(tables) {
+  records.on_change = [this](auto key, auto before, auto value) {
+    auto found =
+        counts_.try_emplace(std::string{key.substr(0, view_id_bytes)}).first;
+    TROUPE_ASSERT(!before || found->second > 0,
+                  "[INV-VIEW-1] a record of an empty view is erased");
+    found->second += value.has_value() - before.has_value();
+    if (found->second == 0)
+      counts_.erase(found);
+  };
+}
+
 view& view_table::add(const proto::ViewDefinition& definition) {
   auto id = view_id_of(definition);
   auto& added = views_[id];
@@ -78,9 +91,9 @@ void view_table::update_index(const view& index, std::string_view key,
   if (old_key_ == new_key_)
     return;
   if (after)
-    replace(new_key_, std::nullopt, "");
+    records.replace(new_key_, std::nullopt, "");
   if (before)
-    replace(old_key_, "", std::nullopt);
+    records.replace(old_key_, "", std::nullopt);
 }
 
 void view_table::add_entry(const view& index, std::string_view key,
@@ -101,19 +114,7 @@ void view_table::set_mark(view& mirror, mark_lane lane, std::string_view key,
     mirror.stored.set_behind_since_ms(now.time_since_epoch().count());
     save(mirror);
   }
-  replace(new_key_, before, is_set ? record_value{""} : std::nullopt);
-}
-
-void view_table::replace(std::string_view key, record_value before,
-                         record_value value) {
-  auto found =
-      counts_.try_emplace(std::string{key.substr(0, view_id_bytes)}).first;
-  TROUPE_ASSERT(!before || found->second > 0,
-                "[INV-VIEW-1] a record of an empty view is erased");
-  found->second += value.has_value() - before.has_value();
-  if (found->second == 0)
-    counts_.erase(found);
-  records.replace(key, before, value);
+  records.replace(new_key_, before, is_set ? record_value{""} : std::nullopt);
 }
 
 std::uint64_t view_table::count_of(const view& one) const {

@@ -44,8 +44,7 @@ struct view {
 /// Invariants: [INV-VIEW-1..2] in README.md.
 class view_table {
 public:
-  explicit view_table(table_context& context)
-      : records(table::views, context), context_(context) {}
+  explicit view_table(table_set& tables);
 
   /// By id.
   text_map<view>& all() { return views_; }
@@ -65,8 +64,6 @@ public:
                  std::string_view state);
   void set_mark(view& mirror, mark_lane lane, std::string_view key,
                 bool is_set);
-  /// As `paged_table::replace`.
-  void replace(std::string_view key, record_value before, record_value value);
   std::uint64_t count_of(const view& one) const;
 
   // -- the records in `table::meta` -------------------------------------------
@@ -80,7 +77,7 @@ public:
   /// The child of a split counts its own records and visits.
   void write_for_child(write_list& to) const;
 
-  paged_table records;
+  paged_table& records;
   wall_time now{};
 
 private:

@@ -26,6 +26,8 @@ public:
   /// The list must be committed before the host replies. Only deletions from
   /// the outbox may wait: if they are lost, the entries are sent again.
   bool is_urgent() const { return urgent_; }
+  /// Replies must wait for the commit, unless nothing is logged at all.
+  bool delays_replies() const { return urgent_ || !enabled_; }
   std::size_t size() const { return bytes_.size(); }
   /// Leaves the list empty.
   std::string take();

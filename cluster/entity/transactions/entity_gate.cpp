@@ -31,7 +31,7 @@ std::optional<outcome> entity_gate::check_hold(std::string_view key) {
 }
 
 std::optional<outcome> entity_gate::run(const batch_item& item) {
-  return is_step(item) ? steps_.run(item) : run_call_(item);
+  return is_step(item) ? transactions_.run(item) : run_call_(item);
 }
 
 std::optional<outcome> entity_gate::enter(const batch_item& item) {
@@ -92,7 +92,7 @@ void entity_gate::take_turn(queue waiting) {
       if (!result)
         result = run(item);
       if (result && item.kind == item_kind::message)
-        steps_.conclude(item, *result);
+        transactions_.conclude(item, *result);
       else if (result)
         results_.record(item, *result);
       queues.remove(waiting, stored);
@@ -119,18 +119,18 @@ void entity_gate::released(std::string_view key) {
 void entity_gate::deliver(const batch_item& message) {
   if (message.type == prepare_type) {
     if (auto result = enter(message))
-      steps_.conclude(message, *result);
+      transactions_.conclude(message, *result);
   } else if (message.type == finish_type) {
-    if (steps_.finish(message.key, message.payload))
+    if (transactions_.finish(message.key, message.payload))
       released(message.key);
   } else {
     // The decision returns behind any real outcome, which wins. [INV-TX-8]
     transaction_plan::step sender;
     std::string_view rest = message.payload, end;
     read_fields(rest, sender.region, sender.key, end);
-    if (!steps_.pass_decision_on(message.key, end)
+    if (!transactions_.pass_decision_on(message.key, end)
         && !has_waiting_step(message.key, transaction_end::from(end).id))
-      steps_.send(sender, finish_type, std::string{end});
+      transactions_.send(sender, finish_type, std::string{end});
   }
 }
 
@@ -153,19 +153,18 @@ outcome entity_gate::resolve(std::string_view key,
       {errc::outcome_unknown,
        {},
        "an operator has ended the transaction after a loss of data"}};
-  if (steps_.pass_decision_on(key, end.text()))
+  if (transactions_.pass_decision_on(key, end.text()))
     return {};
   return {errc::conflict, {}, "this transaction does not hold the entity"};
 }
 
-auto entity_gate::time_to_sweep() const -> time {
-  return data_.holds().keys().empty() ? time::max()
-                                      : sweep_at_ - context_.now.steady;
+auto entity_gate::time_to_work() const -> time {
+  return data_.holds().keys().empty() && !transactions_.has_silent_receivers()
+             ? time::max()
+             : sweep_at_ - context_.now.steady;
 }
 
-void entity_gate::sweep() {
-  if (context_.now.steady < sweep_at_)
-    return;
+void entity_gate::work() {
   sweep_at_ = context_.now.steady + std::chrono::milliseconds{500};
   for (auto& [key, one] : data_.holds().keys()) {
     if (!data_.holds().is_overdue(one) || !context_.own().has(key))
@@ -176,7 +175,7 @@ void entity_gate::sweep() {
       data_.queues().save(*waiting);
     }
   }
-  steps_.check_receivers();
+  transactions_.check_receivers();
 }
 
 } // namespace troupe::entities

@@ -17,12 +17,12 @@ public:
   using time = std::chrono::nanoseconds;
   using call_runner = std::function<outcome(const batch_item&)>;
 
-  entity_gate(host_context& context, transaction_runner& steps,
+  entity_gate(host_context& context, transaction_runner& transactions,
               inbox_runner& inboxes, call_results& results,
               call_runner run_call)
       : context_(context),
         data_(context.data),
-        steps_(steps),
+        transactions_(transactions),
         inboxes_(inboxes),
         results_(results),
         run_call_(std::move(run_call)) {}
@@ -41,8 +41,8 @@ public:
   /// Runs the first calls of a queue of the kind `calls`.
   void take_turn(queue waiting);
   /// Fails the calls that wait behind overdue holds.
-  void sweep();
-  time time_to_sweep() const;
+  void work();
+  time time_to_work() const;
 
 private:
   std::optional<queue> queue_of(std::string_view key);
@@ -55,7 +55,7 @@ private:
 
   host_context& context_;
   store& data_;
-  transaction_runner& steps_;
+  transaction_runner& transactions_;
   inbox_runner& inboxes_;
   call_results& results_;
   call_runner run_call_;

@@ -55,7 +55,7 @@ transaction_runner::own_hold_bytes(const transaction_plan& plan) const {
 
 // [INV-TX-7]
 failure transaction_runner::check_way(const transaction_plan& plan) {
-  if (!data_.pages_queues())
+  if (!data_.has(capability::transactions))
     return {errc::invalid_setting,
             "transactions need map level 15: upgrade all nodes, then run "
             "troupectl upgrade finish",
@@ -152,7 +152,7 @@ void transaction_runner::hold_and_pass_on(const batch_item& step,
   plan.replies = {};
   for (auto& one : plan.steps)
     one.calls = {};
-  data_.holds().replace(
+  data_.holds().records.replace(
       step.key, std::nullopt,
       hold{context_.now.wall, message.size(), plan.text(), caller, output}
           .text());
@@ -187,7 +187,7 @@ bool transaction_runner::finish(std::string_view key, std::string_view end) {
   auto plan = transaction_plan::from(held.plan);
   TROUPE_ASSERT(plan.id == decision.id,
                 "[INV-TX-4] another transaction ends a hold");
-  data_.holds().replace(key, stored, std::nullopt);
+  data_.holds().records.replace(key, stored, std::nullopt);
   if (decision.commits)
     executor_.commit_saved(key, held.output);
   if (batch_item caller; caller.read(held.caller))

@@ -40,6 +40,7 @@ public:
             std::string payload, std::string_view trace = {});
   /// Finds the partitions that have left a `prepare` unanswered for too long.
   void check_receivers();
+  bool has_silent_receivers() const { return !silent_.empty(); }
 
 private:
   bool is_silent(const transaction_plan::step& to) const;

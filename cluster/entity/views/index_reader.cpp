@@ -7,7 +7,7 @@ namespace troupe::entities {
 
 static std::string_view obstacle_to(store& data, std::string_view id) {
   auto found = data.views().all().find(id);
-  if (!data.pages_queues())
+  if (!data.has(capability::views))
     return views_need_level;
   if (found == data.views().all().end())
     return "some owners run a program that does not declare the index";

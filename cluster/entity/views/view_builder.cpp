@@ -37,7 +37,7 @@ void view_builder::add_declared() {
 
 // A declared index is built again once it has been dropped.
 failure view_builder::obey(const proto::ViewCommand& command) {
-  if (!data_.pages_queues())
+  if (!data_.has(capability::views))
     return {errc::wrong_state, std::string{views_need_level}, {}};
   if (command.action() == command.ACTION_MIGRATE)
     return begin_migration(command);
@@ -224,7 +224,7 @@ void view_builder::drop_page(view& one) {
                         return page.size() < 4 * data_.limits.page_records;
                       });
   for (auto& key : page)
-    views_.replace(key, "", std::nullopt);
+    views_.records.replace(key, "", std::nullopt);
   if (!page.empty())
     return one.stored.set_position(page.back());
   views_.remove(one);

@@ -39,7 +39,9 @@ public:
 private:
   using state_page = std::vector<std::pair<std::string, std::string>>;
 
-  bool needs_adoption() const { return !has_adopted_ && data_.pages_queues(); }
+  bool needs_adoption() const {
+    return !has_adopted_ && data_.has(capability::views);
+  }
   void add_declared();
   failure begin_migration(const proto::ViewCommand& command);
   view* next_pass();

@@ -50,7 +50,7 @@ void keep_higher(pressure& highest, pressure other, std::uint8_t distance = 0) {
 
 bool backpressure::is_calm() {
   auto bytes = data_.queues().empty() ? 0 : data_.queues().total_of().bytes;
-  if (!data_.pages_queues())
+  if (!data_.has(capability::paged_queues))
     bytes += data_.window().memory();
   return marks_.empty() && bytes < data_.backlog_bytes_max();
 }
@@ -132,8 +132,9 @@ auto backpressure::check(std::string_view sender,
       consider(key_backlog(to, entry.key));
       consider(type_backlog(entry));
     }
-    consider(data_.pages_queues() ? own_queue + queue_for(sender, entry).text()
-                                  : own_window + to.text());
+    consider(data_.has(capability::paged_queues)
+                 ? own_queue + queue_for(sender, entry).text()
+                 : own_window + to.text());
     if (to.kind == target_kind::effect
         || !data_.window().has_room(to, flow_of(sender)))
       consider(own_target + to.text());

@@ -28,6 +28,7 @@ std::string explain_unaccepted(const entity_type& type,
 }
 
 turn& executor::begin(std::string_view key) {
+  context_.budget.check_size();
   current_.earliest_firing = current_.now = context_.now.wall;
   current_.begin(key);
   firing_.clear();
@@ -39,8 +40,7 @@ void executor::commit() {
                 "[INV-TX-3] a held entity is used");
   current_.commit(firing_.empty() ? ++context_.last_timer_seed
                                   : seed_after(firing_));
-  if (!firing_.empty()
-      && data_.pages_queues()) // earlier releases store no seeds
+  if (!firing_.empty() && data_.has(capability::timer_seeds))
     name_external_entries(type_.name, firing_, current_.sends());
   if (!current_.sends().empty())
     outbox_.send(current_.key, current_.sends());

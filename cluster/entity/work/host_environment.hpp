@@ -30,8 +30,8 @@ public:
   /// The program works, but not as its author meant.
   virtual void report_mistake(const std::string&) {}
   virtual write_access writability() { return write_access::open; }
-  /// All nodes know `map_level_queues`.
-  virtual bool may_page_queues() { return true; }
+  /// The newest format that all nodes know.
+  virtual partition_format newest_format() = 0;
   /// A monotonic clock that also advances within a step.
   virtual std::chrono::nanoseconds read_clock() { return {}; }
   /// The host should let other actors run.

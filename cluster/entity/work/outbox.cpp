@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/cluster/assert.hpp>
+
 namespace troupe::entities {
 
 static std::string line_for(const destination& to) {
@@ -19,6 +21,9 @@ void outbox::start(epoch owner_epoch) {
 
 sequence outbox::enqueue(outgoing entry) {
   ++last_sent_.counter;
+  TROUPE_ASSERT(window_.empty()
+                    || window_.entries().rbegin()->first < last_sent_,
+                "[INV-ENTITY-5] an outbox entry is numbered out of order");
   entry.number = last_sent_;
   window_.put(std::move(entry));
   return last_sent_;
@@ -51,14 +56,14 @@ queue_item outbox::to_item(outgoing entry) {
 
 void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
   auto& queues = data_.queues();
-  auto flow = data_.pages_queues() ? flow_of(sender) : 0;
+  auto flow = data_.has(capability::pressure_details) ? flow_of(sender) : 0;
   text_map<queue> used;
   for (auto& entry : entries) {
     entry.flow = flow;
     entry.since = context_.now.wall;
     bool is_effect = entry.to.kind == target_kind::effect;
     bool enters = may_enter(sender, entry);
-    if (!data_.pages_queues()
+    if (!data_.has(capability::paged_queues)
         || (enters && (is_effect || (queues.empty() && used.empty())))) {
       enqueue(std::move(entry));
       continue;
@@ -129,6 +134,8 @@ bool outbox::admit_item(queue& from, queue_item& item,
                                         : context_.clock));
     return false;
   }
+  TROUPE_ASSERT(from.id.kind != queue_kind::external || !item.name.empty(),
+                "[INV-ENTITY-11] a queued effect or message has no id");
   queues.load(from, item);
   if (!is_effect)
     queues.remove(from, item);

@@ -17,7 +17,7 @@ constexpr std::size_t users_max = 256;
 
 void step_budget::begin(time now) {
   now_ = now;
-  items_ = 0;
+  items_ = excess_ = 0;
   is_spent_ = false;
   is_timing_ = now < timing_until_;
   std::erase_if(users_, [&](auto& one) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/store/store.hpp>
 #include <troupe/cluster/entity/work/host_environment.hpp>
 
@@ -27,6 +28,15 @@ public:
       is_spent_ = true;
     else if (is_timing_ || items_ == 1 || items_ == 4 || items_ % 16 == 0)
       check_time();
+  }
+
+  /// Precedes each handler. Each kind of work may run one in a full step.
+  void check_size() {
+    constexpr std::size_t excess_max = 32;
+    excess_ += data_.writes().size() >= data_.limits.step_bytes;
+    TROUPE_ASSERT(excess_ <= excess_max,
+                  "[INV-ENTITY-15] handlers continue in a step of {} bytes",
+                  data_.writes().size());
   }
 
   /// Surround the handler of a message or timer. `flow` may be 0.
@@ -63,6 +73,7 @@ private:
   host_environment& environment_;
   time now_{};
   std::size_t items_ = 0;
+  std::size_t excess_ = 0; // the handlers since the step was full
   bool is_spent_ = false;
   bool is_timing_ = false;
   bool was_slow_ = false;

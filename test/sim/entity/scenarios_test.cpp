@@ -109,7 +109,7 @@ TEST_CASE("entities: a node refuses calls beyond its queue's limit",
 
 TEST_CASE("entities: a full partition refuses growth, and nothing else",
           "[sim][entity]") {
-  world w{1, {.pages_queues = false}};
+  world w{1, {.format = partition_format::level_14}};
   auto large = step(1);
   large.set_ballast_bytes(1000);
   REQUIRE(w.call<recorder>(k0, large).get());
@@ -140,8 +140,9 @@ TEST_CASE("splits: the child's messages do not overtake the parent's "
           "[INV-SPLIT-5]",
           "[sim][entity]") {
   // With some seeds, the two are on different nodes.
-  bool pages_queues = GENERATE(false, true);
-  world w{GENERATE(range(1U, 17U)), {.pages_queues = pages_queues}};
+  auto format =
+      GENERATE(partition_format::level_14, partition_format::level_15);
+  world w{GENERATE(range(1U, 17U)), {.format = format}};
   constexpr unsigned child = world::initial_partitions;
   std::string moving = "a";
   while (troupe::partition_of(moving, 2 * child) != child)
@@ -158,8 +159,9 @@ TEST_CASE("splits: the child's messages do not overtake the parent's "
   w.set_writable(child, true);
   run();
   REQUIRE(w.growth().phase
-          == (pages_queues ? troupe::split_phase::none
-                           : troupe::split_phase::switching));
+          == (format == partition_format::level_15
+                  ? troupe::split_phase::none
+                  : troupe::split_phase::switching));
   REQUIRE(w.call<recorder>(moving, step(2, {k1})).get());
   w.set_writable(1, true);
   run();

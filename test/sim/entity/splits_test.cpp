@@ -35,7 +35,7 @@ TEST_CASE("splits: undeliverable messages stop no split, and keep their order",
 TEST_CASE("splits: a large seal takes many small entries [INV-SPLIT-9]",
           "[sim][entity]") {
   constexpr unsigned keys = 40, copies = 3;
-  world w{1, {.pages_queues = false}};
+  world w{1, {.format = partition_format::level_14}};
   {
     broken_handlers broken;
     for (unsigned i = 0; i < copies * keys; ++i) {
@@ -60,7 +60,7 @@ TEST_CASE("splits: a large seal takes many small entries [INV-SPLIT-9]",
 
 TEST_CASE("splits: many large cursors take many small entries [INV-SPLIT-9]",
           "[sim][entity]") {
-  world w{1, {.pages_queues = false}};
+  world w{1, {.format = partition_format::level_14}};
   auto request = step(1);
   request.set_ballast_bytes(200'000);
   REQUIRE(w.call<recorder>(key_in(0), request).get());

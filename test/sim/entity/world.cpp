@@ -172,7 +172,8 @@ private:
       auto& entry = *one.task;
       auto fate = world_.service(entry);
       if (fate == effect_fate::hangs
-          || (fate == effect_fate::fails && !owner->data().pages_queues()))
+          || (fate == effect_fate::fails
+              && !owner->data().has(capability::paged_queues)))
         return false;
       if (fate == effect_fate::fails)
         owner->effect_returned(entry.number, "injected");
@@ -211,8 +212,8 @@ private:
       return write_access::failed;
     return lagging ? write_access::lagging : write_access::open;
   }
-  bool may_page_queues() override {
-    return world_.options_.pages_queues || world_.node_maps_[node].pages_queues;
+  partition_format newest_format() override {
+    return std::max(world_.options_.format, world_.node_maps_[node].format);
   }
   std::chrono::nanoseconds read_clock() override {
     return world_.now_.steady + world_.stalled_ + handler_time - step_began_;
@@ -541,7 +542,7 @@ bool world::is_quiet() const {
          && std::all_of(replicas_.begin(), replicas_.end(), [](auto& one) {
               auto& data = one->owner->data();
               return one->owner->splits().is_settled() && one->owner->is_idle()
-                     && data.queues().empty() && !data.is_migrating()
+                     && data.queues().empty() && !data.is_upgrading()
                      && data.timers().schedule.count == 0;
             });
 }

@@ -16,6 +16,8 @@
 
 namespace probe {
 
+using troupe::entities::partition_format;
+
 /// The key with this index among those of one initial partition.
 std::string key_in(unsigned partition, unsigned index = 0);
 
@@ -38,7 +40,7 @@ struct world_options {
   troupe::entities::splitter::limits split{};
   troupe::entities::size_limits sizes{.backlog_bytes = 4u << 20};
   std::size_t batch_bytes = troupe::entities::batch_bytes_max;
-  bool pages_queues = true; // otherwise not before `raise_level`
+  partition_format format = partition_format::level_15; // until `raise_level`
 };
 
 enum class effect_fate { succeeds, fails, hangs };
@@ -122,7 +124,9 @@ public:
                const std::vector<partition_log>& logs);
 
   /// The node learns of `map_level_queues`.
-  void raise_level(unsigned node) { node_maps_[node].pages_queues = true; }
+  void raise_level(unsigned node) {
+    node_maps_[node].format = partition_format::level_15;
+  }
 
   // Faults.
   void lose_any();
@@ -158,7 +162,7 @@ private:
       return growth.layout;
     }
     std::size_t applied = 0;
-    bool pages_queues = false;
+    partition_format format = partition_format::level_14;
     troupe::region_growth growth;
   };
   struct packet {

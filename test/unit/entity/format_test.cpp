@@ -99,9 +99,9 @@ TEST_CASE("entity format: parked messages move to fixed paged records",
           "[unit][entity]") {
   store data{nullptr};
   data.apply("TE\1Q\3\1k\1\6\1N\1p\1t");
-  data.begin_paging();
-  data.migrate_page(troupe::wall_time{5ms});
-  CHECK_FALSE(data.is_migrating());
+  data.set_format(partition_format::level_15);
+  data.resident().move_page(data.queues(), 64, troupe::wall_time{5ms});
+  CHECK_FALSE(data.is_upgrading());
   auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
   CHECK(data.snapshot().ends_with(
       "\12\3\1\0\0\1\1\243\1\1\1\0\0"s // the totals, in the meta record

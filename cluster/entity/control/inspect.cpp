@@ -1,0 +1,117 @@
+// Shows one entity with its timers, maps, hold and pending work.
+#include <troupe/cluster/entity/host/control_call.hpp>
+#include <troupe/cluster/entity/store/map_changes.hpp>
+
+namespace troupe::entities {
+
+namespace {
+
+/// Fills one list of an EntityDetails up to its limits.
+class item_list {
+public:
+  using item = proto::EntityDetails::Item;
+
+  explicit item_list(google::protobuf::RepeatedPtrField<item>* items)
+      : items_(*items) {}
+
+  bool is_full() const {
+    return items_.size() >= 100 || bytes_ >= value_bytes_max;
+  }
+
+  /// Null if the list is full.
+  template <class Record>
+  item* add(const std::string& name, const Record& record) {
+    if (is_full())
+      return nullptr;
+    bytes_ += record.payload.size();
+    auto* added = items_.Add();
+    added->set_name(name);
+    added->set_type(record.type);
+    added->set_payload(record.payload);
+    return added;
+  }
+
+private:
+  google::protobuf::RepeatedPtrField<item>& items_;
+  std::size_t bytes_ = 0;
+};
+
+void list_items(queue_table& queues, queue& from, item_list& to) {
+  queues.each(from, [&](queue_item& item) {
+    queues.load(from, item);
+    if (auto* added = to.add(item.name, item); added && from.is_parked)
+      added->set_number(item.position.number);
+    return !to.is_full();
+  });
+}
+
+void inspect_hold(host_parts& host, std::string_view key,
+                  proto::EntityDetails& to) {
+  if (!host.data.holds().has(key))
+    return;
+  auto held = hold::from(host.data.holds().records.find(key).value());
+  auto plan = transaction_plan::from(held.plan);
+  auto& shown = *to.mutable_hold();
+  shown.mutable_transaction()->assign(plan.id);
+  shown.set_age_ms(
+      std::max(host.context.now.wall - held.since, uptime{}).count());
+  for (auto& step : plan.steps) {
+    auto& party = *shown.add_entities();
+    party.mutable_region()->assign(step.region);
+    party.mutable_key()->assign(step.key);
+  }
+}
+
+} // namespace
+
+control_reply inspect_entity(host_parts& host, const batch_item& call) {
+  auto key = call.key;
+  proto::EntityDetails details;
+  details.mutable_state()->set_type(std::string{host.context.type.state_type});
+  if (auto state = host.data.states().find(key)) {
+    details.set_stored(true);
+    details.mutable_state()->set_payload(std::string{*state});
+  }
+  inspect_hold(host, key, details);
+  item_list timers{details.mutable_timers()};
+  for (auto& [name, fires_at] : host.data.timers().of(key)) {
+    auto one = host.data.timers().get(key, name, fires_at);
+    if (auto* added = timers.add(name, one)) {
+      added->set_due_ms(std::min(one.due, fires_at).time_since_epoch().count());
+      added->set_period_ms(one.period.count());
+    }
+  }
+  for (auto& [name, summary] : maps_of(host.data, key)) {
+    auto& added = *details.add_maps();
+    added.set_name(name);
+    added.set_type(summary.value_type);
+    added.set_number(summary.size);
+  }
+  item_list effects{details.mutable_effects()};
+  for (auto& [number, entry] : host.data.window().entries())
+    if (entry->is_unqueued_external() && entry->sender == key) {
+      effects.add(id_of(host.context.source, *entry), *entry);
+      details.set_effect_count(details.effect_count() + 1);
+    } else if (!entry->is_external() && entry->flow == flow_of(key)) {
+      details.set_unsent_count(details.unsent_count() + 1); // in transit
+    }
+  auto& queues = host.data.queues();
+  for (auto& one : queues.list(joined_fields(key), {}, SIZE_MAX))
+    if (one.is_parked) {
+      item_list parked{details.mutable_parked()};
+      list_items(queues, one, parked);
+      details.set_parked_count(one.count);
+      details.set_attempts(one.attempts);
+      details.set_error(one.error);
+    } else if (one.id.kind == queue_kind::inbox) {
+      details.set_waiting_count(one.count);
+    } else if (one.id.kind == queue_kind::unsent) {
+      details.set_unsent_count(details.unsent_count() + one.count);
+    } else if (one.id.kind == queue_kind::external) {
+      list_items(queues, one, effects);
+      details.set_effect_count(details.effect_count() + one.count);
+    }
+  return details;
+}
+
+} // namespace troupe::entities

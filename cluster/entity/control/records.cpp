@@ -1,0 +1,62 @@
+// Imports and erases an entity's records.
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/host/control_call.hpp>
+
+namespace troupe::entities {
+
+static errc store_record(turn& current, std::string_view request) {
+  using std::chrono::milliseconds;
+  proto::EntityRecord record;
+  if (!record.ParseFromString(std::string{request}))
+    throw handler_refusal{
+        {errc::malformed_message, "the record is malformed", {}}};
+  auto value = std::move(*record.mutable_value());
+  if (auto& entry = record.entry(); record.has_entry()) {
+    current.maps().put(
+        {entry.map(), static_cast<key_kind>(entry.key_kind()), record.type()},
+        entry.key(), std::move(value));
+  } else if (auto& at = record.timer(); record.has_timer()) {
+    current.set_timer(at.name(), wall_time{milliseconds{at.due_ms()}},
+                      milliseconds{at.period_ms()}, record.type(),
+                      std::move(value));
+  } else {
+    current.edited = true;
+    current.new_state = std::move(value);
+  }
+  return errc::none;
+}
+
+control_reply import_record(host_parts& host, const batch_item& call) {
+  static constexpr method import{
+      .request_type = import_type, .reply_type = {}, .handler = store_record};
+  return host.handlers.call(call, &import);
+}
+
+// The host records the call's idempotency key, which is its only purpose.
+control_reply claim_key(host_parts&, const batch_item&) {
+  return {};
+}
+
+control_reply erase_entity(host_parts& host, const batch_item& call) {
+  host.handlers.erase(call.key);
+  return {};
+}
+
+control_reply scrub_replies(host_parts& host, const batch_item& call) {
+  auto scrub = request_of<proto::ScrubReplies>(call);
+  if (!scrub)
+    return unknown_command;
+  if (!host.splits.is_settled()) // it may have copies of erased entities
+    return is_being_split;
+  auto& data = host.data;
+  // The cursors come first, and all their pages have the least key.
+  const std::string least(1, '\0');
+  scrub->set_from(
+      scrub->from() <= least
+              && data.clients().scrub(host.context.now.wall, data.running)
+          ? least
+          : data.recorded().scrub(scrub->from(), data.states()));
+  return *scrub;
+}
+
+} // namespace troupe::entities

@@ -1,0 +1,62 @@
+// Ends what blocks one entity: a parked message, a failing effect or a hold.
+#include <troupe/cluster/entity/host/control_call.hpp>
+
+namespace troupe::entities {
+
+static control_reply retry_parked(host_parts& host, std::string_view key,
+                                  std::uint64_t skip) {
+  auto& queues = host.data.queues();
+  auto inbox = queues.get({std::string{key}});
+  auto skipped = queues.item_at(inbox, {{}, skip});
+  if (queues.read(inbox, 1).empty() || (skip != 0 && !skipped))
+    return {errc::conflict, "the entity has no such parked message"};
+  if (skipped)
+    host.inboxes.discard(inbox, *skipped);
+  inbox.wait_in(line_name(line_kind::ready), host.context.clock);
+  queues.save(inbox);
+  return {};
+}
+
+static control_reply skip_effect(host_parts& host, std::string_view key,
+                                 std::string_view id) {
+  for (auto& [number, entry] : host.data.window().entries())
+    if (entry->is_unqueued_external() && entry->sender == key
+        && id_of(host.context.source, *entry) == id) {
+      if (host.context.is_numbered(*entry)
+          && number <= host.data.split.last_shared)
+        return {errc::conflict,
+                "a split has copied this message; remove all copies: troupectl "
+                "pending REGION --kind effects --key KEY --drop"};
+      host.sender.withdraw(number);
+      return {};
+    }
+  auto& queues = host.data.queues();
+  for (auto& one :
+       queues.list(joined_fields(key, queue_kind::external), {}, SIZE_MAX))
+    if (!queues.named(one, id).empty()) {
+      queues.each(one, [&](const queue_item& item) {
+        if (item.name == id)
+          host.sender.discard(one, item);
+        return item.name != id;
+      });
+      queues.save(one);
+      return {};
+    }
+  return {errc::conflict, "the entity has no unfinished effect with this id"};
+}
+
+control_reply retry_or_skip(host_parts& host, const batch_item& call) {
+  auto request = request_of<proto::RetryParked>(call);
+  if (!request)
+    return unknown_command;
+  return request->skip_id().empty()
+             ? retry_parked(host, call.key, request->skip())
+             : skip_effect(host, call.key, request->skip_id());
+}
+
+control_reply resolve_hold(host_parts& host, const batch_item& call) {
+  auto decision = request_of<proto::ResolveHold>(call);
+  return decision ? host.gate.resolve(call.key, *decision) : unknown_command;
+}
+
+} // namespace troupe::entities

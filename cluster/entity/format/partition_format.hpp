@@ -1,0 +1,43 @@
+#pragma once
+
+#include <troupe/cluster/map/types.hpp>
+
+namespace troupe::entities {
+
+/// What a partition may store and send, named after the map level from which on
+/// all nodes understand it. A partition takes a newer format when the cluster's
+/// level allows it, and never goes back. Code asks for a capability, so that
+/// each difference between the formats has a name.
+enum class partition_format : std::uint8_t { level_14 = 14, level_15 };
+
+constexpr partition_format newest_format_at(std::uint32_t map_level) {
+  return map_level < map_level_queues ? partition_format::level_14
+                                      : partition_format::level_15;
+}
+
+/// Each value is the first format that has the capability.
+namespace capability {
+using enum partition_format;
+
+/// All pending work waits in paged queues. Otherwise the only queues are the
+/// `resident_inboxes`, and the outbox window has no limit.
+inline constexpr auto paged_queues = level_15;
+/// A message names its sender's flow, and its reply the cause of pressure.
+inline constexpr auto pressure_details = level_15;
+/// Timers have seeds, from which their effects get their ids.
+inline constexpr auto timer_seeds = level_15;
+/// The number of states and each key's bytes of recorded replies are stored.
+inline constexpr auto stored_counts = level_15;
+/// A copy of a durable partition needs no memory, so its size has no limit.
+inline constexpr auto unlimited_size = level_15;
+/// A split copies the clients' cursors like other records, not in its seal.
+inline constexpr auto copied_cursors = level_15;
+/// The child of a split gets the messages in its parent's window. Otherwise the
+/// split waits for their delivery.
+inline constexpr auto shared_window = level_15;
+inline constexpr auto pauses = level_15;
+inline constexpr auto views = level_15;
+inline constexpr auto transactions = level_15;
+
+} // namespace capability
+} // namespace troupe::entities

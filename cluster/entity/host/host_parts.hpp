@@ -1,0 +1,47 @@
+#pragma once
+
+#include <troupe/cluster/entity/host/scheduler.hpp>
+#include <troupe/cluster/entity/host/survey.hpp>
+#include <troupe/cluster/entity/splits/split_pacer.hpp>
+#include <troupe/cluster/entity/splits/splitter.hpp>
+#include <troupe/cluster/entity/views/mirror_sender.hpp>
+#include <troupe/cluster/entity/views/view_builder.hpp>
+
+namespace troupe::entities {
+
+struct host_config {
+  partition_id partition = 0;
+  record_source* records = nullptr; // null unless the region is durable
+  splitter::limits split_limits{};
+  std::size_t idle_cursors = idle_cursors_max;
+};
+
+/// The components of one `host`, on which its duties and control calls work.
+/// Each uses only those above it.
+struct host_parts {
+  host_parts(const entity_type& type, host_config where,
+             host_environment& environment, entity_gate::call_runner run_call)
+      : config(where),
+        context{type, environment, data, where.partition},
+        gate{context, transactions, inboxes, results, std::move(run_call)} {}
+
+  const host_config config;
+  store data{config.records};
+  host_context context;
+  outbox sender{context};
+  backpressure limiter{context};
+  executor handlers{context, sender, limiter};
+  inbox_runner inboxes{context, handlers, limiter};
+  timer_runner timers{context, handlers, inboxes};
+  call_results results{context};
+  transaction_runner transactions{context, handlers, sender, results};
+  entity_gate gate;
+  scheduler turns{context, inboxes, timers, sender, limiter, gate};
+  view_builder views{context, handlers};
+  mirror_sender mirrors{context, sender};
+  survey findings{context};
+  splitter splits{context, sender, config.split_limits};
+  split_pacer split_pace{config.split_limits.page_records};
+};
+
+} // namespace troupe::entities
