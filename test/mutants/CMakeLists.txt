@@ -1,5 +1,6 @@
 # Defects put into a copy of a source file on purpose: the tests must find each
 # one. Not part of a build; see README.md.
+set(CMAKE_EXPORT_COMPILE_COMMANDS OFF) # an editor must not take a mutant's
 if(CMAKE_UNITY_BUILD)
   add_custom_target(mutants
     COMMAND ${CMAKE_COMMAND} -E echo "configure with -DCMAKE_UNITY_BUILD=OFF"
