@@ -4,6 +4,7 @@
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/proto/client.pb.h>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/view.pb.h>
@@ -96,6 +97,21 @@ scan_page<std::string> decode_page(std::string_view bytes) {
   for (int i = 0; i < std::min(page.keys_size(), page.states_size()); ++i)
     out.entries.emplace_back(page.keys(i), page.states(i));
   return out;
+}
+
+void fail_procedure(procedure_port& port) try {
+  throw;
+} catch (const std::exception& error) {
+  auto* failed = dynamic_cast<const call_error*>(&error);
+  bool is_passed_on = failed
+                      && (failed->code() == errc::rejected
+                          || failed->code() == errc::outcome_unknown);
+  // Any other exception is a bug in the procedure.
+  port.finish({is_passed_on ? failed->code() : errc::handler_failed,
+               {},
+               for_people(error.what())});
+} catch (...) {
+  port.finish({errc::handler_failed, {}, "an exception without a text"});
 }
 
 } // namespace troupe::entities

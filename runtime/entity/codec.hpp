@@ -52,6 +52,9 @@ migration_progress decode_progress(std::string_view bytes);
 std::string encode_job(std::string_view region, std::string_view key,
                        const google::protobuf::Message& request, wall_time now);
 
+/// Ends a procedure with the exception that is being handled.
+void fail_procedure(procedure_port& port);
+
 } // namespace troupe::entities
 
 namespace troupe::calls {

@@ -30,9 +30,6 @@ M& parse_reusing(std::string_view bytes) {
   return *message;
 }
 
-/// Ends a procedure with the exception that is being handled.
-void fail_procedure(procedure_port& port);
-
 /// Translates between the entity class `E` and the untyped runtime.
 template <class E>
 struct typed_api {

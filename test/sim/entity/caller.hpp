@@ -65,7 +65,7 @@ private:
            troupe::entities::completion done) override {
     if (kind != troupe::entities::request_kind::gather)
       return world_.request(partition, kind, bytes, done);
-    gather_index(
+    troupe::entities::gather_index(
         [this](auto p, auto query, auto answered) {
           world_.request(p, troupe::entities::request_kind::index, query,
                          answered);
