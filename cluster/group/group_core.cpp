@@ -77,10 +77,6 @@ void group_core::met(member_id peer, std::string uuid) {
   met_[peer] = std::move(uuid);
 }
 
-bool group_core::lease_holds(boot_time now) const {
-  return lease_.holds(now) && raft_.lease_index().has_value();
-}
-
 std::vector<group_effect> group_core::take(boot_time now) {
   pump(now);
   return std::exchange(effects_, {});

@@ -119,7 +119,6 @@ public:
   const roster& members() const { return roster_; }
   const configuration& conf() const { return raft_.conf(); }
   log_index applied_index() const { return raft_.applied_index(); }
-  bool lease_holds(boot_time now) const;
   const group_config& config() const { return config_; }
   std::uint64_t malformed() const { return malformed_; }
   const core& raft() const { return raft_; }

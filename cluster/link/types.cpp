@@ -21,64 +21,6 @@ std::string outgoing_frame::bytes() const {
   return out;
 }
 
-std::string_view to_string(send_result x) {
-  switch (x) {
-  case send_result::accepted:
-    return "accepted";
-  case send_result::overloaded:
-    return "overloaded";
-  case send_result::unknown_peer:
-    return "unknown peer";
-  case send_result::too_large:
-    return "too large";
-  case send_result::not_connected:
-    return "not connected";
-  case send_result::stopped:
-    return "stopped";
-  }
-  return "?";
-}
-
-std::string_view to_string(refusal_code x) {
-  switch (x) {
-  case refusal_code::protocol:
-    return "protocol";
-  case refusal_code::cluster:
-    return "cluster";
-  case refusal_code::wrong_node:
-    return "wrong node";
-  case refusal_code::own_address:
-    return "own address";
-  case refusal_code::stale_incarnation:
-    return "stale incarnation";
-  case refusal_code::same_incarnation:
-    return "same incarnation";
-  case refusal_code::stale_hello:
-    return "stale hello";
-  case refusal_code::superseded:
-    return "superseded";
-  case refusal_code::session_over:
-    return "session over";
-  case refusal_code::not_ready:
-    return "not ready";
-  case refusal_code::owner:
-    return "owner";
-  case refusal_code::unreachable:
-    return "unreachable";
-  case refusal_code::timed_out:
-    return "timed out";
-  case refusal_code::overloaded:
-    return "overloaded";
-  case refusal_code::too_large:
-    return "too large";
-  case refusal_code::malformed:
-    return "malformed";
-  case refusal_code::stopped:
-    return "stopped";
-  }
-  return "?";
-}
-
 std::string_view to_string(malformed_reason x) {
   switch (x) {
   case malformed_reason::magic:
@@ -150,22 +92,6 @@ std::string_view to_string(close_reason x) {
   case close_reason::ended:
     return "ended";
   case close_reason::stopped:
-    return "stopped";
-  }
-  return "?";
-}
-
-std::string_view to_string(end_reason x) {
-  switch (x) {
-  case end_reason::dropped:
-    return "dropped";
-  case end_reason::new_incarnation:
-    return "new incarnation";
-  case end_reason::peer_forgot:
-    return "peer forgot";
-  case end_reason::goodbye:
-    return "goodbye";
-  case end_reason::stopped:
     return "stopped";
   }
   return "?";

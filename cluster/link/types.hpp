@@ -76,8 +76,6 @@ enum class send_result : std::uint8_t {
   stopped,       // this transport is stopping
 };
 
-std::string_view to_string(send_result x);
-
 /// Where a peer listens. Incarnation none: whichever answers.
 struct peer_address {
   node_id id;
@@ -159,8 +157,6 @@ enum class refusal_code : std::uint32_t {
   stopped,           // introduce: this transport is stopping
 };
 
-std::string_view to_string(refusal_code x);
-
 /// Why something was not done, and what to do next. `owner_code` is the
 /// handler's own number when the code is `owner`.
 struct refusal {
@@ -218,8 +214,6 @@ enum class end_reason : std::uint8_t {
   goodbye,         // the peer stopped; what it took is known exactly
   stopped,         // this transport stopped
 };
-
-std::string_view to_string(end_reason x);
 
 /// A frame of the data lane that its receiver certainly did not take.
 struct untaken_frame {

@@ -93,18 +93,6 @@ std::string_view to_string(role x) {
   return "?";
 }
 
-std::string_view to_string(feed x) {
-  switch (x) {
-  case feed::probe:
-    return "probe";
-  case feed::replicate:
-    return "replicate";
-  case feed::snapshot:
-    return "snapshot";
-  }
-  return "?";
-}
-
 bool output::empty() const {
   return !persist && now.empty() && after_persist.empty() && committed.empty()
          && reads.empty() && proposals.empty() && snapshots.empty()

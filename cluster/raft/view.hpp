@@ -11,8 +11,6 @@ namespace troupe::raft {
 /// How a leader feeds one follower.
 enum class feed : std::uint8_t { probe, replicate, snapshot };
 
-std::string_view to_string(feed x);
-
 /// A leader's knowledge of one member.
 struct progress_view {
   member_id member{};
