@@ -4,7 +4,7 @@
 
 #include "cluster_simulation.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace std::chrono_literals;
 using namespace troupe::boot;
@@ -50,7 +50,8 @@ TEST_CASE("bootstrap: all of a list found one cluster whatever is lost, late, "
           "doubled or crashes [SF-12]",
           "[unit][bootstrap]") {
   totals sum;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(1500); ++seed) {
+  for (auto seed : troupe::test::seeds_of(1500)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 engine{seed};
     cluster_simulation sim{seed};
     auto n = 1 + engine() % 5;
@@ -73,7 +74,8 @@ TEST_CASE("bootstrap: more candidates than expected never make two clusters, "
           "and the rest joins",
           "[unit][bootstrap]") {
   totals sum;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(2000); ++seed) {
+  for (auto seed : troupe::test::seeds_of(2000)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 engine{seed};
     cluster_simulation sim{seed};
     auto n = 3 + engine() % 3;
@@ -100,7 +102,8 @@ TEST_CASE("bootstrap: one node founds alone, the others find it by a name, and "
           "it finds them with an empty disk",
           "[unit][bootstrap]") {
   totals sum;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(1500); ++seed) {
+  for (auto seed : troupe::test::seeds_of(1500)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 engine{seed};
     cluster_simulation sim{seed};
     auto n = 2 + engine() % 5;
@@ -116,7 +119,8 @@ TEST_CASE("bootstrap: one node founds alone, the others find it by a name, and "
 TEST_CASE("bootstrap: nodes with other lists join those who found",
           "[unit][bootstrap]") {
   totals sum;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(1000); ++seed) {
+  for (auto seed : troupe::test::seeds_of(1000)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 engine{seed};
     cluster_simulation sim{seed};
     auto n = 2 + engine() % 3;

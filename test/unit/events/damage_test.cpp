@@ -4,8 +4,8 @@
 #include <array>
 #include <random>
 
+#include <test/sim/seeds.hpp>
 #include <test/sim_fs/sim_fs.hpp>
-#include <test/tier.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/event_log.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
@@ -139,8 +139,8 @@ TEST_CASE("damage: whatever happens to its files, a log is whole again with "
           "[unit][events]") {
   std::uint64_t found = 0;
   std::size_t given = 0;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(300); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(300)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 random{seed};
     twins both{seed};
     auto write = [&](std::uint64_t most) {

@@ -7,8 +7,8 @@
 #include <map>
 #include <random>
 
+#include <test/sim/seeds.hpp>
 #include <test/sim_fs/sim_fs.hpp>
-#include <test/tier.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/event_log.hpp>
 
@@ -264,7 +264,8 @@ TEST_CASE("event_log: what goes past the page cache is read as it is",
 TEST_CASE("event_log: a full disk loses nothing, and it goes on with more room",
           "[unit][log]") {
   int refusals = 0;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(10); ++seed) {
+  for (auto seed : troupe::test::seeds_of(10)) {
+    INFO(troupe::test::replay_of(seed));
     INFO(seed);
     std::mt19937_64 random{seed};
     sim_fs fs{seed};
@@ -347,7 +348,8 @@ TEST_CASE("event_log: a power cut at any call loses nothing acknowledged",
 
 TEST_CASE("event_log: power cuts soon after each other lose nothing",
           "[unit][log]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(20); ++seed) {
+  for (auto seed : troupe::test::seeds_of(20)) {
+    INFO(troupe::test::replay_of(seed));
     INFO(seed);
     std::mt19937_64 random{seed};
     sim_fs fs{seed};

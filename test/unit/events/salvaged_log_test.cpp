@@ -4,8 +4,8 @@
 #include <array>
 #include <random>
 
+#include <test/sim/seeds.hpp>
 #include <test/sim_fs/sim_fs.hpp>
-#include <test/tier.hpp>
 #include <troupe/proto/keep.pb.h>
 #include <troupe/runtime/log/salvaged_log.hpp>
 
@@ -172,8 +172,8 @@ TEST_CASE("remains: a partition is as it once was, and lacks nothing unless "
   std::size_t sure = 0;
   std::size_t lacking = 0;
   std::size_t joined = 0;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(400); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(400)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 random{seed};
     history past;
     for (auto n = random() % 150 + 1; n > 0; --n)

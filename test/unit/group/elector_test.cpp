@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <test/catch.hpp>
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 #include <troupe/cluster/group/elector.hpp>
 #include <troupe/cluster/raft/random.hpp>
@@ -190,7 +190,8 @@ TEST_CASE("[ER-1] election: fewer than the minimum elect nobody",
 }
 
 TEST_CASE("[ER-2] election: all are told of one leader", "[unit][group]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(20); ++seed) {
+  for (auto seed : troupe::test::seeds_of(20)) {
+    INFO(troupe::test::replay_of(seed));
     electorate x{seed, 1 + seed % 6};
     x.run(120);
     REQUIRE(x.leader());
@@ -204,7 +205,8 @@ TEST_CASE("[ER-3] election: split votes end, in a higher term",
   // So few ticks that many ask at once.
   election_settings cfg;
   cfg.election = 100ms;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(30); ++seed) {
+  for (auto seed : troupe::test::seeds_of(30)) {
+    INFO(troupe::test::replay_of(seed));
     electorate x{seed, 4, cfg};
     x.run(150, 20);
     x.run(100);
@@ -327,7 +329,8 @@ TEST_CASE("[ER-5] election: losing the leader is told too", "[unit][group]") {
 TEST_CASE("election: never two leaders in a term, whoever dies when",
           "[unit][group]") {
   std::size_t led = 0;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(200); ++seed) {
+  for (auto seed : troupe::test::seeds_of(200)) {
+    INFO(troupe::test::replay_of(seed));
     electorate x{seed, 3 + seed % 3};
     x.let_die(12);
     for (int i = 0; i < 60; ++i) {
@@ -351,7 +354,8 @@ TEST_CASE("election: never two leaders in a term, whoever dies when",
 }
 
 TEST_CASE("election: a longer list elects no second leader", "[unit][group]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(40); ++seed) {
+  for (auto seed : troupe::test::seeds_of(40)) {
+    INFO(troupe::test::replay_of(seed));
     std::uint64_t before = seed % 2 == 0 ? 1 : 3;
     electorate x{seed, before};
     x.run(120);

@@ -3,7 +3,7 @@
 #include "small_settings.hpp"
 #include "store_model.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::disk;
@@ -77,8 +77,8 @@ TEST_CASE(
 TEST_CASE("raft_store: power cuts at random calls, many seeds and small writes "
           "[HR-5]",
           "[unit][log]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(150); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(150)) {
+    INFO(troupe::test::replay_of(seed));
     sim_fs fs{seed};
     std::mt19937_64 random{seed};
     store_run run{seed, some_begun(seed)};
@@ -101,8 +101,8 @@ TEST_CASE("raft_store: power cuts at random calls, many seeds and small writes "
 
 TEST_CASE("raft_store: the end of the process alone loses nothing acknowledged",
           "[unit][log]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(100); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(100)) {
+    INFO(troupe::test::replay_of(seed));
     sim_fs fs{seed};
     std::mt19937_64 random{seed};
     store_run run{seed, some_begun(seed)};
@@ -156,8 +156,8 @@ TEST_CASE("raft_store: names that a dead process left are made durable",
 }
 
 TEST_CASE("raft_store: a failed sync ends all acknowledging", "[unit][log]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(60); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(60)) {
+    INFO(troupe::test::replay_of(seed));
     sim_fs fs{seed};
     std::mt19937_64 random{seed};
     store_run run{seed, some_begun(seed)};

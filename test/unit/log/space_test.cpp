@@ -3,7 +3,7 @@
 #include "small_settings.hpp"
 #include "store_model.hpp"
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::disk;
@@ -12,8 +12,8 @@ using namespace troupe::test;
 TEST_CASE("raft_store: a full disk stops it cleanly and it returns when there "
           "is room [HR-5]",
           "[unit][log]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(100); ++seed) {
-    INFO("seed " << seed);
+  for (auto seed : troupe::test::seeds_of(100)) {
+    INFO(troupe::test::replay_of(seed));
     sim_fs fs{seed};
     std::mt19937_64 random{seed};
     store_run run{seed, small_segments()};

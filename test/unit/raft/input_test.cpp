@@ -1,7 +1,7 @@
 #include <limits>
 
 #include <test/catch.hpp>
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 #include <troupe/cluster/raft/random.hpp>
 
@@ -129,7 +129,8 @@ private:
 // An assertion of the core would end the process, and this test with it.
 TEST_CASE("raft: no message of a peer breaks a member", "[unit][raft]") {
   std::uint64_t ignored = 0;
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(300); ++seed) {
+  for (auto seed : troupe::test::seeds_of(300)) {
+    INFO(troupe::test::replay_of(seed));
     liar x{seed};
     settings cfg;
     cfg.pre_vote = x.flag();

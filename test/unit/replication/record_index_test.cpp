@@ -4,7 +4,7 @@
 
 #include <troupe/cluster/replication/record_index.hpp>
 
-#include <test/tier.hpp>
+#include <test/sim/seeds.hpp>
 
 using namespace troupe;
 using namespace troupe::replication;
@@ -214,7 +214,8 @@ TEST_CASE("keep: half a state of a lost owner is of no use once another writes",
 
 TEST_CASE("keep: the same is read again, whichever files of no use are gone",
           "[unit][keep]") {
-  for (std::uint64_t seed = 1; seed <= troupe::test::scaled(3000); ++seed) {
+  for (auto seed : troupe::test::seeds_of(3000)) {
+    INFO(troupe::test::replay_of(seed));
     std::mt19937_64 random{seed};
     auto between = [&](std::uint64_t a, std::uint64_t b) {
       return a + random() % (b - a + 1);
