@@ -105,7 +105,7 @@ public:
 
   bool is_paused(const outgoing& entry) {
     std::lock_guard guard{mutex_};
-    return pauses_.holds(queue_kind::external, entry.sender,
+    return pauses_.stops(queue_kind::external, entry.sender,
                          entry.to.shown_type(entry.type));
   }
 

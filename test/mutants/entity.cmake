@@ -44,7 +44,7 @@ mutant(entity_lost_batch_counts_as_not_run sim_entity cluster/entity/caller/chan
 mutant(entity_procedure_has_no_keys actor_entity cluster/entity/caller/procedure.cpp
   "!request_.idempotency_key.empty() && !is_ask" "calls_ == 0 && !is_ask" "*repeats no call*")
 # INV-ENTITY-11
-mutant(entity_job_gets_a_new_id actor_entity actors/entity/effect_runner.cpp
+mutant(entity_effect_gets_a_new_id actor_entity actors/entity/effect_runner.cpp
   "stream, origin.number.epoch," "stream, plane_.cfg().wall_ms(),"
   "*durable partition actors*")
 
@@ -101,8 +101,8 @@ mutant(watcher_takes_an_earlier_answer unit_entity cluster/entity/caller/watch_h
 mutant(entity_timers_are_not_rewound sim_entity cluster/entity/store/timer_table.cpp
   "at = std::min(at, now + period);" "(void)now;" "*at most one period*")
 # INV-ENTITY-13
-mutant(entity_job_starts_regardless actor_entity actors/entity/effect_runner.cpp
-  "!may_start(*next.source, *entry)" "false" "jobs:*")
+mutant(entity_effect_starts_regardless actor_entity actors/entity/effect_runner.cpp
+  "!may_start(*next.source, *entry)" "false" "outbox:*")
 # INV-TIME-1
 mutant(time_follows_one_clock actor_entity cluster/node/cluster_clock.cpp
   "clocks[majority - 1]" "clocks[clocks.size() - majority]" "*one wrong clock*")
@@ -111,7 +111,7 @@ mutant(entity_past_timer_goes_first sim_entity cluster/entity/work/change_set.cp
   "std::max(change->due, earliest_firing)" "change->due" "isolation:*")
 mutant(entity_calls_do_not_take_turns sim_entity cluster/entity/caller/channel.cpp
   "is_busy ? &key : nullptr" "is_busy && false ? &key : nullptr" "isolation:*")
-mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/host/scheduler.cpp
+mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/duties/scheduler.cpp
   "void scheduler::run() {" "void scheduler::run() { party_ = woken_queues;" "isolation:*")
 mutant(entity_key_takes_all_threads sim_entity cluster/entity/effects/effect_turns.hpp
   "free_[i] > 0" "free_[0] > 0" test/sim/entity/world.cpp "isolation:*")

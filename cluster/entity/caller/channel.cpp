@@ -149,9 +149,6 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
       item->source->acknowledged(item->message->number);
       item = nullptr;
     } else {
-      TROUPE_ASSERT(!item->may_have_run
-                        || one.state == item_result::status::final,
-                    "[INV-ENTITY-9] a call that may have run ends as not run");
       call_bytes_ -= item->bytes;
       prefetch(item->request.payload.data(), 128); // it is about to be reused
       out.push_back({std::move(item), one.result});

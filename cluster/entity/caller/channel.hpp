@@ -25,7 +25,7 @@ using finished_calls = std::vector<finished_call>;
 /// flight at a time, and always starts at the oldest unacknowledged item, so
 /// batches grow with the load and nothing overtakes a lost item.
 ///
-/// Invariants: [INV-ENTITY-4], [INV-ENTITY-9] in README.md.
+/// Invariants: [INV-ENTITY-4], [INV-ENTITY-9] in ../README.md.
 /// Threads:    none of its own.
 class channel {
 public:

@@ -21,7 +21,7 @@ namespace troupe::entities {
 ///
 /// In:         watchers, answers to polls, ticks.
 /// Out:        polls to send, and states to deliver.
-/// Invariants: [INV-WATCH-2..3] in README.md.
+/// Invariants: [INV-WATCH-2..3] in ../README.md.
 /// Threads:    none of its own.
 class watch_hub {
 public:

@@ -72,7 +72,7 @@ public:
     return effect_backoff(++lanes_.at(lane).front().failures);
   }
 
-  /// The destinations with a item that has been unfinished since `before`.
+  /// The destinations with an item that has been unfinished since `before`.
   std::set<destination> stalled_since(time before) const {
     std::set<destination> out;
     for (auto& [lane, items] : lanes_) {

@@ -45,7 +45,7 @@ inline constexpr std::chrono::seconds watch_poll_time{5};
 
 inline constexpr std::size_t transaction_entities_max = 16;
 /// All output of one entity in a transaction. A hold is a single record.
-inline constexpr std::size_t step_output_bytes_max = 4u << 20;
+inline constexpr std::size_t hold_output_bytes_max = 4u << 20;
 /// Calls do not wait behind a hold that is older.
 inline constexpr std::chrono::seconds hold_patience{5};
 /// Of the result of a deferred call without an idempotency key.
@@ -80,7 +80,7 @@ struct size_limits {
   /// All holds, with their output and their messages to the next entity.
   std::size_t hold_bytes = 16u << 20;
   /// A transaction does not wait behind more calls at one entity.
-  std::size_t waiting_steps = 256;
+  std::size_t waiting_transactions = 256;
 };
 
 inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <troupe/cluster/map/types.hpp>
+#include <algorithm>
+#include <cstdint>
 
 namespace troupe::entities {
 
@@ -8,16 +9,20 @@ namespace troupe::entities {
 /// all nodes understand it. A partition takes a newer format when the cluster's
 /// level allows it, and never goes back. Code asks for a capability, so that
 /// each difference between the formats has a name.
-enum class partition_format : std::uint8_t { level_14 = 14, level_15 };
+enum class partition_format : std::uint8_t {
+  level_14 = 14,
+  level_15,
+  newest = level_15,
+};
 
 constexpr partition_format newest_format_at(std::uint32_t map_level) {
-  return map_level < map_level_queues ? partition_format::level_14
-                                      : partition_format::level_15;
+  constexpr auto newest = static_cast<std::uint32_t>(partition_format::newest);
+  return static_cast<partition_format>(std::clamp(map_level, 14u, newest));
 }
 
 /// Each value is the first format that has the capability.
 namespace capability {
-using enum partition_format;
+inline constexpr auto level_15 = partition_format::level_15;
 
 /// All pending work waits in paged queues. Otherwise the only queues are the
 /// `resident_inboxes`, and the outbox window has no limit.

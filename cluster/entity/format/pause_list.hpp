@@ -37,7 +37,7 @@ struct pause_list {
 
   bool empty() const { return stored.filters().empty(); }
 
-  bool holds(queue_kind kind, std::string_view key,
+  bool stops(queue_kind kind, std::string_view key,
              std::string_view type) const {
     return !empty() && std::ranges::any_of(stored.filters(), [&](auto& one) {
       return selects(one, kind, key, type);

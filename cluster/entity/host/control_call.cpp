@@ -5,7 +5,7 @@
 namespace troupe::entities {
 
 // Each row ends with the name of a function in control/.
-std::vector<control_call> list_control_calls() {
+static std::vector<control_call> list_control_calls() {
   std::vector<control_call> all;
 #define CALL(type, access, name)                                               \
   control_reply name(host_parts&, const batch_item&);                          \

@@ -92,7 +92,7 @@ void host::begin_step(moment now) {
   writability_ = context_.environment.writability();
   if (auto newest = context_.environment.newest_format();
       !data_.has(newest) && !parts_.splits.is_switching() && is_writable()) {
-    data_.set_format(newest);
+    data_.upgrade_to(newest);
     parts_.splits.restart_copy(); // it lacks the tables of this format
   }
   if (parts_.splits.is_settled())

@@ -19,7 +19,7 @@ class client_session;
 /// Out:        replies, and `data().take_writes()`. The owner logs the writes
 ///             as one entry, and holds every reply until all entries so far
 ///             are committed.
-/// Invariants: [INV-ENTITY-1..8] in README.md.
+/// Invariants: [INV-ENTITY-1..8] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class host {
 public:

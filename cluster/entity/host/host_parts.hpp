@@ -1,11 +1,12 @@
 #pragma once
 
-#include <troupe/cluster/entity/host/scheduler.hpp>
 #include <troupe/cluster/entity/host/survey.hpp>
 #include <troupe/cluster/entity/splits/split_pacer.hpp>
 #include <troupe/cluster/entity/splits/splitter.hpp>
+#include <troupe/cluster/entity/transactions/entity_gate.hpp>
 #include <troupe/cluster/entity/views/mirror_sender.hpp>
 #include <troupe/cluster/entity/views/view_builder.hpp>
+#include <troupe/cluster/entity/work/timer_runner.hpp>
 
 namespace troupe::entities {
 
@@ -36,7 +37,6 @@ struct host_parts {
   call_results results{context};
   transaction_runner transactions{context, handlers, sender, results};
   entity_gate gate;
-  scheduler turns{context, inboxes, timers, sender, limiter, gate};
   view_builder views{context, handlers};
   mirror_sender mirrors{context, sender};
   survey findings{context};

@@ -50,7 +50,7 @@ void survey::add_resident() {
       break;
     if (x->is_unqueued_external())
       add(queue_for(x->sender, *x), 1, x->bytes(), x->since,
-          data_.pauses().holds(queue_kind::external, x->sender,
+          data_.pauses().stops(queue_kind::external, x->sender,
                                x->to.shown_type(x->type)));
   }
   for (auto& [key, one] : data_.holds().keys())

@@ -12,7 +12,7 @@ namespace troupe::entities {
 namespace {
 
 // The types of transfers, which are stored.
-constexpr std::string_view begin_transfer = "begin";     // "1" from level 15 on
+constexpr std::string_view begin_transfer = "begin";     // a `format_text`
 constexpr std::string_view records_transfer = "records"; // a list of writes
 constexpr std::string_view window_transfer =
     "effect";                                      // any entry of the window
@@ -20,6 +20,12 @@ constexpr std::string_view seal_transfer = "seal"; // the child's modulus
 
 bool is_finished(const table_cursor& at) {
   return at.table == split_state::finished;
+}
+
+// The formats since level 14, as a digit. Level 14 itself has none.
+std::string format_text(partition_format format) {
+  auto count = static_cast<int>(format) - 14;
+  return count > 0 ? std::string{static_cast<char>('0' + count)} : "";
 }
 
 struct page_budget {
@@ -163,7 +169,7 @@ void splitter::begin_copy() {
   state_.attempt = growth_.attempt;
   state_.copy = {};
   sealed_ = {};
-  send(begin_transfer, data_.has(partition_format::level_15) ? "1" : "");
+  send(begin_transfer, format_text(data_.format()));
   watch_changes();
 }
 
@@ -346,7 +352,7 @@ bool splitter::receive(const batch_item& transfer) {
     data_.writes().touch();
     state_.child = 0;
     if (!payload.empty())
-      data_.set_format(partition_format::level_15);
+      data_.upgrade_to(newest_format_at(14 + (payload[0] - '0')));
     bool has_cursors =
         data_.has(capability::copied_cursors) && !data_.clients().empty();
     // An earlier copy may have records that the parent has erased since.

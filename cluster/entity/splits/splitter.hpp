@@ -18,7 +18,7 @@ namespace troupe::entities {
 /// parent gives up the keys and sends its window and cursors, page by page. The
 /// child serves once it has that last transfer.
 ///
-/// Invariants: [INV-SPLIT-1..9] in README.md.
+/// Invariants: [INV-SPLIT-1..9] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class splitter {
 public:

@@ -8,7 +8,7 @@ namespace troupe::entities {
 
 /// The cursors of the clients that have called one partition.
 ///
-/// Invariants: [INV-ENTITY-6..7] in README.md.
+/// Invariants: [INV-ENTITY-6..7] in ../README.md.
 class client_table {
 public:
   explicit client_table(table_set& tables) : cursors(tables[table::clients]) {}

@@ -9,7 +9,7 @@ namespace troupe::entities {
 /// The outbox entries that have a number and are on their way. They are in
 /// memory, so destinations and senders get shares of a bounded space.
 ///
-/// Invariants: [INV-ENTITY-15] in README.md.
+/// Invariants: [INV-ENTITY-15] in ../README.md.
 class outbox_window {
 public:
   outbox_window(write_list& log, const size_limits& limits)

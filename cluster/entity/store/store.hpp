@@ -60,7 +60,9 @@ public:
   partition_format format() const { return tables_.format; }
   /// Takes a `capability`.
   bool has(partition_format first) const { return format() >= first; }
-  void set_format(partition_format next) { tables_.format = next; }
+  void upgrade_to(partition_format next) {
+    tables_.format = std::max(format(), next);
+  }
 
   // -- the cache --------------------------------------------------------------
 

@@ -88,6 +88,8 @@ std::string store::meta() const {
                split.last_shared.epoch, split.last_shared.counter,
                census().count, !census().uncounted_from,
                census().uncounted_from.value_or(""));
+  if (format() > partition_format::level_15)
+    put_fields(bytes, format());
   return bytes;
 }
 
@@ -205,8 +207,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
                 split.mark.counter, split.copy.table, split.copy.key,
                 split.purge.table, split.purge.key);
     read_added_fields(value, running, timers_.latest_time);
-    set_format(value.empty() ? partition_format::level_14
-                             : partition_format::level_15);
+    tables_.format =
+        value.empty() ? partition_format::level_14 : partition_format::level_15;
     std::string_view totals;
     read_added_fields(value, retry_lead, totals, split.last_shared.epoch,
                       split.last_shared.counter);
@@ -216,6 +218,10 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
     read_added_fields(value, tables_.census.count, is_counted, from);
     if (is_counted)
       tables_.census.uncounted_from.reset();
+    if (!value.empty())
+      read_fields(value, tables_.format);
+    if (format() > partition_format::newest)
+      throw malformed_data{"the entity data was written by a newer release"};
   } else if (in == table::places) {
     feed_positions_.emplace_back(value);
   } else if (in == table::base && tables_.source) {

@@ -41,7 +41,7 @@ struct view {
 /// The views of one partition, with their entries and marks. Definitions and
 /// counts are records of `table::meta`. Without views, nothing is stored.
 ///
-/// Invariants: [INV-VIEW-1..2] in README.md.
+/// Invariants: [INV-VIEW-1..2] in ../README.md.
 class view_table {
 public:
   explicit view_table(table_set& tables);

@@ -19,7 +19,7 @@ namespace troupe::entities {
 ///
 /// Nothing here is stored. A node whose poll fails begins a new session.
 ///
-/// Invariants: [INV-WATCH-1..2] in README.md.
+/// Invariants: [INV-WATCH-1..2] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class watch_table {
 public:

@@ -14,7 +14,7 @@ namespace troupe::entities {
 /// Records the results of calls that have an idempotency key or were deferred,
 /// and answers the polls for the latter.
 ///
-/// Invariants: [INV-TX-6] in README.md.
+/// Invariants: [INV-TX-6] in ../README.md.
 class call_results {
 public:
   using time = std::chrono::nanoseconds;

@@ -50,7 +50,8 @@ std::optional<outcome> entity_gate::enter(const batch_item& item) {
   auto waiting = queues.get({std::string{item.key}, queue_kind::calls});
   if (waiting.bytes >= data_.limits.backlog_bytes
       || queues.total_like(waiting.id).bytes >= data_.limits.pending_bytes
-      || (is_step(item) && waiting.count >= data_.limits.waiting_steps)) {
+      || (is_step(item)
+          && waiting.count >= data_.limits.waiting_transactions)) {
     refusal_ = "too many calls and transactions are waiting for an entity in "
                "partition "
                + context_.source;

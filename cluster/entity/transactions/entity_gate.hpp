@@ -11,7 +11,7 @@ namespace troupe::entities {
 /// entity is held they wait in a queue of its own, in order, and delay no other
 /// key.
 ///
-/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7..8] in README.md.
+/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7..8] in ../README.md.
 class entity_gate {
 public:
   using time = std::chrono::nanoseconds;

@@ -110,7 +110,7 @@ std::optional<outcome> transaction_runner::run(const batch_item& step) {
   if (result.code != errc::none)
     return result;
   auto output = executor_.save_output();
-  if (output.size() > step_output_bytes_max)
+  if (output.size() > hold_output_bytes_max)
     return outcome{
         errc::message_too_large,
         {},

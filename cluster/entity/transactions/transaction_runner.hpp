@@ -15,7 +15,7 @@ namespace troupe::entities {
 /// Its messages enter the outbox window directly, so no backlog or pause delays
 /// them. The limit for holds bounds them, in each direction.
 ///
-/// Invariants: [INV-TX-2], [INV-TX-4..5], [INV-TX-7..8] in README.md.
+/// Invariants: [INV-TX-2], [INV-TX-4..5], [INV-TX-7..8] in ../README.md.
 class transaction_runner {
 public:
   transaction_runner(host_context& context, executor& runner, outbox& sender,

@@ -14,7 +14,7 @@ namespace troupe::entities {
 /// A batch that fails is halved, until one key fails alone. That key moves to a
 /// lane of its own, so a row that the destination refuses holds up no other.
 ///
-/// Invariants: [INV-VIEW-4..6] in README.md.
+/// Invariants: [INV-VIEW-4..6] in ../README.md.
 class mirror_sender {
 public:
   using time = std::chrono::nanoseconds;

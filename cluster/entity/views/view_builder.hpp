@@ -14,7 +14,7 @@ namespace troupe::entities {
 /// A pass rests after each page, so that all partitions of a region together
 /// use about one core for it.
 ///
-/// Invariants: [INV-VIEW-1..2], [INV-VIEW-7] in README.md.
+/// Invariants: [INV-VIEW-1..2], [INV-VIEW-7] in ../README.md.
 class view_builder {
 public:
   using time = std::chrono::nanoseconds;

@@ -8,10 +8,10 @@ bool is_paused(const store& data, const view& one) {
   if (one.is_migration())
     return one.is_building()
            && (one.stored.rate() == 0
-               || data.pauses().holds(queue_kind::timers, {},
+               || data.pauses().stops(queue_kind::timers, {},
                                       one.stored.definition().type()));
   return one.is_mirror() && !data.pauses().empty()
-         && data.pauses().holds(queue_kind::external, {},
+         && data.pauses().stops(queue_kind::external, {},
                                 mirror_type(one.name()));
 }
 

@@ -18,7 +18,7 @@ namespace troupe::entities {
 ///
 /// Backlogs are named by texts, which are stored in the names of lines.
 ///
-/// Invariants: [INV-ENTITY-8], [INV-ENTITY-16] in README.md.
+/// Invariants: [INV-ENTITY-8], [INV-ENTITY-16] in ../README.md.
 class backpressure {
 public:
   using time = std::chrono::nanoseconds;

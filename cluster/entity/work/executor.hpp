@@ -9,7 +9,7 @@ namespace troupe::entities {
 /// Runs handlers on the entities of one partition, and decides whether each is
 /// committed. The `host` has removed duplicates before.
 ///
-/// Invariants: [INV-ENTITY-1], [INV-ENTITY-16] in README.md.
+/// Invariants: [INV-ENTITY-1], [INV-ENTITY-16] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class executor {
 public:

@@ -17,7 +17,7 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait) {
   executor::verdict result;
   if (!inbox && !is_bulk && !data_.holds().has(message.key)
       && !(others_wait && budget.has_used_share(message.key))
-      && !data_.pauses().holds(queue_kind::inbox, message.key, message.type)) {
+      && !data_.pauses().stops(queue_kind::inbox, message.key, message.type)) {
     executor_.begin(message.key);
     result = executor_.run_message(message, 0);
     if (result.is == result.may_commit)
@@ -40,7 +40,7 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait) {
 void inbox_runner::add(queue inbox, queue_item item,
                        const executor::verdict& result) {
   if (inbox.count == 0)
-    hold(inbox, result);
+    set_aside(inbox, result);
   item.since = context_.now.wall;
   item.position.number = data_.next_item_number();
   limiter_.queued(item.type);
@@ -52,7 +52,8 @@ void inbox_runner::add(queue inbox, queue_item item,
   data_.queues().save(inbox);
 }
 
-void inbox_runner::hold(queue& inbox, const executor::verdict& result) const {
+void inbox_runner::set_aside(queue& inbox,
+                             const executor::verdict& result) const {
   if (result.is == result.failed) {
     inbox.is_parked = true;
     inbox.error = result.detail;
@@ -74,9 +75,9 @@ bool inbox_runner::run_first(queue& inbox, queue_item& item) {
     inbox.wait_in(line_name(line_kind::held), {});
     return false;
   }
-  if (pauses.holds(queue_kind::inbox, key, item.type)
+  if (pauses.stops(queue_kind::inbox, key, item.type)
       || (!item.name.empty()
-          && pauses.holds(queue_kind::timers, key, item.type))) {
+          && pauses.stops(queue_kind::timers, key, item.type))) {
     inbox.wait_in(pauses.line(), {});
     return false;
   }
@@ -92,7 +93,7 @@ bool inbox_runner::run_first(queue& inbox, queue_item& item) {
     discard(inbox, item);
     return false;
   }
-  hold(inbox, result);
+  set_aside(inbox, result);
   return result.is == result.may_commit;
 }
 

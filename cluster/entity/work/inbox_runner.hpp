@@ -7,7 +7,7 @@ namespace troupe::entities {
 /// Runs the messages of a partition's entities. One that cannot run at once
 /// waits in the inbox of its entity, and so holds up no other key.
 ///
-/// Invariants: [INV-ENTITY-8], [INV-ENTITY-14] in README.md.
+/// Invariants: [INV-ENTITY-8], [INV-ENTITY-14] in ../README.md.
 class inbox_runner {
 public:
   inbox_runner(host_context& context, executor& runner, backpressure& limiter)
@@ -28,7 +28,7 @@ public:
   void discard(queue& inbox, const queue_item& item);
 
 private:
-  void hold(queue& inbox, const executor::verdict& result) const;
+  void set_aside(queue& inbox, const executor::verdict& result) const;
   bool run_first(queue& inbox, queue_item& item);
 
   host_context& context_;

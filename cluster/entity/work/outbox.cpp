@@ -32,7 +32,7 @@ sequence outbox::enqueue(outgoing entry) {
 bool outbox::may_enter(std::string_view sender, const outgoing& entry) {
   auto& queues = data_.queues();
   return window_.has_room(entry.to, entry.flow)
-         && !data_.pauses().holds(kind_of(entry.to), sender,
+         && !data_.pauses().stops(kind_of(entry.to), sender,
                                   entry.to.shown_type(entry.type))
          && (queues.empty() || !queues.lines().contains(line_for(entry.to)));
 }
@@ -114,7 +114,7 @@ bool outbox::admit_item(queue& from, queue_item& item,
   to.partition = is_retry ? destination::retry_partition : item.partition;
   auto flow = flow_of(sender);
   auto line = line_for(to);
-  if (data_.pauses().holds(from.id.kind, sender, to.shown_type(item.type))) {
+  if (data_.pauses().stops(from.id.kind, sender, to.shown_type(item.type))) {
     from.wait_in(data_.pauses().line(), {});
     return false;
   }

@@ -16,7 +16,7 @@ namespace troupe::entities {
 /// succeeded.
 ///
 /// Invariants: [INV-ENTITY-2], [INV-ENTITY-5], [INV-ENTITY-14..15] in
-/// README.md.
+/// ../README.md.
 class outbox {
 public:
   explicit outbox(host_context& context)

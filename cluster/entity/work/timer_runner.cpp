@@ -24,8 +24,8 @@ bool timer_runner::fire_next() {
     data_.timers().schedule.erase(fires_at, joined_fields(key, name));
   } else if (was_rewound_in_vain(*next, now)) {
     data_.timers().put(key, name, stored, stored.due);
-  } else if (data_.pauses().holds(queue_kind::timers, key, stored.type)) {
-    hold(*next, data_.pauses().line());
+  } else if (data_.pauses().stops(queue_kind::timers, key, stored.type)) {
+    set_aside(*next, data_.pauses().line());
   } else {
     stored.due = stored.due > now ? fires_at : stored.due;
     fire(*next);
@@ -60,7 +60,7 @@ void timer_runner::fire(const named_timer& due) {
     result = executor_.run_timer(stored);
   }
   if (result.is == result.must_wait)
-    return hold(due, line_name(line_kind::blocked, result.detail));
+    return set_aside(due, line_name(line_kind::blocked, result.detail));
   ++data_.counts().timers;
   data_.counts().late_timers += stored.due < now - timer_late_after;
   if (runs && result.is == result.may_commit)
@@ -80,7 +80,7 @@ void timer_runner::fire(const named_timer& due) {
     data_.timers().erase(key, name);
 }
 
-void timer_runner::hold(const named_timer& due, const std::string& line) {
+void timer_runner::set_aside(const named_timer& due, const std::string& line) {
   if (!data_.has(capability::paged_queues))
     return data_.timers().put(due.key, due.name, due.value,
                               context_.now.wall + std::chrono::seconds{1});

@@ -7,7 +7,7 @@ namespace troupe::entities {
 /// Fires the timers of a partition's entities. One that is paused or under
 /// backpressure moves to the end of time, and its entity waits in a line.
 ///
-/// Invariants: [INV-ENTITY-1], [INV-ENTITY-14] in README.md.
+/// Invariants: [INV-ENTITY-1], [INV-ENTITY-14] in ../README.md.
 class timer_runner {
 public:
   timer_runner(host_context& context, executor& runner, inbox_runner& inboxes)
@@ -23,7 +23,7 @@ public:
 
 private:
   void fire(const named_timer& due);
-  void hold(const named_timer& due, const std::string& line);
+  void set_aside(const named_timer& due, const std::string& line);
   void reschedule(const std::string& key, wall_time from, wall_time until);
 
   host_context& context_;

@@ -55,7 +55,8 @@ public:
           op.reads.emplace_back(ledger::key_of(w.random.below(ledger::keys)), 0)
               .first,
           Read{}));
-    auto request = parts.size() == 1 ? parts[0] : atomic_call(parts);
+    auto request =
+        parts.size() == 1 ? parts[0] : troupe::entities::atomic_call(parts);
     request.done =
         std::bind_front(&transaction_history::ended, this, std::ref(op));
     if (w.random.below(4) == 0) {
@@ -198,7 +199,7 @@ struct three_parties {
     std::vector<raw_call> parts(parties.size());
     std::ranges::transform(parties, parts.begin(),
                            [](auto& key) { return call_to(key, step(1)); });
-    return {caller, atomic_call(parts)};
+    return {caller, troupe::entities::atomic_call(parts)};
   }
   void run_for(int seconds) {
     for (int i = 0; i < 10 * seconds; ++i, caller.run())
@@ -291,7 +292,9 @@ TEST_CASE_METHOD(three_parties, "transactions: a hold has a bounded size",
   large.set_note_bytes(1'000'000);
   std::vector parts(5, call_to(keys[0], large));
   parts.push_back(call_to(keys[1], step(2)));
-  CHECK(troupe::pending_call<void>{caller, atomic_call(parts)}.get().code()
+  CHECK(troupe::pending_call<void>{caller, troupe::entities::atomic_call(parts)}
+            .get()
+            .code()
         == troupe::errc::message_too_large);
 }
 

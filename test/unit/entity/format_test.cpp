@@ -99,7 +99,7 @@ TEST_CASE("entity format: parked messages move to fixed paged records",
           "[unit][entity]") {
   store data{nullptr};
   data.apply("TE\1Q\3\1k\1\6\1N\1p\1t");
-  data.set_format(partition_format::level_15);
+  data.upgrade_to(partition_format::level_15);
   data.resident().move_page(data.queues(), 64, troupe::wall_time{5ms});
   CHECK_FALSE(data.is_upgrading());
   auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
@@ -109,6 +109,14 @@ TEST_CASE("entity format: parked messages move to fixed paged records",
       + "H\6" + id + "\16\1\1\243\1\0\1\1r\0\1\0\0\0\0"s + "U\27" + id + 'i'
       + zero + "\0\0\0\0\0\0\0\1\15\1N\0\1t\5\0\0\0\243\1\0\0"s + "U\10" + id
       + "nt\3\1\1p" + "W\20\1r" + zero + id + '\0'));
+}
+
+TEST_CASE("entity format: a newer format is refused", "[unit][entity]") {
+  store data{nullptr}, copy{nullptr};
+  data.upgrade_to(
+      partition_format{static_cast<int>(partition_format::newest) + 1});
+  CHECK_THROWS_WITH(copy.apply(data.snapshot()),
+                    troupe::test::has_text("newer release"));
 }
 
 TEST_CASE("entity format: records without uptimes are read", "[unit][entity]") {

@@ -1,12 +1,43 @@
-#include <troupe/cluster/entity/host/scheduler.hpp>
-
-#include <algorithm>
+#include <troupe/cluster/entity/host/duty.hpp>
 
 namespace troupe::entities {
 
+namespace {
+
 // These two parties sort before the names of all lines.
-static constexpr auto due_timers = "";
-static constexpr auto woken_queues = "!";
+constexpr auto due_timers = "";
+constexpr auto woken_queues = "!";
+
+/// Shares a partition's background steps among its due timers and the lines of
+/// its queues. Each in turn has the rest of a step. Within a line, the queues
+/// take turns. A closed line is not read, however long it is.
+///
+/// Invariants: [INV-ENTITY-14] in ../README.md.
+class scheduler {
+public:
+  using time = duty::time;
+
+  explicit scheduler(host_parts& host) : host_(host) {}
+
+  /// Works until the step's budget is spent, or nothing is due.
+  void run();
+  /// Until a queue has its turn. Never, if only an event can give it one.
+  time time_to_turn();
+  time time_to_timer() const {
+    return time_until(data_.timers().schedule.earliest(), context_.now.wall,
+                      std::chrono::seconds{1});
+  }
+
+private:
+  time time_to_open(const std::string& line);
+  bool take_turn(const std::string& party);
+  std::string next_party() const;
+
+  host_parts& host_;
+  host_context& context_ = host_.context;
+  store& data_ = host_.data;
+  std::string party_; // that had the last turn
+};
 
 auto scheduler::time_to_open(const std::string& line) -> time {
   auto& lines = data_.queues().lines();
@@ -25,9 +56,9 @@ auto scheduler::time_to_open(const std::string& line) -> time {
     return data_.window().has_room(destination::from(detail)) ? until_first
                                                               : time::max();
   case line_kind::slowed:
-    return limiter_.time_to_pass(detail);
+    return host_.limiter.time_to_pass(detail);
   case line_kind::blocked:
-    return open_if(limiter_.of_backlog(detail).level == 0);
+    return open_if(host_.limiter.of_backlog(detail).level == 0);
   case line_kind::paused:
     return open_if(line != data_.pauses().line());
   case line_kind::held:
@@ -38,7 +69,7 @@ auto scheduler::time_to_open(const std::string& line) -> time {
 }
 
 auto scheduler::time_to_turn() -> time {
-  auto wait = outbox_.has_woken() ? time{} : time::max();
+  auto wait = host_.sender.has_woken() ? time{} : time::max();
   for (auto& [line, floor] : data_.queues().lines())
     wait = std::min(wait, time_to_open(line));
   return wait;
@@ -46,9 +77,9 @@ auto scheduler::time_to_turn() -> time {
 
 bool scheduler::take_turn(const std::string& party) {
   if (party == due_timers)
-    return timers_.fire_next();
+    return host_.timers.fire_next();
   if (party == woken_queues)
-    return outbox_.admit_woken();
+    return host_.sender.admit_woken();
   if (time_to_open(party) > time{})
     return false;
   auto first = data_.queues().first_in(party, context_.own());
@@ -57,13 +88,13 @@ bool scheduler::take_turn(const std::string& party) {
   if (!first)
     return true;
   if (first->id.kind == queue_kind::inbox)
-    inboxes_.take_turn(std::move(*first));
+    host_.inboxes.take_turn(std::move(*first));
   else if (first->id.kind == queue_kind::timers)
-    timers_.release(first->id.key);
+    host_.timers.release(first->id.key);
   else if (first->id.kind == queue_kind::calls)
-    gate_.take_turn(std::move(*first));
+    host_.gate.take_turn(std::move(*first));
   else
-    outbox_.admit(std::move(*first), true);
+    host_.sender.admit(std::move(*first), true);
   return true;
 }
 
@@ -85,6 +116,23 @@ void scheduler::run() {
       left = data_.queues().lines().size() + 2;
     }
   }
+}
+
+} // namespace
+
+duty run_queues_and_timers(host_parts& host) {
+  auto turns = std::make_shared<scheduler>(host);
+  return {
+      [=] { return std::min(turns->time_to_timer(), turns->time_to_turn()); },
+      [=] {
+        turns->run();
+        return false;
+      },
+      [&host, turns] {
+        auto queued = host.data.queues().total_of();
+        return queued.items == queued.parked_items
+               && turns->time_to_timer() > duty::time{};
+      }};
 }
 
 } // namespace troupe::entities

@@ -5,7 +5,7 @@
 
 namespace probe {
 
-TEST_CASE("jobs: a skipped message does not reach a receiver that returns",
+TEST_CASE("outbox: a skipped message does not reach a receiver that returns",
           "[actor][entity]") {
   ids received;
   probed_cluster c{{1}};
@@ -37,7 +37,7 @@ TEST_CASE("jobs: a skipped message does not reach a receiver that returns",
   CHECK(received == ids{2});
 }
 
-TEST_CASE("jobs: an owner without a lease starts no effect",
+TEST_CASE("outbox: an owner without a lease starts no effect",
           "[actor][entity]") {
   int attempts = 0;
   probed_cluster c{{1}};
