@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <numeric>
 #include <string>
 #include <vector>
@@ -15,7 +16,9 @@ namespace troupe::test {
 inline std::uint64_t number_from(const std::string& name,
                                  std::uint64_t otherwise) {
   auto* text = std::getenv(name.c_str());
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
+  if (text && (!*text || text[std::strspn(text, "0123456789")] != 0))
+    FAIL(name << " must be a number");
+  return text ? std::stoull(text) : otherwise;
 }
 
 /// The seeds of a test: `TROUPE_SIM_SEED` alone, or `TROUPE_SIM_SEEDS` seeds
@@ -32,30 +35,38 @@ inline std::vector<std::uint64_t> seeds_of(std::uint64_t fixed,
   };
   auto count = number_from("TROUPE_SIM_SEEDS", 0);
   auto part = number_from("TROUPE_FRESH_SEEDS", 0);
-  if (auto one = number_from("TROUPE_SIM_SEED", 0); one != 0) {
-    add(one, 1);
+  auto first = number_from("TROUPE_SIM_FIRST", 1);
+  if (std::getenv("TROUPE_SIM_SEED")) {
+    add(number_from("TROUPE_SIM_SEED", 0), 1);
   } else if (count != 0) {
-    add(number_from("TROUPE_SIM_FIRST", 1), count);
+    add(first, count);
   } else {
-    add(1, scaled(fixed));
+    add(first, scaled(fixed));
     if (part != 0)
       add(part * 10000, scaled(fresh));
   }
   return out;
 }
 
-/// The shell command that repeats the running test with this seed alone.
+/// The shell command that repeats the running test with this seed alone. Its
+/// lines are short, because Catch2 would break them inside the test's name.
 inline std::string replay_of(std::uint64_t seed) {
   constexpr std::string_view operators = R"(,[\")"; // of Catch2's filters
+  constexpr std::size_t name_max = 66;
   std::string name;
-  for (char c : Catch::getResultCapture().getCurrentTestName())
-    if (c == '\'')
-      name += R"('\'')";
-    else
-      name.append(operators.find(c) != operators.npos, '\\') += c;
-  return std::string{"replay: "} + (is_long_tier() ? "TROUPE_TEST_LONG=1 " : "")
-         + "TROUPE_SIM_SEED=" + std::to_string(seed) + ' '
-         + program_invocation_name + " '" + name + '\'';
+  for (char c : Catch::getResultCapture().getCurrentTestName()) {
+    if (name.size() >= name_max) {
+      name += '*';
+      break;
+    }
+    if (operators.find(c) != operators.npos)
+      name += '\\';
+    name += c == '\'' ? R"('\'')" : std::string{c};
+  }
+  return std::string{"replay with:\n"}
+         + (is_long_tier() ? "TROUPE_TEST_LONG=1 " : "")
+         + "TROUPE_SIM_SEED=" + std::to_string(seed) + " \\\n"
+         + program_invocation_name + " \\\n'" + name + '\'';
 }
 
 } // namespace troupe::test

@@ -11,7 +11,7 @@ namespace troupe::entities {
 /// each difference between the formats has a name.
 enum class partition_format : std::uint8_t {
   level_14 = 14,
-  level_15,
+  level_15, // released with version 0.2
   newest = level_15,
 };
 

@@ -8,6 +8,10 @@ namespace troupe::entities {
 
 /// One kind of background work. Each owner makes its own, and the functions may
 /// keep state. What the next owner needs to continue belongs in the store.
+///
+/// The clocks are valid only while these functions run: `context.now.steady`
+/// for pacing, `context.now.wall` for users' times, and `data.running` for
+/// stored deadlines that no jump of the time may affect.
 struct duty {
   using time = std::chrono::nanoseconds;
   static constexpr time never = time::max();
