@@ -25,9 +25,9 @@ inline bool is_temporary_key(std::string_view key) {
   return key.starts_with('t');
 }
 
-/// A client repeats a procedure by itself, and relies on these keys.
+/// troupe itself repeats a procedure or a job, and relies on these keys.
 inline bool is_procedure_key(std::string_view key) {
-  return key.starts_with('p') || is_temporary_key(key);
+  return key.starts_with('p') || key.starts_with('j') || is_temporary_key(key);
 }
 
 /// The part that the caller has chosen.
