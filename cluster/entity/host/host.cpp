@@ -83,7 +83,7 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
   data_.holds().now =
       std::chrono::floor<uptime>(context_.environment.read_clock());
   data_.holds().start();
-  parts_.splits.follow(growth);
+  parts_.splits.start(growth);
 }
 
 void host::begin_step(moment now) {

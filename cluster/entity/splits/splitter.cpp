@@ -85,6 +85,17 @@ bool splitter::is_settled() const {
   return !is_parent() && !is_child() && is_finished(state_.purge);
 }
 
+// No command reaches a child before its seal, which brings the parent's pauses.
+// Those that a restore has added could therefore never end. [INV-SPLIT-10]
+void splitter::start(const region_growth& growth) {
+  follow(growth);
+  if (auto pauses = data_.pauses();
+      is_child() && growth.phase == split_phase::copying && !pauses.empty()) {
+    pauses.resume({});
+    data_.set_pauses(std::move(pauses));
+  }
+}
+
 // The stored modulus lags only in a new partition, or after a loss of data.
 void splitter::follow(const region_growth& growth) {
   growth_ = growth;

@@ -18,7 +18,7 @@ namespace troupe::entities {
 /// parent gives up the keys and sends its window and cursors, page by page. The
 /// child serves once it has that last transfer.
 ///
-/// Invariants: [INV-SPLIT-1..9] in ../README.md.
+/// Invariants: [INV-SPLIT-1..10] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class splitter {
 public:
@@ -35,8 +35,10 @@ public:
 
   splitter(host_context& context, outbox& sender, limits sizes);
 
-  /// Takes the region's state from the map. It must be at least as new as the
-  /// assignment of this owner, and never become older.
+  /// Takes the region's state from the map, at least as new as the assignment
+  /// of this owner.
+  void start(const region_growth& growth);
+  /// Takes a state that is not older.
   void follow(const region_growth& growth);
 
   /// A parent that is copying begins again.

@@ -169,7 +169,7 @@ void store::inherit(std::string_view list) {
   });
 }
 
-// The child of a restored split may have pauses of its own.
+// After a restore during the switch, the seal lacks the pauses that it added.
 void store::inherit_pauses(std::string_view bytes) {
   auto own = pauses_.stored;
   apply_put(table::meta, pauses_key, bytes);
