@@ -108,7 +108,8 @@ if(NOT TROUPE_LONG_TESTS)
   set_target_properties(chaos_busy chaos_speed PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 set_tests_properties(actor_node actor_durable PROPERTIES COST 2000)
-set_tests_properties(actor_group sim_cluster sim_entity sim_group PROPERTIES COST 950)
+set_tests_properties(actor_group sim_cluster sim_entity sim_group sim_operator
+  PROPERTIES COST 950)
 set_tests_properties(actor_entity actor_testing PROPERTIES COST 800)
 # The tests of links and of HTTP once more, over TLS.
 foreach(name link http)

@@ -139,6 +139,9 @@ mutant(split_renumbers_shared_messages sim_entity cluster/entity/splits/splitter
 # INV-SPLIT-9
 mutant(split_seals_in_one_entry sim_entity cluster/entity/splits/splitter.cpp
   "records > 0 && bytes < batch_bytes_max" "true" "*many small entries*")
+# INV-SPLIT-10
+mutant(split_child_keeps_its_pauses sim_operator cluster/entity/splits/splitter.cpp
+  "pauses.resume({});" "" "*reaches the child*")
 # INV-ENTITY-17
 mutant(timer_firings_share_ids sim_entity cluster/entity/format/timer_firing.cpp
   "fired.due, fired.seed" "fired.due" "*keep their ids*")

@@ -1,0 +1,175 @@
+// What the operator does, and what that excuses or forbids.
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/proto/view.pb.h>
+
+#include "bad_day.hpp"
+
+namespace firm {
+
+void bad_day::act(action what) {
+  switch (what) {
+  case action::pause:
+    return command_pending(proto::PendingCommand::ACTION_PAUSE);
+  case action::drop:
+    return command_pending(proto::PendingCommand::ACTION_DROP);
+  case action::skip:
+    return skip();
+  case action::suspend:
+    site_->region("account").suspend(1);
+    site_->cluster.run_for(2s);
+    site_->region("account").resume(1);
+    return site_->cluster.run_until(
+        [&] { return site_->is_running("account", 1); });
+  case action::compact:
+    return compact();
+  case action::delete_region:
+    return delete_coupons();
+  case action::back_up:
+    saved_ = {site_->back_up(), work_};
+    return;
+  case action::restore:
+    saved_ = {site_->back_up(), work_};
+    return restore(24h);
+  case action::roll_back:
+    return site_->deploy(release::old);
+  case action::clock_jump:
+    return jump_clocks();
+  }
+}
+
+// A message or a timer may wait in an inbox too, so the command names no kind.
+void bad_day::command_pending(proto::PendingCommand::Action command) {
+  bool drops = command == proto::PendingCommand::ACTION_DROP;
+  auto waiting = unfinished();
+  for (auto region : {"account", "ledger"})
+    site_->pending(region, command);
+  has_pauses_ = has_pauses_ || !drops;
+  for (auto& one : work_.pieces) {
+    if (one.kind > work_kind::job)
+      continue;
+    one.is_excused = one.is_excused || drops;
+    // A message to a stopped partition is in transit.
+    bool is_reached = one.began_behind_obstacle
+                      && std::ranges::count(waiting, &one) > 0
+                      && (one.kind != work_kind::message
+                          || one.waits_for == obstacle::broken_code);
+    if (is_reached)
+      (drops ? one.is_dropped : one.is_paused) = true;
+  }
+}
+
+void bad_day::resume_work() {
+  for (auto& one : work_.pieces)
+    one.is_paused = false;
+  has_pauses_ = false;
+  for (auto& region : site_->region_names())
+    site_->pending(region, proto::PendingCommand::ACTION_RESUME);
+}
+
+// Removes the first parked message or unfinished effect of each entity.
+void bad_day::skip() {
+  using namespace troupe::entities;
+  for (auto& one : work_.pieces) {
+    if (one.kind > work_kind::job || one.waits_for == obstacle::account_stops
+        || (one.kind == work_kind::message
+            && one.waits_for != obstacle::broken_code))
+      continue;
+    bool is_message = one.kind == work_kind::message;
+    call request{.region = is_message ? ledger::name : new_account::name,
+                 .key = is_message ? one.order.receiver() : one.key,
+                 .type = inspect_type};
+    proto::EntityDetails details;
+    std::ignore = details.ParseFromString(site_->control(request).value_or(""));
+    proto::RetryParked command;
+    if (details.parked_size() > 0)
+      command.set_skip(details.parked(0).number());
+    else if (details.effects_size() > 0)
+      command.set_skip_id(details.effects(0).name());
+    else
+      continue;
+    request.type = retry_type;
+    request.payload = command.SerializeAsString();
+    one.is_excused = true;
+    one.is_dropped = site_->control(request) && one.began_behind_obstacle;
+  }
+}
+
+void bad_day::compact() {
+  std::vector<std::string> secrets;
+  for (auto& one : work_.pieces)
+    if (one.order.form() == Order::SETTLES
+        && !site_->cluster.inspect<ledger>(one.order.purse()).stored())
+      secrets.push_back(workload::secret_of(one));
+  if (!site_->scrub())
+    return;
+  for (auto& region : site_->region_names())
+    for (troupe::partition_id p = 0; p < site_->layout(region).count; ++p)
+      for (auto& value : site_->records(region, p))
+        for (auto& secret : secrets)
+          if (value.find(secret) != value.npos)
+            throw violation{"commands", "compact",
+                            "erased data remains in " + region};
+}
+
+// A region can be deleted only when no node hosts it.
+void bad_day::delete_coupons() {
+  if (std::ranges::count(site_->region_names(), "coupon") == 0)
+    return;
+  if (site_->running_release() == release::current)
+    site_->deploy(release::old);
+  site_->delete_region("coupon");
+  for (auto& one : work_.pieces)
+    one.is_excused = one.is_excused || one.order.is_for_coupon();
+}
+
+// Only those whose outcome went with a deleted region.
+void bad_day::abort_lost_transactions() {
+  for (auto* one : unfinished()) {
+    if (one->kind != work_kind::transaction || !one->is_excused)
+      continue;
+    auto hold = site_->cluster.inspect<new_account>(one->key).hold();
+    proto::ResolveHold decision;
+    decision.set_transaction(hold.transaction());
+    site_->control({.region = new_account::name,
+                    .key = one->key,
+                    .type = troupe::entities::resolve_hold_type,
+                    .payload = decision.SerializeAsString()});
+  }
+}
+
+// The mirror is loaded again, as the report of a restore demands.
+void bad_day::restore(std::chrono::milliseconds downtime) {
+  auto [files, work] = *std::exchange(saved_, std::nullopt);
+  bool resumes = plan_.resumes_restored_work.value_or(random_.below(3) == 0);
+  bool holds_work = resumes || random_.below(2) == 0;
+  site_.emplace(random_.below(1u << 30), files, holds_work, downtime);
+  work_ = std::move(work);
+  has_pauses_ = true; // the backup may have some
+  // The stopped partitions run again, which has ended some obstacles.
+  for (auto& one : work_.pieces)
+    if (one.waits_for != obstacle::broken_code)
+      one.began_behind_obstacle = false;
+  outside.rows.clear();
+  auto rebuild =
+      troupe::entities::migration_call(new_account::name, {}, {}, {});
+  proto::ViewCommand command;
+  command.set_action(command.ACTION_REBUILD);
+  command.mutable_view()->set_name("rows");
+  rebuild.payload = command.SerializeAsString();
+  if (resumes)
+    resume_work();
+  site_->cluster.run_until([&] { return site_->has_running("account"); });
+  site_->control(rebuild).value();
+}
+
+void bad_day::jump_clocks() {
+  site_->shift_clocks(25h);
+  site_->cluster.run_for(2s);
+  for (auto& one : work_.pieces) // a request makes a partition read the time
+    work_.has_booked(*site_, one);
+  site_->cluster.run_for(1s);
+  if (plan_.time_returns.value_or(random_.below(2) == 0))
+    site_->shift_clocks(-25h);
+}
+
+} // namespace firm

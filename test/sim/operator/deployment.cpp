@@ -1,0 +1,312 @@
+#include "deployment.hpp"
+
+#include <test/expose.hpp>
+#include <troupe/actors/replication/replication_driver.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/format/pause_list.hpp>
+#include <troupe/cluster/entity/format/pending_report.hpp>
+#include <troupe/cluster/map/codec.hpp>
+#include <troupe/cluster/replication/checkpoint.hpp>
+#include <troupe/runtime/store/state_format.hpp>
+#include <troupe/runtime/testing/cluster_impl.hpp>
+
+namespace troupe::test {
+TROUPE_FIELD(cluster_machines, testing::cluster, impl_)
+} // namespace troupe::test
+#undef TROUPE_FIELD // the health checks have a macro of that name
+
+namespace firm {
+
+using namespace troupe;
+
+// Fewer heartbeats make virtual time cheaper.
+static testing::cluster_options slow_cluster(std::uint64_t seed) {
+  testing::cluster_options options{.seed = seed};
+  options.settings.tick = 50ms;
+  options.settings.heartbeat = 250ms;
+  options.settings.election_min = 800ms;
+  options.settings.election_max = 1600ms;
+  options.settings.lease = 2500ms;
+  options.settings.margin = 250ms;
+  options.settings.keeper_patience = 750ms;
+  return options;
+}
+
+testing::cluster::impl& deployment::machines() {
+  return *field<test::cluster_machines>(cluster);
+}
+
+// No node runs while the releases are declared, so each takes the one that is
+// installed when it starts.
+deployment::deployment(std::uint64_t seed, std::uint64_t first_epoch)
+    : cluster(nodes, slow_cluster(seed)) {
+  auto& all = machines();
+  auto id = all.live(0).core().map().cluster_id();
+  std::vector<founder> founders;
+  raft::snapshot_meta meta{log_index{first_epoch}, raft::term{1}, {}};
+  for (std::size_t node = 0; node < nodes; ++node) {
+    auto& one = all.at(node);
+    cluster.crash(node);
+    founders.push_back({one.id, one.uuid, one.name, one.name + ":0"});
+    meta.conf.voters.push_back(one.id);
+  }
+  proto::MapSnapshot first;
+  shard_map::found(id, founders, meta.index).save(first);
+  for (auto& one : all.machines_)
+    one->disk.found(meta, first.SerializeAsString());
+
+  auto declare = [&]<class... Es>(release which, auto state, const Es*...) {
+    using state_type = decltype(state);
+    (regions_.emplace(Es::name, cluster.host<Es>({partitions})), ...);
+    cluster.mirror<account<state_type>>("rows", mirror_rows<state_type>);
+    installers_[which] = [&all, steps = std::exchange(all.preparations_, {}),
+                          hosted = std::exchange(all.regions_, {})] {
+      all.preparations_ = steps;
+      all.regions_ = hosted;
+    };
+  };
+  constexpr const ledger* ledgers = nullptr;
+  declare(release::old, OldBooks{}, static_cast<old_account*>(nullptr),
+          ledgers);
+  declare(release::current, Books{}, static_cast<new_account*>(nullptr),
+          ledgers, static_cast<coupon*>(nullptr));
+  for (std::size_t node = 0; node < nodes; ++node)
+    start(node);
+  cluster.settle();
+}
+
+void deployment::start(std::size_t node) {
+  installers_.at(release_)();
+  cluster.start(node);
+}
+
+// -- the map ------------------------------------------------------------------
+
+const region_record* deployment::record_of(const std::string& name) {
+  return machines().newest_map()->region(name);
+}
+
+std::vector<std::string> deployment::region_names() {
+  std::vector<std::string> names;
+  for (auto& [id, one] : machines().newest_map()->regions())
+    names.push_back(one.settings.name);
+  return names;
+}
+
+bool deployment::is_running(const std::string& name, partition_id partition) {
+  auto* found = machines().find(name, partition);
+  return found && found->stage == stage::running;
+}
+
+bool deployment::has_running(const std::string& name) {
+  auto* found = record_of(name);
+  return found && std::ranges::all_of(found->partitions, [](auto& one) {
+           return one.stage == stage::running;
+         });
+}
+
+region_growth deployment::growth(const std::string& name) {
+  return record_of(name)->growth;
+}
+
+key_layout deployment::layout(const std::string& name) {
+  return growth(name).layout;
+}
+
+// -- commands -----------------------------------------------------------------
+
+void deployment::deploy(release next) {
+  release_ = next;
+  for (std::size_t node = 0; node < nodes; ++node) {
+    cluster.stop(node, node::stop_kind::restart);
+    start(node);
+    cluster.run_until([&] { return machines().live(node).core().joined(); });
+    cluster.run_for(1s);
+  }
+}
+
+void deployment::crash_and_start(std::size_t node,
+                                 std::chrono::milliseconds downtime) {
+  cluster.crash(node);
+  cluster.run_for(downtime);
+  start(node);
+  cluster.run_until([&] { return machines().live(node).core().joined(); });
+}
+
+void deployment::shift_clocks(std::chrono::milliseconds by) {
+  machines().time_.shift_wall_clock(by);
+}
+
+void deployment::after(std::chrono::nanoseconds delay,
+                       std::function<void()> task) {
+  machines().time_.after(delay, std::move(task));
+}
+
+void deployment::delete_region(const std::string& name) {
+  proto::CommandRequest request;
+  request.mutable_map()->mutable_delete_region()->set_region(name);
+  machines().command(request, "deleting " + name);
+}
+
+std::optional<std::string> deployment::control(entities::call request) {
+  std::optional<std::string> reply;
+  request.kind = entities::item_kind::control;
+  request.timeout = 10s;
+  request.done = [&](const entities::outcome& result) {
+    if (result.code == errc::none)
+      reply = result.bytes;
+  };
+  cluster.via(0).entity_port().start_and_wait(std::move(request));
+  return reply;
+}
+
+proto::PendingReport deployment::pending(const std::string& name,
+                                         proto::PendingCommand::Action action,
+                                         const proto::PendingFilter& filter) {
+  proto::PendingReport sum;
+  proto::ScanEntities request;
+  request.mutable_pending()->set_action(action);
+  *request.mutable_pending()->mutable_filter() = filter;
+  do {
+    auto call = entities::scan_call(regions_.find(name)->first, {}, {});
+    call.payload = request.SerializeAsString();
+    proto::EntityPage page;
+    if (auto reply = control(call); !reply || !page.ParseFromString(*reply))
+      page.mutable_pending()->add_missed(0);
+    entities::add_report(sum, page.pending());
+    request.set_from(page.next());
+  } while (!request.from().empty());
+  return sum;
+}
+
+bool deployment::scrub() {
+  bool is_complete = true;
+  cluster.run_for(entities::scrub_age + 1s);
+  for (auto& name : region_names())
+    for (partition_id p = 0; p < growth(name).partitions(); ++p) {
+      std::optional<std::string> page = "";
+      do {
+        page = is_running(name, p)
+                   ? control({.region = regions_.find(name)->first,
+                              .type = entities::scrub_type,
+                              .payload = *page,
+                              .partition = p})
+                   : std::nullopt;
+      } while (page && !page->empty());
+      is_complete = is_complete && page;
+    }
+  return is_complete;
+}
+
+// -- backups ------------------------------------------------------------------
+
+// Output leaves only once all in-sync replicas have its entry, so any of them
+// is part of a consistent cut.
+std::string deployment::state_of(const std::string& name,
+                                 partition_id partition) {
+  auto replicas = region(name).keepers(partition);
+  if (replicas.empty()) // the child of a split that has just begun
+    return {};
+  return machines()
+      .at(region(name).owner(partition).value_or(replicas[0]))
+      .disk.image_of({record_of(name)->id, partition})
+      .state();
+}
+
+backup deployment::back_up() {
+  backup saved{
+      {}, cluster.wall_clock(), machines().newest_map()->version().value};
+  for (auto& name : region_names()) {
+    auto& one = saved.regions[name] = {growth(name), {}};
+    while (one.states.size() < one.growth.partitions())
+      one.states.push_back(state_of(name, one.states.size()));
+  }
+  return saved;
+}
+
+using record_map =
+    std::map<std::pair<entities::table, std::string>, std::string>;
+
+static record_map records_in(std::string_view state) {
+  record_map all;
+  storage::each_field(state, [&](auto& field) {
+    storage::each_write_in(field, [&](auto in, auto key, auto value) {
+      if (value)
+        all[{in, std::string{key}}] = *value;
+      else
+        all.erase({in, std::string{key}});
+    });
+  });
+  return all;
+}
+
+std::vector<std::string> deployment::records(const std::string& name,
+                                             partition_id partition) {
+  std::vector<std::string> values;
+  for (auto& [key, value] : records_in(state_of(name, partition)))
+    values.push_back(value);
+  return values;
+}
+
+// As `troupectl backup restore --hold`.
+static void hold_work(std::string& state) {
+  using namespace entities;
+  pause_list pauses;
+  std::ignore = pauses.stored.ParseFromString(
+      records_in(state)[{table::meta, std::string{pauses_key}}]);
+  for (auto kind : {proto::PENDING_KIND_TIMERS, proto::PENDING_KIND_EFFECTS}) {
+    proto::PendingFilter all;
+    all.set_kind(kind);
+    pauses.add(all);
+  }
+  storage::put_entry(state,
+                     std::string{list_header}
+                         + joined_fields(table::meta, pauses_key,
+                                         pauses.stored.SerializeAsString()));
+}
+
+deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
+                       std::chrono::milliseconds downtime)
+    : deployment(seed, saved.map_version + 1000) {
+  shift_clocks(saved.time + downtime - cluster.wall_clock());
+  proto::CommandRequest request;
+  auto& plan = *request.mutable_map()->mutable_restore();
+  auto send = [&](proto::Restore::Phase phase) {
+    plan.set_phase(phase);
+    machines().command(request, "the restore");
+    cluster.run_for(1s);
+    plan.set_epoch(machines().newest_map()->version().value);
+  };
+  for (auto& [name, one] : saved.regions) {
+    auto& target = *plan.add_targets();
+    target.set_region(record_of(name)->id.value);
+    to_proto(one.growth, *target.mutable_growth());
+  }
+  send(proto::Restore::BEGIN);
+  send(proto::Restore::RESIZE);
+  replication::entry_id last{epoch{plan.epoch()}, plan.epoch()};
+  for (int i = 0; auto& [name, one] : saved.regions) {
+    auto& target = *plan.mutable_targets(i++);
+    for (partition_id p = 0; p < one.states.size(); ++p) {
+      auto state = one.states[p];
+      if (holds_work)
+        hold_work(state);
+      put_last_entry(state, last);
+      target.add_nodes(machines().at(p % nodes).id.value);
+      machines().live(p % nodes).plane().replication()->install(
+          {{record_of(name)->id, p},
+           last,
+           std::make_shared<const std::string>(std::move(state)),
+           true,
+           {0, true}});
+    }
+  }
+  cluster.run_for(1s);
+  plan.set_phase(proto::Restore::FINISH);
+  machines().command(request, "the restore");
+  for (auto& name : region_names())
+    for (partition_id p = 0; p < layout(name).count; ++p)
+      cluster.run_until([&] { return is_running(name, p); });
+}
+
+} // namespace firm

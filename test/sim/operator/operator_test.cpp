@@ -1,0 +1,110 @@
+#include <test/sim/seeds.hpp>
+
+#include "bad_day.hpp"
+
+namespace firm {
+
+// Each seed begins with the next action, so that few seeds meet all pairs.
+static bad_day::plan plan_for(std::uint64_t seed,
+                              const std::vector<work_kind>& kinds) {
+  troupe::raft::random_engine random{seed};
+  bad_day::plan plan{{}, {static_cast<action>(seed % action_names.size())}};
+  for (auto kind : kinds)
+    if (seed <= 2 * action_names.size() || random.below(4) > 0)
+      plan.kinds.push_back(kind);
+  for (auto more = 1 + random.below(2); more > 0; --more)
+    plan.actions.push_back(
+        static_cast<action>(random.below(action_names.size())));
+  plan.crashes = random.below(3) > 0;
+  return plan;
+}
+
+/// What the oracles find; empty: nothing.
+static std::string fault_in(std::uint64_t seed, bad_day::plan plan,
+                            pair_set& met) try {
+  bad_day{seed, std::move(plan)}.run(met);
+  return {};
+} catch (const violation& found) {
+  return found.what();
+}
+
+static std::string fault_in(std::uint64_t seed, bad_day::plan plan) {
+  pair_set unused;
+  return fault_in(seed, std::move(plan), unused);
+}
+
+TEST_CASE("operator: pending work survives every action", "[sim][operator]") {
+  using enum work_kind;
+  const std::vector kinds{message, timer,     effect, transaction,
+                          mirror,  migration, split};
+  pair_set met;
+  auto seeds = troupe::test::seeds_of(500, 100);
+  for (auto seed : seeds) {
+    INFO(troupe::test::replay_of(seed));
+    auto plan = plan_for(seed, kinds);
+    std::string actions;
+    for (auto one : plan.actions)
+      actions.append(action_names[static_cast<int>(one)]) += ' ';
+    CAPTURE(actions);
+    CHECK(fault_in(seed, plan, met) == "");
+  }
+  for (auto kind : kinds)
+    for (std::size_t i = 0; i < action_names.size() && seeds.size() >= 20;
+         ++i) {
+      INFO(work_names[static_cast<int>(kind)] << " has never met "
+                                              << action_names[i]);
+      CHECK(met.contains({kind, static_cast<action>(i)}));
+    }
+}
+
+TEST_CASE("operator: a resumption after a restore reaches the child of a split",
+          "[sim][operator]") {
+  auto seed = GENERATE(1, 2, 3);
+  CHECK(fault_in(seed, {.kinds = {work_kind::timer, work_kind::split},
+                        .actions = {action::restore},
+                        .resumes_restored_work = true})
+        == "");
+}
+
+TEST_CASE("operator: a brief jump of the time repeats no call of a job",
+          "[sim][operator]") {
+  auto seed = GENERATE(1, 2, 3);
+  CHECK(fault_in(seed, {.kinds = {work_kind::job},
+                        .actions = {action::clock_jump},
+                        .crashes = false,
+                        .job_obstacle = obstacle::account_stops,
+                        .job_form = Order::DIRECT,
+                        .time_returns = true})
+        == "");
+}
+
+// A job's progress is in the replies that other entities have recorded, and its
+// attempt runs in memory.
+TEST_CASE("operator: the oracles find the known faults of jobs",
+          "[sim][operator]") {
+  auto finds = [](const std::string& fault, std::vector<action> actions,
+                  bool crashes, obstacle waits_for, Order::Form form,
+                  bool floods = false) {
+    CHECK_THAT(fault_in(1, {.kinds = {work_kind::job},
+                            .actions = std::move(actions),
+                            .crashes = crashes,
+                            .job_obstacle = waits_for,
+                            .job_form = form,
+                            .floods = floods}),
+               troupe::test::has_text(fault));
+  };
+  using enum obstacle;
+  finds("remedies, job: it has not ended", {action::compact}, true,
+        ledger_stops, Order::SETTLES);
+  finds("commands, job: it ran after its drop", {action::drop}, false,
+        ledger_stops, Order::PLAIN);
+  finds("commands, job: it ran during its pause", {action::pause}, false,
+        ledger_stops, Order::PLAIN);
+  finds("ledger, job: it has picked two parcels", {}, true, ledger_stops,
+        Order::PICKS);
+  finds("ledger, job: it was given up", {action::restore}, false, broken_code,
+        Order::PLAIN);
+  finds("isolation, job", {}, false, ledger_stops, Order::PLAIN, true);
+}
+
+} // namespace firm

@@ -1,0 +1,193 @@
+// Two releases of a program with every kind of pending work. Accounts start the
+// work, and ledgers receive it. Only the new release has coupons and a field.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include <test/protos/firm.pb.h>
+#include <troupe/entity.hpp>
+
+namespace firm {
+
+enum class work_kind {
+  message,
+  timer,
+  effect,
+  job,
+  transaction,
+  mirror,
+  migration,
+  split
+};
+inline constexpr std::array work_names{"message",   "timer",       "effect",
+                                       "job",       "transaction", "mirror",
+                                       "migration", "split"};
+
+/// What no crash or restore of the cluster affects.
+struct outside_world {
+  std::set<work_kind> broken;
+  std::set<std::uint64_t> notified;
+  /// The mirror's destination: a version and a number of bookings, by key.
+  std::map<std::string, std::pair<std::int64_t, int>> rows;
+
+  void check(work_kind kind, bool is_fragile) const {
+    if (is_fragile && broken.contains(kind))
+      throw std::runtime_error{"injected"};
+  }
+  void check(const Book& m) const {
+    check(static_cast<work_kind>(m.kind()), m.is_fragile());
+  }
+};
+inline outside_world outside;
+
+template <class State>
+State converted(const Books& from) {
+  State to;
+  std::ignore = to.ParseFromString(from.SerializeAsString());
+  return to;
+}
+
+template <bool IsCoupon>
+struct receiver : troupe::entity<receiver<IsCoupon>, Books> {
+  static constexpr auto name = IsCoupon ? "coupon" : "ledger";
+  using api = troupe::messages<Books, Get>;
+  using internal = troupe::messages<Book, Take>;
+
+  void on(const Books& m) { this->edit() = m; }
+  Books on(const Get&) const { return this->state(); }
+  void on(const Book& m) {
+    outside.check(m);
+    this->edit().add_booked(m.id());
+    this->edit().set_cents(this->state().cents() + m.cents());
+  }
+  Books on(const Take&) {
+    auto contents = this->state();
+    this->erase();
+    return contents;
+  }
+};
+using ledger = receiver<false>;
+using coupon = receiver<true>;
+
+inline Book notify(const troupe::attempt&, const Notify& m) {
+  outside.check(m.book());
+  outside.notified.insert(m.book().id());
+  auto result = m.book();
+  result.set_is_fragile(false);
+  return result;
+}
+
+template <class State>
+struct account : troupe::entity<account<State>, State> {
+  static constexpr auto name = "account";
+  static constexpr bool is_new = std::same_as<State, Books>;
+  static constexpr troupe::index_of<std::uint64_t> waiting{"waiting",
+                                                           {"waits_for"}};
+  using indexes = troupe::index_list<waiting>;
+  using api = troupe::messages<Books, Get, Order, Transfer>;
+  using internal =
+      troupe::messages<Book, Ring, Run, Done, Take, Migrate, troupe::JobFailed>;
+  using effects = troupe::functions<notify>;
+
+  void on(const Books& m) { this->edit() = converted<State>(m); }
+  Books on(const Get&) const {
+    Books books;
+    std::ignore = books.ParseFromString(this->state().SerializeAsString());
+    return books;
+  }
+  void on(const Book& m) { book(m); }
+  void on(const Ring& m) { book(m.book()); }
+  void on(const Take&) { this->edit().set_waits_for(0); }
+  void on(const Done&) {
+    this->edit().set_ended_jobs(this->state().ended_jobs() + 1);
+  }
+  void on(const troupe::JobFailed&) {
+    this->edit().set_failed_jobs(this->state().failed_jobs() + 1);
+  }
+  void on(const Migrate&) {
+    outside.check(work_kind::migration, this->state().is_fragile());
+    this->edit().set_migrations(this->state().migrations() + 1);
+  }
+
+  void on(const Order& m) {
+    auto kind = static_cast<work_kind>(m.book().kind());
+    if (kind == work_kind::message) {
+      if constexpr (is_new)
+        if (m.is_for_coupon())
+          return this->template send<coupon>(m.receiver(), m.book());
+      this->template send<ledger>(m.receiver(), m.book());
+    } else if (kind == work_kind::timer) {
+      this->set_timer("ring", std::chrono::milliseconds{300},
+                      wrapped<Ring>(m.book()));
+    } else if (kind == work_kind::effect) {
+      this->perform(wrapped<Notify>(m.book()));
+    } else if (m.form() == Order::DIRECT) {
+      this->template perform<ledger>(m.receiver(), m.book());
+    } else if (Run run; kind == work_kind::job) {
+      *run.mutable_order() = m;
+      this->template perform<account>(this->key(), run);
+    } else { // only the mirror has work
+      this->edit().add_booked(m.book().id());
+    }
+  }
+
+  static troupe::task<Done> on(troupe::context cx, Run run) {
+    auto& order = run.order();
+    auto book = order.book();
+    if (order.form() == Order::SETTLES) {
+      auto purse = co_await cx.call<ledger>(order.purse(), Take{});
+      book.set_cents(purse->cents());
+    } else if (order.form() == Order::PICKS) {
+      auto page = co_await cx.find<account>(waiting.where(book.id()).limit(1));
+      for (auto& [key, parcel] : page->entries)
+        (co_await cx.call<account>(key, Take{})).value();
+    }
+    (co_await booking(cx, order, book)).value();
+    co_return Done{};
+  }
+
+  static troupe::task<void> on(troupe::context cx, Transfer m) {
+    auto credit = m.order().book(), debit = credit;
+    debit.set_cents(-credit.cents());
+    debit.set_is_fragile(false);
+    (co_await troupe::atomically(cx.call<account>(cx.key(), debit),
+                                 booking(cx, m.order(), credit)))
+        .value();
+  }
+
+private:
+  void book(const Book& m) {
+    outside.check(m);
+    this->edit().add_booked(m.id());
+    this->edit().set_cents(this->state().cents() + m.cents());
+  }
+  template <class M>
+  static M wrapped(const Book& book) {
+    M message;
+    *message.mutable_book() = book;
+    return message;
+  }
+  static troupe::pending_call<void>
+  booking(troupe::context cx, const Order& order, const Book& book) {
+    if (!order.is_for_coupon())
+      return cx.call<ledger>(order.receiver(), book);
+    if constexpr (is_new)
+      return cx.call<coupon>(order.receiver(), book);
+    throw std::runtime_error{"this release has no coupons"};
+  }
+};
+using new_account = account<Books>;
+using old_account = account<OldBooks>;
+
+/// The destination refuses fragile rows while it is broken.
+template <class State>
+void mirror_rows(const troupe::mirror_batch<State>& batch) {
+  for (auto& row : batch.rows)
+    outside.check(work_kind::mirror, row.state && row.state->is_fragile());
+  for (auto& row : batch.rows)
+    if (auto& stored = outside.rows[row.key]; stored.first < batch.version)
+      stored = {batch.version, row.state ? row.state->booked_size() : 0};
+}
+
+} // namespace firm
