@@ -72,7 +72,7 @@ mutant(split_child_has_no_feed_position actor_entity cluster/entity/splits/split
   "cursors.put_record(table::places, stream, position);" "{}" "*feed continues*")
 # INV-SPLIT-5
 mutant(split_child_sends_at_once sim_entity cluster/entity/host/host.cpp
-  "parts_.splits.holds_outbox()" "false" "splits:*")
+  "parts_.splits.holds_outbox()" "false" "*do not overtake*")
 # INV-SPLIT-6
 mutant(split_ignores_a_lost_copy sim_entity cluster/entity/splits/splitter.cpp
   "&& state_.attempt == growth_.attempt" "" "splits:*")
