@@ -11,10 +11,10 @@
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/entity/execution/executor.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/mirror_batch.hpp>
 #include <troupe/cluster/entity/format/view_definitions.hpp>
-#include <troupe/cluster/entity/work/executor.hpp>
 
 namespace troupe::entities {
 

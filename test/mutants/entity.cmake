@@ -7,7 +7,7 @@ mutant(entity_cursor_is_not_logged sim_entity cluster/entity/store/store.cpp
 mutant(entity_timer_is_not_consumed_in_the_log sim_entity cluster/entity/store/paged_table.cpp
   "context_.writes.erase(" "if (letter_ != table::timers) context_.writes.erase(" ${random})
 # INV-ENTITY-2
-mutant(entity_message_leaves_before_its_commit sim_entity cluster/entity/work/outbox.cpp
+mutant(entity_message_leaves_before_its_commit sim_entity cluster/entity/execution/outbox.cpp
   " && i->first <= committed" "" ${random})
 mutant(entity_partition_sends_at_once actor_entity actors/entity/entity_partition.cpp
   "when_kept([" "std::invoke([" "*run after the commit*")
@@ -20,7 +20,7 @@ mutant(entity_batch_overtakes_a_lost_one sim_entity cluster/entity/caller/channe
   "  in_flight_ = 0;" "  std::rotate(items_.begin(), end, items_.end()); in_flight_ = 0;"
   ${random})
 # INV-ENTITY-5
-mutant(entity_sequence_has_no_epoch sim_entity cluster/entity/work/outbox.cpp
+mutant(entity_sequence_has_no_epoch sim_entity cluster/entity/execution/outbox.cpp
   "= owner_epoch.value;" "= 0;" ${random})
 # INV-ENTITY-6
 mutant(entity_refusal_is_not_kept sim_entity cluster/entity/host/host.cpp
@@ -53,7 +53,7 @@ mutant(entity_effect_gets_a_new_id actor_entity actors/entity/effect_runner.cpp
 # INV-SPLIT-1
 mutant(split_accepts_any_modulus sim_entity cluster/entity/host/host.cpp
   "header.modulus != parts_.splits.modulus()" "!parts_.splits.is_serving()" "splits:*")
-mutant(split_parent_fires_moved_timers sim_entity cluster/entity/work/timer_runner.cpp
+mutant(split_parent_fires_moved_timers sim_entity cluster/entity/execution/timer_runner.cpp
   "!context_.own().has(key)" "false" "splits:*")
 mutant(split_feed_names_no_modulus actor_entity actors/partition/feed_offsets.cpp
   "what.modulus > 0" "false" "*feed continues*")
@@ -107,7 +107,7 @@ mutant(entity_effect_starts_regardless actor_entity actors/entity/effect_runner.
 mutant(time_follows_one_clock actor_entity cluster/node/cluster_clock.cpp
   "clocks[majority - 1]" "clocks[clocks.size() - majority]" "*one wrong clock*")
 # INV-ENTITY-14
-mutant(entity_past_timer_goes_first sim_entity cluster/entity/work/change_set.cpp
+mutant(entity_past_timer_goes_first sim_entity cluster/entity/execution/change_set.cpp
   "std::max(change->due, earliest_firing)" "change->due" "isolation:*")
 mutant(entity_calls_do_not_take_turns sim_entity cluster/entity/caller/channel.cpp
   "is_busy ? &key : nullptr" "is_busy && false ? &key : nullptr" "isolation:*")
@@ -116,20 +116,20 @@ mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/duties/scheduler.cp
 mutant(entity_key_takes_all_threads sim_entity cluster/entity/effects/effect_turns.hpp
   "free_[i] > 0" "free_[0] > 0" test/sim/entity/world.cpp "isolation:*")
 # INV-ENTITY-15
-mutant(entity_window_has_no_limit sim_entity cluster/entity/work/outbox.cpp
+mutant(entity_window_has_no_limit sim_entity cluster/entity/execution/outbox.cpp
   "window_.has_room(entry.to, entry.flow)" "true" "isolation:*")
-mutant(entity_step_has_no_limit sim_entity cluster/entity/work/step_budget.hpp
+mutant(entity_step_has_no_limit sim_entity cluster/entity/execution/step_budget.hpp
   "|| data_.writes().size() >= data_.limits.step_bytes" "" cluster/entity/*/*.cpp "*several log entries*")
 # INV-ENTITY-16
-mutant(entity_pressure_hits_neighbours sim_entity cluster/entity/work/backpressure.cpp
+mutant(entity_pressure_hits_neighbours sim_entity cluster/entity/execution/backpressure.cpp
   "remote_key, to.name, key)" "remote_key, to.name, key.empty())" "*only calls that add*")
-mutant(entity_loop_is_not_slowed sim_entity cluster/entity/work/backpressure.cpp
+mutant(entity_loop_is_not_slowed sim_entity cluster/entity/execution/backpressure.cpp
   "output.count > 1" "false" "*a loop slows down*")
-mutant(entity_cycle_waits_forever sim_entity cluster/entity/work/backpressure.cpp
+mutant(entity_cycle_waits_forever sim_entity cluster/entity/execution/backpressure.cpp
   [==[std::min(
       60.0,]==] "std::max(6000.0," "*a loop slows down*")
 # INV-ENTITY-4, with queues
-mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/work/outbox.cpp
+mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/execution/outbox.cpp
   "enters && earlier.count == 0" "enters" ${random})
 mutant(entity_overtaken_call_keeps_its_number sim_entity cluster/entity/caller/channel.cpp
   "(*i)->number > highest_" "true" "*calls overtake*")
@@ -154,7 +154,7 @@ mutant(new_partition_waits_for_its_node actor_entity cluster/map/shard_map_split
 set(views "views: they follow*")
 set(serial "*strictly serializable*")
 # INV-VIEW-1
-mutant(view_ignores_erasure sim_entity cluster/entity/work/change_set.cpp
+mutant(view_ignores_erasure sim_entity cluster/entity/execution/change_set.cpp
   "data_.replace_state(key, stored_, std::nullopt)"
   "data_.states().replace(key, stored_, std::nullopt)" ${views})
 mutant(view_pass_misses_changes sim_entity cluster/entity/store/view_table.cpp
@@ -196,7 +196,7 @@ mutant(pass_does_not_log_its_position sim_entity cluster/entity/views/view_build
 mutant(steps_descend sim_entity cluster/entity/format/transaction_plan.cpp
   "plan.steps.push_back(" "plan.steps.insert(plan.steps.begin(), " ${serial})
 # INV-TX-2
-mutant(hold_loses_its_messages sim_entity cluster/entity/work/executor.cpp
+mutant(hold_loses_its_messages sim_entity cluster/entity/execution/executor.cpp
   "current_.load(output);"
   "current_.load(output); current_.sends().clear();" ${serial})
 mutant(child_overlooks_its_holds sim_entity cluster/entity/store/store_format.cpp
@@ -205,7 +205,7 @@ mutant(child_overlooks_its_holds sim_entity cluster/entity/store/store_format.cp
 # INV-TX-3
 mutant(call_passes_a_hold sim_entity cluster/entity/host/host.cpp
   "(is_read && !is_gated)" "is_read" ${serial})
-mutant(timer_passes_a_hold sim_entity cluster/entity/work/timer_runner.cpp
+mutant(timer_passes_a_hold sim_entity cluster/entity/execution/timer_runner.cpp
   "!data_.holds().has(key)" "true" ${serial})
 # INV-TX-4
 mutant(any_finish_ends_a_hold sim_entity cluster/entity/transactions/transaction_runner.cpp

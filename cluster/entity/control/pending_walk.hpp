@@ -1,7 +1,7 @@
 #pragma once
 
+#include <troupe/cluster/entity/execution/inbox_runner.hpp>
 #include <troupe/cluster/entity/format/pending_report.hpp>
-#include <troupe/cluster/entity/work/inbox_runner.hpp>
 
 namespace troupe::entities {
 

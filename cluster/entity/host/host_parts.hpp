@@ -1,12 +1,12 @@
 #pragma once
 
+#include <troupe/cluster/entity/execution/timer_runner.hpp>
 #include <troupe/cluster/entity/host/survey.hpp>
 #include <troupe/cluster/entity/splits/split_pacer.hpp>
 #include <troupe/cluster/entity/splits/splitter.hpp>
 #include <troupe/cluster/entity/transactions/entity_gate.hpp>
 #include <troupe/cluster/entity/views/mirror_sender.hpp>
 #include <troupe/cluster/entity/views/view_builder.hpp>
-#include <troupe/cluster/entity/work/timer_runner.hpp>
 
 namespace troupe::entities {
 

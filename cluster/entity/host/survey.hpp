@@ -1,7 +1,7 @@
 #pragma once
 
+#include <troupe/cluster/entity/execution/host_context.hpp>
 #include <troupe/cluster/entity/format/pending_report.hpp>
-#include <troupe/cluster/entity/work/host_context.hpp>
 
 namespace troupe::entities {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/cluster/entity/work/outbox.hpp>
+#include <troupe/cluster/entity/execution/outbox.hpp>
 
 namespace troupe::entities {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <troupe/cluster/entity/execution/host_context.hpp>
 #include <troupe/cluster/entity/format/deferral.hpp>
-#include <troupe/cluster/entity/work/host_context.hpp>
 
 namespace troupe::entities {
 

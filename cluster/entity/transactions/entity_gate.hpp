@@ -2,8 +2,8 @@
 
 #include <functional>
 
+#include <troupe/cluster/entity/execution/inbox_runner.hpp>
 #include <troupe/cluster/entity/transactions/transaction_runner.hpp>
-#include <troupe/cluster/entity/work/inbox_runner.hpp>
 
 namespace troupe::entities {
 

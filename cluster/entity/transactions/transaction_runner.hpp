@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
+#include <troupe/cluster/entity/execution/executor.hpp>
 #include <troupe/cluster/entity/transactions/call_results.hpp>
-#include <troupe/cluster/entity/work/executor.hpp>
 
 namespace troupe::entities {
 

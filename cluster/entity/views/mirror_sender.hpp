@@ -4,7 +4,7 @@
 #include <chrono>
 #include <string>
 
-#include <troupe/cluster/entity/work/outbox.hpp>
+#include <troupe/cluster/entity/execution/outbox.hpp>
 
 namespace troupe::entities {
 

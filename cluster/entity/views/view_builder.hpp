@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/entity/work/executor.hpp>
+#include <troupe/cluster/entity/execution/executor.hpp>
 
 namespace troupe::entities {
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/entity/execution/host_environment.hpp>
 #include <troupe/cluster/entity/store/store.hpp>
-#include <troupe/cluster/entity/work/host_environment.hpp>
 
 namespace troupe::entities {
 

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/inbox_runner.hpp>
+#include <troupe/cluster/entity/execution/inbox_runner.hpp>
 
 #include <utility>
 

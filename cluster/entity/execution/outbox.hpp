@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include <troupe/cluster/entity/work/host_context.hpp>
+#include <troupe/cluster/entity/execution/host_context.hpp>
 
 namespace troupe::entities {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/cluster/entity/work/executor.hpp>
+#include <troupe/cluster/entity/execution/executor.hpp>
 
 namespace troupe::entities {
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <troupe/cluster/entity/work/backpressure.hpp>
-#include <troupe/cluster/entity/work/change_set.hpp>
-#include <troupe/cluster/entity/work/outbox.hpp>
+#include <troupe/cluster/entity/execution/backpressure.hpp>
+#include <troupe/cluster/entity/execution/change_set.hpp>
+#include <troupe/cluster/entity/execution/outbox.hpp>
 
 namespace troupe::entities {
 

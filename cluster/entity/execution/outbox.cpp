@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/outbox.hpp>
+#include <troupe/cluster/entity/execution/outbox.hpp>
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include <troupe/cluster/entity/work/host_context.hpp>
+#include <troupe/cluster/entity/execution/host_context.hpp>
 
 namespace troupe::entities {
 

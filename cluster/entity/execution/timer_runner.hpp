@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/cluster/entity/work/inbox_runner.hpp>
+#include <troupe/cluster/entity/execution/inbox_runner.hpp>
 
 namespace troupe::entities {
 

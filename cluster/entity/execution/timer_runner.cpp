@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/timer_runner.hpp>
+#include <troupe/cluster/entity/execution/timer_runner.hpp>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/cluster/entity/work/step_budget.hpp>
+#include <troupe/cluster/entity/execution/step_budget.hpp>
 
 namespace troupe::entities {
 

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/step_budget.hpp>
+#include <troupe/cluster/entity/execution/step_budget.hpp>
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/executor.hpp>
+#include <troupe/cluster/entity/execution/executor.hpp>
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/format/control.hpp>

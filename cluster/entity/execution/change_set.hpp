@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include <troupe/cluster/entity/execution/host_environment.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
-#include <troupe/cluster/entity/work/host_environment.hpp>
 
 namespace troupe::entities {
 

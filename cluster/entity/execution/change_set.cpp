@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/change_set.hpp>
+#include <troupe/cluster/entity/execution/change_set.hpp>
 
 #include <stdexcept>
 #include <utility>

@@ -1,4 +1,4 @@
-#include <troupe/cluster/entity/work/backpressure.hpp>
+#include <troupe/cluster/entity/execution/backpressure.hpp>
 
 #include <algorithm>
 #include <cmath>
