@@ -43,8 +43,7 @@ struct page_budget {
 } // namespace
 
 splitter::splitter(host_context& context, outbox& sender, limits sizes)
-    : region_(context.type.name),
-      partition_(context.partition),
+    : partition_(context.partition),
       data_(context.data),
       state_(data_.split),
       outbox_(sender),
@@ -133,7 +132,7 @@ bool splitter::is_copied(table in, std::string_view key) const {
 }
 
 destination splitter::to_child() const {
-  return {target_kind::child, growth_.child(), region_};
+  return {target_kind::child, growth_.child(), std::string{context_.type.name}};
 }
 
 void splitter::watch_changes() {

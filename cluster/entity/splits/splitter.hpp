@@ -94,7 +94,6 @@ private:
   template <class F>
   void visit_page(table_cursor& at, F visit);
 
-  std::string region_;
   partition_id partition_;
   store& data_;
   split_state& state_;
