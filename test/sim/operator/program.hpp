@@ -141,9 +141,9 @@ struct account : troupe::entity<account<State>, State> {
     } else if (order.form() == Order::PICKS) {
       auto page = co_await cx.find<account>(waiting.where(book.id()).limit(1));
       for (auto& [key, parcel] : page->entries)
-        (co_await cx.call<account>(key, Take{})).value();
+        *co_await cx.call<account>(key, Take{});
     }
-    (co_await booking(cx, order, book)).value();
+    *co_await booking(cx, order, book);
     co_return Done{};
   }
 
@@ -151,9 +151,8 @@ struct account : troupe::entity<account<State>, State> {
     auto credit = m.order().book(), debit = credit;
     debit.set_cents(-credit.cents());
     debit.set_is_fragile(false);
-    (co_await troupe::atomically(cx.call<account>(cx.key(), debit),
-                                 booking(cx, m.order(), credit)))
-        .value();
+    *co_await troupe::atomically(cx.call<account>(cx.key(), debit),
+                                 booking(cx, m.order(), credit));
   }
 
 private:
