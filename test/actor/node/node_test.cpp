@@ -17,6 +17,7 @@
 #include "http_client.hpp"
 
 using namespace troupe;
+using namespace troupe::test;
 using namespace std::chrono_literals;
 
 namespace {
