@@ -96,7 +96,10 @@ std::vector<std::string> effect_runner::mirrors_of(std::string_view region) {
 }
 
 const effect* effect_runner::effect_for(const entity_type& of,
-                                        std::string_view type) const {
+                                        const outgoing& entry) const {
+  auto& type = entry.type;
+  if (entry.awaited)
+    return entry.awaited->function;
   if (is_mirror_type(type))
     for (auto& one : mirrors_)
       if (one.region == of.name && mirror_type(one.name) == type)
@@ -141,7 +144,21 @@ void effect_runner::start(const std::string& lane) {
   const effect* declared = nullptr;
   auto entry = first->lock();
   if (entry && entry->to.kind == target_kind::effect)
-    declared = effect_for(first->source->type, entry->type);
+    declared = effect_for(first->source->type, *entry);
+  if (entry && !declared && (entry->awaited || entry->type == job_type)) {
+    auto name = entry->awaited ? entry->to.name : entry->type;
+    std::size_t count_max = name.starts_with(query_destination) ? 16
+                            : entry->awaited                    ? 1024
+                                             : procedures_max / 4;
+    auto& turns = calls_.try_emplace(name, count_max).first->second;
+    turns.add({entry->sender, first->failures > 0,
+               [this, lane, next = *first](const auto& at_end) {
+                 run(lane, next, at_end);
+               }});
+    entry.reset();
+    guard.unlock();
+    return start_calls(turns);
+  }
   auto key = declared ? entry->key : "";
   entry.reset();
   auto task = [this, lane, next = *first] { run(lane, next); };
@@ -153,6 +170,28 @@ void effect_runner::start(const std::string& lane) {
     loop_.after(std::chrono::milliseconds{1}, std::move(task));
   else
     task();
+}
+
+void effect_runner::start_calls(effect_turns<call_task>& turns) {
+  while (turns.can_start()) {
+    auto turn = turns.start();
+    auto task = std::exchange(turn.task, nullptr);
+    task([this, &turns, turn] {
+      turns.finished(turn);
+      start_calls(turns);
+    });
+  }
+}
+
+// A job without a journal ends its attempt instead of leaving a call in the
+// node's channels, from which no command could recall it.
+bool effect_runner::may_call(const item& job, const call& next) {
+  auto entry = job.lock();
+  if (!entry || job.source->is_paused(*entry))
+    return false;
+  auto* to = plane_.find(next.region);
+  return next.procedure || !to || to->deleted
+         || to->known_route(to->partition_for(next.key)).open();
 }
 
 // An owner that is moving or has no lease leaves the item to the next owner. A
@@ -174,12 +213,16 @@ bool effect_runner::may_start(const outbox_link& source,
   return route.open() || route.quarantined;
 }
 
-void effect_runner::run(const std::string& lane, const item& next) {
+void effect_runner::run(const std::string& lane, const item& next,
+                        const std::function<void()>& at_end) {
   if (stopped_)
     return;
-  report done = [this, lane, next](const caf::error& error) {
+  report done = [this, lane, next, at_end](const caf::error& error) {
     if (!stopped_)
-      loop_.post([this, lane, next, error] { finished(lane, next, error); });
+      loop_.post([this, lane, next, at_end, error] {
+        finished(lane, next, error);
+        at_end();
+      });
   };
   auto entry = next.lock();
   if (!entry)
@@ -191,11 +234,14 @@ void effect_runner::run(const std::string& lane, const item& next) {
     return done({});
   }
   if (!may_start(*next.source, *entry))
-    return loop_.after(postponement, [this, lane] { start(lane); });
+    return loop_.after(postponement, [this, lane, at_end] {
+      at_end();
+      start(lane);
+    });
   try {
     if (entry->to.kind != target_kind::effect)
       return send_message(next, *entry, done);
-    if (entry->type == job_type)
+    if (entry->awaited ? !entry->awaited->function : entry->type == job_type)
       return run_call(next, *entry, done);
     run_effect(next, *entry);
     done({});
@@ -225,7 +271,13 @@ void effect_runner::finished(const std::string& lane, const item& done,
     bool has_more = queue_.pop(lane);
     guard.unlock();
     done.source->add_result(
-        {entry.number, outbox_link::effect_result::failed, {}, text_of(error)});
+        {entry.number,
+         outbox_link::effect_result::failed,
+         {},
+         text_of(error),
+         code_of(error) == errc::none || code_of(error) == errc::rejected
+             ? errc::handler_failed
+             : code_of(error)});
     if (has_more)
       start(lane);
   } else {
@@ -237,8 +289,9 @@ void effect_runner::finished(const std::string& lane, const item& done,
       {std::string{done.source->type.name},
        done.source->partition,
        {},
-       is_effect ? "the effect " + entry.to.name
-                 : "sending " + entry.type + " to '" + entry.to.name + "'",
+       is_query_or_ask(entry.to.name) ? "one of a job's " + entry.to.name
+       : is_effect                    ? "the effect " + entry.to.name
+                   : "sending " + entry.type + " to '" + entry.to.name + "'",
        (is_mirror_type(entry.type)
             ? ""
             : "key '" + for_people(entry.sender, 100) + "': ")
@@ -249,7 +302,7 @@ void effect_runner::finished(const std::string& lane, const item& done,
 void effect_runner::run_effect(const item& next, const outgoing& entry) {
   auto& source = *next.source;
   std::unique_lock guard{mutex_};
-  auto* declared = effect_for(source.type, entry.type);
+  auto* declared = effect_for(source.type, entry);
   if (!declared)
     throw std::runtime_error{"this program has no function for it"};
   if (stopped_)
@@ -288,15 +341,18 @@ void effect_runner::run_effect(const item& next, const outgoing& entry) {
 
 void effect_runner::run_call(const item& next, const outgoing& entry,
                              const report& done) {
+  auto finish = [source = next.source, number = entry.number,
+                 done](const outcome& result) {
+    if (result.code != errc::none && result.code != errc::rejected)
+      return done(make_error(result.code, std::string{result.bytes}));
+    source->add_result({number, outbox_link::effect_result::succeeded,
+                        result.type, std::string{result.bytes}, result.code});
+    done({});
+  };
+  if (entry.awaited)
+    return call_for_job(caller_, entry, finish);
   call_job(caller_, entry, id_of(next.source->id(), entry), now_of(plane_).wall,
-           [source = next.source, number = entry.number,
-            done](const outcome& result) {
-             if (result.code != errc::none)
-               return done(make_error(result.code, std::string{result.bytes}));
-             source->add_result({number, outbox_link::effect_result::succeeded,
-                                 result.type, std::string{result.bytes}});
-             done({});
-           });
+           std::bind_front(&effect_runner::may_call, this, next), finish);
 }
 
 void effect_runner::send_message(const item& next, const outgoing& entry,

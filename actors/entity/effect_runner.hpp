@@ -54,6 +54,9 @@ private:
   /// Takes the outcome of one attempt, on any thread.
   using report = std::function<void(caf::error)>;
 
+  /// Calls its argument at its end.
+  using call_task = std::function<void(std::function<void()>)>;
+
   struct mirror {
     std::string region;
     std::string name;
@@ -61,10 +64,15 @@ private:
   };
 
   /// Needs the lock.
-  const effect* effect_for(const entity_type& of, std::string_view type) const;
+  const effect* effect_for(const entity_type& of, const outgoing& entry) const;
   void start(const std::string& lane);
+  /// Starts the waiting calls of jobs for which this destination has room.
+  void start_calls(effect_turns<call_task>& turns);
+  bool may_call(const item& job, const call& next);
   bool may_start(const outbox_link& source, const outgoing& entry);
-  void run(const std::string& lane, const item& next);
+  void run(
+      const std::string& lane, const item& next,
+      const std::function<void()>& at_end = [] {});
   void finished(const std::string& lane, const item& done,
                 const caf::error& error);
   void run_effect(const item& next, const outgoing& entry);
@@ -78,6 +86,9 @@ private:
   const bool use_threads_;
   std::atomic<bool> stopped_{false};
   std::atomic<std::size_t> mirror_count_{0};
+  /// Jobs take only a small part of the node's limits for procedures, queries
+  /// and asks. Only the event loop uses this.
+  text_map<effect_turns<call_task>> calls_;
   std::mutex mutex_; // guards the rest
   effect_queue<outbox_link> queue_;
   text_map<caf::actor> outlets_;

@@ -168,10 +168,7 @@ failure entity_client::add_procedure(call& request, unsigned depth) {
   outer.span = std::move(request.span);
   request.done = [this, id, bytes, outer,
                   began = plane_.now()](const outcome& result) {
-    if (outer.kind != item_kind::control)
-      measure_procedure(outer, result.code, began);
-    if (result.code == errc::handler_failed)
-      report(outer, "the procedure ", std::string{result.bytes});
+    procedure_ended(outer, result, plane_.now() - began);
     complete(outer, result);
     lock guard{mutex_};
     procedures_.erase(id);
@@ -351,15 +348,17 @@ void entity_client::measure(const finished_call& finished,
 }
 
 // The region's own figures count only its calls.
-void entity_client::measure_procedure(const call& request, errc code,
-                                      boot_time began) {
+void entity_client::procedure_ended(const call& request, const outcome& result,
+                                    boot_time duration) {
+  if (result.code == errc::handler_failed)
+    report(request, "the procedure ", std::string{result.bytes});
   auto* region = plane_.find(request.region);
-  if (!region)
+  if (!region || request.kind == item_kind::control)
     return;
   auto& meter = region->meter->by_type.of(request.type);
   ++meter.runs;
-  meter.errors += code != errc::none && code != errc::rejected;
-  meter.request.add(plane_.now() - began, 1);
+  meter.errors += result.code != errc::none && result.code != errc::rejected;
+  meter.request.add(std::max(duration, boot_time{}), 1);
 }
 
 // A node that stops waits for it. The hosts' queues bound these calls.

@@ -40,6 +40,9 @@ public:
             const std::vector<outgoing_ptr>& messages);
 
   void flush();
+  /// Counts the procedure, and reports its failure.
+  void procedure_ended(const call& request, const outcome& result,
+                       boot_time duration);
 
   std::function<bool()> barrier();
   text_map<std::string> stalled_since(boot_time before);
@@ -50,6 +53,7 @@ public:
   event_loop& loop() { return loop_; }
 
   boot_time steady_now() override { return plane_.now(); }
+  wall_time wall_now() override { return now_of(plane_).wall; }
   key_layout layout_of(std::string_view region) override;
   void after(boot_time delay, std::function<void()> task) override {
     loop_.after(delay, std::move(task));
@@ -75,7 +79,6 @@ private:
   failure check_running();
   void begin_span(call& request, unsigned depth);
   void measure(const finished_call& finished, region_meter& meter);
-  void measure_procedure(const call& request, errc code, boot_time began);
   failure add_procedure(call& request, unsigned depth);
   boot_time flush_time();
   void schedule(lock guard, bool may_flush = true);

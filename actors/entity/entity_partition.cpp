@@ -477,6 +477,25 @@ private:
             {}};
   }
 
+  receiver_state state_of(std::string_view target, partition_id p) override {
+    auto* found = plane_.find(target);
+    if (found && found->deleted)
+      return receiver_state::deleted;
+    // If the partition no longer exists, a job finds its new receiver.
+    bool exists = found && p < found->partitions;
+    return !exists || found->known_route(p).open() ? receiver_state::running
+                                                   : receiver_state::stopped;
+  }
+
+  const entity_type* find_type(std::string_view target) override {
+    return target == type_.name ? &type_ : runtime_.find_type(target);
+  }
+
+  void procedure_ended(const call& request, const outcome& result,
+                       std::chrono::milliseconds age) override {
+    runtime_.client().procedure_ended(request, result, age);
+  }
+
   void report_mistake(const std::string& text) override {
     runtime_.mistakes().add(type_.name, text);
   }

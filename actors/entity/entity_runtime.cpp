@@ -34,6 +34,15 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
     sum.backlog_bytes = found.longest_bytes;
     sum.backlog_key = found.longest_key;
   }
+  if (auto& job = found.stalled_job;
+      job && job->progress().idle_ms() >= sum.job.idle_ms) {
+    auto& progress = job->progress();
+    proto::Job request;
+    std::ignore = request.ParseFromString(job->payload());
+    sum.job = {request.type(),     progress.entity(),
+               progress.idle_ms(), progress.waits_for(),
+               progress.error(),   progress.error_region()};
+  }
   sum.overdue_holds += found.overdue_holds;
   sum.held_key = std::max(sum.held_key, found.held_key);
   add_report(sum.views, found.views);
@@ -116,7 +125,10 @@ errc entity_runtime::submit(call&& request) {
 }
 
 errc entity_runtime::start(call&& request) {
-  if (handling_now())
+  // The procedure of a job runs in a partition, but commits nothing there.
+  if (handling_now()
+      && user_code_level::current().value_or(user_call{}).activity
+             != procedure_activity)
     throw std::logic_error{
         "a handler must not call through the node, because the call would not "
         "wait for the handler's commit: an entity uses send(), and a partition "
@@ -260,7 +272,10 @@ entity_backlog entity_runtime::backlog() {
       effects.insert(to.name);
     else
       out.external_messages.push_back(to.name);
-  std::erase_if(effects, is_mirror_type); // their lag is reported
+  // The lag of mirrors and the state of jobs are reported.
+  std::erase_if(effects, [](auto& name) {
+    return is_mirror_type(name) || is_query_or_ask(name);
+  });
   out.mistakes = mistakes().all();
   add_unhosted(out);
   out.effects.assign(effects.begin(), effects.end());

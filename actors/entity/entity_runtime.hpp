@@ -57,6 +57,7 @@ public:
   cache_budget& budget() { return budget_.value(); }
   read_ahead& reader() { return reader_; }
   find_service& finds() { return finds_; }
+  entity_client& client() { return client_; }
   void add_link(const outbox_link_ptr& link);
   /// Sends committed outbox entries.
   void dispatch(const outbox_link_ptr& source,

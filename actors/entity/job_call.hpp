@@ -6,15 +6,19 @@
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/cluster/entity/format/records.hpp>
 
+/// The calls that a node makes for jobs. A completion gets the result, or the
+/// error of an attempt that must be repeated. Its type has static storage.
 namespace troupe::entities {
 
-/// Gets the message for the job's entity, or the error of an attempt that must
-/// be repeated. The type has static storage.
-using job_completion = completion;
-
-/// Makes one attempt at an effect of `job_type`. The job's id is the
-/// idempotency key, so each attempt continues where the last one stopped.
+/// Makes one attempt at a job without a journal. The job's id is the
+/// idempotency key, so each attempt continues where the last one stopped. The
+/// attempt ends at the first call that `permit` refuses.
 void call_job(entity_service& node, const outgoing& entry,
-              const std::string& id, wall_time now, const job_completion& done);
+              const std::string& id, wall_time now,
+              std::function<bool(const call&)> permit, const completion& done);
+
+/// Makes the query or ask of an entry that a job has `awaited`.
+void call_for_job(entity_service& node, const outgoing& entry,
+                  const completion& done);
 
 } // namespace troupe::entities

@@ -28,6 +28,12 @@ void outbox_driver::take_results() {
     auto result = link_->take_result();
     if (!result)
       break;
+    outcome of_request{result->code, result->type, result->bytes};
+    if (host_.jobs().request_ended(result->number,
+                                   result->is == result->paused
+                                       ? std::nullopt
+                                       : std::optional{of_request}))
+      continue;
     if (result->is == result->succeeded)
       host_.effect_finished(result->number, result->type, result->bytes);
     else if (result->is == result->failed)
@@ -45,7 +51,9 @@ std::optional<sequence> outbox_driver::end_step() {
     return std::nullopt;
   auto& queues = host_.data().queues();
   if (queues.total_of(queue_kind::unsent).items > 0
-      || queues.total_of(queue_kind::external).items > 0)
+      || queues.total_of(queue_kind::waiting_jobs).items > 0
+      || queues.total_of(queue_kind::external).items
+             > host_.data().jobs().count())
     link_->await_acknowledgement();
   auto last = host_.last_sent();
   return std::exchange(announced_, last) != last ? std::optional{last}

@@ -28,7 +28,8 @@ public:
     sequence number;
     enum { succeeded, failed, paused } is;
     std::string_view type{};
-    std::string bytes{}; // or the error
+    std::string bytes{};    // or the error
+    errc code = errc::none; // of a `node_request`
   };
   /// The latest for each receiver and message type.
   using reports =
@@ -105,8 +106,11 @@ public:
 
   bool is_paused(const outgoing& entry) {
     std::lock_guard guard{mutex_};
-    return pauses_.stops(queue_kind::external, entry.sender,
-                         entry.to.shown_type(entry.type));
+    auto stops = [&](std::string_view name) {
+      return pauses_.stops(queue_kind::external, entry.sender, name);
+    };
+    return stops(entry.to.shown_type(entry.type))
+           || (entry.awaited && stops(entry.awaited->job_type));
   }
 
   void set_findings(std::shared_ptr<const survey_result> found) {

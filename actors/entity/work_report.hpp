@@ -41,7 +41,8 @@ public:
                  + queues.total_of(queue_kind::calls).items;
     auto timers = queues.total_of(queue_kind::timers).items;
     auto outbox = all.items - inbox - timers + window.entries().size()
-                  - window.queued().size();
+                  - window.queued().size()
+                  - queues.total_of(queue_kind::waiting_jobs).items;
     set({outbox, all.parked_items, inbox, timers, all.bytes, window.memory(),
          data.cache_bytes(), data.split.modulus > 0 ? data.census().count : 0,
          data.census().uncounted_from.has_value()});

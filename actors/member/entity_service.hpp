@@ -16,7 +16,16 @@ namespace troupe::entities {
 
 /// The work that waits on a node, for its health checks.
 struct entity_backlog {
+  struct idle_job {
+    std::string type; // empty: there is no job
+    std::string key;  // users' data
+    std::uint64_t idle_ms = 0;
+    std::string waits_for;
+    std::string error; // data of `error_region`
+    std::string error_region;
+  };
   struct totals {
+    idle_job job; // that is not paused, and has made no progress for longest
     std::size_t parked_entities = 0;
     std::size_t largest_bytes = 0; // of a partition
     std::size_t bytes_max = 0;

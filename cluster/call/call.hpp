@@ -11,6 +11,7 @@
 
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/rare.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
 namespace google::protobuf {
@@ -65,6 +66,7 @@ enum class receiver : std::uint8_t {
   entity,          // the call is retried and deduplicated
   partition_actor, // an ask, which runs at most once
   all_partitions,  // one ask for each partition; see ask_all.hpp
+  effect,          // a function of the entity type, which a job awaits
 };
 
 /// An empty text means no key. entity/idempotency_key.hpp lists the scopes.
@@ -103,6 +105,8 @@ struct call {
   rare<tracing::span> span{}; // ends with the call
   /// The `caf::scheduled_actor` that sends the call, and in which `done` runs.
   void* actor = nullptr;
+  /// Of a procedure: it ends unless this allows each of its calls.
+  rare<std::function<bool(const call&)>> permit{};
 
   void set_idempotency_key(std::string_view text,
                            std::string_view caller = {}) {

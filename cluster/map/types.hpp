@@ -50,7 +50,8 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// program lacks the region stays one. 14: crash reports, suspended partitions,
 /// the removal of nodes, feed commands, backups, and regions of entities.
 /// 15: the pending work of entities is paged, and can be paused.
-inline constexpr std::uint32_t map_level_newest = 15;
+/// 16: jobs have journals.
+inline constexpr std::uint32_t map_level_newest = 16;
 inline constexpr std::uint32_t map_level_durable = 3;
 inline constexpr std::uint32_t map_level_causes = 5;
 inline constexpr std::uint32_t map_level_wishes = 6;

@@ -1,10 +1,11 @@
-// One entity's state, timers, effects and parked messages.
+// One entity's state, timers, effects, jobs and parked messages.
 import {post, url} from './api.js';
 import {refreshAll} from './cache.js';
 import * as data from './data.js';
 import {commandButton} from './dialog.js';
 import {h} from './dom.js';
 import * as format from './format.js';
+import {jobCard} from './jobs.js';
 import {nodeLink, partitionLink} from './names.js';
 import {mapPanel} from './queries.js';
 import {may} from './session.js';
@@ -72,8 +73,13 @@ const timerPanel = ({timers}) => panel('Timers', null,
     ['Message', messageLine, 'text long'],
   ]))));
 
-/** @param {string} region @param {string} key @param {Entity} entity */
-const effectPanel = (region, key, {effects}) => panel('Unfinished effects', null,
+/** @param {string} region @param {string} key @param {import('./types.js').Job[]} jobs */
+const jobPanel = (region, key, jobs) => panel('Unfinished jobs', null,
+  paged('jobs', jobs, 3, rows => h('div.stack', {},
+    rows.map(job => jobCard(job, discard(region, key, job.id, job))))));
+
+/** @param {string} region @param {string} key @param {Message[]} effects */
+const effectPanel = (region, key, effects) => panel('Unfinished effects', null,
   paged('effects', effects, 5, rows => h('div.cards', {}, table(rows, [
     ['ID', effect => effect.id, 'text long'],
     ['Message', messageLine, 'text long'],
@@ -107,10 +113,14 @@ function statePanel(region, key, entity) {
 }
 
 /** @param {string} region @param {string} key */
-export const entityPanels = (region, key) => loaded(data.entity(region, key), entity =>
-  h('div.stack', {},
+export const entityPanels = (region, key) => loaded(data.entity(region, key), entity => {
+  const jobs = entity.effects.flatMap(effect => effect.job ?? []);
+  const effects = entity.effects.filter(effect => !effect.job);
+  return h('div.stack', {},
     entity.parked.length > 0 && parkedPanel(region, key, entity),
     statePanel(region, key, entity),
     entity.maps.length > 0 && mapPanel(region, key, entity.maps.map(map => map.name)),
     entity.timers.length > 0 && timerPanel(entity),
-    entity.effects.length > 0 && effectPanel(region, key, entity)));
+    jobs.length > 0 && jobPanel(region, key, jobs),
+    effects.length > 0 && effectPanel(region, key, effects));
+});

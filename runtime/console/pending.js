@@ -1,13 +1,15 @@
-// The survey of a region's pending messages, effects and timers.
+// The survey of a region's pending messages, effects, jobs and timers.
 import * as data from './data.js';
 import {h} from './dom.js';
 import * as format from './format.js';
+import {jobCard} from './jobs.js';
 import {hrefWith} from './route.js';
 import {empty, loaded, panel, table} from './widgets.js';
 
 /** @typedef {import('./types.js').PendingGroup} Group */
 
 const LARGEST_KEYS = 10;
+const IDLE_JOBS = 3;
 
 /** @type {import('./widgets.js').Column<Group>[]} */
 const COLUMNS = [
@@ -35,6 +37,8 @@ const pauseText = ({kind, type, key, partial}) =>
 function survey(pages) {
   const totals = totalsByKind(pages.flatMap(page => page.groups));
   const largest = pages.flatMap(page => page.largest).sort((a, b) => b.bytes - a.bytes);
+  const jobs = pages.flatMap(page => page.jobs ?? [])
+    .sort((a, b) => (b.progress?.idle_ms ?? 0) - (a.progress?.idle_ms ?? 0));
   const pauses = format.distinct(pages.flatMap(page => page.pauses).map(pauseText));
   return h('div.stack', {},
     pauses.map(text => h('p.notice.warn', {}, text)),
@@ -44,7 +48,8 @@ function survey(pages) {
     largest.length > 0 && h('div.cards', {}, table(largest.slice(0, LARGEST_KEYS), [
       ['Largest backlogs', ({key}) => h('a', {href: hrefWith({key})}, key), 'text long'],
       ...COLUMNS,
-    ])));
+    ])),
+    jobs.slice(0, IDLE_JOBS).map(job => jobCard(job)));
 }
 
 /** @param {string} region */

@@ -19,7 +19,7 @@
  * @typedef {{region:string, key:string}} EntityAddress
  * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[]}} EntityHold
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
- *   timer?:string|null, type:string, message:unknown, detail?:string}} EntityItem
+ *   timer?:string|null, type:string, message:unknown, detail?:string, job?:Job}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
  * @typedef {{keys:string[], next:string|null, missed?:number}} EntityPage
  * @typedef {{error:string, detail:string, hint:string, retry_after?:number,
@@ -36,6 +36,12 @@
  *   has_map?:boolean}} Health
  * @typedef {{records:number}} Imported
  * @typedef {{name:string, fields:string[]}} Index
+ * @typedef {{id:string, region:string, key:string, type:string, message:unknown, detail?:string,
+ *   progress?:JobProgress}} Job
+ * @typedef {{region:string, key:string, type:string, reply_type?:string, reply:unknown,
+ *   rejection?:string, detail?:string}} JobCall
+ * @typedef {{started_by:string, idle_ms:number, waits_for:string, error?:string,
+ *   finished_count:number, finished:JobCall[], open:JobCall[]}} JobProgress
  * @typedef {{key:string, value:unknown, detail?:string}} KeyedValue
  * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[]}} Load
  * @typedef {{node:string|null, calls_per_second:number, busy:number, region?:string,
@@ -65,9 +71,10 @@
  *   state_on?:string, keepers?:string[], keepers_left?:string[], learner?:string, wants?:string,
  *   unmet?:string, parked?:boolean}} Partition
  * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number, oldest_ms:number,
- *   not_due?:number}} PendingGroup
+ *   not_due?:number, jobs?:number, unjournalled_jobs?:number,
+ *   calls_in_transit?:number}} PendingGroup
  * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[], missed?:number,
- *   next:string|null}} PendingPage
+ *   next:string|null, jobs?:Job[]}} PendingPage
  * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean,
  *   partial?:boolean}} PendingPause
  * @typedef {{partition:number, node:string, epoch:number|null, hops:number, path:string[]}} Ping

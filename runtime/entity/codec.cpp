@@ -101,6 +101,10 @@ scan_page<std::string> decode_page(std::string_view bytes) {
 
 void fail_procedure(procedure_port& port) try {
   throw;
+} catch (const impossible_call& error) {
+  port.abandon(error.what());
+} catch (const handler_refusal& error) { // its reply exceeds a limit
+  port.abandon(error.what());
 } catch (const std::exception& error) {
   auto* failed = dynamic_cast<const call_error*>(&error);
   bool is_passed_on = failed

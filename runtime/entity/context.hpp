@@ -19,6 +19,9 @@ public:
   const std::string& key() const { return port_->key(); }
   /// The trace context of the procedure. Its calls inherit it.
   const trace_context& trace() const { return port_->trace(); }
+  /// The time. In a job, that of its latest reply, or else of its start, so it
+  /// is the same when the job is replayed.
+  wall_time now() const { return port_->now(); }
 
   /// Only for const handlers, and for procedures that take a `read_context`.
   template <class E, class M>
@@ -26,7 +29,8 @@ public:
     return entities::typed_api<E>::call_reader(*port_, key, message);
   }
 
-  /// Unlike a call, these two are read again when the procedure is repeated.
+  /// Unlike a call, these two are read again when a caller repeats the
+  /// procedure. A job gets their first result again.
   template <class E>
   auto scan(std::string_view prefix = {}, std::string_view cursor = {}) const {
     return entities::typed_api<E>::scan(*port_, prefix, cursor);
@@ -43,8 +47,8 @@ protected:
 
 /// The first parameter of any other procedure.
 ///
-/// It can also `ask` and `tell` partition actors. A procedure that is repeated
-/// does so again.
+/// It can also `ask` and `tell` partition actors. A procedure that a caller
+/// repeats does so again.
 class context : public read_context, public calls::ask_access<context> {
 public:
   using read_context::read_context;
@@ -57,6 +61,12 @@ public:
   template <class E>
   auto erase(std::string_view key) const {
     return entities::typed_api<E>::erase(*port_, key);
+  }
+  /// Only in a job: runs the function in the `effects` of `E` that takes this
+  /// request, again while it throws, and yields its result.
+  template <class E, class M>
+  auto perform(const M& request) const {
+    return entities::typed_api<E>::await_effect(*port_, key(), request);
   }
 
 private:

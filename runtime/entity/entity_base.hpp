@@ -88,14 +88,14 @@ protected:
   /// arrives exactly once, as a message to this entity.
   template <class M>
   void perform(const M& request) {
-    static_assert(entities::count_effects<M>(typename Self::effects{}) == 1,
-                  "exactly one function in the entity's `effects` list must "
-                  "take this request type");
+    using result = entities::effect_result<Self, M>;
+    if constexpr (!std::is_void_v<result>)
+      entities::check_one_way<Self, result>();
     post(entities::target_kind::effect, entities::name_of<M>(), key(), request);
   }
 
   /// Starts a job: after the commit, calls a procedure or handler of `E`, and
-  /// resumes it after any crash. Its reply, if it has one, or else a
+  /// resumes it after any outage. Its reply, if it has one, or else a
   /// `JobFailed` arrives exactly once, as a message to this entity.
   template <class E, class M>
   void perform(std::string_view to, const M& request) {

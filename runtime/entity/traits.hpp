@@ -1,7 +1,10 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -148,8 +151,21 @@ struct typed_effect {
 };
 
 template <class M, auto... Fs>
-constexpr int count_effects(functions<Fs...>) {
-  return (std::is_same_v<M, typename typed_effect<Fs>::request> + ... + 0);
+auto find_effect_result(functions<Fs...>) {
+  constexpr std::array<bool, sizeof...(Fs) + 1> matches{
+      std::is_same_v<M, typename typed_effect<Fs>::request>..., true};
+  static_assert(std::ranges::count(matches, true) == 2,
+                "exactly one function in the entity's `effects` list must "
+                "take this request type");
+  return std::tuple_element_t<
+      std::ranges::find(matches, true) - matches.begin(),
+      std::tuple<std::type_identity<typename typed_effect<Fs>::result>...,
+                 std::type_identity<void>>>{};
 }
+
+/// The result of the effect of `E` that takes `M`.
+template <class E, class M>
+using effect_result =
+    typename decltype(find_effect_result<M>(typename E::effects{}))::type;
 
 } // namespace troupe::entities

@@ -123,6 +123,15 @@ struct typed_api {
     return {port, {item_kind::control, E::name, std::string{key}, erase_type}};
   }
 
+  template <class M>
+  static auto await_effect(call_port& port, std::string_view key,
+                           const M& request) {
+    call made{item_kind::call, E::name, std::string{key}, name_of<M>()};
+    encode_unchecked(request, made.payload);
+    made.to = calls::receiver::effect;
+    return pending_call<effect_result<E, M>>{port, std::move(made)};
+  }
+
 private:
   template <class M>
   static call make_call(std::string_view key, const M& message) {
@@ -143,7 +152,7 @@ private:
     return {E::name,
             name_of<state_type>(),
             {method_for<Public>(false)..., method_for<Internal>(true)...},
-            {effect_for<Fs>()...},
+            {typed_effect<Fs>::with(Fs)...},
             indexes_of<E>(),
             start_typed_find,
             checked_facts<E>()};
@@ -168,14 +177,6 @@ private:
     else if constexpr (has_handler<E, M> && !result::is_task)
       out.handler = handle<M>;
     return out;
-  }
-
-  template <auto Function>
-  static effect effect_for() {
-    using result = typename typed_effect<Function>::result;
-    if constexpr (!std::is_void_v<result>)
-      check_one_way<E, result>();
-    return typed_effect<Function>::with(Function);
   }
 
   // -- handlers ---------------------------------------------------------------

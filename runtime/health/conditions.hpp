@@ -409,6 +409,11 @@ TROUPE_CONDITION(
     message_unfinished, urgent,
     "on {node}, a message to {target} has been unfinished for over 30 s",
     effect_unfinished.remedy);
+TROUPE_CONDITION(job_stalled, urgent,
+                 "on {node}, a job {target} of region {region} has made no "
+                 "progress for {time}, and waits for {cause}",
+                 "it continues when the cause is removed; see it with: "
+                 "troupectl pending {region}");
 TROUPE_CONDITION(
     messages_overdue, warning,
     "on {node}, a message of region {region} has been waiting for {time}",

@@ -22,6 +22,41 @@ struct parked_position {
   TROUPE_FIELD(std::string, timer, .if_default = null){};
 };
 
+/// One call of a job. A finished one has its reply or rejection, if any.
+struct job_call {
+  TROUPE_MESSAGE(job_call, "JobCall");
+  TROUPE_FIELD(std::string, region){};
+  TROUPE_FIELD(std::string, key){};
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(std::string, reply_type, .if_default = omit){};
+  TROUPE_FIELD(json_text<>, reply){};
+  TROUPE_FIELD(std::optional<std::string>, rejection, .if_default = omit){};
+  TROUPE_FIELD(std::string, detail, .if_default = omit){};
+};
+
+struct job_progress {
+  TROUPE_MESSAGE(job_progress, "JobProgress");
+  TROUPE_FIELD(std::string, started_by){}; // a key
+  TROUPE_FIELD(std::uint64_t, idle_ms){};
+  TROUPE_FIELD(std::string, waits_for){};
+  TROUPE_FIELD(std::string, error, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, finished_count){};
+  TROUPE_FIELD(std::vector<job_call>, finished){}; // the latest ones
+  TROUPE_FIELD(std::vector<job_call>, open){};
+};
+
+/// The arguments of `perform`. A job without a journal has no progress.
+struct job_view {
+  TROUPE_MESSAGE(job_view, "Job");
+  TROUPE_FIELD(std::string, id){};
+  TROUPE_FIELD(std::string, region){};
+  TROUPE_FIELD(std::string, key){};
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(json_text<>, message){};
+  TROUPE_FIELD(std::string, detail, .if_default = omit){};
+  TROUPE_FIELD(std::optional<job_progress>, progress, .if_default = omit){};
+};
+
 /// A state, timer, effect or parked message.
 struct entity_item {
   TROUPE_MESSAGE(entity_item, "EntityItem");
@@ -33,6 +68,7 @@ struct entity_item {
   TROUPE_FIELD(std::string, type){};
   TROUPE_FIELD(json_text<>, message){};
   TROUPE_FIELD(std::string, detail, .if_default = omit){};
+  TROUPE_FIELD(std::optional<job_view>, job, .if_default = omit){};
 };
 
 struct entity_map {
@@ -85,6 +121,10 @@ struct pending_group {
   TROUPE_FIELD(std::uint64_t, bytes){};
   TROUPE_FIELD(std::uint64_t, oldest_ms){};
   TROUPE_FIELD(std::uint64_t, not_due, .if_default = omit){}; // timers
+  // Of the counted effects.
+  TROUPE_FIELD(std::uint64_t, jobs, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, unjournalled_jobs, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, calls_in_transit, .if_default = omit){};
 };
 
 /// An omitted field matches everything, except for a hidden key.
@@ -106,6 +146,8 @@ struct pending_page {
   /// The partition that did not answer, which ends the page.
   TROUPE_FIELD(std::optional<std::uint32_t>, missed, .if_default = omit){};
   TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
+  /// Some that have made no progress for long.
+  TROUPE_FIELD(std::vector<job_view>, jobs, .if_default = omit){};
 };
 
 /// The first line of an export's page.

@@ -18,7 +18,7 @@ std::string_view field_of(std::string_view message, std::uint64_t id) {
 
 void visit_offset(std::string_view offset, const write_visitor& visit) {
   visit(entities::table::places,
-        field_of(offset, proto::StreamPlace::kStreamFieldNumber), offset);
+        field_of(offset, proto::StreamPlace::kStreamFieldNumber), {offset});
 }
 
 void visit_entry(std::string_view entry, const write_visitor& visit) {

@@ -8,7 +8,7 @@
 namespace troupe::storage {
 
 using write_visitor = std::function<void(entities::table, std::string_view,
-                                         entities::record_value)>;
+                                         entities::written_value)>;
 
 /// Visits the writes in one field of an entity partition's KeptState, including
 /// those to `table::places`. Throws `malformed_data`.

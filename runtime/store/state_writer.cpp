@@ -18,14 +18,20 @@ void write_entries(record_store& to, partition_key key,
     return std::hash<std::string_view>{}(name.second);
   };
   std::pmr::monotonic_buffer_resource memory;
-  std::pmr::unordered_map<written_name, record_value, decltype(hash)> last{
-      state.size() / 128, &memory};
+  std::pmr::unordered_map<written_name, entities::written_value, decltype(hash)>
+      last{state.size() / 128, &memory};
   each_field(state, [&](auto& field) {
     each_write_in(field, [&](auto in, auto name, auto value) {
-      // An outbox entry is written once, so the store need not see a
-      // short-lived one.
-      if (value || in != entities::table::outbox || last.erase({in, name}) == 0)
-        last[{in, name}] = value;
+      // The store need not see a record that begins and ends here. An outbox
+      // entry is written only once.
+      value.is_new = value.is_new || (value && in == entities::table::outbox);
+      auto [found, is_first] = last.try_emplace({in, name}, value);
+      if (is_first)
+        return;
+      if (found->second.is_new && !value)
+        last.erase(found);
+      else
+        found->second = {value, found->second.is_new};
     });
   });
   std::vector<change> changes;

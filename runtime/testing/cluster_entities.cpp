@@ -69,6 +69,20 @@ std::string describe_parked(entities::call_port& port,
   return text;
 }
 
+// One line for each node and region.
+std::string describe_jobs(cluster::impl& all) {
+  std::string text;
+  for (auto& machine : all.machines_)
+    if (machine->running)
+      for (auto& [region, sum] :
+           entities_of(*machine->running).backlog().regions)
+        if (auto& job = sum.job; !job.type.empty())
+          text += "a job " + job.type + " of " + region + " '" + job.key
+                  + "' waits for " + job.waits_for
+                  + (job.error.empty() ? "" : ": " + job.error) + '\n';
+  return text;
+}
+
 } // namespace
 
 region cluster::add_entity(const entities::entity_type& type,
@@ -119,9 +133,14 @@ void cluster::run_until_idle() {
     return !machine->running || entities_of(*machine->running).is_idle();
   };
   do { // a partition that starts may have work
-    impl_->run_until(
-        [&] { return std::ranges::all_of(impl_->machines_, is_idle); },
-        impl_->options_.patience, "the work of the entities did not finish");
+    try {
+      impl_->run_until(
+          [&] { return std::ranges::all_of(impl_->machines_, is_idle); },
+          impl_->options_.patience, "the work of the entities did not finish");
+    } catch (const timed_out& error) {
+      std::string text = error.what(); // its first line precedes the picture
+      throw timed_out{text.insert(text.find('\n') + 1, describe_jobs(*impl_))};
+    }
     settle();
   } while (!std::ranges::all_of(impl_->machines_, is_idle));
   for (auto& machine : impl_->machines_)

@@ -226,3 +226,21 @@ mutant(step_sets_out_for_a_stopped_partition actor_entity
 # INV-TX-8
 mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/transactions/entity_gate.cpp
   "return is_found;" "return false;" ${serial})
+# INV-JOB-1
+set(jobs "jobs: each call takes effect once*")
+mutant(replay_repeats_open_calls sim_entity cluster/entity/jobs/job_runner.cpp
+  "run.mark_sent(call.id);" "" ${jobs})
+# INV-JOB-2
+mutant(refused_probe_is_answered sim_entity cluster/entity/transactions/call_results.cpp
+  "call.type == probe_type &&" "false &&" "*a transaction that is held up*")
+mutant(reply_to_any_attempt_counts sim_entity cluster/entity/jobs/job_runner.cpp
+  " || call->attempt != to.attempt" "" "*an earlier attempt*")
+# INV-JOB-3
+mutant(call_sets_out_for_a_stopped_partition sim_entity cluster/entity/jobs/call_sender.cpp
+  "state == receiver_state::stopped ||" "" "*after a pause or drop*")
+# INV-JOB-4
+mutant(replay_ignores_open_calls sim_entity cluster/entity/jobs/job_runner.cpp
+  "!is_asked(call.id, call.to)" "false" "*a replay that differs*")
+# INV-JOB-5
+mutant(waiting_job_keeps_its_run sim_entity cluster/entity/jobs/run_cache.hpp
+  " || next_expiry() <= now" " || now < time{}" cluster/entity/jobs/job_runner.cpp "*waiting ones take no memory*")

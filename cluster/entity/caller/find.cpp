@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 /// through one of its partitions. Rounds continue until the page is full.
 class find_procedure : public std::enable_shared_from_this<find_procedure> {
 public:
-  find_procedure(procedure_port& port, proto::IndexQuery query)
+  find_procedure(node_port& port, proto::IndexQuery query)
       : port_(port), node_(port.environment()), query_(std::move(query)) {}
 
   void start() {
@@ -119,7 +119,7 @@ private:
     port_.finish({code, {}, bytes});
   }
 
-  procedure_port& port_;
+  node_port& port_;
   std::shared_ptr<procedure_environment> node_;
   proto::IndexQuery query_; // for the rest of the page
   const std::chrono::nanoseconds began_ = node_->steady_now();
@@ -138,8 +138,9 @@ std::shared_ptr<void> start_find(const entity_type& type, procedure_port& port,
     v1::Find asked;
     if (!asked.ParseFromString(std::string{request}))
       throw std::invalid_argument{"the payload is not a troupe.v1.Find"};
-    await_layout(port, [&port, query = query_for(type, asked)](key_layout) {
-      std::make_shared<find_procedure>(port, query)->start();
+    auto& node = node_port::of(port);
+    await_layout(node, [&node, query = query_for(type, asked)](key_layout) {
+      std::make_shared<find_procedure>(node, query)->start();
     });
   } catch (const std::invalid_argument& error) {
     port.finish({errc::malformed_message, {}, error.what()});

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/entity/format/batch.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/cluster/entity/format/deferral.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/user_code.hpp>
@@ -14,25 +15,20 @@ namespace troupe::entities {
 
 namespace {
 
-// A scan, a find or a command for views. Repeating it does no harm.
-bool is_builtin(const call& request) {
-  return request.procedure && request.kind == item_kind::control;
-}
-
 // A partition actor may have run it before any error, so it is never repeated.
 bool is_ask(const call& request) {
   return request.to != calls::receiver::entity;
 }
 
 /// Lives as long as one of its calls is open.
-class procedure_run final : public procedure_port,
+class procedure_run final : public node_port,
                             public std::enable_shared_from_this<procedure_run> {
   auto as_user_code() {
     return user_code{[this, keys = layout()](user_call& now) {
       now = {.node = environment_.node(),
              .region = request_.region,
              .partition = keys.count > 0 ? keys.partition_for(request_.key) : 0,
-             .activity = "the procedure",
+             .activity = procedure_activity,
              .key = request_.key,
              .type = request_.type,
              .is_blockable = true};
@@ -48,9 +44,7 @@ public:
         deadline_(environment.steady_now() + request_.timeout) {}
 
   ~procedure_run() override {
-    finish({errc::handler_failed,
-            {},
-            "the procedure awaits a call that was not made by its context"});
+    finish({errc::handler_failed, {}, awaits_foreign_call});
   }
 
   // A key that was used for another request must fail before any call runs.
@@ -86,41 +80,31 @@ public:
   }
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
-  std::shared_ptr<bool> watch_rejection(std::string_view of) override {
-    return rejections_.emplace_back(of, std::make_shared<bool>()).second;
-  }
+  wall_time now() const override { return environment_.wall_now(); }
 
   void finish(const outcome& result) override {
-    for (auto& [type, is_examined] : std::exchange(rejections_, {}))
-      if (result.code == errc::none && !*is_examined)
-        environment_.report_mistake(
-            request_.region,
-            "the procedure " + std::string{request_.type}
-                + " has succeeded without examining the rejection of "
-                + std::string{type}
-                + "; test the reply, or call value() or ignore() on it");
+    if (result.code == errc::none)
+      for (auto& text : unexamined_rejections(request_.type))
+        environment_.report_mistake(request_.region, text);
     if (auto done = std::exchange(request_.done, nullptr))
       done(result);
   }
+  void abandon(std::string_view why) override {
+    finish({errc::handler_failed, {}, why});
+  }
 
   errc start(call&& inner) override {
-    if (!inner.idempotency_key.empty() || inner.timeout != timeout_default)
-      throw std::logic_error{"a call in a procedure inherits its idempotency "
-                             "key and timeout from the procedure's caller"};
-    if (inner.kind == item_kind::call)
-      inner.kind = item_kind::internal_call;
+    if (inner.to == calls::receiver::effect)
+      throw impossible_call{"only a job can await an effect, and only from map "
+                            "level 16 on"};
+    adopt(inner);
+    inner.permit = request_.permit;
     if (!is_builtin(request_) && !is_builtin(inner))
       ++calls_;
-    if (!inner.trace)
-      inner.trace = request_.trace;
     if (!inner.done) // a `tell`
       return environment_.submit(std::move(inner), depth_ + 1);
     send(std::move(inner));
     return errc::none;
-  }
-
-  void start_and_wait(call&&) override {
-    throw std::logic_error{"get() would block in a procedure: use co_await"};
   }
 
 private:
@@ -141,6 +125,8 @@ private:
   void attempt(const call_ptr& inner, unsigned number) {
     if (!request_.done)
       return;
+    if (request_.permit && !(*request_.permit)(*inner))
+      return finish(is_not_permitted);
     auto copy = *inner;
     copy.timeout = std::chrono::ceil<std::chrono::milliseconds>(
         deadline_ - environment_.steady_now());
@@ -163,9 +149,7 @@ private:
     if (result.code == errc::none || result.code == errc::rejected
         || is_missed) {
       auto running = as_user_code();
-      auto flag = result.code == errc::rejected ? watch_rejection(inner->type)
-                                                : nullptr;
-      return inner->done({result.code, result.type, result.bytes, &flag});
+      return pass_on(*inner, result);
     }
     auto pause = backoff(number, std::chrono::milliseconds{10},
                          std::chrono::milliseconds{500});
@@ -175,7 +159,7 @@ private:
                                 [self = shared_from_this(), inner, number] {
                                   self->attempt(inner, number + 1);
                                 });
-    if (calls_ == 0)
+    if (calls_ == 0 || (request_.permit && result.bytes == reply_is_erased))
       return finish(result);
     // The caller's right to see an exception is checked for one region only.
     bool is_hidden =
@@ -211,7 +195,6 @@ private:
   std::uint64_t calls_ = 0; // without scans and finds, which are not recorded
   // By receiver and type, so that the order among receivers does not matter.
   std::map<std::string, std::uint64_t> ordinals_;
-  std::vector<std::pair<std::string_view, std::shared_ptr<bool>>> rejections_;
   std::shared_ptr<void> frame_;
 };
 

@@ -18,6 +18,7 @@ class procedure_environment {
 public:
   virtual ~procedure_environment() = default;
   virtual std::chrono::nanoseconds steady_now() = 0;
+  virtual wall_time wall_now() = 0;
   /// Its count is 0 if the region is unknown.
   virtual key_layout layout_of(std::string_view region) = 0;
   /// Starts a call of a procedure that is nested `depth` deep.
@@ -42,6 +43,12 @@ public:
   /// As `user_call::node`.
   virtual const void* node() { return nullptr; }
 };
+
+/// The end of a procedure whose `permit` has refused a call.
+inline constexpr outcome is_not_permitted{
+    errc::stopping,
+    {},
+    "the job is paused, or a partition that it needs is not running"};
 
 /// Runs `request.procedure` on this node, and then `request.done`.
 ///

@@ -72,7 +72,7 @@ struct scan_cursor {
 
 class scan_procedure {
 public:
-  explicit scan_procedure(procedure_port& port) : port_(port) {}
+  explicit scan_procedure(node_port& port) : port_(port) {}
 
   void start(const std::string& request) {
     await_layout(port_,
@@ -184,7 +184,7 @@ private:
   static constexpr unsigned partitions_per_page = 1024;
   static constexpr unsigned commands_per_page = 16;
 
-  procedure_port& port_;
+  node_port& port_;
   key_layout layout_;
   scan_cursor cursor_;
   proto::ScanEntities request_;
@@ -196,7 +196,7 @@ private:
 } // namespace
 
 // Any call waits until the map has the region.
-void await_layout(procedure_port& port,
+void await_layout(node_port& port,
                   const std::function<void(key_layout)>& proceed) {
   auto check = [&port, proceed](const outcome&) {
     if (auto layout = port.layout(); layout.base > 0)
@@ -214,7 +214,7 @@ void await_layout(procedure_port& port,
 
 std::shared_ptr<void> start_scan(procedure_port& port,
                                  std::string_view request) {
-  auto scan = std::make_shared<scan_procedure>(port);
+  auto scan = std::make_shared<scan_procedure>(node_port::of(port));
   scan->start(std::string{request});
   return scan;
 }

@@ -10,7 +10,7 @@ namespace {
 /// A trial precedes a change, so that a refusal means that nothing has changed.
 class view_procedure {
 public:
-  explicit view_procedure(procedure_port& port) : port_(port) {}
+  explicit view_procedure(node_port& port) : port_(port) {}
 
   void start(const std::string& request) try {
     if (!command_.ParseFromString(request))
@@ -78,7 +78,7 @@ private:
     port_.finish({errc::none, {}, sum_.SerializeAsString()});
   }
 
-  procedure_port& port_;
+  node_port& port_;
   proto::ViewCommand command_;
   proto::ViewReport sum_;
   std::size_t open_ = 0;
@@ -88,7 +88,7 @@ private:
 
 std::shared_ptr<void> start_view_command(procedure_port& port,
                                          std::string_view request) {
-  auto run = std::make_shared<view_procedure>(port);
+  auto run = std::make_shared<view_procedure>(node_port::of(port));
   run->start(std::string{request});
   return run;
 }

@@ -1,5 +1,6 @@
 // Shows one entity with its timers, maps, hold and pending work.
 #include <troupe/cluster/entity/host/control_call.hpp>
+#include <troupe/cluster/entity/jobs/job_report.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
 
 namespace troupe::entities {
@@ -31,6 +32,11 @@ public:
     return added;
   }
 
+  void add(item described) {
+    bytes_ += described.ByteSizeLong();
+    *items_.Add() = std::move(described);
+  }
+
 private:
   google::protobuf::RepeatedPtrField<item>& items_;
   std::size_t bytes_ = 0;
@@ -41,6 +47,17 @@ void list_items(queue_table& queues, queue& from, item_list& to) {
     queues.load(from, item);
     if (auto* added = to.add(item.name, item); added && from.is_parked)
       added->set_number(item.position.number);
+    return !to.is_full();
+  });
+}
+
+void list_jobs(host_parts& host, queue& from, item_list& to) {
+  host.data.queues().each(from, [&](const queue_item& item) {
+    if (!to.is_full())
+      to.add(
+          describe_job(host.context, host.job_calls,
+                       host.data.jobs().find({from.id.key, item.name}).value(),
+                       value_bytes_max));
     return !to.is_full();
   });
 }
@@ -92,7 +109,8 @@ control_reply inspect_entity(host_parts& host, const batch_item& call) {
     if (entry->is_unqueued_external() && entry->sender == key) {
       effects.add(id_of(host.context.source, *entry), *entry);
       details.set_effect_count(details.effect_count() + 1);
-    } else if (!entry->is_external() && entry->flow == flow_of(key)) {
+    } else if (!entry->is_external() && entry->flow == flow_of(key)
+               && entry->type != job_call_type) {
       details.set_unsent_count(details.unsent_count() + 1); // in transit
     }
   auto& queues = host.data.queues();
@@ -108,7 +126,10 @@ control_reply inspect_entity(host_parts& host, const batch_item& call) {
     } else if (one.id.kind == queue_kind::unsent) {
       details.set_unsent_count(details.unsent_count() + one.count);
     } else if (one.id.kind == queue_kind::external) {
-      list_items(queues, one, effects);
+      if (one.id.to.kind == target_kind::job)
+        list_jobs(host, one, effects);
+      else
+        list_items(queues, one, effects);
       details.set_effect_count(details.effect_count() + one.count);
     }
   return details;

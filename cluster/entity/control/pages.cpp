@@ -82,7 +82,9 @@ private:
     for (auto& [number, entry] : data_.window().entries()) {
       if (!entry->origin.empty())
         continue; // its first source counts it
-      messages += entry->to.kind == target_kind::entity;
+      messages += entry->to.kind == target_kind::entity
+                  && entry->type != job_call_type
+                  && entry->type != job_reply_type;
       effects += entry->is_unqueued_external();
     }
     page.set_omitted_messages(messages);

@@ -1,5 +1,7 @@
 // Reports, counts, drops, pauses and resumes a partition's pending work.
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/host/control_call.hpp>
+#include <troupe/cluster/entity/jobs/job_report.hpp>
 
 namespace troupe::entities {
 
@@ -20,7 +22,8 @@ public:
 private:
   /// Counts an item if it is selected, and returns whether to drop it.
   bool take(queue_kind kind, std::string_view key, const std::string& type,
-            std::size_t bytes, wall_time since);
+            std::size_t bytes, wall_time since, bool is_job = false);
+  void take_job(queue& in, const queue_item& item);
   void spend(std::size_t bytes);
   void walk_window();
   void walk_queues(std::string id, item_position at);
@@ -66,7 +69,7 @@ void pending_walk::spend(std::size_t bytes) {
 
 bool pending_walk::take(queue_kind kind, std::string_view key,
                         const std::string& type, std::size_t bytes,
-                        wall_time since) {
+                        wall_time since, bool is_job) {
   spend(bytes);
   if (!selects(filter_, kind, key, type))
     return false;
@@ -75,9 +78,32 @@ bool pending_walk::take(queue_kind kind, std::string_view key,
       pending_group(kind, 1, bytes,
                     now - (since == wall_time{} ? now : std::min(since, now)));
   group.set_type(type);
+  group.set_jobs(is_job);
+  group.set_unjournalled_jobs(is_job);
   group.set_not_due(kind == queue_kind::timers && since > now);
   add_group(*page_.mutable_pending(), group);
   return drops_;
+}
+
+void pending_walk::take_job(queue& in, const queue_item& item) {
+  auto job = data_.jobs().find({in.id.key, item.name}).value();
+  // A drop erases a page of its journal too.
+  spend(item.bytes
+        + drops_ * 2048
+              * (job.open + std::min(job.finished, data_.limits.page_records)));
+  auto group =
+      pending_group(in.id.kind, 1, item.bytes, context_.now.wall - item.since);
+  group.set_type(job.type);
+  group.set_jobs(1);
+  group.set_calls_in_transit(job.open
+                             + host_.job_calls.requests_of(job.name).size());
+  auto& report = *page_.mutable_pending();
+  add_group(report, group);
+  if (drops_)
+    host_.jobs.drop(in, item);
+  else if (report.jobs_size() < reported_jobs_max)
+    add_job(report,
+            describe_job(context_, host_.job_calls, job, reported_job_bytes));
 }
 
 void pending_walk::walk_window() {
@@ -87,7 +113,8 @@ void pending_walk::walk_window() {
         && (context_.own().has(
                 x->sender) // otherwise the other half of a split counts it
                 ? take(queue_kind::external, x->sender,
-                       x->to.shown_type(x->type), x->bytes(), x->since)
+                       x->to.shown_type(x->type), x->bytes(), x->since,
+                       x->type == job_type)
                 : drops_
                       && selects(filter_, queue_kind::external, x->sender,
                                  x->to.shown_type(x->type))))
@@ -102,14 +129,24 @@ bool pending_walk::walk_items(queue& in, item_position& at) {
       || !context_.own().has(in.id.key))
     return true;
   auto& queues = data_.queues();
+  bool has_jobs = in.id.to.kind == target_kind::job;
+  if (has_jobs && !selects(filter_, in.id.kind, in.id.key, in.id.to.name))
+    return true;
+  if (has_jobs && drops_) // a job may have moved to the front since
+    at = {};
   bool has_more = true;
   while (has_more && left_ > 0) {
     auto items = queues.read(in, left_, at);
     has_more = !items.empty();
     for (auto& item : items) {
+      if (has_jobs && left_ == 0)
+        break;
       at = item.position.next();
-      if (!take(in.id.kind, in.id.key, in.id.to.shown_type(item.type),
-                item.bytes, item.since))
+      if (has_jobs)
+        take_job(in, item);
+      if (has_jobs
+          || !take(in.id.kind, in.id.key, in.id.to.shown_type(item.type),
+                   item.bytes, item.since, item.type == job_type))
         continue;
       if (in.id.kind == queue_kind::inbox)
         host_.inboxes.discard(in, item);

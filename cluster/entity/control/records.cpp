@@ -37,6 +37,11 @@ control_reply claim_key(host_parts&, const batch_item&) {
   return {};
 }
 
+// A probe runs only after its call, whose reply would have left by now.
+control_reply answer_probe(host_parts&, const batch_item&) {
+  return call_is_lost;
+}
+
 control_reply erase_entity(host_parts& host, const batch_item& call) {
   host.handlers.erase(call.key);
   return {};
@@ -46,7 +51,8 @@ control_reply scrub_replies(host_parts& host, const batch_item& call) {
   auto scrub = request_of<proto::ScrubReplies>(call);
   if (!scrub)
     return unknown_command;
-  if (!host.splits.is_settled()) // it may have copies of erased entities
+  // Both may have copies of erased entities, and both end soon.
+  if (!host.splits.is_settled() || host.data.jobs().is_erasing())
     return is_being_split;
   auto& data = host.data;
   // The cursors come first, and all their pages have the least key.

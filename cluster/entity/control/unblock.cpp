@@ -35,7 +35,9 @@ static control_reply skip_effect(host_parts& host, std::string_view key,
        queues.list(joined_fields(key, queue_kind::external), {}, SIZE_MAX))
     if (!queues.named(one, id).empty()) {
       queues.each(one, [&](const queue_item& item) {
-        if (item.name == id)
+        if (item.name == id && one.id.to.kind == target_kind::job)
+          host.jobs.drop(one, item);
+        else if (item.name == id)
           host.sender.discard(one, item);
         return item.name != id;
       });

@@ -14,6 +14,10 @@ duty rewind_timers(host_parts& host) {
           }};
 }
 
+duty run_woken_jobs(host_parts& host) {
+  return duty_of(host.jobs);
+}
+
 duty survey_pending_work(host_parts& host) {
   return duty_of(host.findings);
 }

@@ -49,12 +49,16 @@ auto scheduler::time_to_open(const std::string& line) -> time {
   auto detail = std::string_view{line}.substr(1);
   switch (kind_of(line)) {
   case line_kind::parked:
+  case line_kind::jobs:
     return until_first;
   case line_kind::in_flight:
     return open_if(detail != context_.ownership);
   case line_kind::destination:
     return data_.window().has_room(destination::from(detail)) ? until_first
                                                               : time::max();
+  case line_kind::receiver:
+    return std::max(until_first,
+                    host_.job_calls.time_to_open(destination::from(detail)));
   case line_kind::slowed:
     return host_.limiter.time_to_pass(detail);
   case line_kind::blocked:
@@ -93,6 +97,9 @@ bool scheduler::take_turn(const std::string& party) {
     host_.timers.release(first->id.key);
   else if (first->id.kind == queue_kind::calls)
     host_.gate.take_turn(std::move(*first));
+  else if (first->id.kind == queue_kind::waiting_jobs
+           || first->id.to.kind == target_kind::job)
+    host_.jobs.take_turn(std::move(*first));
   else
     host_.sender.admit(std::move(*first), true);
   return true;

@@ -32,6 +32,8 @@ std::uint8_t level_of(std::size_t bytes, std::size_t limit) {
 std::string describe_work(const queue_id& id) {
   if (id.kind == queue_kind::inbox)
     return "incoming messages";
+  if (id.to.kind == target_kind::job)
+    return "unfinished jobs " + id.to.name;
   return id.to.kind == target_kind::effect
              ? "unfinished effects " + id.to.name
              : "undelivered messages to '" + id.to.name + "'";
@@ -74,6 +76,13 @@ pressure backpressure::of_queue(const queue& one) {
   return out;
 }
 
+// The backlogs of several targets must not fill a partition that has a limit.
+std::size_t backpressure::target_limit() const {
+  auto limit = data_.limits.pending_bytes;
+  return data_.queues().cache_bytes() > data_.bytes_max() / 2 ? limit / 16 + 1
+                                                              : limit;
+}
+
 pressure backpressure::of_target(const queue_id& like, std::size_t bytes,
                                  std::size_t limit) const {
   if (bytes < limit)
@@ -90,18 +99,15 @@ pressure backpressure::of_backlog(std::string_view backlog) {
     return of_queue(queues.get(queue_id::from(detail)));
   if (backlog[0] == own_inboxes) { // the longer inboxes are charged first
     pressure out;
-    keep_higher(
-        out,
-        of_target({}, queues.total_like({}).bytes, data_.limits.pending_bytes),
-        1);
+    keep_higher(out, of_target({}, queues.total_like({}).bytes, target_limit()),
+                1);
     return out;
   }
   if (backlog[0] == own_target || backlog[0] == own_window) {
     auto to = destination::from(detail);
     queue_id like{{}, kind_of(to), to};
     return backlog[0] == own_target
-               ? of_target(like, queues.total_like(like).bytes,
-                           data_.limits.pending_bytes)
+               ? of_target(like, queues.total_like(like).bytes, target_limit())
                : of_target(like, data_.window().bytes_for(to),
                            data_.backlog_bytes_max());
   }
@@ -135,11 +141,10 @@ auto backpressure::check(std::string_view sender,
     consider(data_.has(capability::paged_queues)
                  ? own_queue + queue_for(sender, entry).text()
                  : own_window + to.text());
-    if (to.kind == target_kind::effect
-        || !data_.window().has_room(to, flow_of(sender)))
+    if (to.is_performed() || !data_.window().has_room(to, flow_of(sender)))
       consider(own_target + to.text());
     if (auto* declared = context_.type.find_effect(entry.type);
-        is_new_work && to.kind == target_kind::effect
+        is_new_work && to.is_performed()
         && (!declared || !declared->result_type.empty())) {
       consider(own_queue + queue_id{std::string{sender}}.text());
       consider({own_inboxes});
@@ -155,7 +160,7 @@ pressure backpressure::of_message(std::string_view key, std::string_view type) {
   if (is_calm())
     return out;
   auto& queues = data_.queues();
-  auto limit = data_.limits.pending_bytes;
+  auto limit = target_limit();
   if (auto inbox = queues.inbox_of(key)) {
     out = of_queue(*inbox);
     if (auto all = queues.total_like({});

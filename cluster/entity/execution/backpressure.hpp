@@ -66,6 +66,7 @@ private:
 
   bool is_calm();
   pressure of_queue(const queue& one);
+  std::size_t target_limit() const;
   pressure of_target(const queue_id& like, std::size_t bytes,
                      std::size_t limit) const;
 

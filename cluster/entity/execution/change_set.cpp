@@ -3,6 +3,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/user_code.hpp>
 
@@ -186,6 +187,8 @@ void change_set::send(target_kind kind, std::string_view target,
     throw std::logic_error{"cannot send to '" + std::string{target}
                            + "': this node knows no such region or outlet"};
   add_output(to_key, payload);
+  if (type == job_type && data_.has(capability::journals))
+    kind = target_kind::job;
   sends_.push_back({{},
                     {kind, *partition, std::string{target}},
                     std::string{to_key},

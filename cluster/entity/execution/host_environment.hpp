@@ -12,6 +12,9 @@ enum class write_access {
   failed   // a disk is full or failing
 };
 
+/// What this node knows about a partition that a job needs.
+enum class receiver_state { running, stopped, deleted };
+
 /// The services that a host needs from its node.
 class host_environment {
 public:
@@ -27,6 +30,16 @@ public:
                                     std::string_view /*key*/) {
     return {};
   }
+  virtual receiver_state state_of(std::string_view /*region*/, partition_id) {
+    return receiver_state::running;
+  }
+  /// Null unless this node hosts or proxies the region as an entity type.
+  virtual const entity_type* find_type(std::string_view /*region*/) {
+    return nullptr;
+  }
+  /// A job's procedure has ended or failed, that long after the job began.
+  virtual void procedure_ended(const call& /*request*/, const outcome&,
+                               std::chrono::milliseconds /*age*/) {}
   /// The program works, but not as its author meant.
   virtual void report_mistake(const std::string&) {}
   virtual write_access writability() { return write_access::open; }

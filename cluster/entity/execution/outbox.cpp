@@ -29,6 +29,13 @@ sequence outbox::enqueue(outgoing entry) {
   return last_sent_;
 }
 
+destination outbox::destination_of(std::string_view region,
+                                   std::string_view key) const {
+  auto partition =
+      context_.environment.locate(target_kind::entity, region, key);
+  return {target_kind::entity, partition.value_or(0), std::string{region}};
+}
+
 bool outbox::may_enter(std::string_view sender, const outgoing& entry) {
   auto& queues = data_.queues();
   return window_.has_room(entry.to, entry.flow)
@@ -58,9 +65,23 @@ void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
   auto& queues = data_.queues();
   auto flow = data_.has(capability::pressure_details) ? flow_of(sender) : 0;
   text_map<queue> used;
+  auto queue_of = [&](const outgoing& entry) -> queue& {
+    auto id = queue_for(sender, entry);
+    auto [found, is_new] = used.try_emplace(id.text());
+    if (is_new)
+      found->second = queues.get(std::move(id));
+    return found->second;
+  };
+  int jobs = 0;
   for (auto& entry : entries) {
     entry.flow = flow;
     entry.since = context_.now.wall;
+    if (entry.to.kind == target_kind::job) {
+      auto& to = queue_of(entry);
+      // Further ones take turns with other keys. [INV-ENTITY-14]
+      data_.jobs().add(to, to_item(std::move(entry)), ++jobs <= 16);
+      continue;
+    }
     bool is_effect = entry.to.kind == target_kind::effect;
     bool enters = may_enter(sender, entry);
     if (!data_.has(capability::paged_queues)
@@ -68,11 +89,7 @@ void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
       enqueue(std::move(entry));
       continue;
     }
-    auto id = queue_for(sender, entry);
-    auto [found, is_new] = used.try_emplace(id.text());
-    auto& earlier = found->second;
-    if (is_new)
-      earlier = queues.get(std::move(id));
+    auto& earlier = queue_of(entry);
     if (enters && earlier.count == 0) {
       enqueue(std::move(entry));
       continue;
@@ -255,8 +272,9 @@ void outbox::put_back(sequence number, bool has_failed) {
       item.position.at = retry_time(to, ++item.failures);
     queues.add(to, std::move(item));
   } else if (has_failed) {
-    queues.postpone(to, queues.item_at(to, *entry->queued_at).value(),
-                    retry_time(to, entry->failures + 1));
+    auto item = queues.item_at(to, *entry->queued_at).value();
+    ++item.failures;
+    queues.move(to, std::move(item), retry_time(to, entry->failures + 1));
   }
   if (to.count == 1)
     return admit(std::move(to), false);

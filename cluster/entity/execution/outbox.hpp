@@ -29,6 +29,9 @@ public:
   void send(std::string_view sender, std::vector<outgoing>& entries);
   /// Numbers an entry, and adds it to the window whatever its size.
   sequence enqueue(outgoing entry);
+  /// Of a message to this entity.
+  destination destination_of(std::string_view region,
+                             std::string_view key) const;
 
   sequence last_sent() const { return last_sent_; }
   /// The entries that may be sent, now that the writes of all entries up to

@@ -29,7 +29,7 @@ inline constexpr std::string_view change_views_type =
     "troupe.proto.ViewCommand";
 /// Only for `start_find`.
 inline constexpr std::string_view find_type = "troupe.v1.Find";
-/// Not a call, but the type of an effect that makes one.
+/// Not a call, but the type of a job in the output of a handler.
 inline constexpr std::string_view job_type = "troupe.proto.Job";
 /// The batch's client has closed, so its stored replies can go. It has no
 /// number, key or payload.
@@ -37,7 +37,7 @@ inline constexpr std::string_view release_type = "troupe.ReleaseReplies";
 
 /// Proceeds once this node knows the partitions of the procedure's region, or
 /// ends the procedure.
-void await_layout(procedure_port& port,
+void await_layout(node_port& port,
                   const std::function<void(key_layout)>& proceed);
 
 /// Takes a ViewCommand, and yields the ViewReport of the whole region.

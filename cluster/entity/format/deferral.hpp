@@ -16,6 +16,10 @@ inline constexpr std::string_view no_result_yet =
     "no result while the caller waited, because a transaction has not "
     "finished; the call may still take effect";
 
+/// The text of the `outcome_unknown` that a repetition gets after a scrub.
+inline constexpr std::string_view reply_is_erased =
+    "the call took effect, but its reply was erased with its entity";
+
 /// With the entity's key, it names a record of the `reply_table`.
 struct ticket {
   std::string_view type;

@@ -12,15 +12,12 @@
 
 namespace troupe {
 
-/// Wall-clock time. It is virtual in `troupe::testing`.
-using wall_time = std::chrono::sys_time<std::chrono::milliseconds>;
-
 /// One run of an effect function.
 struct attempt {
   /// The same for every run of one `perform`, also after a crash. Give it to
   /// the other system as its idempotency key.
   std::string id;
-  /// The key of the entity that called `perform`.
+  /// The key of the entity or procedure that called `perform`.
   std::string key;
   /// From 1. The count may restart when the partition gets another owner.
   unsigned number = 1;
@@ -51,6 +48,7 @@ enum class target_kind : std::uint8_t {
   actor = 1,
   effect = 2,
   child = 3, // the new partition of a split
+  job = 4,   // with a journal; it never enters the outbox window
 };
 
 /// The numbers are stored.

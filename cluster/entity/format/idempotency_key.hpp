@@ -12,7 +12,8 @@
 ///     u TEXT          the program itself, or a caller without a name
 ///     n NAME \0 TEXT  an authenticated caller; names contain no \0
 ///     d ...           of a deferred call that has no key
-///     j ID            of a job
+///     j ID            of a job without a journal
+///     J ...           a `reply_address`, which is never recorded
 ///     p ...           derived by a procedure
 ///     t ...           of a client's procedure that has no key, or derived from
 ///     it

@@ -52,9 +52,17 @@ inline constexpr std::chrono::seconds hold_patience{5};
 inline constexpr auto result_lifetime = timeout_max;
 /// The same if the call only reads, and so may be repeated.
 inline constexpr auto read_result_lifetime = 2 * timeout_default;
-/// A job is not repeated later, because its records may have expired.
+/// A job without a journal is not repeated later, because its records may have
+/// expired.
 inline constexpr auto job_lifetime =
     idempotency_lifetime - std::chrono::hours{1};
+/// The calls that one job has on their way.
+inline constexpr std::size_t job_calls_max = 256;
+/// A job that has no news for this long asks whether its calls were lost.
+inline constexpr std::chrono::seconds probe_period{30};
+/// Each new owner advances the clock of the queues by this, so that all retries
+/// and probes are due.
+inline constexpr std::chrono::minutes retry_delay_max{1};
 
 /// The limits of one partition. Simulations make them small enough to reach.
 struct size_limits {
@@ -81,6 +89,12 @@ struct size_limits {
   std::size_t hold_bytes = 16u << 20;
   /// A transaction does not wait behind more calls at one entity.
   std::size_t waiting_transactions = 256;
+  /// A job fails beyond these: the replies that it has got, and the failures in
+  /// a row that a new release could cure. The latter take about 23 hours.
+  std::size_t journal_bytes = 64u << 20;
+  unsigned job_failures = 1400;
+  /// The jobs that a partition keeps ready to continue without a replay.
+  std::size_t cached_jobs = 4096;
 };
 
 inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,
@@ -112,8 +126,7 @@ inline std::chrono::nanoseconds backoff(unsigned failures,
 
 /// Of effects, and of messages to partition actors and outlets.
 inline std::chrono::nanoseconds effect_backoff(unsigned failures) {
-  return backoff(failures, std::chrono::milliseconds{100},
-                 std::chrono::minutes{1});
+  return backoff(failures, std::chrono::milliseconds{100}, retry_delay_max);
 }
 
 } // namespace troupe::entities

@@ -12,7 +12,8 @@ namespace troupe::entities {
 enum class partition_format : std::uint8_t {
   level_14 = 14,
   level_15, // released with version 0.2
-  newest = level_15,
+  level_16,
+  newest = level_16,
 };
 
 constexpr partition_format newest_format_at(std::uint32_t map_level) {
@@ -43,6 +44,14 @@ inline constexpr auto shared_window = level_15;
 inline constexpr auto pauses = level_15;
 inline constexpr auto views = level_15;
 inline constexpr auto transactions = level_15;
+
+inline constexpr auto level_16 = partition_format::level_16;
+
+/// A new job gets a journal. Otherwise it is an effect, whose progress is in
+/// the replies that its receivers have recorded.
+inline constexpr auto journals = level_16;
+/// A write says that it creates its record.
+inline constexpr auto creation_marks = level_16;
 
 } // namespace capability
 } // namespace troupe::entities

@@ -14,6 +14,11 @@ add_matching(google::protobuf::RepeatedPtrField<proto::PendingGroup>& all,
         && sum.key() == part.key()) {
       sum.set_count(sum.count() + part.count());
       sum.set_not_due(sum.not_due() + part.not_due());
+      sum.set_jobs(sum.jobs() + part.jobs());
+      sum.set_unjournalled_jobs(sum.unjournalled_jobs()
+                                + part.unjournalled_jobs());
+      sum.set_calls_in_transit(sum.calls_in_transit()
+                               + part.calls_in_transit());
       sum.set_bytes(sum.bytes() + part.bytes());
       return sum.set_oldest_ms(std::max(sum.oldest_ms(), part.oldest_ms()));
     }
@@ -24,15 +29,25 @@ void add_group(proto::PendingReport& to, const proto::PendingGroup& part) {
   add_matching(*to.mutable_groups(), part);
 }
 
-void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part) {
-  constexpr int count_max = 10;
-  auto& all = *to.mutable_largest();
-  add_matching(all, part);
+// Moves the last item to its place in a descending list, and cuts the list.
+template <class List, class Size>
+static void keep_largest(List& all, int count_max, Size size_of) {
   for (auto i = all.size() - 1; i > 0; --i)
-    if (all[i].bytes() > all[i - 1].bytes())
+    if (size_of(all[i]) > size_of(all[i - 1]))
       all.SwapElements(i, i - 1);
   if (all.size() > count_max)
     all.RemoveLast();
+}
+
+void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part) {
+  add_matching(*to.mutable_largest(), part);
+  keep_largest(*to.mutable_largest(), 10, [](auto& x) { return x.bytes(); });
+}
+
+void add_job(proto::PendingReport& to, const proto::EntityDetails::Item& job) {
+  *to.add_jobs() = job;
+  keep_largest(*to.mutable_jobs(), reported_jobs_max,
+               [](auto& x) { return x.progress().idle_ms(); });
 }
 
 static bool has_pause(const proto::PendingReport& in,
@@ -53,6 +68,8 @@ void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
     add_group(to, one);
   for (auto& one : part.largest())
     add_backlog(to, one);
+  for (auto& one : part.jobs())
+    add_job(to, one);
   for (auto& one : part.pauses())
     if (!has_pause(to, one))
       *to.add_pauses() = one;

@@ -21,6 +21,9 @@ inline proto::PendingGroup pending_group(queue_kind kind, std::uint64_t count,
 void add_group(proto::PendingReport& to, const proto::PendingGroup& part);
 /// Adds to the backlog of the same kind and key, and keeps the ten largest.
 void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part);
+inline constexpr int reported_jobs_max = 3;
+/// Keeps those that have made no progress for the longest time.
+void add_job(proto::PendingReport& to, const proto::EntityDetails::Item& job);
 /// Precedes `add_report` for each partition but the first.
 void mark_partial_pauses(proto::PendingReport& x, proto::PendingReport& y);
 void add_report(proto::PendingReport& to, const proto::PendingReport& part);

@@ -9,9 +9,10 @@ namespace troupe::entities {
 enum class queue_kind : std::uint8_t {
   inbox = 1,
   unsent = 2,   // messages to entities
-  external = 3, // effects, and messages to actors and outlets
+  external = 3, // effects, jobs, and messages to actors and outlets
   timers = 4,   // one item, which stands for the timers that wait in its line
   calls = 5,    // and steps of transactions, which wait behind a hold
+  waiting_jobs = 6, // each item stands for a job whose next call cannot leave
 };
 
 inline queue_kind kind_of(const destination& to) {
@@ -41,7 +42,7 @@ inline queue_id queue_for(std::string_view sender, const outgoing& entry) {
   queue_id id{std::string{sender}, kind_of(entry.to), entry.to};
   if (entry.to.kind == target_kind::entity)
     id.to.partition = partition_of(entry.key, lanes);
-  else if (entry.to.kind == target_kind::effect)
+  else if (entry.to.is_performed())
     id.to.partition = 0;
   return id;
 }
@@ -75,6 +76,8 @@ enum class line_kind : char {
   blocked = 't',     // the backlog: until it is below its limit
   held = 'h',        // for the end of a transaction
   paused = 'p',      // the generation of the pauses: for a resumption
+  jobs = 'j',        // for the time at which its first job is due
+  receiver = 'e',    // the destination: until it takes the calls of jobs
 };
 
 inline std::string line_name(line_kind kind, std::string_view detail = {}) {
@@ -97,7 +100,7 @@ struct queue {
   // Of an inbox whose first message has failed.
   bool is_parked = false;
   unsigned attempts = 0;
-  std::string error{};
+  std::string error{}; // of jobs: the id of one that is stalled
   /// Until the inbox is empty again, timers wait behind its messages.
   bool was_parked = false;
   /// When the oldest effect that has failed was added; zero: none is known.

@@ -66,10 +66,14 @@ struct destination {
 
   static constexpr partition_id retry_partition = 1;
 
+  /// Its entries come from `perform`, and have no order.
+  bool is_performed() const {
+    return kind == target_kind::effect || kind == target_kind::job;
+  }
   /// The type by which an operator selects an item. A job has that of its
   /// request.
   const std::string& shown_type(const std::string& type) const {
-    return kind == target_kind::effect ? name : type;
+    return is_performed() ? name : type;
   }
 
   std::string text() const { return joined_fields(kind, name, partition); }
@@ -81,6 +85,8 @@ struct destination {
 
   friend auto operator<=>(const destination&, const destination&) = default;
 };
+
+struct node_request;
 
 /// An outbox entry: a message or an effect that is not acknowledged yet.
 struct outgoing {
@@ -101,13 +107,15 @@ struct outgoing {
   wall_time since{};
   /// Of an effect that stays in its queue while it runs.
   std::optional<item_position> queued_at{};
+  /// Of an effect that a job awaits. The job repeats it if it is lost.
+  std::shared_ptr<const node_request> awaited{};
 
   /// It only asks for the receiver's pressure, and counts as a duplicate there.
   bool is_probe() const { return number == sequence{}; }
 
   /// Its receiver is no entity, so it goes to the `effect_queue`.
   bool is_external() const {
-    return to.kind == target_kind::actor || to.kind == target_kind::effect;
+    return to.kind == target_kind::actor || to.is_performed();
   }
   /// Otherwise a walk over the queues finds it too.
   bool is_unqueued_external() const { return is_external() && !queued_at; }

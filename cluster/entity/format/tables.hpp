@@ -23,7 +23,8 @@
   ROW(reply_usage, 'R', hash, level_15)                                        \
   ROW(clients, 'C', no_entity, level_14)                                       \
   ROW(views, 'V', suffix, level_15)                                            \
-  ROW(holds, 'G', entity, level_15)
+  ROW(holds, 'G', entity, level_15)                                            \
+  ROW(journals, 'J', field, level_16)
 
 namespace troupe::entities {
 

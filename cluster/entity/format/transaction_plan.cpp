@@ -38,9 +38,8 @@ call atomic_call(const std::vector<call>& calls) {
         steps[{one.region, one.key}]);
   }
   if (steps.size() > transaction_entities_max)
-    throw std::invalid_argument{"the transaction has "
-                                + std::to_string(steps.size())
-                                + " entities, the limit is 16"};
+    throw impossible_call{"the transaction has " + std::to_string(steps.size())
+                          + " entities, the limit is 16"};
   transaction_plan plan;
   for (auto& [entity, list] : steps)
     plan.steps.push_back({entity.first, entity.second, list});

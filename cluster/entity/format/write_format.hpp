@@ -10,15 +10,20 @@
 #include <troupe/cluster/entity/format/tables.hpp>
 
 /// The stored format of entities. A list is the bytes "TE", a version, and then
-/// writes: (table, key, value) or (table in lower case, key). No write depends
-/// on the value that it replaces, so a list may be applied twice.
+/// writes: (table, key, value) or (table in lower case, key). A put that
+/// creates its record may have the table's letter without `letter_bit`.
 namespace troupe::entities {
 
 inline constexpr std::string_view list_header = "TE\1";
 inline constexpr std::uint8_t deletion_bit = 'a' - 'A';
+inline constexpr std::uint8_t letter_bit = 0x40;
 
 /// None: the record does not exist, or is to be deleted.
 using record_value = std::optional<std::string_view>;
+
+struct written_value : record_value {
+  bool is_new = false; // the record certainly did not exist
+};
 
 struct malformed_data : std::runtime_error {
   using runtime_error::runtime_error;
@@ -49,7 +54,7 @@ inline trace_context read_trace(std::string_view& in) {
   return trace_context::unpack(packed);
 }
 
-/// Calls `use(table, key, record_value)`. Throws `malformed_data`.
+/// Calls `use(table, key, written_value)`. Throws `malformed_data`.
 template <class F>
 void each_write(std::string_view list, F use) {
   if (!list.starts_with(list_header))
@@ -60,11 +65,12 @@ void each_write(std::string_view list, F use) {
   while (!list.empty()) {
     std::uint8_t letter = 0;
     std::string_view key;
-    record_value value;
+    written_value value;
     read_fields(list, letter, key);
+    value.is_new = (letter & letter_bit) == 0;
     if ((letter & deletion_bit) == 0)
       read_fields(list, value.emplace());
-    use(static_cast<table>(letter & ~deletion_bit), key, value);
+    use(static_cast<table>((letter & ~deletion_bit) | letter_bit), key, value);
   }
 }
 

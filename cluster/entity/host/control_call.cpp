@@ -12,6 +12,7 @@ static std::vector<control_call> list_control_calls() {
   all.push_back({type, control_access::access, name})
   CALL(claim_type, changes_partition, claim_key);
   CALL(erase_type, changes_entity, erase_entity);
+  CALL(probe_type, changes_entity, answer_probe);
   CALL(scrub_type, changes_partition, scrub_replies);
   CALL(import_type, changes_entity, import_record);
   CALL(inspect_type, reads, inspect_entity);

@@ -76,7 +76,7 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
   context_.ownership =
       joined_fields(parts_.config.partition, owner_epoch.value);
   context_.last_timer_seed = hash_of(context_.ownership);
-  data_.retry_lead += std::chrono::minutes{1}; // it may run a corrected program
+  data_.retry_lead += retry_delay_max; // it may run a corrected program
   parts_.sender.start(owner_epoch);
   parts_.limiter.forget_marks();
   data_.queues().start();
@@ -106,6 +106,7 @@ void host::begin_step(moment now) {
                    + std::chrono::floor<uptime>(now.steady - *counted_until_);
   data_.holds().now = std::chrono::floor<uptime>(now.steady);
   data_.views().now = now.wall;
+  data_.jobs().clock = context_.clock;
   if (takes_results())
     parts_.views.adopt();
 }
@@ -114,6 +115,9 @@ void host::end_step() {
   TROUPE_ASSERT(
       source_.empty(),
       "[INV-ENTITY-1] a step ends without the cursor of its messages");
+  // A job's next call shares a log entry with the cause, and saves a commit.
+  if (!data_.jobs().woken.empty() && takes_results())
+    parts_.jobs.run_woken();
   parts_.splits.flush();
 }
 
@@ -242,8 +246,10 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
     if (!is_writable())
       return disk_is_full;
     source_cursor_ = item.number;
-    if (is_transaction_type(item.type))
-      parts_.gate.deliver(item);
+    if (item.type == job_reply_type)
+      parts_.jobs.receive(item.payload);
+    else if (is_transaction_type(item.type))
+      parts_.gate.deliver(item, others_wait);
     else
       parts_.inboxes.deliver(item, others_wait);
   }

@@ -73,6 +73,7 @@ public:
   sequence last_sent() const;
   outbox& sender() { return parts_.sender; }
   backpressure& limiter() { return parts_.limiter; }
+  job_runner& jobs() { return parts_.jobs; }
   const survey& findings() const { return parts_.findings; }
   /// Counts work that the owner has done, and returns whether it may do more.
   bool count_work() {

@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/entity/execution/timer_runner.hpp>
 #include <troupe/cluster/entity/host/survey.hpp>
+#include <troupe/cluster/entity/jobs/job_runner.hpp>
 #include <troupe/cluster/entity/splits/split_pacer.hpp>
 #include <troupe/cluster/entity/splits/splitter.hpp>
 #include <troupe/cluster/entity/transactions/entity_gate.hpp>
@@ -34,12 +35,14 @@ struct host_parts {
   executor handlers{context, sender, limiter};
   inbox_runner inboxes{context, handlers, limiter};
   timer_runner timers{context, handlers, inboxes};
-  call_results results{context};
+  call_results results{context, sender};
   transaction_runner transactions{context, handlers, sender, results};
   entity_gate gate;
+  call_sender job_calls{context, sender, transactions};
+  job_runner jobs{context, job_calls, inboxes};
   view_builder views{context, handlers};
   mirror_sender mirrors{context, sender};
-  survey findings{context};
+  survey findings{context, job_calls};
   splitter splits{context, sender, config.split_limits};
   split_pacer split_pace{config.split_limits.page_records};
 };

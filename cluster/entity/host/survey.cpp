@@ -1,7 +1,9 @@
 #include <troupe/cluster/entity/host/survey.hpp>
-#include <troupe/cluster/entity/views/view_report.hpp>
 
 #include <algorithm>
+
+#include <troupe/cluster/entity/jobs/job_report.hpp>
+#include <troupe/cluster/entity/views/view_report.hpp>
 
 namespace troupe::entities {
 
@@ -66,18 +68,58 @@ void survey::add_resident() {
   }
 }
 
+// A job that runs for long is healthy while it makes progress.
+void survey::add_jobs(queue& one) {
+  auto first = data_.queues().read(one, 1).at(0);
+  add(one.id, one.count, one.bytes, first.since, true);
+  auto since_of = [this](bool is_paused) {
+    auto& known = idle_jobs_[is_paused];
+    return known ? known->progressed_at : wall_time::max();
+  };
+  bool is_paused =
+      data_.pauses().stops(one.id.kind, one.id.key, one.id.to.name);
+  auto job = data_.jobs().stalled_in(one, first, since_of(is_paused));
+  if (!job)
+    return;
+  is_paused = is_paused || job_calls_.is_paused(job->waits_for, one.id.key);
+  if (job->progressed_at < since_of(is_paused))
+    idle_jobs_[is_paused] = std::move(job);
+}
+
+void survey::describe_jobs() {
+  current_.report.clear_jobs();
+  current_.stalled_job.reset();
+  for (bool is_paused : {false, true}) {
+    auto& seen = idle_jobs_[is_paused];
+    auto job = seen && context_.own().has(seen->name.key)
+                   ? data_.jobs().find(seen->name)
+                   : std::nullopt;
+    if (!job)
+      continue;
+    auto shown = describe_job(context_, job_calls_, *job, reported_job_bytes);
+    add_job(current_.report, shown);
+    if (!is_paused)
+      current_.stalled_job = std::move(shown);
+  }
+}
+
 void survey::work() {
   constexpr std::size_t page_queues = 128;
   first_time_ = first_time_.value_or(context_.now.wall);
   if (next_.empty()) {
     current_ = {};
     queues_ = 0;
+    idle_jobs_ = {};
     add_resident();
   }
   auto& queues = data_.queues();
   auto page = queues.list({}, next_, page_queues);
   for (auto& one : page)
-    if (context_.own().has(one.id.key) && one.id.kind != queue_kind::calls) {
+    if (!context_.own().has(one.id.key) || one.id.kind >= queue_kind::calls) {
+      continue;
+    } else if (one.id.to.kind == target_kind::job) {
+      add_jobs(one);
+    } else {
       auto since = one.failing_since != wall_time{}
                        ? one.failing_since
                        : queues.read(one, 1).at(0).since;
@@ -97,6 +139,7 @@ void survey::publish(bool is_complete) {
     return;
   published_queues_ = queues_;
   *current_.report.mutable_pauses() = data_.pauses().stored.filters();
+  describe_jobs();
   auto& queues = data_.queues();
   current_.views = report_views(data_, context_.now.wall);
   current_.backlog_bytes_max = data_.backlog_bytes_max();

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <troupe/cluster/entity/execution/host_context.hpp>
 #include <troupe/cluster/entity/format/pending_report.hpp>
+#include <troupe/cluster/entity/jobs/call_sender.hpp>
 
 namespace troupe::entities {
 
@@ -9,10 +9,13 @@ namespace troupe::entities {
 struct survey_result {
   proto::PendingReport report;
   proto::ViewReport views;
-  /// Since when the oldest item that is neither paused nor parked has waited.
+  /// Since when the oldest item that is no job, and neither paused nor parked,
+  /// has waited.
   std::map<queue_kind, wall_time> oldest;
   text_map<wall_time> oldest_effects; // by type
-  std::string longest_key;            // that has the longest single queue
+  /// Of the jobs that are not paused, one that has been idle for long.
+  std::optional<proto::EntityDetails::Item> stalled_job;
+  std::string longest_key; // that has the longest single queue
   std::size_t longest_bytes = 0;
   std::size_t backlog_bytes_max = 0;
   std::size_t overdue_holds = 0;
@@ -27,8 +30,8 @@ class survey {
 public:
   using time = std::chrono::nanoseconds;
 
-  explicit survey(host_context& context)
-      : context_(context), data_(context.data) {}
+  survey(host_context& context, const call_sender& job_calls)
+      : context_(context), data_(context.data), job_calls_(job_calls) {}
 
   /// The maximum: there is nothing to survey.
   time time_to_work();
@@ -42,10 +45,16 @@ private:
   void add(const queue_id& id, std::uint64_t count, std::uint64_t bytes,
            wall_time since, bool is_stopped);
   void add_resident();
+  void add_jobs(queue& one);
+  void describe_jobs();
   void publish(bool is_complete);
 
   host_context& context_;
   store& data_;
+  const call_sender& job_calls_;
+  /// The jobs of this pass that have been idle for longest, by whether they are
+  /// paused.
+  std::array<std::optional<job_state>, 2> idle_jobs_;
   time work_at_{};
   std::optional<wall_time> first_time_; // stands for times that were not stored
   std::string next_;                    // empty between passes

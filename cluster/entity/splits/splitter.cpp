@@ -375,6 +375,8 @@ bool splitter::receive(const batch_item& transfer) {
     std::uint32_t modulus = 0;
     read_fields(payload, modulus);
     set_modulus(modulus);
+    if (data_.has(capability::journals)) // as any new owner [INV-JOB-5]
+      data_.retry_lead += retry_delay_max;
   } else if (state_.child != partition_ || payload.empty()) {
     // Without the beginning, which it has lost, the records are incomplete.
   } else if (transfer.type == window_transfer) {

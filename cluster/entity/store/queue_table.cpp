@@ -167,10 +167,9 @@ void queue_table::remove(queue& from, const queue_item& item) {
                  std::nullopt);
 }
 
-void queue_table::postpone(queue& in, queue_item item, uptime until) {
+void queue_table::move(queue& in, queue_item item, uptime to) {
   items_.write(item_key(in, item.position), std::nullopt);
-  ++item.failures;
-  item.position.at = until;
+  item.position.at = to;
   in.floor = std::min(in.floor, item.position);
   items_.replace(item_key(in, item.position), std::nullopt, encode_item(item));
 }
@@ -295,10 +294,12 @@ auto queue_table::total_like(const queue_id& id) const -> total {
   return found == totals_.end() ? total{} : found->second;
 }
 
-auto queue_table::total_of(std::optional<queue_kind> kind) const -> total {
+auto queue_table::total_of(std::optional<queue_kind> kind,
+                           std::optional<target_kind> to) const -> total {
   total sum;
   for (auto& [key, x] : totals_)
-    if (!kind || key.starts_with(static_cast<char>(*kind)))
+    if ((!kind || key[0] == static_cast<char>(*kind))
+        && (!to || key[1] == static_cast<char>(*to)))
       sum = {sum.queues + x.queues, sum.items + x.items, sum.bytes + x.bytes,
              sum.parked_queues + x.parked_queues,
              sum.parked_items + x.parked_items};

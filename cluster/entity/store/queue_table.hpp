@@ -45,8 +45,8 @@ public:
 
   void add(queue& to, queue_item item);
   void remove(queue& from, const queue_item& item);
-  /// Counts a failure of a named item, and moves it.
-  void postpone(queue& in, queue_item item, uptime until);
+  /// Gives a named item another time, and stores its `failures`.
+  void move(queue& in, queue_item item, uptime to);
   /// Returns fewer items if they are large.
   std::vector<queue_item> read(queue& in, std::size_t count_max,
                                item_position from = {});
@@ -74,10 +74,14 @@ public:
   /// Of all queues with the kind and target of this one.
   total total_like(const queue_id& id) const;
   /// Without a kind, of all queues.
-  total total_of(std::optional<queue_kind> kind = {}) const;
+  total total_of(std::optional<queue_kind> kind = {},
+                 std::optional<target_kind> to = {}) const;
   bool has_total_of(std::size_t bytes) const {
     return std::ranges::any_of(
         totals_, [&](auto& one) { return one.second.bytes >= bytes; });
+  }
+  std::size_t cache_bytes() const {
+    return heads_.cache_bytes() + items_.cache_bytes() + turns_.cache_bytes();
   }
   /// For `table::meta`.
   std::string encode_totals() const;

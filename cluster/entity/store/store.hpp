@@ -11,6 +11,7 @@
 #include <troupe/cluster/entity/format/pause_list.hpp>
 #include <troupe/cluster/entity/store/client_table.hpp>
 #include <troupe/cluster/entity/store/hold_table.hpp>
+#include <troupe/cluster/entity/store/job_table.hpp>
 #include <troupe/cluster/entity/store/outbox_window.hpp>
 #include <troupe/cluster/entity/store/reply_table.hpp>
 #include <troupe/cluster/entity/store/resident_inboxes.hpp>
@@ -132,6 +133,7 @@ public:
   queue_table& queues() {
     return has(capability::paged_queues) ? queues_ : resident_.queues;
   }
+  job_table& jobs() { return jobs_; }
   std::uint64_t next_item_number() { return ++last_item_; }
   /// The limit for one queue of one key.
   std::size_t backlog_bytes_max() const {
@@ -184,6 +186,7 @@ private:
   reply_table recorded_{tables_, limits};
   queue_table queues_{tables_[table::queues], tables_[table::queue_items],
                       tables_[table::lines]};
+  job_table jobs_{tables_[table::journals], queues_, limits};
   resident_inboxes resident_{tables_.writes};
   client_table clients_{tables_};
   view_table views_{tables_};

@@ -47,9 +47,11 @@ std::string write_list::take() {
 }
 
 void write_list::put_record(table in, std::string_view key,
-                            std::string_view value) {
+                            std::string_view value, bool is_new) {
   if (begin_write(in, false))
-    put_fields(bytes_, in, key, value);
+    put_fields(bytes_,
+               static_cast<std::uint8_t>(in) & ~(is_new ? letter_bit : 0), key,
+               value);
 }
 
 void write_list::put_parked(std::string_view key, const queue_item& x) {

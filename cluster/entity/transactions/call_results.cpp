@@ -10,9 +10,7 @@ static bool is_final(errc code) {
 
 static outcome outcome_in(const recorded_reply& known) {
   if (known.code == errc::outcome_unknown && known.bytes.empty())
-    return {known.code,
-            {},
-            "the call took effect, but its reply was erased with its entity"};
+    return {known.code, {}, reply_is_erased};
   return {known.code, known.type, known.bytes};
 }
 
@@ -41,6 +39,17 @@ std::optional<outcome> call_results::find(batch_item call) {
 
 // Reads leave half of the quota to other calls.
 std::optional<outcome> call_results::check_quota(const batch_item& call) const {
+  if (is_from_job(call)) {
+    // Half of the limit remains for the transactions of callers.
+    auto from = reply_address::from(call.idempotency_key);
+    auto& window = data_.window();
+    if (auto limit = data_.limits.hold_bytes / 2;
+        window.memory() < limit
+        || window.bytes_for(outbox_.destination_of(from.region, from.key))
+               < limit)
+      return std::nullopt;
+    return outcome{errc::overloaded, {}, "too many replies are on their way"};
+  }
   auto quota =
       data_.reply_quota() / (is_deferred_read(call.idempotency_key) ? 2 : 1);
   if (!data_.recorded().is_over_quota(call.key, quota))
@@ -51,7 +60,21 @@ std::optional<outcome> call_results::check_quota(const batch_item& call) const {
                  "takes new idempotency keys when earlier ones have expired"};
 }
 
+// The refusal of a probe says nothing about its call. [INV-JOB-2]
+void call_results::reply_to_job(const batch_item& call, const outcome& result) {
+  if (call.type == probe_type && result.code != call_is_lost.code)
+    return;
+  auto to = reply_address::from(call.idempotency_key);
+  outbox_.enqueue({.to = outbox_.destination_of(to.region, to.key),
+                   .key = std::string{to.key},
+                   .type = std::string{job_reply_type},
+                   .payload = job_reply{call.idempotency_key, result}.text(),
+                   .since = context_.now.wall});
+}
+
 void call_results::record(const batch_item& call, const outcome& result) {
+  if (is_from_job(call))
+    return reply_to_job(call, result);
   auto key = call.idempotency_key;
   uptime lifetime =
       is_temporary_key(key) ? cursor_lifetime : idempotency_lifetime;

@@ -6,21 +6,21 @@
 #include <string>
 #include <vector>
 
-#include <troupe/cluster/entity/execution/host_context.hpp>
+#include <troupe/cluster/entity/execution/outbox.hpp>
 #include <troupe/cluster/entity/format/deferral.hpp>
 
 namespace troupe::entities {
 
 /// Records the results of calls that have an idempotency key or were deferred,
-/// and answers the polls for the latter.
+/// and answers the polls for the latter. A job gets its result as a message.
 ///
 /// Invariants: [INV-TX-6] in ../README.md.
 class call_results {
 public:
   using time = std::chrono::nanoseconds;
 
-  explicit call_results(host_context& context)
-      : context_(context), data_(context.data) {}
+  call_results(host_context& context, outbox& sender)
+      : context_(context), data_(context.data), outbox_(sender) {}
 
   // A returned outcome is valid until the next function is called.
 
@@ -46,12 +46,14 @@ private:
     std::vector<std::string> ids{};
   };
 
+  void reply_to_job(const batch_item& call, const outcome& result);
   outcome ticket_for(const batch_item& call);
   watch_table::answer answer_to(std::uint64_t number, key_range own);
   void close(std::uint64_t number);
 
   host_context& context_;
   store& data_;
+  outbox& outbox_;
   recorded_reply found_;
   std::map<std::uint64_t, open_poll> polls_; // their deadlines ascend too
   std::set<std::pair<std::string, std::uint64_t>> awaited_; // ids and polls

@@ -2,9 +2,9 @@
 
 namespace troupe::entities {
 
-static batch_item call_in(const queue_item& stored) {
+static batch_item call_in(std::string_view bytes) {
   batch_item item;
-  if (std::string_view bytes = stored.payload; !item.read(bytes))
+  if (!item.read(bytes))
     throw malformed_data{};
   return item;
 }
@@ -13,10 +13,22 @@ static bool is_step(const batch_item& item) {
   return item.kind >= item_kind::control && is_transaction_type(item.type);
 }
 
-std::optional<queue> entity_gate::queue_of(std::string_view key) {
+// What a pause or drop of the job can no longer stop ends this soon.
+constexpr outcome job_call_expired{
+    errc::overloaded, {}, "the call has waited at its receiver for over 5 s"};
+
+constexpr outcome is_reserved{
+    errc::overloaded, {}, "a feed or migration is waiting for the entity"};
+
+queue_id entity_gate::id_of(std::string_view key, origin from) {
+  return {std::string{key},
+          queue_kind::calls,
+          {from == origin::jobs ? target_kind::job : target_kind::entity}};
+}
+
+std::optional<queue> entity_gate::queue_of(std::string_view key, origin from) {
   auto& queues = data_.queues();
-  return queues.empty() ? std::nullopt
-                        : queues.find({std::string{key}, queue_kind::calls});
+  return queues.empty() ? std::nullopt : queues.find(id_of(key, from));
 }
 
 // A step that waited on would keep its earlier entities held. [INV-TX-7]
@@ -31,27 +43,51 @@ std::optional<outcome> entity_gate::check_hold(std::string_view key) {
 }
 
 std::optional<outcome> entity_gate::run(const batch_item& item) {
-  return is_step(item) ? transactions_.run(item) : run_call_(item);
+  if (!is_from_job(item))
+    return is_step(item) ? transactions_.run(item) : run_call_(item);
+  if (is_step(item) && data_.holds().is_reserved(item.key))
+    return is_reserved;
+  auto call = item;
+  call.idempotency_key = {}; // nothing is recorded
+  context_.budget.begin_handler();
+  auto result = is_step(item) ? transactions_.run(item) : run_call_(call);
+  context_.budget.end_handler(item.key, 0);
+  return result;
 }
 
 std::optional<outcome> entity_gate::enter(const batch_item& item) {
   if (is_step(item) && data_.holds().is_reserved(item.key))
-    return outcome{
-        errc::overloaded, {}, "a feed or migration is waiting for the entity"};
+    return is_reserved;
   // Otherwise a stream of new calls would keep the queue from emptying.
   if (auto earlier =
           data_.holds().has(item.key) ? std::nullopt : queue_of(item.key))
     take_turn(std::move(*earlier));
-  if (!must_wait(item.key))
-    return run(item);
+  return must_wait(item.key) ? enqueue(item, origin::callers) : run(item);
+}
+
+// A slow key must not hold up the others in its channel. [INV-ENTITY-14]
+std::optional<outcome> entity_gate::enter_from_job(const batch_item& item,
+                                                   bool others_wait) {
+  if (data_.holds().has(item.key) || queue_of(item.key, origin::jobs)
+      || (others_wait && context_.budget.has_used_share(item.key)
+          && data_.has(capability::paged_queues)))
+    return enqueue(item, origin::jobs);
+  auto refusal = results_.check_quota(item);
+  return refusal ? refusal : run(item);
+}
+
+std::optional<outcome> entity_gate::enqueue(const batch_item& item,
+                                            origin from) {
   if (auto refusal = check_hold(item.key))
     return refusal;
   auto& queues = data_.queues();
-  auto waiting = queues.get({std::string{item.key}, queue_kind::calls});
+  auto waiting = queues.get(id_of(item.key, from));
+  auto steps_max = data_.limits.waiting_transactions;
   if (waiting.bytes >= data_.limits.backlog_bytes
       || queues.total_like(waiting.id).bytes >= data_.limits.pending_bytes
-      || (is_step(item)
-          && waiting.count >= data_.limits.waiting_transactions)) {
+      || (is_step(item) && waiting.count >= steps_max / 2
+          && (waiting.count >= steps_max
+              || is_background(item, transaction_plan::from(item.payload))))) {
     refusal_ = "too many calls and transactions are waiting for an entity in "
                "partition "
                + context_.source;
@@ -60,8 +96,10 @@ std::optional<outcome> entity_gate::enter(const batch_item& item) {
   queue_item stored{.since = context_.now.wall,
                     .position = {{}, data_.next_item_number()}};
   item.write(stored.payload);
-  if (waiting.count == 0)
+  if (waiting.count == 0 && data_.holds().has(item.key))
     waiting.wait_in(line_name(line_kind::held), {});
+  else if (waiting.count == 0)
+    waiting.wait_in(line_name(line_kind::ready), context_.clock);
   queues.add(waiting, std::move(stored));
   queues.save(waiting);
   return std::nullopt;
@@ -75,10 +113,14 @@ outcome entity_gate::admit(const batch_item& call) {
 void entity_gate::take_turn(queue waiting) {
   auto& queues = data_.queues();
   auto& key = waiting.id.key;
+  bool has_jobs = waiting.id.to.kind == target_kind::job;
   auto is_blocked = [&] { return data_.holds().has(key) && !check_hold(key); };
   // Often the first call takes a hold again, so the pages begin small.
   auto must_stop = [&](std::size_t count) {
-    return is_blocked() || (count > 1 && context_.budget.is_spent());
+    return is_blocked()
+           || (count > 1
+               && (context_.budget.is_spent()
+                   || (has_jobs && context_.budget.was_slow())));
   };
   for (std::size_t count = 1; count <= data_.limits.page_records
                               && waiting.count > 0 && !must_stop(count);
@@ -86,8 +128,10 @@ void entity_gate::take_turn(queue waiting) {
     for (auto& stored : queues.read(waiting, count)) {
       if (must_stop(count))
         break;
-      auto item = call_in(stored);
+      auto item = call_in(stored.payload);
       auto result = check_hold(key);
+      if (has_jobs && stored.since < context_.now.wall - hold_patience)
+        result = job_call_expired;
       if (!result && item.kind != item_kind::message)
         result = results_.check_quota(item);
       if (!result)
@@ -107,23 +151,34 @@ void entity_gate::take_turn(queue waiting) {
   queues.save(waiting);
 }
 
-// Messages go first, so that a series of transactions cannot starve them.
-void entity_gate::released(std::string_view key) {
+// Messages go first, so that a series of transactions cannot starve them. The
+// two queues of calls have equal chances.
+void entity_gate::released(std::string_view key, std::string_view end) {
   if (auto inbox = data_.queues().inbox_of(key);
       inbox && kind_of(inbox->line) == line_kind::held)
     inboxes_.take_turn(std::move(*inbox));
-  if (auto waiting = queue_of(key))
-    take_turn(std::move(*waiting));
+  std::array order{origin::callers, origin::jobs};
+  if (hash_of(transaction_end::from(end).id) % 2 == 0)
+    std::swap(order[0], order[1]);
+  for (auto from : order)
+    if (auto waiting = queue_of(key, from))
+      take_turn(std::move(*waiting));
 }
 
 // None of these enters an inbox. [INV-TX-5]
-void entity_gate::deliver(const batch_item& message) {
-  if (message.type == prepare_type) {
+void entity_gate::deliver(const batch_item& message, bool others_wait) {
+  if (message.type == job_call_type) {
+    auto call = call_in(message.payload);
+    call.key = message.key;
+    call.trace = message.trace;
+    if (auto result = enter_from_job(call, others_wait))
+      results_.record(call, *result);
+  } else if (message.type == prepare_type) {
     if (auto result = enter(message))
       transactions_.conclude(message, *result);
   } else if (message.type == finish_type) {
     if (transactions_.finish(message.key, message.payload))
-      released(message.key);
+      released(message.key, message.payload);
   } else {
     // The decision returns behind any real outcome, which wins. [INV-TX-8]
     transaction_plan::step sender;
@@ -139,7 +194,7 @@ bool entity_gate::has_waiting_step(std::string_view key, std::string_view id) {
   bool is_found = false;
   if (auto waiting = queue_of(key))
     data_.queues().each(*waiting, [&](const queue_item& stored) {
-      auto item = call_in(stored);
+      auto item = call_in(stored.payload);
       is_found = is_step(item) && transaction_plan::from(item.payload).id == id;
       return !is_found;
     });
@@ -160,9 +215,8 @@ outcome entity_gate::resolve(std::string_view key,
 }
 
 auto entity_gate::time_to_work() const -> time {
-  return data_.holds().keys().empty() && !transactions_.has_silent_receivers()
-             ? time::max()
-             : sweep_at_ - context_.now.steady;
+  return transactions_.watches_receivers() ? sweep_at_ - context_.now.steady
+                                           : time::max();
 }
 
 void entity_gate::work() {
@@ -170,11 +224,12 @@ void entity_gate::work() {
   for (auto& [key, one] : data_.holds().keys()) {
     if (!data_.holds().is_overdue(one) || !context_.own().has(key))
       continue;
-    if (auto waiting = queue_of(key);
-        waiting && data_.writes().size() < data_.limits.step_bytes) {
-      waiting->wait_in(line_name(line_kind::ready), context_.clock);
-      data_.queues().save(*waiting);
-    }
+    for (auto from : {origin::callers, origin::jobs})
+      if (auto waiting = queue_of(key, from);
+          waiting && data_.writes().size() < data_.limits.step_bytes) {
+        waiting->wait_in(line_name(line_kind::ready), context_.clock);
+        data_.queues().save(*waiting);
+      }
   }
   transactions_.check_receivers();
 }

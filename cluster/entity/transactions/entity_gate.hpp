@@ -9,9 +9,11 @@ namespace troupe::entities {
 
 /// Admits calls and the steps of transactions to their entities. While an
 /// entity is held they wait in a queue of its own, in order, and delay no other
-/// key.
+/// key. The calls of jobs have a second queue, so that callers neither wait
+/// behind them nor share its limits.
 ///
-/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7..8] in ../README.md.
+/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7..8], [INV-JOB-2] in
+/// ../README.md.
 class entity_gate {
 public:
   using time = std::chrono::nanoseconds;
@@ -34,8 +36,9 @@ public:
   /// Takes a call that `must_wait`, or a transaction. It needs an idempotency
   /// key, because the result may be deferred.
   outcome admit(const batch_item& call);
-  /// Takes a message for which `is_transaction_type` holds.
-  void deliver(const batch_item& message);
+  /// Takes a message of a transaction, or the call of a job. `others_wait` for
+  /// it in its channel.
+  void deliver(const batch_item& message, bool others_wait);
   outcome resolve(std::string_view key, const proto::ResolveHold& command);
 
   /// Runs the first calls of a queue of the kind `calls`.
@@ -45,13 +48,20 @@ public:
   time time_to_work() const;
 
 private:
-  std::optional<queue> queue_of(std::string_view key);
+  enum class origin { callers, jobs };
+
+  static queue_id id_of(std::string_view key, origin from);
+  std::optional<queue> queue_of(std::string_view key,
+                                origin from = origin::callers);
   bool has_waiting_step(std::string_view key, std::string_view id);
   std::optional<outcome> check_hold(std::string_view key);
   /// Each returns the result, unless that comes later.
   std::optional<outcome> enter(const batch_item& item);
+  std::optional<outcome> enter_from_job(const batch_item& item,
+                                        bool others_wait);
+  std::optional<outcome> enqueue(const batch_item& item, origin from);
   std::optional<outcome> run(const batch_item& item);
-  void released(std::string_view key);
+  void released(std::string_view key, std::string_view end);
 
   host_context& context_;
   store& data_;

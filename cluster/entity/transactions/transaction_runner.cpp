@@ -6,11 +6,11 @@
 
 namespace troupe::entities {
 
-destination
-transaction_runner::destination_of(const transaction_plan::step& to) const {
-  auto partition =
-      context_.environment.locate(target_kind::entity, to.region, to.key);
-  return {target_kind::entity, partition.value_or(0), std::string{to.region}};
+// Begins the id of a transaction that a job has started.
+constexpr std::string_view job_transaction = "job:";
+
+bool is_background(const batch_item& step, const transaction_plan& plan) {
+  return is_from_job(step) || plan.id.starts_with(job_transaction);
 }
 
 void transaction_runner::send(const transaction_plan::step& to,
@@ -24,19 +24,23 @@ void transaction_runner::send(const transaction_plan::step& to,
                    .since = context_.now.wall});
 }
 
+bool transaction_runner::watches_receivers() const {
+  return !data_.holds().keys().empty() || !silent_.empty()
+         || (!data_.window().empty() && data_.jobs().count() > 0);
+}
+
 void transaction_runner::check_receivers() {
   silent_.clear();
-  if (data_.holds().keys().empty())
+  if (!watches_receivers())
     return;
   for (auto& [number, entry] : data_.window().entries())
-    if (entry->type == prepare_type
+    if ((entry->type == prepare_type || entry->type == job_call_type)
         && entry->since <= context_.now.wall - hold_patience)
       silent_.emplace(entry->to, number);
 }
 
-bool transaction_runner::is_silent(const transaction_plan::step& to) const {
-  auto found =
-      silent_.empty() ? silent_.end() : silent_.find(destination_of(to));
+bool transaction_runner::is_silent(const destination& to) const {
+  auto found = silent_.find(to);
   return found != silent_.end()
          && data_.window().entries().contains(found->second);
 }
@@ -54,7 +58,8 @@ transaction_runner::own_hold_bytes(const transaction_plan& plan) const {
 }
 
 // [INV-TX-7]
-failure transaction_runner::check_way(const transaction_plan& plan) {
+failure transaction_runner::check_way(const batch_item& step,
+                                      const transaction_plan& plan) {
   if (!data_.has(capability::transactions))
     return {errc::invalid_setting,
             "transactions need map level 15: upgrade all nodes, then run "
@@ -62,9 +67,14 @@ failure transaction_runner::check_way(const transaction_plan& plan) {
             {}};
   auto& window = data_.window();
   auto limit = data_.limits.hold_bytes;
-  bool lacks_room =
-      plan.next + 1 < plan.steps.size() && data_.holds().bytes() >= limit;
-  if (lacks_room && own_hold_bytes(plan) >= limit) // no retry can succeed
+  auto others = is_background(step, plan) ? limit / 2 : limit;
+  bool is_held = plan.next + 1 < plan.steps.size();
+  auto own_bytes =
+      is_held && data_.holds().bytes() >= others ? own_hold_bytes(plan) : 0;
+  bool lacks_room = is_held
+                    && (data_.holds().bytes() >= limit
+                        || data_.holds().bytes() - own_bytes >= others);
+  if (own_bytes >= limit) // no retry can succeed
     return {errc::message_too_large,
             "the output of this transaction exceeds the limit for the holds of "
             "partition "
@@ -83,7 +93,7 @@ failure transaction_runner::check_way(const transaction_plan& plan) {
     auto& to = plan.steps[i];
     if (auto why = context_.environment.check_participant(to.region, to.key))
       return why;
-    if (is_silent(to))
+    if (!silent_.empty() && is_silent(destination_of(to)))
       return {errc::overloaded,
               "partition "
                   + source_name(to.region, destination_of(to).partition)
@@ -95,7 +105,7 @@ failure transaction_runner::check_way(const transaction_plan& plan) {
 
 std::optional<outcome> transaction_runner::run(const batch_item& step) {
   auto plan = transaction_plan::from(step.payload);
-  if (auto why = check_way(plan))
+  if (auto why = check_way(step, plan))
     return outcome{why.code, {}, text_ = std::move(why.detail)};
   text_ = plan.replies;
   auto result = executor_.run_step({.key = step.key,
@@ -131,13 +141,14 @@ void transaction_runner::hold_and_pass_on(const batch_item& step,
                 "[INV-TX-3] an entity has two holds");
   auto& own = plan.steps[plan.next];
   auto& next = plan.steps[plan.next + 1];
-  TROUPE_ASSERT(!is_silent(next),
+  TROUPE_ASSERT(silent_.empty() || !is_silent(destination_of(next)),
                 "[INV-TX-7] a step sets out for a silent partition");
   TROUPE_ASSERT(std::tie(own.region, own.key) < std::tie(next.region, next.key),
                 "[INV-TX-1] the steps do not ascend");
   std::string id, caller;
   if (plan.next == 0) { // each transaction sends at least one message
-    plan.id = id = id_of(context_.source, {.number = outbox_.last_sent()});
+    plan.id = id = std::string{is_from_job(step) ? job_transaction : ""}
+                   + id_of(context_.source, {.number = outbox_.last_sent()});
     batch_item{.key = step.key,
                .type = step.type,
                .idempotency_key = step.idempotency_key,

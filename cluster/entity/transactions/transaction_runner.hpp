@@ -9,6 +9,9 @@
 
 namespace troupe::entities {
 
+/// A job has started the transaction, so it may use only half of each limit.
+bool is_background(const batch_item& step, const transaction_plan& plan);
+
 /// Runs the steps of transactions in one partition: holds their entities,
 /// passes them on, and applies or discards their output at the end.
 ///
@@ -38,15 +41,19 @@ public:
   bool pass_decision_on(std::string_view key, std::string_view end);
   void send(const transaction_plan::step& to, std::string_view type,
             std::string payload, std::string_view trace = {});
-  /// Finds the partitions that have left a `prepare` unanswered for too long.
+  /// Finds the partitions that have not taken a `prepare` or a job's call for
+  /// too long.
   void check_receivers();
-  bool has_silent_receivers() const { return !silent_.empty(); }
+  /// That check has something to do.
+  bool watches_receivers() const;
+  bool is_silent(const destination& to) const;
 
 private:
-  bool is_silent(const transaction_plan::step& to) const;
   std::size_t own_hold_bytes(const transaction_plan& plan) const;
-  failure check_way(const transaction_plan& plan);
-  destination destination_of(const transaction_plan::step& to) const;
+  failure check_way(const batch_item& step, const transaction_plan& plan);
+  destination destination_of(const transaction_plan::step& to) const {
+    return outbox_.destination_of(to.region, to.key);
+  }
   void hold_and_pass_on(const batch_item& step, transaction_plan plan,
                         std::string_view output);
   /// Empty unless the hold belongs to this `transaction_end`.

@@ -4,6 +4,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/client/page_reader.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
+#include <troupe/runtime/ctl/output/show_job.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
 #include <troupe/runtime/http/uri.hpp>
@@ -62,7 +63,7 @@ std::string backlog_line(const json& entity) {
   for (auto [field, label] :
        {std::pair{"waiting_count", " waiting in the inbox"},
         {"unsent_count", " unsent"},
-        {"effect_count", " unfinished effect(s)"}})
+        {"effect_count", " unfinished effect(s) or job(s)"}})
     if (auto count = number_of(entity, field); count > 0)
       parts.push_back(std::to_string(count) + label);
   return parts.empty() ? "" : "pending: " + list_of(parts) + '\n';
@@ -101,7 +102,9 @@ std::string show_entity(const json& entity) {
                                : ""),
                     one);
   for (auto& one : rows_of(entity, "effects"))
-    out += entity_line("effect " + text_of(one, "id"), one);
+    out += one.contains("job")
+               ? show_job(one["job"])
+               : entity_line("effect " + text_of(one, "id"), one);
   for (auto& one : rows_of(entity, "parked"))
     out += entity_line("parked " + text_of(one, "number"), one);
   if (number_of(entity, "parked_count") > 0)
@@ -160,16 +163,18 @@ void add_entity_commands(CLI::App& app, session& with) {
       ->excludes("--parked");
   list->callback([&with, args] { list_entities(with, *args); });
 
-  auto* one = add_command(app, "entity",
-                          "Shows an entity's state, timers and parked messages",
-                          "troupectl entity wallet alice");
+  auto* one =
+      add_command(app, "entity",
+                  "Shows an entity's state, timers, jobs and parked messages",
+                  "troupectl entity wallet alice");
   one->add_option("REGION", args->region, "The region's name")->required();
   one->add_option("KEY", args->key, "The entity's key")->required();
   auto* retry =
       one->add_flag("--retry", args->retry, "Retry its parked messages now");
   auto* skip =
-      one->add_option("--skip", args->skip,
-                      "Discard a parked message by number, or an effect by id")
+      one->add_option(
+             "--skip", args->skip,
+             "Discard a parked message by number, or an effect or job by id")
           ->excludes(retry);
   one->add_flag("--erase", args->erase, "Delete its state, maps and timers")
       ->excludes(retry)

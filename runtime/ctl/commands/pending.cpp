@@ -3,6 +3,7 @@
 
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
+#include <troupe/runtime/ctl/output/show_job.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/http/uri.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -45,8 +46,10 @@ void add_group(json& groups, const json& group) {
     return groups.push_back(group);
   for (auto* name : {"count", "bytes"})
     (*same)[name] = number_of(*same, name) + number_of(group, name);
-  if (auto later = number_of(*same, "not_due") + number_of(group, "not_due"))
-    (*same)["not_due"] = later;
+  for (auto* name :
+       {"not_due", "jobs", "unjournalled_jobs", "calls_in_transit"})
+    if (auto sum = number_of(*same, name) + number_of(group, name))
+      (*same)[name] = sum;
   (*same)["oldest_ms"] =
       std::max(number_of(*same, "oldest_ms"), number_of(group, "oldest_ms"));
 }
@@ -72,26 +75,38 @@ void add_pauses(json& all, const json& more, bool is_first) {
       pause["partial"] = true;
 }
 
+void keep_largest(json& all, const json& more, std::size_t count_max,
+                  auto size_of) {
+  auto& rows = all.get_ref<json::array_t&>();
+  rows.insert(rows.end(), more.begin(), more.end());
+  std::ranges::stable_sort(rows, std::greater{}, size_of);
+  rows.resize(std::min(rows.size(), count_max));
+}
+
 void add_page(json& report, const json& page, bool is_first) {
-  constexpr std::size_t largest_max = 10;
   for (auto& group : rows_of(page, "groups"))
     add_group(report["groups"], group);
-  auto& largest = report["largest"].get_ref<json::array_t&>();
-  for (auto& group : rows_of(page, "largest"))
-    largest.push_back(group);
-  std::ranges::stable_sort(largest, std::greater{},
-                           [](const json& x) { return number_of(x, "bytes"); });
-  largest.resize(std::min(largest.size(), largest_max));
+  keep_largest(report["largest"], rows_of(page, "largest"), 10,
+               [](const json& x) { return number_of(x, "bytes"); });
+  if (page.contains("jobs"))
+    keep_largest(*report.emplace("jobs", json::array()).first, page["jobs"], 3,
+                 [](const json& x) {
+                   return number_of(x.value("progress", json{}), "idle_ms");
+                 });
   add_pauses(report["pauses"], page.value("pauses", json::array()), is_first);
   if (page.contains("missed"))
     report["missed"].push_back(page["missed"]);
 }
 
-std::string total_count(const json& report) {
+std::uint64_t total_of(const json& report, const char* field) {
   std::uint64_t sum = 0;
   for (auto& group : rows_of(report, "groups"))
-    sum += number_of(group, "count");
-  return std::to_string(sum);
+    sum += number_of(group, field);
+  return sum;
+}
+
+std::string total_count(const json& report) {
+  return std::to_string(total_of(report, "count"));
 }
 
 // Even the first page covers many partitions, and can fail between two of them.
@@ -149,7 +164,7 @@ std::string show_groups(const json& groups, bool colours) {
   bool by_key = groups.front().contains("key");
   table out{{"KIND", by_key ? "KEY" : "TYPE", "COUNT", "BYTES", "OLDEST"}};
   for (auto& x : groups)
-    out.add({text_of(x, "kind"),
+    out.add({text_of(x, "kind") + (x.contains("jobs") ? " (jobs)" : ""),
              printable(x.value(by_key ? "key" : "type", "(all)")),
              text_of(x, "count"), text_of(x, "bytes"),
              seconds_of(std::chrono::milliseconds(number_of(x, "oldest_ms")))});
@@ -176,6 +191,14 @@ void write_report(session& with, const json& report, const std::string& title) {
   if (!report["largest"].empty())
     with.write("\nlargest backlogs:\n"
                + show_groups(report["largest"], with.colours()));
+  if (report.contains("jobs"))
+    with.write("\nlongest idle jobs:\n");
+  for (auto& job : rows_of(report, "jobs"))
+    with.write(show_job(job));
+  if (auto calls = total_of(report, "calls_in_transit"))
+    with.write(std::to_string(calls)
+               + " call(s) of these jobs had left already, and may still take "
+                 "effect\n");
   for (auto& pause : report["pauses"])
     with.write(show_pause(pause));
 }
@@ -225,7 +248,7 @@ void add_pending(CLI::App& app, session& with) {
   auto args = std::make_shared<pending_arguments>();
   auto* x = add_command(
       app, "pending",
-      "Shows, pauses or drops entities' messages, effects and timers",
+      "Shows, pauses or drops entities' messages, effects, jobs and timers",
       "troupectl pending wallet --kind messages --key alice --pause");
   // `add_option` would turn an empty value into no filter at all.
   auto add_filter = [x](const char* name, auto& to, const char* help) {

@@ -29,6 +29,10 @@ struct restore_options {
 std::vector<std::string> restore_backup(session& with, const saved_cut& files,
                                         restore_options options);
 
-void compact_cluster(session& with);
+using job_counts = std::map<std::string, std::uint64_t>; // by region
+std::string describe_jobs(const job_counts& jobs);
+
+/// Returns the unfinished jobs, whose journals it has left as they are.
+job_counts compact_cluster(session& with, bool is_forced);
 
 } // namespace troupe::ctl

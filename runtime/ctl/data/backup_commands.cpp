@@ -247,14 +247,22 @@ void add_backup_commands(CLI::App& app, session& with) {
   x->add_flag("--force", args->restore.is_forced,
               "Accept entities with another state type");
 
-  add_command(app, "compact", "Remove erased data from the nodes' files",
-              "troupectl compact")
-      ->callback([&with] {
-        compact_cluster(with);
-        with.record("{}", [](const json&) {
-          return "erased data is gone from all running nodes\n";
-        });
-      });
+  x = add_command(app, "compact", "Remove erased data from the nodes' files",
+                  "troupectl compact");
+  auto* force = x->add_flag("--force",
+                            "Also while jobs without a journal are unfinished");
+  x->callback([&with, force] {
+    auto jobs = compact_cluster(with, force->count() > 0);
+    auto result =
+        jobs.empty() ? json::object() : json{{"unfinished_jobs", jobs}};
+    with.record(result.dump(), [&](const json&) -> std::string {
+      if (jobs.empty())
+        return "erased data is gone from all running nodes\n";
+      return "the files are compacted, but unfinished jobs keep their replies, "
+             "which may have erased data: "
+             + describe_jobs(jobs) + "\ncompact again when they have ended\n";
+    });
+  });
 }
 
 } // namespace troupe::ctl

@@ -4,7 +4,9 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/storage_client.hpp>
+#include <troupe/runtime/ctl/output/show.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/http/uri.hpp>
 
 namespace troupe::ctl {
 
@@ -25,11 +27,55 @@ run_everywhere(storage_client& cluster, proto::StorageRequest::Step step,
   return all;
 }
 
-void compact_cluster(session& with) {
+static void count_jobs(session& with, const std::string& region,
+                       job_counts& journalled, job_counts& others) {
+  auto target = "/v1/regions/" + http::percent_encode(region)
+                + "/pending/count?kind=effects&cursor=";
+  std::string cursor;
+  do {
+    auto page = with.get(target + http::percent_encode(cursor));
+    for (auto& group : rows_of(page, "groups")) {
+      auto without = number_of(group, "unjournalled_jobs");
+      if (without > 0)
+        others[region] += without;
+      if (auto count = number_of(group, "jobs") - without)
+        journalled[region] += count;
+    }
+    cursor = text_of(page, "next");
+  } while (!cursor.empty());
+}
+
+std::string describe_jobs(const job_counts& jobs) {
+  std::vector<std::string> parts;
+  for (auto& [region, count] : jobs)
+    parts.push_back(std::to_string(count) + " in " + printable(region));
+  return list_of(parts);
+}
+
+// A job that starts later cannot get data that was erased before the command.
+static job_counts check_jobs(session& with, storage_client& cluster,
+                             bool is_forced) {
+  job_counts journalled, others;
+  cluster.ask(proto::StorageRequest::DESCRIBE);
+  for (auto& [id, region] : cluster.map().regions())
+    if (region.growth.layout.base > 0)
+      count_jobs(with, region.settings.name, journalled, others);
+  if (!others.empty() && !is_forced)
+    throw failure{exit_code::refused,
+                  "unfinished jobs without a journal may need the replies of "
+                  "erased entities: "
+                      + describe_jobs(others),
+                  "wait until they have ended; with --force, those that need "
+                  "such a reply fail"};
+  return journalled;
+}
+
+job_counts compact_cluster(session& with, bool is_forced) {
   using step = proto::StorageRequest;
   storage_client cluster{
       with,
       "erased data may remain; check troupectl health, then compact again"};
+  auto jobs = check_jobs(with, cluster, is_forced);
   auto count_partitions = [&] {
     cluster.ask(step::DESCRIBE);
     std::size_t count = 0;
@@ -66,6 +112,7 @@ void compact_cluster(session& with) {
                       + ", because some partitions took no snapshot",
                   "all partitions must be running, and partition actors need a "
                   "working on_save"};
+  return jobs;
 }
 
 } // namespace troupe::ctl

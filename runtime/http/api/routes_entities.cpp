@@ -1,8 +1,9 @@
 // Listing, inspecting and repairing entities.
-#include <troupe/cluster/entity/format/limits.hpp>
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/api/entity_control.hpp>
+#include <troupe/runtime/http/api/job_view.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -54,8 +55,11 @@ entity_view details_view(const caller& who, const send_reply& reply) {
     out.maps.push_back({x.name(), x.type(), x.number()});
   for (auto& x : details.timers())
     out.timers.push_back(item_of(x, {x.name(), x.due_ms(), x.period_ms()}));
-  for (auto& x : details.effects())
+  for (auto& x : details.effects()) {
     out.effects.push_back(item_of(x, {.id = x.name()}));
+    if (x.type() == entities::job_type)
+      out.effects.back().job = job_view_of(who, x);
+  }
   for (auto& x : details.parked())
     out.parked.push_back(item_of(x, {.parked = {{x.number(), x.name()}}}));
   return out;

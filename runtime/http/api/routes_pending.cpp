@@ -3,6 +3,7 @@
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/api/entity_control.hpp>
+#include <troupe/runtime/http/api/job_view.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -56,11 +57,13 @@ std::optional<std::string> key_in(const proto::PendingFilter& filter) {
 
 pending_group group_view(const proto::PendingGroup& x,
                          std::optional<std::string> key = {}) {
-  return {kind_name(x.kind()), x.type(),      std::move(key), x.count(),
-          x.bytes(),           x.oldest_ms(), x.not_due()};
+  return {kind_name(x.kind()), x.type(),  std::move(key),
+          x.count(),           x.bytes(), x.oldest_ms(),
+          x.not_due(),         x.jobs(),  x.unjournalled_jobs(),
+          x.calls_in_transit()};
 }
 
-pending_page pending_view(const send_reply& reply) {
+pending_page pending_view(const caller& who, const send_reply& reply) {
   proto::EntityPage page;
   std::ignore = page.ParseFromString(reply.payload);
   pending_page out{.next = page.next()};
@@ -73,6 +76,8 @@ pending_page pending_view(const send_reply& reply) {
         {kind_name(x.kind()), x.type(), key_in(x), false, x.is_partial()});
   for (auto partition : page.pending().missed())
     out.missed = partition;
+  for (auto& x : page.pending().jobs())
+    out.jobs.push_back(job_view_of(who, x));
   return out;
 }
 
@@ -97,10 +102,11 @@ pending run_pending(api_call& call, callback<pending_page> done) {
   request.set_from(call.query["cursor"]);
   request.mutable_pending()->set_action(Action);
   *request.mutable_pending()->mutable_filter() = *filter;
-  auto view = [sees_data = call.who.may(role::data, call.args[0]),
+  auto view = [who = call.who,
+               sees_data = call.who.may(role::data, call.args[0]),
                key = key_in(*filter)](const send_reply& reply) {
-    return sees_data ? pending_view(reply)
-                     : without_data(pending_view(reply), key);
+    return sees_data ? pending_view(who, reply)
+                     : without_data(pending_view(who, reply), key);
   };
   return control_entities(call, std::string{}, request, std::move(done), view);
 }

@@ -30,6 +30,13 @@ static void check_totals(const std::string& node, const std::string& region,
                                    seconds_of(sum.oldest_message)));
   if (sum.oldest_timer > overdue_after)
     add<timers_overdue>(found, node, region, seconds_of(sum.oldest_timer));
+  if (std::chrono::milliseconds idle(sum.job.idle_ms); idle > overdue_after) {
+    auto& one = add<job_stalled>(found, node, sum.job.type, region,
+                                 seconds_of(idle), sum.job.waits_for);
+    if (!sum.job.error.empty())
+      quoting(one, sum.job.error, sum.job.error_region).what +=
+          ": " + sum.job.error;
+  }
   if (sum.oldest_effect > overdue_after && all.effects.empty()
       && all.external_messages.empty())
     name_key(add<effects_overdue>(found, node, region,

@@ -52,8 +52,11 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
         "Age of the oldest waiting or unsent message that is not paused.",
         backlog.oldest_message / second);
   gauge("troupe_entity_oldest_effect_seconds",
-        "Age of the oldest unfinished effect that is not paused.",
-        backlog.oldest_effect / second);
+        "Age of the oldest unfinished effect that is not paused. A job counts "
+        "from its latest reply.",
+        std::max(backlog.oldest_effect,
+                 std::chrono::milliseconds(backlog.job.idle_ms))
+            / second);
   gauge("troupe_entity_oldest_timer_seconds",
         "Delay of the most overdue timer that is not paused.",
         backlog.oldest_timer / second);

@@ -179,18 +179,17 @@ TEST_CASE(
   CHECK(record.ballast() == "no");
 }
 
-TEST_CASE("jobs: one is given up before its records expire",
+TEST_CASE("jobs: a timeout of the simulator names one, and its error",
           "[actor][entity]") {
   workshop c;
   Spread job;
   job.add_keys("p");
   job.mutable_step()->set_ending(Step::THROW);
   REQUIRE(c.call<foreman>("k", job).get());
-  c.run_for(1s);
-  c.advance_clock(24h);
-  c.run_until_idle();
-  CHECK_THAT(c.call<foreman>("k", Read{}).get()->ballast(),
-             has_text("within 23 hours"));
+  CHECK_THROWS_WITH(
+      c.run_until_idle(),
+      has_text("a job probe.Spread of foreman 'k' waits for retry")
+          && has_text("probe.Step to 'probe' failed: a bug"));
 }
 
 TEST_CASE("run_until_idle: it fails for silent mistakes", "[actor][entity]") {

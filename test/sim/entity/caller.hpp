@@ -72,6 +72,7 @@ private:
         },
         bytes, done);
   }
+  troupe::wall_time wall_now() override { return world_.now().wall; }
   time steady_now() override { return world_.now().steady; }
   troupe::key_layout layout_of(std::string_view) override {
     return world_.growth_on(node_).layout;

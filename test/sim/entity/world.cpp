@@ -175,7 +175,9 @@ private:
           || (fate == effect_fate::fails
               && !owner->data().has(capability::paged_queues)))
         return false;
-      if (fate == effect_fate::fails)
+      if (entry.awaited)
+        end_request(entry, fate);
+      else if (fate == effect_fate::fails)
         owner->effect_returned(entry.number, "injected");
       else
         for (int i = 0; i < 2; ++i) // at least once
@@ -185,6 +187,17 @@ private:
       effects_.finished(one);
       return true;
     });
+  }
+
+  // The result differs each time.
+  void end_request(const outgoing& entry, effect_fate fate) {
+    Result result;
+    result.set_id(world_.random.below(1000));
+    auto bytes = result.SerializeAsString();
+    owner->jobs().request_ended(
+        entry.number, fate == effect_fate::fails
+                          ? outcome{errc::handler_failed, {}, "injected"}
+                          : outcome{errc::none, name_of<Result>(), bytes});
   }
 
   struct link : message_source {
@@ -206,6 +219,14 @@ private:
   std::optional<troupe::partition_id> locate(target_kind kind, std::string_view,
                                              std::string_view key) override {
     return kind == target_kind::effect ? 0 : growth().layout.partition_for(key);
+  }
+  receiver_state state_of(std::string_view, troupe::partition_id p) override {
+    auto found = world_.states.find(p);
+    return found == world_.states.end() ? receiver_state::running
+                                        : found->second;
+  }
+  const entity_type* find_type(std::string_view) override {
+    return world_.type_;
   }
   write_access writability() override {
     if (!writable)

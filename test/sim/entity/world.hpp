@@ -40,7 +40,7 @@ struct world_options {
   troupe::entities::splitter::limits split{};
   troupe::entities::size_limits sizes{.backlog_bytes = 4u << 20};
   std::size_t batch_bytes = troupe::entities::batch_bytes_max;
-  partition_format format = partition_format::level_15; // until `raise_level`
+  partition_format format = partition_format::newest; // until `raise_level`
 };
 
 enum class effect_fate { succeeds, fails, hangs };
@@ -62,6 +62,8 @@ public:
   /// Decides on each running attempt, whenever time passes.
   std::function<effect_fate(const troupe::entities::outgoing&)> service =
       [](auto&) { return effect_fate::succeeds; };
+  /// What jobs learn about the partitions, which keep running anyway.
+  std::map<troupe::partition_id, troupe::entities::receiver_state> states;
   /// Sees the store after each step, and its log entry, which may be empty.
   std::function<void(troupe::entities::store&, std::string_view)> observer;
   /// Sees each new owner before it starts.
@@ -123,9 +125,9 @@ public:
   void restore(troupe::region_growth saved,
                const std::vector<partition_log>& logs);
 
-  /// The node learns of `map_level_queues`.
+  /// The node learns of the newest map level.
   void raise_level(unsigned node) {
-    node_maps_[node].format = partition_format::level_15;
+    node_maps_[node].format = partition_format::newest;
   }
 
   // Faults.

@@ -21,7 +21,7 @@ void bad_day::act(action what) {
     return site_->cluster.run_until(
         [&] { return site_->is_running("account", 1); });
   case action::compact:
-    return compact();
+    return void(compact());
   case action::delete_region:
     return delete_coupons();
   case action::back_up:
@@ -94,14 +94,14 @@ void bad_day::skip() {
   }
 }
 
-void bad_day::compact() {
+bool bad_day::compact() {
   std::vector<std::string> secrets;
   for (auto& one : work_.pieces)
     if (one.order.form() == Order::SETTLES
         && !site_->cluster.inspect<ledger>(one.order.purse()).stored())
       secrets.push_back(workload::secret_of(one));
-  if (!site_->scrub())
-    return;
+  if (!site_->scrub(plan_.forces_compaction))
+    return false;
   for (auto& region : site_->region_names())
     for (troupe::partition_id p = 0; p < site_->layout(region).count; ++p)
       for (auto& value : site_->records(region, p))
@@ -109,6 +109,7 @@ void bad_day::compact() {
           if (value.find(secret) != value.npos)
             throw violation{"commands", "compact",
                             "erased data remains in " + region};
+  return true;
 }
 
 // A region can be deleted only when no node hosts it.

@@ -9,6 +9,8 @@ bad_day::bad_day(std::uint64_t seed, plan what)
 
 void bad_day::run(pair_set& met) {
   stall_work();
+  if (plan_.finishes_upgrade)
+    site_->finish_upgrade();
   check_isolation();
   // A split cannot be stalled for long, so it begins with the actions.
   if (has(work_kind::split))
@@ -26,6 +28,9 @@ void bad_day::run(pair_set& met) {
   apply_remedies();
   for (auto& one : work_.pieces)
     work_.audit(*site_, one);
+  // Nothing is suspended or unfinished now, so this one has no excuse.
+  if (std::ranges::count(plan_.actions, action::compact) > 0 && !compact())
+    throw violation{"commands", "compact", "it fails without a cause"};
 }
 
 std::vector<const piece*> bad_day::unfinished() {
@@ -41,10 +46,17 @@ void bad_day::stall_work() {
   using enum work_kind;
   auto& site = *site_;
   outside.broken = {plan_.kinds.begin(), plan_.kinds.end()};
-  auto job_obstacle = plan_.job_obstacle.value_or(any_of(
-      {obstacle::broken_code, obstacle::ledger_stops, obstacle::coupon_stops}));
   auto job_form = plan_.job_form.value_or(
-      any_of({Order::PLAIN, Order::SETTLES, Order::PICKS}));
+      any_of({Order::PLAIN, Order::SETTLES, Order::PICKS, Order::DIRECT,
+              Order::NOTIFIES, Order::TRANSFERS}));
+  // These need all partitions of the accounts.
+  bool may_stop_accounts = !has(split) && !has(migration)
+                           && job_form != Order::SETTLES
+                           && job_form != Order::PICKS;
+  auto job_obstacle = plan_.job_obstacle.value_or(
+      may_stop_accounts ? obstacle::account_stops
+                        : any_of({obstacle::broken_code, obstacle::ledger_stops,
+                                  obstacle::coupon_stops}));
   auto suspend = [&](obstacle which) {
     auto* name = which == obstacle::ledger_stops   ? "ledger"
                  : which == obstacle::coupon_stops ? "coupon"
@@ -64,7 +76,7 @@ void bad_day::stall_work() {
   if (has(transaction)) // it sets out only for a running partition
     race(transaction, any_of({obstacle::ledger_stops, obstacle::coupon_stops}),
          Order::PLAIN);
-  if (job_obstacle == obstacle::account_stops)
+  if (has(job) && job_obstacle == obstacle::account_stops)
     race(job, job_obstacle, job_form);
   suspend(obstacle::ledger_stops);
   suspend(obstacle::coupon_stops);
@@ -128,14 +140,18 @@ static std::string text_of(const health_report& report) {
 }
 
 // The conditions that lead an operator to this work.
-static std::vector<std::string> conditions_for(const piece& one) {
+static std::vector<std::string> conditions_for(const piece& one,
+                                               bool has_journal) {
   switch (one.kind) {
   case work_kind::message:
     return {"messages_parked", "messages_stalled", "messages_overdue"};
   case work_kind::timer:
     return {"messages_parked", "timers_overdue"};
-  case work_kind::effect:
   case work_kind::job:
+    if (has_journal)
+      return {"job_stalled"};
+    [[fallthrough]];
+  case work_kind::effect:
     return {"effect_unfinished", "effects_overdue"};
   case work_kind::transaction:
     return {"entities_held"};
@@ -162,9 +178,9 @@ void bad_day::check_reports() {
           || (one->waits_for == obstacle::account_stops
               && report.contains("partition_suspended"));
       return !one->is_excused && !is_hidden && !report.contains("work_paused")
-             && std::ranges::none_of(conditions_for(*one), [&](auto& id) {
-                  return report.contains(id);
-                });
+             && std::ranges::none_of(
+                 conditions_for(*one, plan_.map_level >= 16),
+                 [&](auto& id) { return report.contains(id); });
     });
     if (silent == waiting.end())
       return;
@@ -184,14 +200,16 @@ void bad_day::remedy(const std::string& condition) {
     random_.below(2) == 0 ? site_->deploy(release::current) : delete_coupons();
   } else if (condition == "messages_parked") {
     repair(message, timer);
-  } else if (condition == "effect_unfinished") {
-    repair(effect, job);
+  } else if (condition == "effect_unfinished" && plan_.map_level >= 16) {
+    repair(effect);
+  } else if (condition == "effect_unfinished" || condition == "job_stalled") {
+    plan_.map_level >= 16 ? repair(job) : repair(effect, job);
     if (site_->running_release() == release::old
         && std::ranges::any_of(unfinished(), [](auto* one) {
              return one->kind == job && one->order.is_for_coupon()
                     && !one->is_dropped;
            }))
-      site_->deploy(release::current); // the log shows that the job needs it
+      site_->deploy(release::current); // its error says that it needs this
   } else if (condition == "entities_held") {
     abort_lost_transactions();
   } else if (condition == "mirror_lagging") {

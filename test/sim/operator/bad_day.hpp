@@ -38,6 +38,10 @@ public:
     std::optional<bool> time_returns{};          // after its jump
     /// Further jobs wait, more than the outbox window takes.
     bool floods = false;
+    /// Below 16, jobs have no journal.
+    std::uint32_t map_level = troupe::map_level_newest;
+    bool finishes_upgrade = false; // once the work has stalled
+    bool forces_compaction = false;
   };
 
   bad_day(std::uint64_t seed, plan what);
@@ -61,7 +65,8 @@ private:
   void command_pending(proto::PendingCommand::Action command);
   void resume_work();
   void skip();
-  void compact();
+  /// False if the command reports that erased data may remain.
+  bool compact();
   void delete_coupons();
   void restore(std::chrono::milliseconds downtime);
   void jump_clocks();
@@ -78,7 +83,7 @@ private:
   std::uint64_t seed_;
   plan plan_;
   troupe::raft::random_engine random_{seed_};
-  std::optional<deployment> site_{std::in_place, seed_};
+  std::optional<deployment> site_{std::in_place, seed_, plan_.map_level};
   workload work_;
   std::optional<std::pair<backup, workload>> saved_;
   bool has_pauses_ = false;

@@ -38,7 +38,8 @@ testing::cluster::impl& deployment::machines() {
 
 // No node runs while the releases are declared, so each takes the one that is
 // installed when it starts.
-deployment::deployment(std::uint64_t seed, std::uint64_t first_epoch)
+deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
+                       std::uint64_t first_epoch)
     : cluster(nodes, slow_cluster(seed)) {
   auto& all = machines();
   auto id = all.live(0).core().map().cluster_id();
@@ -51,7 +52,7 @@ deployment::deployment(std::uint64_t seed, std::uint64_t first_epoch)
     meta.conf.voters.push_back(one.id);
   }
   proto::MapSnapshot first;
-  shard_map::found(id, founders, meta.index).save(first);
+  shard_map::found(id, founders, meta.index, 4096, map_level).save(first);
   for (auto& one : all.machines_)
     one->disk.found(meta, first.SerializeAsString());
 
@@ -179,8 +180,21 @@ proto::PendingReport deployment::pending(const std::string& name,
   return sum;
 }
 
-bool deployment::scrub() {
+void deployment::finish_upgrade() {
+  proto::CommandRequest request;
+  request.mutable_map()->mutable_raise_level()->set_level(map_level_newest);
+  machines().command(request, "the upgrade");
+}
+
+bool deployment::scrub(bool is_forced) {
   bool is_complete = true;
+  for (auto& name : region_names())
+    for (auto report = pending(name, proto::PendingCommand::ACTION_COUNT);
+         auto& group : report.groups()) {
+      if (group.unjournalled_jobs() > 0 && !is_forced)
+        return false;
+      is_complete = is_complete && group.jobs() == group.unjournalled_jobs();
+    }
   cluster.run_for(entities::scrub_age + 1s);
   for (auto& name : region_names())
     for (partition_id p = 0; p < growth(name).partitions(); ++p) {
@@ -214,8 +228,10 @@ std::string deployment::state_of(const std::string& name,
 }
 
 backup deployment::back_up() {
-  backup saved{
-      {}, cluster.wall_clock(), machines().newest_map()->version().value};
+  backup saved{{},
+               cluster.wall_clock(),
+               machines().newest_map()->version().value,
+               machines().newest_map()->level()};
   for (auto& name : region_names()) {
     auto& one = saved.regions[name] = {growth(name), {}};
     while (one.states.size() < one.growth.partitions())
@@ -267,7 +283,7 @@ static void hold_work(std::string& state) {
 
 deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
                        std::chrono::milliseconds downtime)
-    : deployment(seed, saved.map_version + 1000) {
+    : deployment(seed, saved.map_level, saved.map_version + 1000) {
   shift_clocks(saved.time + downtime - cluster.wall_clock());
   proto::CommandRequest request;
   auto& plan = *request.mutable_map()->mutable_restore();

@@ -21,6 +21,7 @@ struct backup {
   std::map<std::string, region> regions;
   troupe::wall_time time;
   std::uint64_t map_version = 0;
+  std::uint32_t map_level = 0;
 };
 
 /// The ids of the conditions that are no mere remarks, and of `work_paused`,
@@ -33,7 +34,8 @@ public:
   static constexpr std::size_t nodes = 3;
   static constexpr std::uint32_t partitions = 2; // of each region, at first
 
-  explicit deployment(std::uint64_t seed) : deployment(seed, 1) {}
+  deployment(std::uint64_t seed, std::uint32_t map_level)
+      : deployment(seed, map_level, 1) {}
   /// A new cluster that restores the backup, after that downtime.
   deployment(std::uint64_t seed, const backup& saved, bool holds_work,
              std::chrono::milliseconds downtime);
@@ -63,8 +65,10 @@ public:
   proto::PendingReport pending(const std::string& name,
                                proto::PendingCommand::Action action,
                                const proto::PendingFilter& filter = {});
-  /// The step of `compact` that erases copies. False: it reports a failure.
-  bool scrub();
+  void finish_upgrade();
+  /// The steps of `compact` that erase copies. False: it reports a failure, or
+  /// unfinished jobs.
+  bool scrub(bool is_forced);
   backup back_up();
   /// The values of a partition's records, as a backup would have them.
   std::vector<std::string> records(const std::string& name,
@@ -72,7 +76,8 @@ public:
   health_report health();
 
 private:
-  deployment(std::uint64_t seed, std::uint64_t first_epoch);
+  deployment(std::uint64_t seed, std::uint32_t map_level,
+             std::uint64_t first_epoch);
 
   troupe::testing::cluster::impl& machines();
   const troupe::region_record* record_of(const std::string& name);

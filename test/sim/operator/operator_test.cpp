@@ -35,8 +35,8 @@ static std::string fault_in(std::uint64_t seed, bad_day::plan plan) {
 
 TEST_CASE("operator: pending work survives every action", "[sim][operator]") {
   using enum work_kind;
-  const std::vector kinds{message, timer,     effect, transaction,
-                          mirror,  migration, split};
+  const std::vector kinds{message,     timer,  effect,    job,
+                          transaction, mirror, migration, split};
   pair_set met;
   auto seeds = troupe::test::seeds_of(500, 100);
   for (auto seed : seeds) {
@@ -66,7 +66,8 @@ TEST_CASE("operator: a resumption after a restore reaches the child of a split",
         == "");
 }
 
-TEST_CASE("operator: a brief jump of the time repeats no call of a job",
+TEST_CASE("operator: a brief jump of the time repeats no call of a job without "
+          "a journal",
           "[sim][operator]") {
   auto seed = GENERATE(1, 2, 3);
   CHECK(fault_in(seed, {.kinds = {work_kind::job},
@@ -74,37 +75,53 @@ TEST_CASE("operator: a brief jump of the time repeats no call of a job",
                         .crashes = false,
                         .job_obstacle = obstacle::account_stops,
                         .job_form = Order::DIRECT,
-                        .time_returns = true})
+                        .time_returns = true,
+                        .map_level = 15})
         == "");
 }
 
-// A job's progress is in the replies that other entities have recorded, and its
-// attempt runs in memory.
-TEST_CASE("operator: the oracles find the known faults of jobs",
+static bad_day::plan
+job_plan(std::vector<action> actions, bool crashes, obstacle waits_for,
+         Order::Form form, std::uint32_t map_level = troupe::map_level_newest) {
+  return {.kinds = {work_kind::job},
+          .actions = std::move(actions),
+          .crashes = crashes,
+          .job_obstacle = waits_for,
+          .job_form = form,
+          .map_level = map_level};
+}
+
+TEST_CASE("operator: waiting jobs stop no others", "[sim][operator]") {
+  auto plan = job_plan({}, false, obstacle::ledger_stops, Order::PLAIN,
+                       GENERATE(15, 16));
+  plan.floods = true;
+  CHECK(fault_in(1, plan) == "");
+}
+
+TEST_CASE("operator: jobs obey commands, also without a journal",
           "[sim][operator]") {
-  auto finds = [](const std::string& fault, std::vector<action> actions,
-                  bool crashes, obstacle waits_for, Order::Form form,
-                  bool floods = false) {
-    CHECK_THAT(fault_in(1, {.kinds = {work_kind::job},
-                            .actions = std::move(actions),
-                            .crashes = crashes,
-                            .job_obstacle = waits_for,
-                            .job_form = form,
-                            .floods = floods}),
-               troupe::test::has_text(fault));
+  auto what = GENERATE(action::pause, action::drop, action::compact);
+  auto plan = job_plan({what}, what == action::compact, obstacle::ledger_stops,
+                       Order::SETTLES, GENERATE(15, 16));
+  plan.finishes_upgrade = plan.map_level == 15 && GENERATE(false, true);
+  CHECK(fault_in(1, plan) == "");
+}
+
+// These also show that the oracles find such faults.
+TEST_CASE("operator: some faults need a journal", "[sim][operator]") {
+  auto check = [](bad_day::plan plan, const std::string& without) {
+    plan.forces_compaction = true;
+    CHECK(fault_in(1, plan) == "");
+    plan.map_level = 15;
+    CHECK_THAT(fault_in(1, plan), troupe::test::has_text(without));
   };
   using enum obstacle;
-  finds("remedies, job: it has not ended", {action::compact}, true,
-        ledger_stops, Order::SETTLES);
-  finds("commands, job: it ran after its drop", {action::drop}, false,
-        ledger_stops, Order::PLAIN);
-  finds("commands, job: it ran during its pause", {action::pause}, false,
-        ledger_stops, Order::PLAIN);
-  finds("ledger, job: it has picked two parcels", {}, true, ledger_stops,
-        Order::PICKS);
-  finds("ledger, job: it was given up", {action::restore}, false, broken_code,
-        Order::PLAIN);
-  finds("isolation, job", {}, false, ledger_stops, Order::PLAIN, true);
+  check(job_plan({}, true, ledger_stops, Order::PICKS),
+        "it has picked two parcels");
+  check(job_plan({action::restore}, false, broken_code, Order::PLAIN),
+        "it was given up");
+  check(job_plan({action::compact}, true, ledger_stops, Order::SETTLES),
+        "it was given up");
 }
 
 } // namespace firm

@@ -142,6 +142,12 @@ struct account : troupe::entity<account<State>, State> {
       auto page = co_await cx.find<account>(waiting.where(book.id()).limit(1));
       for (auto& [key, parcel] : page->entries)
         *co_await cx.call<account>(key, Take{});
+    } else if (order.form() == Order::NOTIFIES) {
+      book = *co_await cx.perform<account>(wrapped<Notify>(book));
+    } else if (Transfer transfer; order.form() == Order::TRANSFERS) {
+      *transfer.mutable_order() = order;
+      *co_await cx.call<account>(cx.key(), transfer);
+      co_return Done{};
     }
     *co_await booking(cx, order, book);
     co_return Done{};

@@ -39,7 +39,7 @@ piece& workload::start(deployment& on, work_kind kind, obstacle waits_for,
   book.set_id(++last_id_);
   book.set_kind(static_cast<std::uint32_t>(kind));
   book.set_is_fragile(waits_for == obstacle::broken_code);
-  book.set_cents(kind == work_kind::transaction);
+  book.set_cents(kind == work_kind::transaction || form == Order::TRANSFERS);
   one.order.set_receiver(key_in(receiver_stops ? stopped : 1));
   one.order.set_is_for_coupon(waits_for == obstacle::coupon_stops);
   one.order.set_form(form);
@@ -123,7 +123,8 @@ std::optional<bool> workload::has_finished(deployment& on,
   auto books = books_in(*found);
   switch (one.kind) {
   case work_kind::job:
-    return found->effect_count() + found->waiting_count() == 0;
+    return found->effect_count() + found->waiting_count() == 0
+           && !found->has_hold();
   case work_kind::transaction:
     return !found->has_hold();
   case work_kind::mirror:
@@ -151,6 +152,9 @@ void workload::audit(deployment& on, const piece& one) const {
   if (one.kind == work_kind::transaction)
     return require(one.is_excused || own.cents() + other.cents() == 0,
                    "half of it took effect");
+  require(one.order.form() != Order::TRANSFERS || one.order.is_for_coupon()
+              || own.cents() + other.cents() == 0,
+          "half of its transaction took effect");
   require(own.ended_jobs() + own.failed_jobs() <= 1, "it has two results");
   if (one.order.form() == Order::PICKS) {
     auto waits = [&](int number) {
@@ -163,6 +167,9 @@ void workload::audit(deployment& on, const piece& one) const {
   }
   if (one.is_excused || one.kind == work_kind::split)
     return;
+  require(one.order.form() != Order::NOTIFIES
+              || outside.notified.contains(one.id()),
+          "its effect has not run");
   require(own.failed_jobs() == 0, "it was given up");
   require(count == 1, "it has not taken effect");
   require(one.kind != work_kind::job || one.order.form() == Order::DIRECT

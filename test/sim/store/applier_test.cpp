@@ -37,6 +37,15 @@ struct replica {
                         [] { return std::set{key.region}; }});
   }
 
+  bool exists(std::string_view name) const {
+    bool is_there = false;
+    for (auto& list : history)
+      entities::each_write(list, [&](auto, auto written, auto value) {
+        is_there = written == name ? value.has_value() : is_there;
+      });
+    return is_there;
+  }
+
   void append() {
     entities::write_list list{true};
     auto name = std::to_string(random() % 30);
@@ -44,7 +53,8 @@ struct replica {
       list.erase(entities::table::states, name);
     else
       list.put_record(entities::table::states, name,
-                      std::string(random() % 8000, 'x'));
+                      std::string(random() % 8000, 'x'),
+                      !exists(name) && random() % 4 > 0);
     proto::EntityWrites writes;
     writes.set_writes(history.emplace_back(list.take()));
     proto::KeptEvents entry;
