@@ -285,14 +285,18 @@ void effect_runner::finished(const std::string& lane, const item& done,
     guard.unlock();
     loop_.after(pause, [this, lane] { start(lane); });
   }
+  // The error is data of the region that was asked, or whose effect has run.
+  auto region =
+      entry.awaited ? entry.awaited->request.region : done.source->type.name;
+  bool is_own = region == done.source->type.name;
   plane_.listener().handler_failed(
-      {std::string{done.source->type.name},
-       done.source->partition,
+      {std::string{region},
+       is_own ? done.source->partition : 0,
        {},
        is_query_or_ask(entry.to.name) ? "one of a job's " + entry.to.name
        : is_effect                    ? "the effect " + entry.to.name
                    : "sending " + entry.type + " to '" + entry.to.name + "'",
-       (is_mirror_type(entry.type)
+       (is_mirror_type(entry.type) || !is_own
             ? ""
             : "key '" + for_people(entry.sender, 100) + "': ")
            + in_words([&] { return system_.render(error); })

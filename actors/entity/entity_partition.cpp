@@ -481,10 +481,12 @@ private:
     auto* found = plane_.find(target);
     if (found && found->deleted)
       return receiver_state::deleted;
+    if (!found || found->id == 0) // the map lacks it
+      return receiver_state::unknown;
     // If the partition no longer exists, a job finds its new receiver.
-    bool exists = found && p < found->partitions;
-    return !exists || found->known_route(p).open() ? receiver_state::running
-                                                   : receiver_state::stopped;
+    return p >= found->partitions || found->known_route(p).open()
+               ? receiver_state::running
+               : receiver_state::stopped;
   }
 
   const entity_type* find_type(std::string_view target) override {
@@ -492,8 +494,8 @@ private:
   }
 
   void procedure_ended(const call& request, const outcome& result,
-                       std::chrono::milliseconds age) override {
-    runtime_.client().procedure_ended(request, result, age);
+                       std::chrono::milliseconds duration) override {
+    runtime_.client().procedure_ended(request, result, duration);
   }
 
   void report_mistake(const std::string& text) override {

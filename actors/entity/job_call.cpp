@@ -60,9 +60,9 @@ void call_for_job(entity_service& node, const outgoing& entry,
   request.payload = entry.payload;
   if (!entry.awaited->is_one_way)
     request.done = done;
-  node.start(std::move(request));
+  auto code = node.start(std::move(request));
   if (entry.awaited->is_one_way)
-    done({});
+    done({code, {}, code == errc::none ? "" : to_string(code)});
 }
 
 } // namespace troupe::entities

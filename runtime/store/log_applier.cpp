@@ -298,7 +298,7 @@ bool log_applier::align(partition_key key,
     log_.set_checkpointed(key, false);
     return false;
   }
-  write_entries(*records_, key, *state);
+  write_entries(*records_, key, *state, true);
   return true;
 }
 
@@ -368,7 +368,7 @@ void log_applier::apply_entries(partition_key key,
       return;
     }
     begin_step();
-    write_entries(*records_, key, *entries);
+    write_entries(*records_, key, *entries, false);
   }
 }
 

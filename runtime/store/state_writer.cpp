@@ -11,8 +11,8 @@ namespace troupe::storage {
 
 // Only the last write to each record counts. The store inserts them fastest in
 // the order of their keys.
-void write_entries(record_store& to, partition_key key,
-                   std::string_view state) {
+void write_entries(record_store& to, partition_key key, std::string_view state,
+                   bool overlap) {
   using written_name = std::pair<entities::table, std::string_view>;
   auto hash = [](const written_name& name) {
     return std::hash<std::string_view>{}(name.second);
@@ -24,7 +24,9 @@ void write_entries(record_store& to, partition_key key,
     each_write_in(field, [&](auto in, auto name, auto value) {
       // The store need not see a record that begins and ends here. An outbox
       // entry is written only once.
-      value.is_new = value.is_new || (value && in == entities::table::outbox);
+      value.is_new =
+          !overlap
+          && (value.is_new || (value && in == entities::table::outbox));
       auto [found, is_first] = last.try_emplace({in, name}, value);
       if (is_first)
         return;

@@ -6,8 +6,10 @@
 namespace troupe::storage {
 
 /// Writes the entries of a KeptState and its position, atomically. Throws
-/// `storage_error` or `malformed_data`.
-void write_entries(record_store& to, partition_key key, std::string_view state);
+/// `storage_error` or `malformed_data`. If they `overlap`, the store may have
+/// some of them already.
+void write_entries(record_store& to, partition_key key, std::string_view state,
+                   bool overlap);
 
 /// Replaces a partition in the store, in short steps. The partition has no
 /// position until the last one. [INV-STORE-8]

@@ -153,6 +153,19 @@ class Entities(ConsoleCase):
         self.see('0 parked messages.*"orders": 1', panel("State"))
         self.assertEqual(self.orders("dropped", "entity"), 0)
 
+    def test_jobs(self) -> None:
+        self.found(1, PATIENT, partitions=1)
+        self.order("stalled", f"throw {MARKUP}", "entity", "Started")
+        self.open("entities?region=entity")
+        job = f"faults.Composed to entity stalled.*throw {MARKUP}.*faults.Get to entity"
+        self.see(job, panel("Pending work"))
+        self.click("stalled", panel("Pending work"))
+        self.see(job, panel("Unfinished jobs"))
+        self.check_layout("jobs")
+        self.click(r"Discard message \S+")
+        self.confirm("Discard")
+        self.see("0 effects", panel("State"))
+
     def test_pending_work(self) -> None:
         self.program = [str(BUILD / "test/entity/entity_node")]
         self.found(1, PATIENT)

@@ -12,8 +12,8 @@ add_executable(ledger_node ledger/main.cpp)
 troupe_protobuf(TARGET ledger_node ROOT ${CMAKE_CURRENT_SOURCE_DIR}/ledger)
 target_link_libraries(ledger_node PRIVATE troupe_entities)
 
-set(scripts capacity crashes effects elastic feeds health privacy storage telemetry
-  threads)
+set(scripts capacity crashes effects elastic feeds health jobs privacy storage
+  telemetry threads)
 if(NOT TROUPE_SANITIZE) # they preload a library
   list(APPEND scripts clocks slow_reads)
   add_dependencies(ledger_node chaos_slow_disk)

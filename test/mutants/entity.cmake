@@ -212,8 +212,8 @@ mutant(any_finish_ends_a_hold sim_entity cluster/entity/transactions/transaction
   "is_meant ? *stored" "stored ? *stored" ${serial})
 # INV-TX-5
 mutant(step_waits_in_the_inbox sim_entity cluster/entity/host/host.cpp
-  "is_transaction_type(item.type)"
-  "is_transaction_type(item.type) && !data_.queues().inbox_of(item.key)" "*pass parked messages*")
+  "bypasses_inbox(item.type)"
+  "bypasses_inbox(item.type) && !data_.queues().inbox_of(item.key)" "*pass parked messages*")
 # INV-TX-6
 mutant(pending_key_is_not_recorded sim_entity cluster/entity/transactions/call_results.cpp
   "!is_deferral_key(call.idempotency_key)" "false" ${serial})
@@ -221,7 +221,7 @@ mutant(pending_key_is_not_recorded sim_entity cluster/entity/transactions/call_r
 mutant(step_waits_behind_an_old_hold sim_entity cluster/entity/transactions/entity_gate.cpp
   "!holds.is_overdue(found->second)" "true" "*a silent partition*")
 mutant(step_sets_out_for_a_stopped_partition actor_entity
-  actors/entity/entity_partition.cpp "found->known_route(p).open()" "true"
+  actors/entity/entity_partition.cpp "if (found->known_route(p).open()" "if (true"
   "*a stopped partition*")
 # INV-TX-8
 mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/transactions/entity_gate.cpp

@@ -31,6 +31,8 @@ mutant(copy_reads_all_entries sim_store runtime/store/gap_reader.cpp
   "sum < bytes" "true" "*each read is small*")
 mutant(erasure_of_an_old_record_is_skipped sim_store runtime/store/state_writer.cpp
   "found->second.is_new && !value" "!value" "*whole history*")
+mutant(repeated_entries_skip_erasures sim_store runtime/store/log_applier.cpp
+  "*state, true" "*state, false" "*that it has in part*")
 # INV-STORE-8
 mutant(load_has_a_position_too_early sim_store runtime/store/state_writer.cpp
   "if (is_last)" "if (true)" "*whole history*")

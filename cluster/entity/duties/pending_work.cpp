@@ -14,7 +14,7 @@ duty rewind_timers(host_parts& host) {
           }};
 }
 
-duty run_woken_jobs(host_parts& host) {
+duty evict_idle_jobs(host_parts& host) {
   return duty_of(host.jobs);
 }
 

@@ -4,9 +4,10 @@ namespace troupe::entities {
 
 namespace {
 
-// These two parties sort before the names of all lines.
+// These three parties sort before the names of all lines.
 constexpr auto due_timers = "";
 constexpr auto woken_queues = "!";
+constexpr auto woken_jobs = "#";
 
 /// Shares a partition's background steps among its due timers and the lines of
 /// its queues. Each in turn has the rest of a step. Within a line, the queues
@@ -73,7 +74,9 @@ auto scheduler::time_to_open(const std::string& line) -> time {
 }
 
 auto scheduler::time_to_turn() -> time {
-  auto wait = host_.sender.has_woken() ? time{} : time::max();
+  auto wait = host_.sender.has_woken() || !data_.jobs().woken.empty()
+                  ? time{}
+                  : time::max();
   for (auto& [line, floor] : data_.queues().lines())
     wait = std::min(wait, time_to_open(line));
   return wait;
@@ -84,6 +87,8 @@ bool scheduler::take_turn(const std::string& party) {
     return host_.timers.fire_next();
   if (party == woken_queues)
     return host_.sender.admit_woken();
+  if (party == woken_jobs)
+    return host_.jobs.run_woken();
   if (time_to_open(party) > time{})
     return false;
   auto first = data_.queues().first_in(party, context_.own());
@@ -108,6 +113,8 @@ bool scheduler::take_turn(const std::string& party) {
 std::string scheduler::next_party() const {
   if (party_ == due_timers)
     return woken_queues;
+  if (party_ == woken_queues)
+    return woken_jobs;
   auto& lines = data_.queues().lines();
   auto next = lines.upper_bound(party_);
   return next == lines.end() ? due_timers : next->first;
@@ -115,12 +122,12 @@ std::string scheduler::next_party() const {
 
 void scheduler::run() {
   auto& budget = context_.budget;
-  for (auto left = data_.queues().lines().size() + 2;
+  for (auto left = data_.queues().lines().size() + 3;
        left > 0 && !budget.is_spent(); --left) {
     party_ = next_party();
     while (!budget.is_spent() && take_turn(party_)) {
       budget.count();
-      left = data_.queues().lines().size() + 2;
+      left = data_.queues().lines().size() + 3;
     }
   }
 }

@@ -13,7 +13,7 @@ enum class write_access {
 };
 
 /// What this node knows about a partition that a job needs.
-enum class receiver_state { running, stopped, deleted };
+enum class receiver_state { running, stopped, unknown, deleted };
 
 /// The services that a host needs from its node.
 class host_environment {
@@ -37,9 +37,9 @@ public:
   virtual const entity_type* find_type(std::string_view /*region*/) {
     return nullptr;
   }
-  /// A job's procedure has ended or failed, that long after the job began.
+  /// A job's procedure has ended or failed.
   virtual void procedure_ended(const call& /*request*/, const outcome&,
-                               std::chrono::milliseconds /*age*/) {}
+                               std::chrono::milliseconds /*duration*/) {}
   /// The program works, but not as its author meant.
   virtual void report_mistake(const std::string&) {}
   virtual write_access writability() { return write_access::open; }

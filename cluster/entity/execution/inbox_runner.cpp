@@ -7,7 +7,7 @@
 namespace troupe::entities {
 
 void inbox_runner::deliver(const batch_item& message, bool others_wait) {
-  TROUPE_ASSERT(!is_transaction_type(message.type),
+  TROUPE_ASSERT(!bypasses_inbox(message.type),
                 "[INV-TX-5] a message of a transaction enters an inbox");
   auto& budget = context_.budget;
   auto inbox = data_.queues().inbox_of(message.key);

@@ -22,9 +22,8 @@ inline constexpr std::string_view finish_type = "troupe/finish";
 /// To the next entity, with the sender and an operator's `transaction_end`.
 inline constexpr std::string_view resolve_type = "troupe/resolve";
 
-/// Also the calls and replies of jobs. The `entity_gate` or the `job_runner`
-/// takes these messages, and no inbox.
-inline bool is_transaction_type(std::string_view type) {
+/// The messages of transactions, and the calls and replies of jobs.
+inline bool bypasses_inbox(std::string_view type) {
   return type.starts_with("troupe/");
 }
 

@@ -10,7 +10,8 @@
 #include <troupe/cluster/entity/format/tables.hpp>
 
 /// The stored format of entities. A list is the bytes "TE", a version, and then
-/// writes: (table, key, value) or (table in lower case, key). A put that
+/// writes: (table, key, value) or (table in lower case, key). No write depends
+/// on the value that it replaces, so a list may be applied twice. A put that
 /// creates its record may have the table's letter without `letter_bit`.
 namespace troupe::entities {
 

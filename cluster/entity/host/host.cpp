@@ -116,7 +116,8 @@ void host::end_step() {
       source_.empty(),
       "[INV-ENTITY-1] a step ends without the cursor of its messages");
   // A job's next call shares a log entry with the cause, and saves a commit.
-  if (!data_.jobs().woken.empty() && takes_results())
+  while (!data_.jobs().woken.empty() && takes_results()
+         && !context_.budget.is_spent())
     parts_.jobs.run_woken();
   parts_.splits.flush();
 }
@@ -248,7 +249,7 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
     source_cursor_ = item.number;
     if (item.type == job_reply_type)
       parts_.jobs.receive(item.payload);
-    else if (is_transaction_type(item.type))
+    else if (bypasses_inbox(item.type))
       parts_.gate.deliver(item, others_wait);
     else
       parts_.inboxes.deliver(item, others_wait);

@@ -16,22 +16,13 @@ auto call_sender::check_receiver(const destination& to) const
                               "the region '" + to.name + "' was deleted",
                               {}},
                     .is_hopeless = true};
+  if (state == receiver_state::unknown)
+    return obstacle{.error = {errc::unknown_region,
+                              "no node hosts the region '" + to.name + "'",
+                              {}}};
   if (state == receiver_state::stopped || transactions_.is_silent(to))
     return obstacle{.waits_for = to, .is_outage = true};
   return std::nullopt;
-}
-
-auto call_sender::check_entity(std::string_view region,
-                               std::string_view key) const
-    -> std::optional<obstacle> {
-  auto partition =
-      context_.environment.locate(target_kind::entity, region, key);
-  if (!partition)
-    return obstacle{
-        .error = {errc::unknown_region,
-                  "no node hosts the region '" + std::string{region} + "'",
-                  {}}};
-  return check_receiver({target_kind::entity, *partition, std::string{region}});
 }
 
 // Jobs that wait in the line go first.

@@ -67,7 +67,9 @@ private:
                                      std::string_view key,
                                      const destination* turn);
   std::optional<obstacle> check_entity(std::string_view region,
-                                       std::string_view key) const;
+                                       std::string_view key) const {
+    return check_receiver(outbox_.destination_of(region, key));
+  }
   void post(const job_state& job, const open_call& call, batch_item item,
             const trace_context& trace);
   std::optional<obstacle> send_to_node(const job_state& job, call_id id,

@@ -94,12 +94,14 @@ private:
     ending end{result.code, std::string{result.type}, std::string{result.bytes},
                std::string{request_.region}, is_hopeless};
     auto& node = run_.environment_;
-    if (parent_)
-      node.procedure_ended(request_, result, run_.now_ - run_.started_);
+    bool has_failed =
+        result.code != errc::none && result.code != errc::rejected;
+    if (parent_ && (has_failed || run_.fed_ >= run_.replayed_))
+      node.procedure_ended(request_, result, run_.now_ - began_);
     if (result.code == errc::none)
       for (auto& text : unexamined_rejections(request_.type))
         node.report_mistake(text);
-    if (result.code != errc::none && result.code != errc::rejected)
+    if (has_failed)
       run_.failure_ = run_.failure_.value_or(std::move(end));
     else if (!parent_)
       run_.result_ = std::move(end);
@@ -115,6 +117,7 @@ private:
   const call_id id_;
   const unsigned depth_;
   const std::optional<partition_id> partition_; // that a crash is blamed on
+  const wall_time began_ = run_.now_;
   bool has_ended_ = false;
   // By receiver and type, so that the order among receivers does not matter.
   std::map<std::uint64_t, std::uint64_t> ordinals_;
@@ -122,8 +125,8 @@ private:
 };
 
 job_run::job_run(host_environment& environment, call&& request,
-                 wall_time started)
-    : environment_(environment), started_(started), now_(started) {
+                 wall_time started, std::uint64_t finished)
+    : environment_(environment), replayed_(finished), now_(started) {
   auto root = std::make_shared<frame>(
       *this, nullptr, call{.region = request.region}, call_id{});
   request.done = [&root = *root](const outcome& result) {

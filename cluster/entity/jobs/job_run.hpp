@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 #include <troupe/cluster/entity/execution/host_environment.hpp>
 #include <troupe/cluster/entity/store/job_table.hpp>
@@ -30,8 +29,10 @@ public:
     bool is_hopeless = false;
   };
 
-  /// Runs `request` up to its first wait.
-  job_run(host_environment& environment, call&& request, wall_time started);
+  /// Runs `request` up to its first wait. An earlier run may have seen all but
+  /// the last of the `finished` calls.
+  job_run(host_environment& environment, call&& request, wall_time started,
+          std::uint64_t finished);
   job_run(const job_run&) = delete;
   job_run& operator=(const job_run&) = delete;
   ~job_run();
@@ -70,13 +71,13 @@ private:
   void run_tasks();
 
   host_environment& environment_;
-  const wall_time started_;
+  const std::uint64_t replayed_;
   wall_time now_;
   std::uint64_t fed_ = 0;
   std::uint64_t last_order_ = 0;
   std::optional<ending> result_;
   std::optional<ending> failure_;
-  std::unordered_map<call_id, asked_call> asked_;
+  std::map<call_id, asked_call> asked_;
   std::map<std::uint64_t, call_id> unsent_; // by their order
   /// No coroutine starts or resumes inside another.
   std::deque<std::function<void()>> tasks_;

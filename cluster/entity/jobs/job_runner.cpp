@@ -97,22 +97,23 @@ void job_runner::run_waiting(const queue_id& waiting) {
   queues.save(found);
 }
 
-void job_runner::run_woken() {
-  auto& budget = context_.budget;
-  while (!jobs_.woken.empty() && !budget.is_spent()) {
-    auto name = std::move(jobs_.woken.front());
-    jobs_.woken.pop_front();
-    auto job = context_.own().has(name.key) ? jobs_.find(name) : std::nullopt;
-    if (job && budget.has_used_share(name.key)) // [INV-ENTITY-14]
-      jobs_.save(*job, context_.clock);
-    else if (job)
-      advance(std::move(*job));
-  }
+bool job_runner::run_woken() {
+  if (jobs_.woken.empty())
+    return false;
+  auto name = std::move(jobs_.woken.front());
+  jobs_.woken.pop_front();
+  auto job = context_.own().has(name.key) ? jobs_.find(name) : std::nullopt;
+  if (job && context_.budget.has_used_share(name.key)) // [INV-ENTITY-14]
+    jobs_.save(*job, context_.clock);
+  else if (job)
+    advance(std::move(*job));
+  context_.budget.count();
+  return true;
 }
 
 auto job_runner::time_to_work() const -> time {
   auto next = runs_.next_expiry();
-  if (!jobs_.woken.empty() || modulus_ != data_.split.modulus)
+  if (modulus_ != data_.split.modulus)
     return {};
   // Late, to free many runs in one step.
   return next == time::max()
@@ -123,7 +124,6 @@ auto job_runner::time_to_work() const -> time {
 void job_runner::work() {
   if (std::exchange(modulus_, data_.split.modulus) != modulus_)
     sender_.forget_foreign_requests();
-  run_woken();
   runs_.trim(context_.now.steady, data_.limits.cached_jobs);
 }
 
@@ -168,11 +168,10 @@ void job_runner::probe(job_state& job, const destination* turn) {
     auto found = sender_.probe(job, call, turn);
     if (found && !found->error)
       return meet(job, *found, call.to);
-    if (found) { // the call has gone with its region
-      jobs_.erase_open(job, call.id);
-      found->is_hopeless = true;
+    if (found)
       meet(job, *found, call.to);
-    }
+    if (found && job.is_given_up) // the call has gone with its region
+      jobs_.erase_open(job, call.id);
   }
   job.probe_at = context_.clock + probe_period;
 }
@@ -185,10 +184,12 @@ auto job_runner::run(job_state& job, const destination* turn) -> next_step {
   if (auto& why = run->failure())
     fail(job, why->is_hopeless ? severity::hopeless : severity::curable,
          why->region, why->bytes);
-  auto next = !is_sound               ? next_step::waits
-              : run->knows_open_calls ? send_calls(job, *run, turn)
-                                      : next_step::continues;
-  if (auto* result = run->result(); result && is_sound) {
+  bool has_caught_up =
+      is_sound && run->knows_open_calls && run->fed() == job.finished;
+  auto next = has_caught_up ? send_calls(job, *run, turn)
+              : is_sound    ? next_step::continues
+                            : next_step::waits;
+  if (auto* result = run->result(); result && has_caught_up) {
     auto last = *result;
     end(job, {last.code, last.type, last.bytes});
     return next_step::has_ended;
@@ -220,7 +221,7 @@ job_run* job_runner::start_run(job_state& job) {
                              .payload = std::move(*request.mutable_request()),
                              .procedure = to->procedure,
                              .trace = item.trace},
-                        item.since));
+                        item.since, job.finished));
 }
 
 // Returns false if the run is of no further use. It stops early if the step has
@@ -262,8 +263,6 @@ bool job_runner::replay(job_state& job, job_run& run) {
 
 auto job_runner::send_calls(job_state& job, job_run& run,
                             const destination* turn) -> next_step {
-  if (run.fed() < job.finished)
-    return next_step::continues;
   for (bool is_first = true; auto id = run.next_unsent(); is_first = false) {
     if (job.open + sender_.requests_of(job.name).size() >= job_calls_max)
       break;
@@ -353,7 +352,9 @@ void job_runner::settle(job_state& job, call_id id, const call_name& call,
            limit_exceeded(errc::message_too_large, "its journal", job.bytes,
                           data_.limits.journal_bytes)
                .detail);
-    else if (data_.paged(table::journals).cache_bytes() > data_.bytes_max() / 2)
+    else if (job.bytes > data_.limits.journal_bytes / 1024
+             && data_.paged(table::journals).cache_bytes()
+                    > data_.bytes_max() / 2)
       fail(job, severity::hopeless, {},
            "the journals fill half of partition " + context_.source);
   }

@@ -26,8 +26,9 @@ public:
 
   /// Takes a queue of jobs, or of `waiting_jobs`.
   void take_turn(queue one);
-  /// Runs the jobs that this or an earlier step has woken, while it has time.
-  void run_woken();
+  /// Runs the first woken job. False if there is none.
+  bool run_woken();
+  /// These two free memory.
   time time_to_work() const;
   void work();
 

@@ -10,7 +10,7 @@ static batch_item call_in(std::string_view bytes) {
 }
 
 static bool is_step(const batch_item& item) {
-  return item.kind >= item_kind::control && is_transaction_type(item.type);
+  return item.kind >= item_kind::control && bypasses_inbox(item.type);
 }
 
 // What a pause or drop of the job can no longer stop ends this soon.
@@ -82,12 +82,17 @@ std::optional<outcome> entity_gate::enqueue(const batch_item& item,
     return refusal;
   auto& queues = data_.queues();
   auto waiting = queues.get(id_of(item.key, from));
-  auto steps_max = data_.limits.waiting_transactions;
-  if (waiting.bytes >= data_.limits.backlog_bytes
-      || queues.total_like(waiting.id).bytes >= data_.limits.pending_bytes
-      || (is_step(item) && waiting.count >= steps_max / 2
-          && (waiting.count >= steps_max
-              || is_background(item, transaction_plan::from(item.payload))))) {
+  auto is_full = [&](std::size_t parts) {
+    auto& limits = data_.limits;
+    return waiting.bytes >= limits.backlog_bytes / parts
+           || queues.total_like(waiting.id).bytes
+                  >= limits.pending_bytes / parts
+           || (is_step(item)
+               && waiting.count >= limits.waiting_transactions / parts);
+  };
+  if (is_full(1)
+      || (is_step(item) && is_full(2)
+          && is_background(item, transaction_plan::from(item.payload)))) {
     refusal_ = "too many calls and transactions are waiting for an entity in "
                "partition "
                + context_.source;

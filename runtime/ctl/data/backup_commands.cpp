@@ -250,7 +250,7 @@ void add_backup_commands(CLI::App& app, session& with) {
   x = add_command(app, "compact", "Remove erased data from the nodes' files",
                   "troupectl compact");
   auto* force = x->add_flag("--force",
-                            "Also while jobs without a journal are unfinished");
+                            "Also if jobs without a journal may be unfinished");
   x->callback([&with, force] {
     auto jobs = compact_cluster(with, force->count() > 0);
     auto result =

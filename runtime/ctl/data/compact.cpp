@@ -27,13 +27,16 @@ run_everywhere(storage_client& cluster, proto::StorageRequest::Step step,
   return all;
 }
 
-static void count_jobs(session& with, const std::string& region,
+// Returns false if a partition did not answer.
+static bool count_jobs(session& with, const std::string& region,
                        job_counts& journalled, job_counts& others) {
   auto target = "/v1/regions/" + http::percent_encode(region)
                 + "/pending/count?kind=effects&cursor=";
   std::string cursor;
+  bool is_complete = true;
   do {
     auto page = with.get(target + http::percent_encode(cursor));
+    is_complete = is_complete && !page.contains("missed");
     for (auto& group : rows_of(page, "groups")) {
       auto without = number_of(group, "unjournalled_jobs");
       if (without > 0)
@@ -43,6 +46,7 @@ static void count_jobs(session& with, const std::string& region,
     }
     cursor = text_of(page, "next");
   } while (!cursor.empty());
+  return is_complete;
 }
 
 std::string describe_jobs(const job_counts& jobs) {
@@ -57,9 +61,22 @@ static job_counts check_jobs(session& with, storage_client& cluster,
                              bool is_forced) {
   job_counts journalled, others;
   cluster.ask(proto::StorageRequest::DESCRIBE);
+  std::vector<std::string> unknown;
   for (auto& [id, region] : cluster.map().regions())
-    if (region.growth.layout.base > 0)
-      count_jobs(with, region.settings.name, journalled, others);
+    try {
+      if (region.growth.layout.base > 0
+          && !count_jobs(with, region.settings.name, journalled, others))
+        unknown.push_back(region.settings.name);
+    } catch (const failure&) { // releases before level 15 cannot count
+      if (cluster.map().level() >= map_level_queues)
+        unknown.push_back(region.settings.name);
+    }
+  if (!unknown.empty() && !is_forced)
+    throw failure{
+        exit_code::refused,
+        "the jobs of " + list_of(unknown)
+            + " cannot be counted, because some partitions did not answer",
+        "erased data may remain; check troupectl health, then compact again"};
   if (!others.empty() && !is_forced)
     throw failure{exit_code::refused,
                   "unfinished jobs without a journal may need the replies of "

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/api/job_view.hpp>
 
+#include <troupe/cluster/entity/format/transaction_plan.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 
 namespace troupe::http {
@@ -18,8 +19,10 @@ void show_message(const std::string& type, const std::string& bytes,
 job_call job_call_of(const caller& who, const proto::JobProgress::Call& call) {
   job_call out{call.region(), call.key(), call.type(), call.reply_type()};
   redact(who, call.region(), out.key);
+  // Any region may have rejected a transaction, so that needs the role for all.
   if (call.is_rejected())
-    redact(who, call.region(), out.rejection.emplace(call.reply()));
+    redact(who, call.type() == entities::atomic_type ? "" : call.region(),
+           out.rejection.emplace(call.reply()));
   if (call.is_cut())
     out.detail = too_large;
   else if (!call.reply_type().empty() && who.may(role::data, call.region()))

@@ -99,7 +99,8 @@ Order call_outside(const troupe::attempt& attempt, const Outside& request) {
 
 struct customer : troupe::entity<customer, Count> {
   static constexpr auto name = "entity";
-  using api = troupe::messages<Get, Order, Later, Outside, Composed>;
+  using api = troupe::messages<Get, Order, Later, Outside, Composed, Started>;
+  using internal = troupe::messages<Count, troupe::JobFailed>;
   using effects = troupe::functions<call_outside>;
 
   Count on(const Get&) const { return state(); }
@@ -113,6 +114,15 @@ struct customer : troupe::entity<customer, Count> {
     set_timer("order", 500ms, order);
   }
   void on(const Outside& request) { perform(request); }
+  void on(const Started& request) {
+    Composed job;
+    job.set_fault(request.fault());
+    perform<customer>(key(), job);
+  }
+  void on(const Count&) { on(Order{}); }
+  void on(const troupe::JobFailed& failure) {
+    throw std::runtime_error{failure.reason()};
+  }
   static troupe::task<Count> on(troupe::context cx, Composed request) {
     auto count = co_await cx.call<customer>(cx.key(), Get{});
     misbehave(request.fault());

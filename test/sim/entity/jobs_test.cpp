@@ -270,6 +270,21 @@ TEST_CASE("jobs: waiting ones take no memory and delay no other [INV-JOB-5]",
   CHECK(w.record_of(w.second).steps_size() == 300);
 }
 
+TEST_CASE("jobs: a backlog of another key does not starve a woken one",
+          "[sim][entity]") {
+  touring_world w{{.sizes = tiny_limits}};
+  w.hurry = 1; // each step has time for one unit of work
+  troupe::entities::size_limits roomy;
+  w.host_of(w.office).data().limits.backlog_bytes = roomy.backlog_bytes;
+  w.host_of(w.office).data().limits.pending_bytes = roomy.pending_bytes;
+  REQUIRE(start_tours(w, key_in(0, 1), Tour{}, 2000).get());
+  REQUIRE(start_tours(w, w.office, two_stops(w)).get());
+  for (int i = 0; i < 200; ++i)
+    w.run_round(10ms);
+  REQUIRE(w.host_of(w.office).data().jobs().count() > 1000);
+  CHECK(w.record_of(w.office).tours_size() == 1);
+}
+
 TEST_CASE("jobs: a probe finds a lost call [INV-JOB-2]", "[sim][entity]") {
   auto form = GENERATE(Tour::Stage::CALLS, Tour::Stage::TRANSACTION);
   touring_world w;

@@ -100,7 +100,7 @@ bool bad_day::compact() {
     if (one.order.form() == Order::SETTLES
         && !site_->cluster.inspect<ledger>(one.order.purse()).stored())
       secrets.push_back(workload::secret_of(one));
-  if (!site_->scrub(plan_.forces_compaction))
+  if (!site_->scrub(plan_.forces_compaction || plan_.map_level >= 16))
     return false;
   for (auto& region : site_->region_names())
     for (troupe::partition_id p = 0; p < site_->layout(region).count; ++p)

@@ -188,13 +188,16 @@ void deployment::finish_upgrade() {
 
 bool deployment::scrub(bool is_forced) {
   bool is_complete = true;
-  for (auto& name : region_names())
-    for (auto report = pending(name, proto::PendingCommand::ACTION_COUNT);
-         auto& group : report.groups()) {
-      if (group.unjournalled_jobs() > 0 && !is_forced)
-        return false;
+  for (auto& name : region_names()) {
+    auto report = pending(name, proto::PendingCommand::ACTION_COUNT);
+    bool is_refused = !report.missed().empty();
+    for (auto& group : report.groups()) {
+      is_refused = is_refused || group.unjournalled_jobs() > 0;
       is_complete = is_complete && group.jobs() == group.unjournalled_jobs();
     }
+    if (is_refused && !is_forced)
+      return false;
+  }
   cluster.run_for(entities::scrub_age + 1s);
   for (auto& name : region_names())
     for (partition_id p = 0; p < growth(name).partitions(); ++p) {

@@ -55,6 +55,10 @@ struct replica {
       list.put_record(entities::table::states, name,
                       std::string(random() % 8000, 'x'),
                       !exists(name) && random() % 4 > 0);
+    append(list);
+  }
+
+  void append(entities::write_list& list) {
     proto::EntityWrites writes;
     writes.set_writes(history.emplace_back(list.take()));
     proto::KeptEvents entry;
@@ -161,6 +165,27 @@ TEST_CASE("applier: store and log together always hold the whole history") {
     node.check();
     CHECK(node.log->files() < 25);
   }
+}
+
+TEST_CASE("applier: a store repeats entries that it has in part") {
+  replica node{1};
+  entities::write_list list{true};
+  auto append_many = [&](int count) {
+    for (; count > 0; --count)
+      node.append();
+  };
+  append_many(20);
+  node.check();
+  node.applier->checkpoint_all();
+  list.put_record(entities::table::states, "brief", "x", true);
+  node.append(list);
+  append_many(20);
+  node.check(); // the store has the record
+  list.erase(entities::table::states, "brief");
+  node.append(list);
+  append_many(200);
+  node.restart(); // the log's snapshot takes all of these entries
+  node.check();
 }
 
 TEST_CASE("applier: a store behind its checkpoint counts as damaged") {
