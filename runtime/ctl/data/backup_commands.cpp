@@ -249,10 +249,11 @@ void add_backup_commands(CLI::App& app, session& with) {
 
   x = add_command(app, "compact", "Remove erased data from the nodes' files",
                   "troupectl compact");
-  auto* force = x->add_flag("--force",
-                            "Also if jobs without a journal may be unfinished");
-  x->callback([&with, force] {
-    auto jobs = compact_cluster(with, force->count() > 0);
+  auto is_forced = std::make_shared<bool>();
+  x->add_flag("--force", *is_forced,
+              "Also if jobs without a journal may be unfinished");
+  x->callback([&with, is_forced] {
+    auto jobs = compact_cluster(with, *is_forced);
     auto result =
         jobs.empty() ? json::object() : json{{"unfinished_jobs", jobs}};
     with.record(result.dump(), [&](const json&) -> std::string {
