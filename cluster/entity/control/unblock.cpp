@@ -8,6 +8,9 @@ static control_reply retry_parked(host_parts& host, std::string_view key,
   auto& queues = host.data.queues();
   auto inbox = queues.get({std::string{key}});
   auto skipped = queues.item_at(inbox, {{}, skip});
+  bool has_jobs = skip == 0 && host.jobs.retry_now(key);
+  if (has_jobs && inbox.count == 0)
+    return {};
   if (queues.read(inbox, 1).empty() || (skip != 0 && !skipped))
     return {errc::conflict, "the entity has no such parked message"};
   if (skipped)

@@ -25,6 +25,9 @@ inline constexpr std::string_view probe_type = "troupe.ProbeCall";
 /// The only answer that a probe gets.
 inline constexpr outcome call_is_lost{
     errc::expired, {}, "the receiver has lost the call or its reply"};
+/// Ends the wait of a call at its receiver, where no command can stop it.
+inline constexpr outcome job_call_expired{
+    errc::overloaded, {}, "the call has waited at its receiver for over 5 s"};
 
 inline constexpr std::string_view job_failed_type = "troupe.JobFailed";
 /// A serialized JobFailed.

@@ -7,6 +7,7 @@ namespace troupe::entities {
 namespace {
 
 constexpr int listed_calls_max = 20;
+constexpr std::size_t reply_bytes_max = 16u << 10; // of all listed calls
 
 proto::JobProgress::Call call_view(std::string_view region,
                                    std::string_view key,
@@ -95,7 +96,7 @@ proto::EntityDetails::Item describe_job(host_context& context,
   progress.set_waits_for(wait_of(context, sender, job));
   progress.set_error(job.error);
   progress.set_error_region(job.error_region);
-  add_finished(jobs, job, bytes_max, progress);
+  add_finished(jobs, job, std::min(bytes_max, reply_bytes_max), progress);
   add_open(context.data, sender, job, progress);
   return out;
 }

@@ -5,7 +5,7 @@
 namespace troupe::entities {
 
 /// A job, for an operator. It has at most about `bytes_max` of its request, and
-/// as much of its replies.
+/// no more of its replies.
 proto::EntityDetails::Item describe_job(host_context& context,
                                         const call_sender& sender,
                                         const job_state& job,

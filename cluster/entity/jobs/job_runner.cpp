@@ -300,6 +300,10 @@ void job_runner::receive(std::string_view bytes) {
   if (!call || call->attempt != to.attempt) // [INV-JOB-2]
     return;
   jobs_.erase_open(*job, call->id);
+  // Its receiver is working, and would fall idle during a long backoff.
+  if (result.bytes == job_call_expired.bytes
+      && result.code == job_call_expired.code)
+    job->retries = std::min(job->retries, 4u);
   // Other entities may have committed a transaction whose first one has lost
   // it.
   bool is_lost =
@@ -399,6 +403,22 @@ void job_runner::fail(job_state& job, severity how, std::string_view region,
   job.is_given_up = true;
   jobs_.leave_place(job);
   sender_.withdraw_requests(job.name);
+}
+
+bool job_runner::retry_now(std::string_view key) {
+  auto& queues = data_.queues();
+  bool has_found = false;
+  for (auto& jobs :
+       queues.list(joined_fields(key, queue_kind::external, target_kind::job),
+                   {}, SIZE_MAX))
+    for (auto& item : queues.read(jobs, page_keys_max))
+      if (auto job = jobs_.find({jobs.id.key, item.name}).value();
+          job.retry_at > context_.clock) {
+        job.retry_at = {};
+        jobs_.save(job, context_.clock);
+        has_found = true;
+      }
+  return has_found;
 }
 
 // -- the end ------------------------------------------------------------------

@@ -37,6 +37,8 @@ public:
   /// Returns false if the entry is no `node_request`. Without a result, it was
   /// paused before it began.
   bool request_ended(sequence number, const std::optional<outcome>& result);
+  /// Ends the backoff of the entity's first jobs. False if none has one.
+  bool retry_now(std::string_view key);
   /// For an operator, who saves the queue. The entity gets no result.
   void drop(queue& from, const queue_item& item);
 

@@ -13,10 +13,6 @@ static bool is_step(const batch_item& item) {
   return item.kind >= item_kind::control && bypasses_inbox(item.type);
 }
 
-// What a pause or drop of the job can no longer stop ends this soon.
-constexpr outcome job_call_expired{
-    errc::overloaded, {}, "the call has waited at its receiver for over 5 s"};
-
 constexpr outcome is_reserved{
     errc::overloaded, {}, "a feed or migration is waiting for the entity"};
 

@@ -134,7 +134,8 @@ void run_entity_command(session& with, const entity_arguments& args) {
                                  "spelling\n"
                                : "the state, maps and timers are erased\n");
   else if (args.retry)
-    post(args.path("/entity/retry?key="), "the parked messages are retried\n");
+    post(args.path("/entity/retry?key="),
+         "the parked messages are retried, and so are failed jobs\n");
   else if (auto id = args.commit ? args.commit : args.abort)
     post(args.path("/entity/resolve?key=")
              + "&transaction=" + http::percent_encode(*id)
@@ -169,8 +170,8 @@ void add_entity_commands(CLI::App& app, session& with) {
                   "troupectl entity wallet alice");
   one->add_option("REGION", args->region, "The region's name")->required();
   one->add_option("KEY", args->key, "The entity's key")->required();
-  auto* retry =
-      one->add_flag("--retry", args->retry, "Retry its parked messages now");
+  auto* retry = one->add_flag("--retry", args->retry,
+                              "Retry its parked messages and failed jobs now");
   auto* skip =
       one->add_option(
              "--skip", args->skip,

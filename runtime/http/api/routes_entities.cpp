@@ -135,7 +135,7 @@ std::vector<route> entity_routes() {
           "An entity's state, timers, unfinished effects and parked messages."),
       route("POST /v1/regions/{region}/entity/retry?key!", role::operate,
             "retryParked", post_entity<proto::RetryParked>,
-            "Retries an entity's parked messages now."),
+            "Retries an entity's parked messages and failed jobs now."),
       route("POST /v1/regions/{region}/entity/skip?key!&id", role::operate,
             "skipParked", post_entity_skip,
             "Discards one parked message or unfinished effect."),

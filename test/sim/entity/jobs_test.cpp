@@ -406,6 +406,45 @@ TEST_CASE("jobs: one that cannot succeed fails", "[sim][entity]") {
   CHECK(journal_records(w, w.office) == 0);
 }
 
+TEST_CASE("jobs: a call that has waited at its receiver is repeated soon",
+          "[sim][entity]") {
+  using namespace troupe::entities;
+  touring_world w;
+  w.set_writable(1, false);
+  REQUIRE(start_tours(w, w.office, two_stops(w)).get());
+  auto& host = w.host_of(w.office);
+  auto& window = host.data().window().entries();
+  for (int round = 0; round < 12; ++round) {
+    REQUIRE(window.size() == 1);
+    auto entry = host.sender().withdraw(window.begin()->first);
+    batch_item call;
+    std::string_view bytes = entry->payload;
+    REQUIRE(call.read(bytes));
+    host.jobs().receive(
+        job_reply{call.idempotency_key, job_call_expired}.text());
+    w.run_seconds(2);
+  }
+}
+
+TEST_CASE("jobs: an operator can end their backoff", "[sim][entity]") {
+  touring_world w;
+  w.service = [](auto&) { return effect_fate::fails; };
+  Tour tour;
+  add_stage(tour, 1, {w.first}, Tour::Stage::CHOICE);
+  REQUIRE(start_tours(w, w.office, tour).get());
+  while (w.progress().waits_for() != "retry 10")
+    w.run_seconds(1);
+  w.service = [](auto&) { return effect_fate::succeeds; };
+  w.entity_port().start(
+      {.kind = troupe::entities::item_kind::control,
+       .region = guide::name,
+       .key = w.office,
+       .type = troupe::entities::retry_type,
+       .done = [](auto& result) { CHECK(result.code == troupe::errc::none); }});
+  w.run_seconds(2);
+  CHECK(w.record_of(w.office).tours_size() == 1);
+}
+
 TEST_CASE("jobs: an outage never gives one up", "[sim][entity]") {
   world_options options;
   options.sizes.job_failures = 2;
