@@ -183,8 +183,14 @@ TEST_CASE("applier: a store repeats entries that it has in part") {
   node.check(); // the store has the record
   list.erase(entities::table::states, "brief");
   node.append(list);
+  auto erased_at = node.history.size();
   append_many(200);
-  node.restart(); // the log's snapshot takes all of these entries
+  // As after a restart, before the applier has looked at the partition.
+  node.log->set_checkpointed(node.key, false);
+  node.log->purge();
+  for (int i = 0; i < 1000 && node.log->is_purging(); ++i)
+    REQUIRE(node.log->compact());
+  REQUIRE(node.log->summary_of(node.key).snapshot_index() >= erased_at);
   node.check();
 }
 
