@@ -32,6 +32,7 @@ void coordinator_actor::drop_deleted_states() {
   if (!core_->joined() || !core_->map().has_deleted()
       || std::exchange(states_dropped_, true))
     return;
+  plane_.set_deleted_names(core_->map().deleted_names());
   std::vector<std::string> names;
   for (auto& [id, region] : core_->map().regions())
     names.push_back(region.settings.name);

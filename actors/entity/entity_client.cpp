@@ -246,7 +246,7 @@ void entity_client::transmit(dispatcher::batch& batch,
                              const caf::strong_actor_ptr& sender,
                              caf::execution_unit* context) {
   auto* region = plane_.find(batch.region);
-  if (region && region->deleted)
+  if (region ? region->deleted.load() : plane_.is_deleted(batch.region))
     return loop_.post([this, name = batch.region] { discard(name); });
   auto code = errc::unknown_region;
   if (region && batch.partition < region->partitions)

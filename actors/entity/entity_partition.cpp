@@ -479,7 +479,7 @@ private:
 
   receiver_state state_of(std::string_view target, partition_id p) override {
     auto* found = plane_.find(target);
-    if (found && found->deleted)
+    if (found ? found->deleted.load() : plane_.is_deleted(target))
       return receiver_state::deleted;
     if (!found || found->id == 0) // the map lacks it
       return receiver_state::unknown;

@@ -118,6 +118,19 @@ void data_plane::region_deleted(region_id id) {
     plane->deleted = true;
 }
 
+void data_plane::set_deleted_names(std::vector<std::string> names) {
+  std::lock_guard guard{deleted_mutex_};
+  deleted_names_ = std::move(names);
+}
+
+// A program that declares the region is about to create it again.
+bool data_plane::is_deleted(std::string_view region) {
+  if (auto* found = find(region))
+    return found->deleted;
+  std::lock_guard guard{deleted_mutex_};
+  return std::ranges::count(deleted_names_, region) > 0;
+}
+
 void data_plane::route_changed(partition_key key, const route& to) {
   with_slot(key, [&](slot& at, slot_env& e) { at.core.learn(to, e); });
 }

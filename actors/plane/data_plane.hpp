@@ -133,6 +133,10 @@ public:
                     const region_growth& growth = {});
   /// The slots and the router remain for the next region of that name.
   void region_deleted(region_id id);
+  /// Takes `shard_map::deleted_names`.
+  void set_deleted_names(std::vector<std::string> names);
+  /// Also if that happened before this node started. Threads: any.
+  bool is_deleted(std::string_view region);
   void route_changed(partition_key key, const route& to);
   /// These call `f(slot&, slot_env&)`, and are defined in slot_env.hpp.
   template <class F>
@@ -254,6 +258,8 @@ private:
 
   std::mutex reporter_mutex_;
   reporter reporter_;
+  std::mutex deleted_mutex_;
+  std::vector<std::string> deleted_names_;
   std::mutex mutex_; // guards the rest
   bool ended_ = false;
   std::vector<caf::strong_actor_ptr> stalled_; // in order of arrival

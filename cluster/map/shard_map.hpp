@@ -111,6 +111,10 @@ public:
   bool is_deleted(region_id id) const {
     return id.value < next_region_ && !regions_.contains(id);
   }
+  /// The last deleted regions of entities, some of which may exist again.
+  const std::vector<std::string>& deleted_names() const {
+    return deleted_names_;
+  }
   region_id next_region() const { return region_id{next_region_}; }
   bool has_deleted() const { return regions_.size() + 1 < next_region_; }
 
@@ -213,6 +217,7 @@ private:
   std::map<node_id, node_record> nodes_;
   std::map<region_id, region_record> regions_;
   std::map<std::string, region_id, std::less<>> region_ids_; // by their names
+  std::vector<std::string> deleted_names_;
   std::size_t partitions_ = 0;
   std::uint32_t next_region_ = 1;
   std::uint64_t next_event_ = 1;

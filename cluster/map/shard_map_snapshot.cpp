@@ -25,6 +25,8 @@ void shard_map::save(proto::MapSnapshot& to) const {
       to_proto(a, *out.add_partitions());
   }
   to.set_next_region(next_region_);
+  to.mutable_deleted_regions()->Add(deleted_names_.begin(),
+                                    deleted_names_.end());
   to.set_next_event(next_event_);
   for (auto& event : events_)
     *to.add_events() = event;
@@ -39,6 +41,8 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
   next.version_ = log_index{from.index()};
   next.cluster_id_ = from.cluster_id();
   next.level_ = std::max(1u, from.level());
+  next.deleted_names_.assign(from.deleted_regions().begin(),
+                             from.deleted_regions().end());
   next.rests_ = from.rests();
   next.restored_ = from.restored();
   next.restore_began_ = from.restore_began();

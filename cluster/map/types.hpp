@@ -50,7 +50,7 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// program lacks the region stays one. 14: crash reports, suspended partitions,
 /// the removal of nodes, feed commands, backups, and regions of entities.
 /// 15: the pending work of entities is paged, and can be paused.
-/// 16: jobs have journals.
+/// 16: jobs have journals; the names of deleted regions are kept.
 inline constexpr std::uint32_t map_level_newest = 16;
 inline constexpr std::uint32_t map_level_durable = 3;
 inline constexpr std::uint32_t map_level_causes = 5;
@@ -74,6 +74,7 @@ inline constexpr std::uint32_t map_level_aborts = 15;
 /// Releases that read this level pass on a `LinkCheck`, whatever the map's
 /// level.
 inline constexpr std::uint32_t map_level_link_checks = 15;
+inline constexpr std::uint32_t map_level_deleted_names = 16;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

@@ -101,7 +101,7 @@ void bad_day::stall_work() {
 void bad_day::crash_an_owner() {
   auto owner = site_->region("account").owner(1);
   site_->crash_and_start(owner.value_or(0), any_of({0ms, 4000ms}));
-  site_->cluster.run_until([&] { return site_->has_running("account"); });
+  site_->cluster.run_until([&] { return site_->is_running("account", 1); });
 }
 
 // -- the oracles --------------------------------------------------------------

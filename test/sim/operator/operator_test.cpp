@@ -91,6 +91,15 @@ job_plan(std::vector<action> actions, bool crashes, obstacle waits_for,
           .map_level = map_level};
 }
 
+TEST_CASE("operator: a node that restarts knows that a region was deleted",
+          "[sim][operator]") {
+  auto seed = GENERATE(45u, 145u);
+  using enum work_kind;
+  CHECK(fault_in(seed, plan_for(seed, {message, timer, effect, job, transaction,
+                                       mirror, migration, split}))
+        == "");
+}
+
 TEST_CASE("operator: waiting jobs stop no others", "[sim][operator]") {
   auto plan = job_plan({}, false, obstacle::ledger_stops, Order::PLAIN,
                        GENERATE(15, 16));

@@ -112,6 +112,8 @@ struct account : troupe::entity<account<State>, State> {
 
   void on(const Order& m) {
     auto kind = static_cast<work_kind>(m.book().kind());
+    if (kind == work_kind::job)
+      this->edit().set_has_order(true);
     if (kind == work_kind::message) {
       if constexpr (is_new)
         if (m.is_for_coupon())
@@ -123,6 +125,9 @@ struct account : troupe::entity<account<State>, State> {
     } else if (kind == work_kind::effect) {
       this->perform(wrapped<Notify>(m.book()));
     } else if (m.form() == Order::DIRECT) {
+      if constexpr (is_new)
+        if (m.is_for_coupon())
+          return this->template perform<coupon>(m.receiver(), m.book());
       this->template perform<ledger>(m.receiver(), m.book());
     } else if (Run run; kind == work_kind::job) {
       *run.mutable_order() = m;

@@ -65,7 +65,7 @@ piece& workload::start(deployment& on, work_kind kind, obstacle waits_for,
     *transfer.mutable_order() = one.order;
     c.call<new_account>(one.key, transfer).timeout(10s).then([](auto) {});
   } else if (one.races()) {
-    c.call<new_account>(one.key, one.order).timeout(10min).then([](auto) {});
+    c.call<new_account>(one.key, one.order).timeout(500ms).then([](auto) {});
   } else if (kind == work_kind::migration) {
     c.migrate<new_account>("count", Migrate{}).get().value();
   } else if (kind == work_kind::split) {
@@ -165,6 +165,8 @@ void workload::audit(deployment& on, const piece& one) const {
     };
     require(waits(0) || waits(1), "it has picked two parcels");
   }
+  if (one.races() && !own.has_order()) // the suspension was first
+    return require(count == 0, "it took effect without having started");
   if (one.is_excused || one.kind == work_kind::split)
     return;
   require(one.order.form() != Order::NOTIFIES
