@@ -227,7 +227,8 @@ void bad_day::apply_remedies() {
     report = site_->health();
     auto waiting = unfinished();
     std::erase_if(waiting, [](auto* one) {
-      return one->is_excused && one->kind != work_kind::transaction;
+      return one->is_excused && one->kind != work_kind::transaction
+             && one->kind != work_kind::job;
     });
     left = waiting.empty() ? nullptr : waiting[0];
     if (report.empty() && !left
