@@ -88,6 +88,7 @@ endif()
 # Headers are included as <troupe/folder/file.hpp> here and when installed: the
 # links below make the source tree look like the installed one.
 set(TROUPE_INCLUDE ${PROJECT_BINARY_DIR}/include)
+set_property(GLOBAL PROPERTY TROUPE_SCHEMA_ROOT ${TROUPE_INCLUDE})
 file(MAKE_DIRECTORY ${TROUPE_INCLUDE}/troupe)
 foreach(path proto cluster actors runtime runtime/nats runtime/entity.hpp runtime/client.hpp
         runtime/troupe.hpp runtime/testing.hpp runtime/nats/nats.hpp)

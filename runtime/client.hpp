@@ -13,12 +13,13 @@
 
 #include <troupe/runtime/client/client_options.hpp>
 #include <troupe/runtime/client/client_port.hpp>
+#include <troupe/runtime/client/item_handlers.hpp>
 #include <troupe/runtime/entity/traits.hpp>
 
 namespace troupe {
 
-/// An open watch. After `cancel` or the destructor has returned, its callback
-/// is not called again.
+/// An open watch or subscription. After `cancel` or the destructor has
+/// returned, its callback is not called again.
 class [[nodiscard("destroying the result ends the watch")]] watch_handle {
 public:
   watch_handle() = default;
@@ -33,7 +34,7 @@ public:
   }
 
   /// No state has arrived yet, or later changes may be missing because of an
-  /// outage.
+  /// outage. A subscription is stale until its welcome, and after a gap.
   bool is_stale() const {
     return !watch_ || *watch_;
   }
@@ -145,6 +146,23 @@ public:
           else
             f(stored ? update{std::optional{*std::move(state)}} : update{});
         })};
+  }
+
+  /// Subscribes to a key of a typed region or a `publishing_entity`. The
+  /// handlers take the welcome, each type in `publishes`, `gap` and
+  /// `unsubscribed`. A lost connection is a gap, and a new welcome follows.
+  template <class R, entities::protobuf_message M, class... Handlers>
+  watch_handle subscribe(std::string_view key, const M& request,
+                         Handlers... handlers) {
+    calls::check_subscription<R, M>();
+    return watch_handle{port_->subscribe(
+        make_call(R::name, key, request),
+        clients::item_handlers<R, calls::welcome_of<R, M>, Handlers...>{
+            std::move(handlers)...})};
+  }
+  template <calls::singleton R, entities::protobuf_message M, class... Handlers>
+  watch_handle subscribe(const M& request, Handlers... handlers) {
+    return subscribe<R>("", request, std::move(handlers)...);
   }
 
 private:

@@ -7,5 +7,6 @@
 #include <troupe/runtime/entity/atomically.hpp>
 #include <troupe/runtime/entity/context.hpp>
 #include <troupe/runtime/entity/entity_base.hpp>
+#include <troupe/runtime/entity/publishing_entity.hpp>
 #include <troupe/runtime/entity/typed_api.hpp>
 #include <troupe/runtime/program.hpp>

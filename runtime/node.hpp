@@ -36,7 +36,8 @@ using event = proto::Event;
 /// Errors:  `start` says what is wrong and what to do; afterwards `wait` says
 ///          when the node must not go on, and why: then call `stop`.
 /// Threads: any, but `start`, `stop` and the destructor belong to one.
-class node : public entities::host_access<node> {
+class node : public entities::host_access<node>,
+             public detail::subscriber_access<node> {
 public:
   explicit node(node_options options = {});
   /// A node in the program's own actor system, which must outlive it. Load
@@ -102,6 +103,19 @@ public:
   /// add the same one, before `start`. While it throws or its answer is wrong,
   /// the region gets no new owners; it is asked again after 1 to 30 s.
   void add_strategy(const std::string& name, placement_function place);
+
+  // -- the program's own actors -----------------------------------------------
+
+  // `subscribe`, `unsubscribe`, `watch` and `unwatch` are in
+  // typed/subscriber_access.hpp.
+  using subscriber_access::subscribe;
+
+  /// A name for the actor that can be sent, stored and moved with a state. It
+  /// holds until the actor exits or this node stops. After `start`.
+  Address address_of(const any_actor& actor);
+  /// A handle that takes one-way messages, at most once. `monitor` reports the
+  /// actor's exit, and the loss of its node. After `start`.
+  caf::actor resolve(const Address& address);
 
   // -- entities ---------------------------------------------------------------
   //
@@ -208,7 +222,9 @@ private:
   friend host_access;
   friend caller_access;
   friend ask_access;
+  friend subscriber_access;
   calls::ask_origin asks();
+  subscription_port& subscriptions();
   entities::call_port& entity_port();
   region add_entity(const entities::entity_type& type,
                     const entity_options& options, entities::presence role);

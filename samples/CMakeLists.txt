@@ -15,9 +15,10 @@ function(troupe_sample name)
   target_link_libraries(${name} PRIVATE ${libraries})
 endfunction()
 
-# The sample's test/main.cpp runs its source in a simulated cluster.
-function(troupe_sample_test name source)
-  add_executable(${name}_test ${name}/test/main.cpp ${name}/${source})
+# The sample's test/main.cpp runs the named sources in a simulated cluster.
+function(troupe_sample_test name)
+  list(TRANSFORM ARGN PREPEND ${name}/)
+  add_executable(${name}_test ${name}/test/main.cpp ${ARGN})
   troupe_protobuf(TARGET ${name}_test ROOT ${name})
   target_link_libraries(${name}_test PRIVATE troupe_testing)
 endfunction()
@@ -32,6 +33,9 @@ troupe_sample(tickets troupe_entities)
 troupe_sample_test(tickets provider.cpp)
 troupe_sample(shop troupe_entities)
 troupe_sample_test(shop shop.cpp)
+
+troupe_sample(rooms)
+troupe_sample_test(rooms)
 
 troupe_sample(bank)
 troupe_sample_test(bank accounts.cpp)

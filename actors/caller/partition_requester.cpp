@@ -9,8 +9,8 @@ namespace troupe {
 // Only a safeguard: the loss of an owner is reported as an error.
 static constexpr std::chrono::seconds request_timeout{10};
 
-static void complete_with_bytes(caf::type_erased_tuple& reply,
-                                const calls::completion& done) {
+void complete_with_bytes(caf::type_erased_tuple& reply,
+                         const calls::completion& done) {
   if (reply.match_elements<std::string>())
     return done({errc::none, {}, reply.get_as<std::string>(0)});
   if (!reply.match_elements<caf::error>())

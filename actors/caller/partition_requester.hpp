@@ -9,6 +9,10 @@
 
 namespace troupe {
 
+/// Reads a response that is a `std::string` or an error.
+void complete_with_bytes(caf::type_erased_tuple& reply,
+                         const calls::completion& done);
+
 /// Sends troupe's own requests to single partitions, without retries: the
 /// batches of clients, queries and polls. They have the form `("", kind,
 /// bytes)`, and their replies are bytes too.

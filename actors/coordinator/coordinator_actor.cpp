@@ -83,12 +83,9 @@ caf::behavior coordinator_actor::make_behavior() {
         auto late = std::max(boot_time{0}, begin() - next_tick_);
         next_tick_ = boot_time::max();
         plane_.tick();
-        plane_.set_level(core_->map().level());
         for (auto id : core_->findings().suspected)
           if (links_.is_acknowledged(id))
             core_->acknowledges(now(), id);
-        if (auto* replication = plane_.replication())
-          replication->set_level(core_->map().level());
         core_->facts().loading = standbys_.loading();
         std::ranges::copy(disk_.store().loading(),
                           std::back_inserter(core_->facts().loading));
@@ -149,8 +146,19 @@ caf::behavior coordinator_actor::make_behavior() {
   };
 }
 
+void coordinator_actor::follow_level() {
+  auto level = core_->map().level();
+  if (level == plane_.level())
+    return;
+  if (auto* replication = plane_.replication())
+    replication->set_level(level);
+  plane_.set_level(level);
+  plane_.addresses().monitor_again();
+}
+
 void coordinator_actor::perform() {
   plane_.set_cluster_clock(core_->clock().offset()); // before any lease
+  follow_level();
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
     for (auto& effect : effects)
       std::visit([this](auto& x) { on(x); }, effect);
@@ -306,6 +314,7 @@ void coordinator_actor::on(const send_frame& x) {
 }
 
 void coordinator_actor::on(const owner_lost& x) {
+  plane_.addresses().set_ended_starts(core_->map().ended_starts());
   plane_.streams().owner_lost(x.node, x.upto, x.at);
 }
 
@@ -402,6 +411,7 @@ void coordinator_actor::on(const nodes_changed&) {
     if (node.liveness == liveness::down)
       down.push_back(id);
   plane_.flow().set_down(down);
+  plane_.addresses().set_ended_starts(core_->map().ended_starts());
   replicas_.nodes_changed();
   ports_.nodes_changed(*core_);
 }

@@ -106,6 +106,7 @@ private:
   };
 
   boot_time begin() { return begun_ = now(); }
+  void follow_level();
   void plan_tick();
   void let_go();
   void watch_handlers();

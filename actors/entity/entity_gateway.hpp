@@ -33,6 +33,15 @@ public:
     return errc::none;
   }
 
+  std::unique_ptr<key_watch> watch(std::string key,
+                                   watch_callback callback) override {
+    return service_.watch(type_, std::move(key), std::move(callback));
+  }
+
+  bool has_subscriptions() const override {
+    return !type_.subscriptions.empty();
+  }
+
 private:
   void leave(parcel sent) override {
     bool is_typed = sent.what.match_elements<std::string, call>();

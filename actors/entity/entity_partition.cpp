@@ -6,10 +6,12 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>
-#include <troupe/actors/entity/waiting_requests.hpp>
 #include <troupe/actors/entity/work_report.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/publisher.hpp>
+#include <troupe/actors/partition/waiting_requests.hpp>
+#include <troupe/actors/plane/session_request.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/host/host.hpp>
@@ -51,6 +53,8 @@ public:
       cache_.emplace(runtime_.budget());
     host_.emplace(type_, host::config{number(), records_.get()},
                   static_cast<host_environment&>(*this));
+    if (!type_.subscriptions.empty())
+      start_publisher();
   }
 
   caf::behavior make_behavior() override {
@@ -72,6 +76,9 @@ public:
     set_default_handler(
         [this](caf::scheduled_actor*,
                caf::message_view& x) -> caf::result<caf::message> {
+          if (auto& content = x.content();
+              content.size() == 3 && content.match_element<proto::TopicJoin>(2))
+            return step([&] { return join(content); });
           if (needs_channel(x.content())) {
             make_response_promise().delegate(region_.router,
                                              x.move_content_to_message());
@@ -82,6 +89,13 @@ public:
     return {[this](const std::string&, std::uint8_t kind,
                    const std::string& bytes) {
               return serve(request_kind{kind}, bytes);
+            },
+            [this](const std::string&, topic_atom,
+                   const std::string& request) -> caf::result<caf::message> {
+              if (!topic_table)
+                return make_error(errc::unknown_type);
+              partition_runtime::of(*this).topics()->handle(request);
+              return caf::delegated<caf::message>{};
             },
             [this](page_gathered_atom, std::uint64_t ticket,
                    const caf::message& page) {
@@ -312,6 +326,39 @@ private:
     if (std::max(bytes, measured_bytes_) - std::min(bytes, measured_bytes_)
         > measured_bytes_ / 64)
       plane_.meter().set_stored_bytes(key(), measured_bytes_ = bytes);
+  }
+
+  // -- subscriptions ----------------------------------------------------------
+
+  void start_publisher() {
+    auto& topics = partition_runtime::of(*this).own_topics();
+    topics.modulus = [this] { return host_->splits().modulus(); };
+    topics.on_change = [this] {
+      step([&] {
+        host_->tell_presence();
+        return caf::message{};
+      });
+    };
+    topic_table = &topics.table();
+    publication_bytes_max = topics.publication_bytes_max();
+    for (auto& one : type_.subscriptions)
+      if (type_.find_method(presence_type(one.request_type)))
+        topic_table->subscribers().report_changes_of(one.request_type);
+  }
+
+  // The step may have begun with a split.
+  caf::message join(const caf::type_erased_tuple& content) {
+    auto* request = as_protobuf(content, 1);
+    if (!request)
+      return answer_for(not_a_request);
+    if (topic_table)
+      topic_table->set_modulus(host_->splits().modulus());
+    auto [code, bytes] = host_->join(content.get_as<proto::TopicJoin>(2),
+                                     content.get_as<std::string>(0),
+                                     {request->GetDescriptor()->full_name(),
+                                      request->SerializePartialAsString()});
+    return code == errc::none ? caf::make_message(std::move(bytes))
+                              : caf::make_message(make_error(code, bytes));
   }
 
   // -- splits -----------------------------------------------------------------

@@ -8,6 +8,7 @@ member::member(caf::actor_system& sys, plane_listener& listener)
     : system_(sys),
       plane_(std::make_shared<data_plane>(sys, listener, make_router)) {
   plane_->set_asks(asks_);
+  plane_->set_subscriptions(subscriptions_);
 }
 
 member::~member() {
@@ -24,8 +25,13 @@ const node_core& member::start(const surroundings& in, node_config config,
       in.links,
       in.clock.now,
       in.saves_at_once});
-  plane_->attach({config.self, config.settings, in.clock.now, config.started,
-                  in.clock.wall_ms, config.seed},
+  plane_->attach({config.self,
+                  config.settings,
+                  in.clock.now,
+                  config.started,
+                  in.clock.wall_ms,
+                  config.seed,
+                  {self.cluster.begin(), self.cluster.end()}},
                  in.links, &*replication_);
   self.node = config.self;
   self.incarnation = config.started;
@@ -85,6 +91,7 @@ caf::actor member::end() {
   if (replication_)
     replication_->stop();
   asks_.stop();
+  subscriptions_.stop();
   if (auto* service = entities())
     service->stop();
   std::lock_guard guard{mutex_};

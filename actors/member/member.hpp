@@ -19,6 +19,7 @@
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/member/session_table.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
+#include <troupe/actors/subscriber/subscription_service.hpp>
 
 namespace troupe {
 
@@ -57,6 +58,7 @@ public:
   data_plane& plane() { return *plane_; }
 
   ask_service& asks() { return asks_; }
+  topics::subscription_service& subscriptions() { return subscriptions_; }
 
   /// Null until the program uses entities.
   entities::entity_service* entities() const { return entities_.load(); }
@@ -123,6 +125,7 @@ private:
   caf::actor_system& system_;
   std::shared_ptr<data_plane> plane_;
   ask_service asks_{*plane_};
+  topics::subscription_service subscriptions_{*plane_};
   std::optional<replication::replication_driver>
       replication_; // once it is started
   std::unique_ptr<entities::entity_service> entity_owner_;

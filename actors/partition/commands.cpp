@@ -4,6 +4,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/payload.hpp>
+#include <troupe/proto/topic.pb.h>
 
 namespace troupe::replication {
 
@@ -21,7 +22,9 @@ void commands::name(const google::protobuf::Descriptor* type, namer f) {
 
 std::optional<caf::message> commands::begin(const caf::mailbox_element& what) {
   auto& content = what.content();
-  if (content.size() < 2)
+  // A repeated request to subscribe needs a new welcome.
+  if (content.size() < 2
+      || (content.size() == 3 && content.match_element<proto::TopicJoin>(2)))
     return std::nullopt;
   for (auto& [type, name] : namers_) {
     auto id = name(content);

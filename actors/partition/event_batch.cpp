@@ -86,6 +86,11 @@ void event_batch::add(const proto::StreamPlace& place) {
       add_field(3, place.ByteSizeLong(), bytes_));
 }
 
+void event_batch::add_topics(std::string_view saved) {
+  saved.copy(reinterpret_cast<char*>(add_field(4, saved.size(), bytes_)),
+             saved.size());
+}
+
 void event_batch::clear() {
   bytes_.clear();
   if (bytes_.capacity() > 64u << 10) // a node may have very many partitions

@@ -30,6 +30,7 @@ public:
   void add(const std::string& key, const message& event);
   void add(const proto::KeptCommand& command);
   void add(const proto::StreamPlace& place);
+  void add_topics(std::string_view saved);
   std::string_view bytes() const { return bytes_; }
   bool empty() const { return bytes_.empty(); }
   void clear();

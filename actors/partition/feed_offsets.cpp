@@ -163,15 +163,17 @@ static constexpr std::string_view magic{"\x9d\x1f\xb6\x42\xe7\x58\x0c\xa3"
                                         16};
 
 std::string append_offsets(std::optional<std::string> saved,
-                           const std::vector<stream_place>& offsets) {
+                           const std::vector<stream_place>& offsets,
+                           std::string topics) {
   bool nothing_saved = !saved;
   std::string out;
   if (saved)
     out = std::move(*saved);
-  if (offsets.empty() && !out.ends_with(magic))
+  if (offsets.empty() && topics.empty() && !out.ends_with(magic))
     return out;
   proto::SavedPlaces trailer;
   trailer.set_nothing_saved(nothing_saved);
+  trailer.set_topics(std::move(topics));
   for (auto& one : offsets)
     write(one, *trailer.add_places());
   auto from = out.size();
@@ -208,6 +210,7 @@ saved_with_offsets split_offsets(std::string_view bytes) {
     out.saved = bytes;
   for (auto& one : trailer.places())
     out.offsets.push_back(read(one));
+  out.topics = std::move(*trailer.mutable_topics());
   return out;
 }
 

@@ -39,6 +39,8 @@ bool journal::start(const partition_state& stored) {
     return false;
   last_ = recovery_->last();
   snapshots_ = recovery_->sizes();
+  if (auto saved = recovery_->take_topics(); !saved.empty())
+    topics_ = logged_topics{std::move(saved)};
   recovery_.reset();
   if (stored.present && !is_reference && (!matches_log || is_lost()))
     replication_.add_initial_snapshot(self_.key(), last_, stored.bytes);
@@ -61,6 +63,45 @@ void journal::write_last_entries() {
       troupe::write(place, *entry.mutable_place());
       write(entry.SerializeAsString());
     }
+}
+
+bool journal::is_settled() {
+  bool gives_up = topics_ && topics_->index == last_.index
+                  && self_.plane().now() >= topics_->deadline;
+  return output.is_settled(gives_up ? topics_->previous : last_.index);
+}
+
+// -- the topic table ----------------------------------------------------------
+
+void journal::set_topics(std::string saved) {
+  if (saved == topics())
+    return;
+  events.add_topics(saved);
+  output.require(last_.index + 1);
+  if (saved.empty())
+    topics_.reset();
+  else
+    topics_.own().saved = std::move(saved);
+}
+
+void journal::hand_over(std::string saved) {
+  constexpr std::chrono::seconds patience{2};
+  if (replication_.log().is_full())
+    saved.clear();
+  if (saved == topics())
+    return;
+  auto previous = last_.index;
+  bool is_first = !topics_ || topics_->index != previous;
+  set_topics(std::move(saved));
+  write_events(nullptr);
+  if (!topics_)
+    return;
+  topics_->index = last_.index;
+  if (!is_first)
+    return;
+  topics_->previous = previous;
+  topics_->deadline = self_.plane().now() + patience;
+  self_.mailbox.post_after(patience, partition_control::kind::work_done);
 }
 
 // -- as a standby -------------------------------------------------------------

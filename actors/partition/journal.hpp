@@ -48,8 +48,20 @@ public:
   bool has_loaded_replica() const {
     return recovery_ && recovery_->has_loaded_replica();
   }
-  bool is_settled() { return output.is_settled(last_.index); }
+  bool is_settled();
   bool may_release_more() { return output.may_release_more(last_.index); }
+
+  // -- the topic table --------------------------------------------------------
+
+  /// The table that the log has for the next owner; empty: none.
+  std::string_view topics() const {
+    return topics_ ? topics_->saved : std::string_view{};
+  }
+  /// Replaces it, in the current message's entry.
+  void set_topics(std::string saved);
+  /// The same in an entry of its own, at the end of a stop. The stop waits only
+  /// briefly for that entry, whose loss is a gap for subscribers.
+  void hand_over(std::string saved);
 
   // -- the current message ----------------------------------------------------
 
@@ -100,6 +112,15 @@ private:
     std::weak_ptr<void> delay;
   };
 
+  struct logged_topics {
+    std::string saved{};
+    // Of `hand_over`: its last entry, the entry before its first, and the time
+    // until which the stop waits.
+    std::uint64_t index = 0;
+    std::uint64_t previous = 0;
+    boot_time deadline{};
+  };
+
   void committed(std::uint64_t index, caf::execution_unit* context) override;
   void prefetch_for_commit() const override {
     output.prefetch_for_release();
@@ -125,6 +146,7 @@ private:
   replication_driver& replication_;
   std::unique_ptr<recovery> recovery_; // until the start
   std::unique_ptr<commands> commands_;
+  rare<logged_topics> topics_;
   std::atomic<std::size_t> backlog_{0};
   entry_id last_;
   bool is_in_store_ = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -232,11 +233,15 @@ void lifecycle_driver::start() {
   auto* journal = self_.journal();
   if (journal && !journal->start(self_.own_hooks().state))
     return leave_standby(true);
+  if (journal && self_.topics())
+    self_.topics()->table().load(journal->topics());
   if (auto* hooks = self_.hooks()) {
     if (!journal)
       hooks->load_handed_state();
     hooks->run_start();
   }
+  if (journal) // after a crash, that table would be outdated [INV-TOPIC-2]
+    journal->set_topics({});
   self_.commit();
   machine_.start_hook_returned();
   check_start();
@@ -545,7 +550,10 @@ void lifecycle_driver::finish() {
         return;
       machine_.save();
     }
-    if (!self_.journal() && (self_.hooks() || self_.feeds()))
+    if (self_.journal() && self_.topics())
+      self_.journal()->hand_over(self_.topics()->save());
+    else if (!self_.journal()
+             && (self_.hooks() || self_.feeds() || self_.topics()))
       self_.own_hooks().save_handed_state();
   } catch (...) {
     if (self_.roll_back())

@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/partition/message_runner.hpp>
+#include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/cluster/text.hpp>
@@ -210,6 +211,8 @@ caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
   auto offer = self.mailbox.before_offer();
   auto result = message_runner{self, x}.consume();
   self.mailbox.after_offer(offer, x, result);
+  if (auto* topics = self.topics()) [[unlikely]]
+    topics->after_message();
   return result;
 }
 

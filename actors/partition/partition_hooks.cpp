@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/cluster/node/state_transfer.hpp>
 
@@ -126,19 +127,24 @@ void partition_hooks::load_handed_state() {
     self_.own_feeds().done(place, is_lost);
   if (parts.saved)
     run_load(*parts.saved);
+  // Subscribers must not continue without a gap if the state is lost.
+  if (self_.topics() && (load || !parts.saved || parts.saved->empty()))
+    self_.topics()->table().load(parts.topics);
 }
 
 void partition_hooks::save_handed_state() {
   auto* feeds = self_.feeds();
-  if (!save && !feeds)
-    return;
   auto saved = save ? std::optional{run_save()} : std::nullopt;
+  auto topics = self_.topics() ? self_.topics()->save() : "";
+  if (!saved && !feeds && topics.empty())
+    return;
   if (saved && saved->size() > state_receiver::bytes_max)
     self_.report_failure("on_save", "a state of more than 1 GiB cannot move to "
                                     "another node; a restart keeps it");
   state = {true, std::make_shared<const std::string>(append_offsets(
                      std::move(saved),
-                     feeds ? feeds->all() : std::vector<stream_place>{}))};
+                     feeds ? feeds->all() : std::vector<stream_place>{},
+                     std::move(topics)))};
 }
 
 replication::event_batch& partition_hooks::volatile_events() {

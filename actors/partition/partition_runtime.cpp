@@ -4,6 +4,7 @@
 
 #include <caf/actor_system.hpp>
 
+#include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -34,6 +35,12 @@ partition_hooks& partition_runtime::own_hooks() {
   return *hooks_;
 }
 
+publisher& partition_runtime::own_topics() {
+  if (!topics_)
+    topics_ = std::make_unique<publisher>(*this);
+  return *topics_;
+}
+
 feed_progress& partition_runtime::own_feeds() {
   if (!feeds())
     feeds_ = new feed_progress;
@@ -55,6 +62,7 @@ void partition_runtime::forget_hooks() {
     hooks_->clear();
   if (journal_)
     journal_->forget_hooks();
+  topics_.reset();
 }
 
 // -- failures -----------------------------------------------------------------

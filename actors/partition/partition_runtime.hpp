@@ -16,6 +16,8 @@
 
 namespace troupe {
 
+class publisher;
+
 /// The feeds of a partition, and the feed message that it is handling.
 struct feed_progress : feed_offsets {
   const stream_place* current = nullptr;
@@ -51,6 +53,9 @@ public:
   replication::event_batch& events();
   partition_hooks* hooks() const { return hooks_.get(); }
   partition_hooks& own_hooks();
+  /// Null unless the region has subscriptions.
+  publisher* topics() const { return topics_.get(); }
+  publisher& own_topics();
   feed_progress* feeds() const {
     return feeds_.load(std::memory_order_acquire);
   }
@@ -161,6 +166,7 @@ private:
 
   std::unique_ptr<replication::journal> journal_;
   std::unique_ptr<partition_hooks> hooks_;
+  std::unique_ptr<publisher> topics_;
   std::atomic<feed_progress*> feeds_{nullptr}; // owned; any thread reads it
 };
 

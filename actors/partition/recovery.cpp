@@ -18,6 +18,8 @@ void recovery::remember(proto::KeptCommand& command) {
 void recovery::replay(proto::KeptEvents& entry) {
   if (entry.has_command())
     remember(*entry.mutable_command());
+  if (entry.has_topics())
+    topics_ = std::move(*entry.mutable_topics());
   self_.events().replay(entry);
   if (entry.has_place())
     self_.own_feeds().done(read(entry.place()));

@@ -35,6 +35,7 @@ public:
   void follow(std::string records);
   bool has_loaded_replica() const { return has_loaded_replica_; }
 
+  std::string take_topics() { return std::move(topics_); }
   entry_id last() const { return last_; }
   const snapshot_schedule& sizes() const { return sizes_; }
 
@@ -45,6 +46,7 @@ private:
   partition_runtime& self_;
   entry_id last_;
   snapshot_schedule sizes_;
+  std::string topics_; // the previous owner's table
   bool has_loaded_replica_ = false;
   std::vector<std::string> early_records_; // received before that
 };

@@ -1,2 +1,2 @@
-troupe_library(troupe_payload troupe_json troupe_parse CAF::core protobuf::libprotobuf)
+troupe_library(troupe_payload troupe_json troupe_parse troupe_proto CAF::core protobuf::libprotobuf)
 troupe_tune(troupe_payload)

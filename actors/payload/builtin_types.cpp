@@ -10,7 +10,7 @@ namespace troupe {
 namespace {
 
 template <class... Ts>
-bool is_one_of(std::uint16_t nr) {
+bool is_one_of(std::uint64_t nr) {
   return ((nr == caf::type_nr<Ts>::value) || ...);
 }
 
@@ -20,8 +20,8 @@ const char* why_it_stays(std::uint16_t nr) {
   if (is_one_of<caf::actor, std::vector<caf::actor>, caf::actor_addr,
                 std::vector<caf::actor_addr>, caf::group, caf::strong_actor_ptr,
                 caf::weak_actor_ptr>(nr))
-    return "an actor handle is not valid on another node; send the key of a "
-           "partition instead";
+    return "only a single actor handle can travel, and only in a message; use "
+           "a troupe::Address instead";
   if (is_one_of<caf::down_msg, caf::downstream_msg, caf::exit_msg,
                 caf::group_down_msg, caf::open_stream_msg, caf::timeout_msg,
                 caf::upstream_msg>(nr))
@@ -32,6 +32,10 @@ const char* why_it_stays(std::uint16_t nr) {
     return "CAF does not validate this type when it comes from a peer; send a "
            "timespan";
   return nullptr;
+}
+
+bool is_handle(std::uint64_t nr) {
+  return is_one_of<caf::actor, caf::actor_addr, caf::strong_actor_ptr>(nr);
 }
 
 std::string builtin_name(std::uint16_t nr) {

@@ -10,6 +10,7 @@
 
 #include <troupe/actors/payload/builtin_types.hpp>
 #include <troupe/actors/payload/format.hpp>
+#include <troupe/actors/payload/handle_codec.hpp>
 #include <troupe/actors/payload/reader.hpp>
 #include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values.hpp>
@@ -78,6 +79,8 @@ private:
       return error(to);
     case element_kind::message:
       return message(to);
+    case element_kind::handle:
+      return handle(to);
     }
     return malformed("an element of unknown kind "
                      + std::to_string(static_cast<std::uint8_t>(byte[0])));
@@ -134,6 +137,25 @@ private:
       return malformed("a " + builtin_name(type_nr)
                        + " must be encoded as its own element kind");
     return value(to, sys_.types().make_value(type_nr), builtin_name(type_nr));
+  }
+
+  maybe_error handle(payload_values& to) {
+    std::uint64_t nr = 0;
+    std::string_view raw;
+    Address address;
+    if (!take_varint(bytes_, nr) || !is_handle(nr) || !take_text(bytes_, raw)
+        || !parse_protobuf(raw, address))
+      return malformed("an actor handle is invalid");
+    auto actor = handle_codec::decode_in(sys_, address);
+    auto append_as = [&]<class T>(T value) {
+      if (nr == caf::type_nr<T>::value)
+        to.append(
+            payload_value{caf::make_type_erased_value<T>(std::move(value))});
+    };
+    append_as(actor);
+    append_as(caf::actor_cast<caf::actor>(actor));
+    append_as(caf::actor_cast<caf::actor_addr>(actor));
+    return std::nullopt;
   }
 
   maybe_error registered(payload_values& to) {

@@ -12,6 +12,7 @@
 
 #include <troupe/actors/payload/builtin_types.hpp>
 #include <troupe/actors/payload/format.hpp>
+#include <troupe/actors/payload/handle_codec.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/payload/writer.hpp>
@@ -35,7 +36,8 @@ constexpr const char* holds_what_stays =
 /// Writes the elements of one payload.
 class encoder {
 public:
-  encoder(caf::actor_system& sys, payload_writer& out) : sys_(sys), out_(out) {}
+  encoder(caf::actor_system& sys, payload_writer& out, handle_codec* handles)
+      : sys_(sys), out_(out), handles_(handles) {}
 
   maybe_error all(const caf::type_erased_tuple& xs, std::size_t first) {
     if (++depth_ > nesting_max)
@@ -69,6 +71,8 @@ private:
       begin(element_kind::message);
       return all(xs.get_as<caf::message>(pos), 0);
     }
+    if (handles_ && is_handle(type.first))
+      return handle(xs, pos, type.first);
     if (type.first != 0)
       return builtin(xs, pos, type.first);
     if (const auto* msg = as_protobuf(xs, pos))
@@ -85,6 +89,24 @@ private:
       return payload_error{payload_error_kind::too_large,
                            "a " + std::string{name}
                                + " of more than 2 GiB; split it"};
+    return std::nullopt;
+  }
+
+  // A null handle has no bytes.
+  maybe_error handle(const caf::type_erased_tuple& xs, std::size_t pos,
+                     std::uint16_t nr) {
+    using pointer = caf::strong_actor_ptr;
+    auto actor =
+        xs.match_element<pointer>(pos) ? xs.get_as<pointer>(pos)
+        : xs.match_element<caf::actor>(pos)
+            ? caf::actor_cast<pointer>(xs.get_as<caf::actor>(pos))
+            : caf::actor_cast<pointer>(xs.get_as<caf::actor_addr>(pos));
+    auto address = handles_->encode(actor);
+    if (auto* refusal = std::get_if<payload_error>(&address))
+      return *refusal;
+    begin(element_kind::handle);
+    out_.write_varint(nr);
+    out_.write_text(std::get<Address>(address).SerializeAsString());
     return std::nullopt;
   }
 
@@ -155,14 +177,16 @@ private:
 
   caf::actor_system& sys_;
   payload_writer& out_;
+  handle_codec* handles_;
   int depth_ = 0;
 };
 
 // What a user's inspect throws is the value's fault, so it is a refusal.
 maybe_error encode(caf::actor_system& sys, const caf::type_erased_tuple& xs,
-                   std::size_t first, payload_writer& out) {
+                   std::size_t first, payload_writer& out,
+                   handle_codec* handles) {
   try {
-    return encoder{sys, out}.all(xs, first);
+    return encoder{sys, out, handles}.all(xs, first);
   } catch (const std::bad_alloc&) {
     return payload_error{payload_error_kind::too_large,
                          "no memory for the bytes of this message"};
@@ -205,13 +229,13 @@ bool encode_usual(const caf::type_erased_tuple& xs, std::size_t first,
 
 std::optional<payload_error> encode_payload(caf::actor_system& sys,
                                             const caf::type_erased_tuple& xs,
-                                            std::size_t first,
-                                            std::string& out) {
+                                            std::size_t first, std::string& out,
+                                            handle_codec* handles) {
   if (encode_usual(xs, first, out))
     return std::nullopt;
   auto size = out.size();
   payload_writer writer{out};
-  auto err = encode(sys, xs, first, writer);
+  auto err = encode(sys, xs, first, writer, handles);
   if (err)
     out.resize(size);
   return err;
@@ -219,19 +243,28 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
 
 void encode_payload(std::string_view type, std::string_view bytes,
                     std::string& out) {
-  put_varint(1, out);
-  out.push_back(static_cast<char>(element_kind::protobuf));
-  for (auto text : {type, bytes}) {
-    put_varint(text.size(), out);
-    out += text;
+  encode_payload({{type, bytes}}, out);
+}
+
+void encode_payload(
+    std::initializer_list<std::pair<std::string_view, std::string_view>> all,
+    std::string& out) {
+  put_varint(all.size(), out);
+  for (auto [type, bytes] : all) {
+    out.push_back(static_cast<char>(element_kind::protobuf));
+    for (auto text : {type, bytes}) {
+      put_varint(text.size(), out);
+      out += text;
+    }
   }
 }
 
 payload_result<std::size_t> payload_size(caf::actor_system& sys,
                                          const caf::type_erased_tuple& xs,
-                                         std::size_t first) {
+                                         std::size_t first,
+                                         handle_codec* handles) {
   payload_writer writer{payload_writer::purpose::count};
-  if (auto err = encode(sys, xs, first, writer))
+  if (auto err = encode(sys, xs, first, writer, handles))
     return *std::move(err);
   return writer.size();
 }

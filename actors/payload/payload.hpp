@@ -19,19 +19,23 @@
 ///              | 3 name size bytes              type registered with CAF
 ///              | 4 category code size context   caf::error
 ///              | 5 payload                      caf::message
+///              | 6 type number size bytes       actor handle, as an Address
 ///     name     = size bytes
 ///
 /// Protobuf messages need no registration, and their strings may hold any
 /// bytes, as between actors of one process; other types are registered with
-/// `actor_system_config::add_message_type` on both sides. Actor handles and
-/// CAF's own system messages do not travel, nor does a registered type that
-/// holds an actor handle, a caf::message or a caf::error with a context. (A
-/// message inside of it whose own types are not registered is one that CAF
-/// prints about and leaves out; we cannot see it.)
+/// `actor_system_config::add_message_type` on both sides. An actor handle
+/// travels only as an element, and only with a `handle_codec`. CAF's own system
+/// messages do not travel, nor does a registered type that holds an actor
+/// handle, a caf::message or a caf::error with a context. (A message inside of
+/// it whose own types are not registered is one that CAF prints about and
+/// leaves out; we cannot see it.)
 ///
 /// Errors:  values, for the sender's types as for a peer's bytes; never throws.
 /// Threads: any number at once.
 namespace troupe {
+
+class handle_codec;
 
 constexpr std::size_t payload_elements_max = 64;
 constexpr std::size_t payload_name_bytes_max = 512;
@@ -40,17 +44,23 @@ constexpr std::size_t payload_name_bytes_max = 512;
 /// After an error `out` is as it was.
 std::optional<payload_error> encode_payload(caf::actor_system& sys,
                                             const caf::type_erased_tuple& xs,
-                                            std::size_t first,
-                                            std::string& out);
+                                            std::size_t first, std::string& out,
+                                            handle_codec* handles = nullptr);
 
 /// Appends the payload of one protobuf message that is encoded already.
 void encode_payload(std::string_view type, std::string_view bytes,
                     std::string& out);
 
+/// The same for several, each with its type and its bytes.
+void encode_payload(
+    std::initializer_list<std::pair<std::string_view, std::string_view>> all,
+    std::string& out);
+
 /// How many bytes `encode_payload` would append.
 payload_result<std::size_t> payload_size(caf::actor_system& sys,
                                          const caf::type_erased_tuple& xs,
-                                         std::size_t first);
+                                         std::size_t first,
+                                         handle_codec* handles = nullptr);
 
 /// Reads a payload, behind what `to` has already. After an error `to` holds the
 /// elements in front of the one that is wrong.

@@ -50,6 +50,7 @@ std::string type_name_of(std::string_view payload) {
   case element_kind::registered:
     return take_text(payload, name) ? std::string{name} : std::string{};
   case element_kind::builtin:
+  case element_kind::handle:
     return take_varint(payload, number) && is_builtin(number)
                ? builtin_name(static_cast<std::uint16_t>(number))
                : std::string{};

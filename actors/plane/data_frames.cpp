@@ -157,6 +157,14 @@ static std::optional<Header> read_header(std::string_view frame) {
   return out;
 }
 
+std::optional<std::string_view> read_header(std::string_view frame,
+                                            google::protobuf::MessageLite& to) {
+  auto parts = split(frame);
+  if (!parts || !parse(to, parts->header))
+    return std::nullopt;
+  return parts->payload;
+}
+
 std::optional<proto::Fences> read_fences(std::string_view frame) {
   return read_header<proto::Fences>(frame);
 }

@@ -53,6 +53,9 @@ struct answer_frame {
 };
 bool read_answer(std::string_view frame, answer_frame& to);
 
+/// Returns the payload after the header.
+std::optional<std::string_view> read_header(std::string_view frame,
+                                            google::protobuf::MessageLite& to);
 std::optional<proto::Fences> read_fences(std::string_view frame);
 std::optional<proto::Processed> read_processed(std::string_view frame);
 

@@ -152,6 +152,10 @@ void data_plane::receive(node_id from, incarnation started, frame_kind kind,
     return streams_.on_fences_answered(frame);
   case frame_kind::processed:
     return streams_.on_processed(from, frame);
+  case frame_kind::monitor:
+    return addresses_.on_monitor({from, started}, frame);
+  case frame_kind::down:
+    return addresses_.on_down(from, frame);
   default:
     ++malformed_;
   }

@@ -11,6 +11,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include <troupe/actors/plane/address_book.hpp>
 #include <troupe/actors/plane/flow_control.hpp>
 #include <troupe/actors/plane/load_meter.hpp>
 #include <troupe/actors/plane/message_blocklist.hpp>
@@ -32,6 +33,7 @@
 namespace troupe {
 
 class actor_timers;
+class subscription_port;
 namespace calls {
 class call_port;
 }
@@ -66,6 +68,7 @@ public:
     incarnation started{}; // of this node
     std::function<std::uint64_t()> wall_ms{};
     std::uint64_t seed = 0; // differs for each start of a process
+    std::string cluster{};  // its id
   };
   using router_factory = caf::actor(data_plane&, region_plane&);
 
@@ -99,12 +102,16 @@ public:
   flow_control& flow() { return flow_; }
   refusal_handler& refusals() { return refusals_; }
   sender_table& senders() { return *senders_; }
+  address_book& addresses() { return addresses_; }
   message_blocklist& blocklist() { return blocklist_; }
   travel_check& travel() { return travel_; }
   view_feed& views() { return views_; }
   /// Carries the typed asks of this node. Its member sets it.
   calls::call_port& asks() { return *asks_; }
   void set_asks(calls::call_port& port) { asks_ = &port; }
+  /// The same for the subscriptions of its actors.
+  subscription_port& subscriptions() { return *subscriptions_; }
+  void set_subscriptions(subscription_port& port) { subscriptions_ = &port; }
   load_meter& meter() { return meter_; }
   /// Times messages in mailboxes by their address, and requests by
   /// `stopwatch_id`.
@@ -224,6 +231,7 @@ private:
   router_factory* make_router_;
   replication::replication_driver* replication_ = nullptr;
   calls::call_port* asks_ = nullptr;
+  subscription_port* subscriptions_ = nullptr;
   const std::shared_ptr<rundown> lifetime_ = std::make_shared<rundown>();
   bool checks_all_messages_ = false;
   std::atomic<bool> durable_{false};
@@ -254,6 +262,7 @@ private:
   message_receiver receiver_{*this};
   refusal_handler refusals_{*this};
   travel_check travel_{*this};
+  address_book addresses_{*this};
   view_feed views_;
 
   std::mutex reporter_mutex_;

@@ -6,8 +6,10 @@
 #include <troupe/actors/plane/payload_limits.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/scratch_bytes.hpp>
+#include <troupe/actors/plane/session_request.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -101,7 +103,9 @@ message_receiver::restore_caller(envelope& msg, const region_plane& region,
     element.sender = plane_.senders().stand_in(
         plane_.system(), plane_, {msg.origin, msg.origin_started}, msg.sender);
     if (msg.request != 0)
-      element.mid = caf::make_message_id(msg.request);
+      element.mid = is_session_request(element)
+                        ? caf::make_message_id(msg.request).with_high_priority()
+                        : caf::make_message_id(msg.request);
   } else if (msg.request != 0 || msg.sender != 0) { // returned by another node
     auto who = plane_.streams().take_caller(msg, at);
     if (!who) {
@@ -208,7 +212,8 @@ void message_receiver::send_response(const remote_sender& to,
                                      std::uint64_t request, epoch at,
                                      const caf::type_erased_tuple& content) {
   scratch_bytes<payload_bytes> room;
-  if (auto error = encode_payload(plane_.system(), content, 0, room.bytes))
+  if (auto error = encode_payload(plane_.system(), content, 0, room.bytes,
+                                  plane_.addresses().handles()))
     room.bytes = refusal(plane_.system(), errc::outcome_unknown,
                          "the response cannot be serialised: " + error->text);
   send_response(to, request, at, room.bytes);
@@ -244,17 +249,39 @@ bool message_receiver::send_response(const remote_sender& to,
 void message_receiver::send_to_actor(const remote_sender& to, epoch at,
                                      const caf::mailbox_element& what) {
   scratch_bytes<payload_bytes> room;
-  auto error = encode_payload(plane_.system(), what.content(), 0, room.bytes);
-  auto why = error ? code_for(*error) : errc::message_too_large;
-  if (!error
-      && room.bytes.size() + frame_header_bytes
-             <= plane_.cfg().settings.frame_bytes_max) {
-    if (plane_.flow().may_wait_for(to.origin().node, room.bytes.size())
-        && send_response(to, 0, at, room.bytes))
-      return;
+  auto error = encode_payload(plane_.system(), what.content(), 0, room.bytes,
+                              plane_.addresses().handles());
+  auto [node, started] = to.origin();
+  bool is_local = node == plane_.cfg().self;
+  auto why = errc::none;
+  if (error)
+    why = code_for(*error);
+  else if (room.bytes.size() + frame_header_bytes
+           > plane_.cfg().settings.frame_bytes_max)
+    why = errc::message_too_large;
+  else if (!node || (is_local && started != plane_.cfg().started))
+    why = errc::unknown_node;
+  else if (is_local)
+    deliver_to_actor(to.sender(), room.bytes, nullptr);
+  else if (!plane_.flow().may_wait_for(node, room.bytes.size())
+           || !send_response(to, 0, at, room.bytes))
     why = errc::overloaded;
-  }
-  plane_.refusals().refuse_to_actor(what, why);
+  if (why != errc::none)
+    plane_.refusals().refuse_to_actor(what, why);
+}
+
+// An undecodable payload would arrive as an error and terminate the actor.
+void message_receiver::deliver_to_actor(std::uint64_t actor,
+                                        std::string_view payload,
+                                        caf::execution_unit* ctx) {
+  auto to = plane_.senders().find(actor);
+  if (!to)
+    return;
+  auto word = wire_element::make(plane_.system(), std::nullopt, payload);
+  if (static_cast<wire_element&>(*word).read())
+    return plane_.refusals().drop_unaccepted(
+        {{}, 0, {}, errc::unknown_type, type_name_of(payload)});
+  to->enqueue(std::move(word), home_context(*to, ctx));
 }
 
 } // namespace troupe

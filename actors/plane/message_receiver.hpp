@@ -43,6 +43,9 @@ public:
   /// Sends a one-way message.
   void send_to_actor(const remote_sender& to, epoch at,
                      const caf::mailbox_element& what);
+  /// Takes such a message for an actor of this node, by its sender number.
+  void deliver_to_actor(std::uint64_t actor, std::string_view payload,
+                        caf::execution_unit* ctx);
 
 private:
   bool restore_caller(envelope& msg, const region_plane& region, partition_id p,

@@ -119,7 +119,8 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
   to.slots[p].prefetch();
   if (auto why = check_travel(plane_, to, *what))
     return plane_.refusals().refuse(*what, to, why.code, why.detail);
-  time_request(plane_, to, *what);
+  if (keeps != overload::is_ignored) // a poll waits for publications
+    time_request(plane_, to, *what);
   auto* by = handling_now();
   caf::strong_actor_ptr earlier; // the partition that delegated the message
   if (!by && plane_.has_durable()) {
@@ -228,9 +229,10 @@ errc message_sender::accept_locked(region_plane& to, partition_id p,
   auto refused = errc::none;
   {
     slot_access a{plane_, to, p, at, ctx};
-    a.here.keeps_refused = keeps == overload::is_kept;
+    a.here.keeps_refused = keeps != overload::is_told;
+    a.here.needs_no_room = keeps == overload::is_ignored;
     stopped = plane_.is_stopped();
-    crowded = plane_.flow().update_crowded(at);
+    crowded = plane_.flow().update_crowded(at) && !a.here.needs_no_room;
     if (!stopped && !crowded) {
       auto& e = a.here;
       // A stopping local actor may return the message, which is then held.

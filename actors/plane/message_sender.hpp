@@ -14,9 +14,9 @@ namespace troupe {
 
 struct slot_env;
 
-/// Under backpressure, a message is either refused with a dead letter or left
-/// with its sender, which retries.
-enum class overload : std::uint8_t { is_told, is_kept };
+/// Under backpressure, a message is refused with a dead letter, is left with
+/// its sender, which retries, or passes as far as the link and the hold allow.
+enum class overload : std::uint8_t { is_told, is_kept, is_ignored };
 
 /// Takes messages from this node's routers into a local mailbox, to
 /// `remote_streams`, or into the hold of a partition without an owner.

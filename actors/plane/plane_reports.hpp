@@ -32,6 +32,9 @@ struct plane_counters {
   // for a commit. They count as accepted only afterwards.
   sharded_counter put_off;
   sharded_counter taken_up;
+  // Of all topic tables that have sessions: their number, and their queues.
+  std::atomic<std::uint64_t> topic_tables{0};
+  std::atomic<std::uint64_t> topic_bytes{0};
 
   void drop(errc why) {
     dropped[static_cast<std::size_t>(why)].fetch_add(1,

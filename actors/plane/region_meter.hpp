@@ -46,6 +46,16 @@ struct region_meter {
   number entities{0};       // that have a stored state
   number uncounted{0};      // partitions that are still counting them
 
+  // Of this node's partitions as publishers.
+  sharded_counter publications;
+  number subscribers{0};
+  number publication_bytes{0}; // that are not acknowledged
+  // Of this node's subscribers.
+  number subscriptions{0};
+  number deliveries{0};
+  number gaps{0};
+  number stalled_sessions{0};
+
   void count_errors(errc reason, std::uint64_t count = 1) {
     if (auto index = static_cast<std::size_t>(reason); index < errors.size())
       errors[index] += count;

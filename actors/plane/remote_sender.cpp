@@ -23,7 +23,7 @@ void remote_sender::answer(caf::message_id asked, epoch at,
 
 void remote_sender::enqueue(caf::mailbox_element_ptr what,
                             caf::execution_unit* ctx) {
-  // It ends with its node alone: all here share it.
+  // An exit signal does not end it, because all actors here share it.
   if (auto& content = what->content(); content.match_elements<caf::exit_msg>())
     return unlink_from(content.get_as<caf::exit_msg>(0).source);
   if (handle_system_message(*what, ctx, false))
@@ -63,6 +63,14 @@ void remote_sender::send(const caf::mailbox_element& what, epoch at) const {
     answer(what.mid, at, what.content());
   else if (sender_ != 0)
     plane_.receiver().send_to_actor(*this, at, what);
+}
+
+void remote_sender::attach(caf::attachable_ptr what) {
+  monitorable_actor::attach(std::move(what));
+  if (is_monitored_.exchange(true) || getf(is_cleaned_up_flag))
+    return;
+  if (rundown::use node{*lifetime_})
+    plane_.addresses().monitor(origin_, sender_);
 }
 
 // Who remembers it is told, as of any other actor.

@@ -12,10 +12,9 @@ namespace troupe {
 class data_plane;
 class rundown;
 
-/// Stands for an actor on another node that sent a message here: what is sent
-/// to it, a response first of all, travels back to that node's router, but to
-/// no later start of that node. What is no response is lost when the link is
-/// full, and counts among its overloaded sends.
+/// Stands for an actor that has sent a message from another node, or whose
+/// address was resolved. Responses and one-way messages travel to that start of
+/// the actor's node. A one-way message is a dead letter when the link is full.
 ///
 /// Threads: any number at once.
 class remote_sender final : public caf::monitorable_actor {
@@ -46,12 +45,17 @@ public:
   void send(const caf::mailbox_element& what, epoch at) const;
   /// It may not: a dead letter.
   void refuse(const caf::mailbox_element& what) const;
+  /// From the first monitor on, it ends with its actor.
+  void attach(caf::attachable_ptr what) override;
+  bool is_monitored() const { return is_monitored_; }
+
   void on_destroy() override;
   const char* name() const override { return "troupe.remote_sender"; }
 
 private:
   data_plane& plane_;
   const std::shared_ptr<rundown> lifetime_; // of the plane
+  std::atomic<bool> is_monitored_{false};
   node_start origin_;
   std::uint64_t sender_; // 0: nobody listens but who asked
 };

@@ -21,7 +21,8 @@ remote_streams::payload_of(slot_env& here, envelope& msg, std::string& room) {
   if (auto* wire = exactly<wire_element>(*msg.element))
     return wire->payload();
   auto& element = *msg.element;
-  auto error = encode_payload(plane_.system(), element.content(), 1, room);
+  auto error = encode_payload(plane_.system(), element.content(), 1, room,
+                              plane_.addresses().handles());
   if (!error
       && room.size() + key_of(element).size() + frame_header_bytes
              > plane_.cfg().settings.frame_bytes_max)
@@ -193,18 +194,9 @@ void remote_streams::on_response(node_id from, std::string_view frame,
   auto& header = answer.header;
   if (incarnation{header.asked_by} != plane_.cfg().started)
     return;
-  if (header.request == 0) {
-    auto source = plane_.senders().find(header.sender);
-    if (!source)
-      return;
-    // An undecodable payload would arrive as an error and terminate the actor.
-    auto word =
-        wire_element::make(plane_.system(), std::nullopt, answer.payload);
-    if (static_cast<wire_element&>(*word).read())
-      return plane_.refusals().drop_unaccepted(
-          {{}, 0, {}, errc::unknown_type, type_name_of(answer.payload)});
-    return source->enqueue(std::move(word), home_context(*source, ctx));
-  }
+  if (header.request == 0)
+    return plane_.receiver().deliver_to_actor(header.sender, answer.payload,
+                                              ctx);
   auto seq = sequence_of(header.request);
   auto* found = plane_.regions().find_slot_numbered(
       static_cast<std::uint32_t>(header.request >> sequence_bits));
@@ -336,6 +328,7 @@ void remote_streams::session_ended(const link::session_end& end) {
 }
 
 void remote_streams::connected(node_id peer, incarnation started) {
+  plane_.addresses().monitor_again(peer);
   if (std::lock_guard guard{mutex_}; between_sessions_.erase(peer) == 0)
     return;
   plane_.each_slot(
@@ -344,6 +337,7 @@ void remote_streams::connected(node_id peer, incarnation started) {
 
 void remote_streams::owner_lost(node_id node, incarnation upto, log_index at) {
   end_streams(node, upto, at, false);
+  plane_.senders().end_stand_ins(node, upto);
 }
 
 void remote_streams::end_streams(node_id node, incarnation upto, log_index at,

@@ -1,5 +1,6 @@
 #include <troupe/actors/plane/sender_table.hpp>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <memory>
@@ -53,7 +54,10 @@ sender_table::stand_in(caf::actor_system& sys, data_plane& plane,
   if (in.last && in.last->first == key)
     return in.last->second;
   if (in.stand_ins.size() > stand_ins_max + 2 * in.in_use) {
-    in.take_out(unused, [](auto&, auto& one) { return one.strong_refs == 1; });
+    in.take_out(unused, [](auto&, auto& one) {
+      return one.strong_refs == 1
+             && !static_cast<remote_sender*>(one.get())->is_monitored();
+    });
     in.in_use = in.stand_ins.size();
   }
   auto& found = *in.stand_ins.try_emplace(key).first;
@@ -76,6 +80,32 @@ void sender_table::end_stand_ins(node_id node, incarnation upto) {
         ->cleanup(caf::exit_reason::remote_link_unreachable, nullptr);
 }
 
+void sender_table::end_stand_in(node_start origin, std::uint64_t sender,
+                                caf::error reason) {
+  auto& in = part_of(sender);
+  std::unique_lock guard{in.mutex};
+  in.last = nullptr;
+  auto ended = in.stand_ins.extract({origin, sender});
+  guard.unlock();
+  if (ended)
+    static_cast<remote_sender*>(ended.mapped()->get())
+        ->cleanup(std::move(reason), nullptr);
+}
+
+// They are sorted, so that a simulation repeats.
+std::vector<std::pair<node_start, std::uint64_t>>
+sender_table::monitored_stand_ins() {
+  std::vector<std::pair<node_start, std::uint64_t>> all;
+  for (auto& in : parts_) {
+    std::lock_guard guard{in.mutex};
+    for (auto& [key, one] : in.stand_ins)
+      if (remote_sender::of(one)->is_monitored())
+        all.emplace_back(key.origin, key.sender);
+  }
+  std::ranges::sort(all);
+  return all;
+}
+
 TROUPE_IN_PLACE std::uint64_t
 sender_table::remember(const caf::actor_system& ours,
                        const caf::strong_actor_ptr& who) {
@@ -96,27 +126,55 @@ sender_table::remember(const caf::actor_system& ours,
   {
     auto& in = part_of(id);
     std::lock_guard guard{in.mutex};
-    auto& known = in.senders[id];
+    auto& known = in.senders[id].actor;
     if (known)
       return id;
     known = caf::weak_actor_ptr{who->get()->ctrl()};
   }
   // Runs at once for an actor that is gone already: not under the lock.
-  who->get()->attach_functor([weak = weak_from_this(), id] {
-    if (auto table = weak.lock()) {
-      auto& in = table->part_of(id);
-      std::lock_guard guard{in.mutex};
-      in.senders.erase(id);
-    }
-  });
+  who->get()->attach_functor(
+      [weak = weak_from_this(), id](const caf::error& reason) {
+        if (auto table = weak.lock())
+          table->forget(id, reason);
+      });
   return id;
+}
+
+void sender_table::forget(std::uint64_t sender, const caf::error& reason) {
+  auto& in = part_of(sender);
+  std::unique_lock guard{in.mutex};
+  auto ended = in.senders.extract(sender);
+  guard.unlock();
+  if (ended && (ended.mapped().nodes || ended.mapped().is_subscriber))
+    on_exit_(sender, ended.mapped(), reason);
+}
+
+bool sender_table::add_watcher(std::uint64_t sender, node_start node) {
+  auto& in = part_of(sender);
+  std::lock_guard guard{in.mutex};
+  auto found = in.senders.find(sender);
+  if (found == in.senders.end())
+    return false;
+  auto& nodes = found->second.nodes.own();
+  std::erase_if(nodes, [&](node_start one) { return one.node == node.node; });
+  nodes.push_back(node);
+  return true;
+}
+
+bool sender_table::mark_subscriber(std::uint64_t sender) {
+  auto& in = part_of(sender);
+  std::lock_guard guard{in.mutex};
+  auto found = in.senders.find(sender);
+  if (found != in.senders.end())
+    found->second.is_subscriber = true;
+  return found != in.senders.end();
 }
 
 caf::strong_actor_ptr sender_table::find(std::uint64_t sender) {
   auto& in = part_of(sender);
   std::lock_guard guard{in.mutex};
   auto i = in.senders.find(sender);
-  return i == in.senders.end() ? nullptr : i->second.lock();
+  return i == in.senders.end() ? nullptr : i->second.actor.lock();
 }
 
 } // namespace troupe

@@ -15,6 +15,7 @@ struct slot_env {
   caf::execution_unit* ctx = nullptr;
   errc refused = errc::none;  // why the last message was dropped
   bool keeps_refused = false; // on overload, the sender keeps the message
+  bool needs_no_room = false; // see `overload::is_ignored`
   // Destroyed only after the slot is unlocked: releasing them may terminate
   // actors that send their final messages to this slot.
   boost::container::small_vector<caf::mailbox_element_ptr, 1> messages{};
@@ -39,6 +40,8 @@ struct slot_env {
     plane.send_fence(owner, frame_kind::fence, key(), f);
   }
   bool room(std::uint64_t count, std::uint64_t bytes) const {
+    if (needs_no_room)
+      return true;
     auto& limits = plane.cfg().settings;
     return count < limits.stream_messages_max && bytes < limits.stream_bytes_max
            && plane.flow().has_room(at.core.out().known().owner, bytes);

@@ -33,7 +33,8 @@ failure travel_check::check(const caf::type_erased_tuple& values,
       values.size() == first + 1 ? as_protobuf(values, first) : nullptr;
   if (usual && usual->ByteSizeLong() < shallow_bytes) [[likely]]
     return check_size(key_bytes + shallow_bytes);
-  auto size = payload_size(plane_.system(), values, first);
+  auto size = payload_size(plane_.system(), values, first,
+                           plane_.addresses().handles());
   if (auto* error = std::get_if<payload_error>(&size))
     return {code_for(*error), error->text, {}};
   if (auto why = check_size(key_bytes + std::get<std::size_t>(size)))
@@ -67,7 +68,7 @@ void travel_check::warn_of_types(const std::string& region,
   auto& system = plane_.system();
   for (std::size_t i = 1; i < message.size(); ++i) {
     auto [number, type] = message.type(i);
-    if (number != 0 ? !why_it_stays(number)
+    if (number != 0 ? is_handle(number) || !why_it_stays(number)
                     : as_protobuf(message, i)
                           || system.config().type_names_by_rtti.contains(*type))
       continue;

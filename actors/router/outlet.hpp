@@ -10,6 +10,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/actors/router/asker.hpp>
+#include <troupe/cluster/entity/caller/key_watch.hpp>
 
 namespace troupe {
 
@@ -76,6 +77,10 @@ public:
 
   /// As `router::send`. If the `sender_retries`, overload is no dead letter.
   virtual errc send(const caf::message& content, bool sender_retries) = 0;
+  /// As `entity_service::watch`.
+  virtual std::unique_ptr<entities::key_watch>
+  watch(std::string key, entities::watch_callback callback) = 0;
+  virtual bool has_subscriptions() const = 0;
 
 private:
   bool joins_feeds() const final { return false; }

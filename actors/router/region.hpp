@@ -65,6 +65,14 @@ public:
     return at().owner(partition_of(key));
   }
 
+  /// As in `node`.
+  Address address_of(const any_actor& actor) const {
+    return at().address_of(actor.pointer);
+  }
+  caf::actor resolve(const Address& address) const {
+    return at().resolve(address);
+  }
+
 protected:
   troupe::router& at() const {
     if (!router_)

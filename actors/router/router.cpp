@@ -111,6 +111,25 @@ void router::start_and_wait(calls::call&& request) {
   request.done({errc::stopping, {}, "this node has stopped"});
 }
 
+void router::submit(subscription_request&& request) {
+  if (rundown::use node{*lifetime_})
+    return plane_.subscriptions().submit(std::move(request));
+  if (request.actor)
+    request.refuse(errc::stopping, "this node has stopped");
+}
+
+Address router::address_of(const caf::strong_actor_ptr& actor) const {
+  if (rundown::use node{*lifetime_})
+    return plane_.addresses().address_of(actor);
+  throw std::logic_error{"this node has stopped"};
+}
+
+caf::actor router::resolve(const Address& address) const {
+  if (rundown::use node{*lifetime_})
+    return caf::actor_cast<caf::actor>(plane_.addresses().resolve(address));
+  throw std::logic_error{"this node has stopped"};
+}
+
 partition_id router::partition_of(std::string_view key) const {
   rundown::use node{*lifetime_};
   return (node ? region_.layout() : last_layout_).partition_for(key);

@@ -10,6 +10,7 @@
 
 #include <troupe/actors/plane/key_list.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/actors/plane/subscription_port.hpp>
 #include <troupe/actors/plane/to_partition.hpp>
 #include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/ids.hpp>
@@ -32,7 +33,9 @@ struct region_plane;
 ///          plain message is sent nothing. What is lost with its
 ///          owner is counted, and only requests hear of it (outcome_unknown).
 /// Threads: any number at once.
-class router : public caf::monitorable_actor, public calls::call_port {
+class router : public caf::monitorable_actor,
+               public calls::call_port,
+               public subscription_port {
 public:
   router(caf::actor_config& cfg, data_plane& plane, region_plane& region);
 
@@ -56,6 +59,11 @@ public:
   /// For the asks of typed handles.
   errc start(calls::call&& request) override;
   void start_and_wait(calls::call&& request) override;
+
+  void submit(subscription_request&& request) override;
+  /// These two throw `std::logic_error` unless the node runs.
+  Address address_of(const caf::strong_actor_ptr& actor) const;
+  caf::actor resolve(const Address& address) const;
 
   partition_id partition_of(std::string_view key) const;
   std::optional<std::string> owner(partition_id partition) const;

@@ -15,6 +15,8 @@ struct region_api {
 
   std::vector<method> methods;
   bool is_singleton = false;
+  std::vector<method> subscriptions{}; // the reply is the welcome
+  std::vector<std::string_view> publishes{};
 };
 
 } // namespace troupe::calls

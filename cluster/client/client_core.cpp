@@ -130,6 +130,8 @@ void client_core::handle(time now, const open_request& request,
                       protocol::outcome_of(response.result()));
   } else if (request.is == kind::watch && response.has_state()) {
     watches_.received(request.subject, response.state());
+  } else if (request.is == kind::watch && response.has_items()) {
+    watches_.received(request.subject, response.items());
   } else if (request.is == kind::describe && response.has_region()) {
     auto held = regions_.described(now, request.region, response.region());
     finish(dispatcher_.tick(moment_of(now))); // regroups after a split
@@ -154,9 +156,10 @@ void client_core::fail(time now, const open_request& request,
     return singles_.answered(now, request.subject, {why.code, {}, why.detail});
   case open_request::kind::watch:
     // Another node than a seed may not host the region at all.
-    return watches_.failed(
-        now, request.subject,
-        seed_version ? why : failure{errc::outcome_unknown, {}, {}});
+    return watches_.failed(now, request.subject,
+                           seed_version || why.code == errc::rejected
+                               ? why
+                               : failure{errc::outcome_unknown, {}, {}});
   case open_request::kind::describe:
     if (regions_.refused(now, request.region, why, seed_version)) {
       entities::finished_calls calls;

@@ -220,7 +220,7 @@ link_table::take_request(link_id id, const v1::Response& response) {
     return std::nullopt;
   auto request = found->second;
   bool is_watch = request.is == open_request::kind::watch;
-  if (!is_watch || !response.has_state()) {
+  if (!is_watch || !(response.has_state() || response.has_items())) {
     open.erase(found);
     links_.at(id).watches -= is_watch ? 1 : 0;
   }

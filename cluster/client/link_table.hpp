@@ -17,7 +17,7 @@ namespace troupe::clients {
 
 /// A request that awaits its response.
 struct open_request {
-  enum class kind { describe, batch, single, watch };
+  enum class kind { describe, batch, single, watch }; // or subscription
 
   kind is{};
   std::string_view region{};
@@ -68,7 +68,7 @@ public:
   /// Reads all but the responses. False if the frame must be ignored.
   bool received(time now, link_id id, const v1::NodeFrame& frame,
                 lost_requests& lost);
-  /// A watch stays open after a state.
+  /// A watch stays open after a state or items.
   std::optional<open_request> take_request(link_id id,
                                            const v1::Response& response);
   /// The link has ended, or must end.

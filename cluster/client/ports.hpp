@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/proto/client.pb.h>
 
 namespace troupe::clients {
 
@@ -25,6 +26,8 @@ public:
   /// Once for each call. `bytes` is its `bytes()` when it was added.
   virtual void finished(entities::call& request, std::size_t bytes,
                         const entities::outcome& result) = 0;
+  /// Of a subscription. It ends like a watch.
+  virtual void published(watch_id, const v1::Item&) {}
   /// An error ends the watch.
   virtual void watched(watch_id watch, bool stored,
                        const entities::outcome& state) = 0;

@@ -89,6 +89,8 @@ public:
   log_index version() const { return version_; }
 
   const std::map<node_id, node_record>& nodes() const { return nodes_; }
+  /// For each node id, the last start that is down, has left or is replaced.
+  std::map<node_id, incarnation> ended_starts() const;
   const node_record* node(node_id id) const;
   bool is_up(node_id id) const {
     auto* found = node(id);

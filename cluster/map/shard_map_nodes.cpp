@@ -310,4 +310,15 @@ command_result shard_map::on(apply_context& ctx, const proto::SetIntent& cmd) {
   return {{}, node.id, {}};
 }
 
+std::map<node_id, incarnation> shard_map::ended_starts() const {
+  auto ended = retired_;
+  for (auto& [id, node] : nodes_) {
+    bool runs =
+        node.liveness == liveness::up || node.liveness == liveness::joining;
+    auto last = node.incarnation.value;
+    ended[id] = incarnation{runs && last > 0 ? last - 1 : last};
+  }
+  return ended;
+}
+
 } // namespace troupe

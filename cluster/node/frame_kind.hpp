@@ -34,6 +34,8 @@ enum class frame_kind : std::uint8_t {
   gift = 28,        // proto::KeptGift
   storage_request = 29, // proto::StorageRequest
   storage_reply = 30,   // proto::StorageReply
+  monitor = 31,         // proto::Monitor
+  down = 32,            // proto::Monitor, then the reason as a payload
 };
 
 constexpr bool is_control(frame_kind kind) {

@@ -21,9 +21,15 @@ failure check_key(std::string_view subject, const std::string& key) {
   return check_size(errc::key_too_long, subject, key, entities::key_bytes_max);
 }
 
+failure check_type(const std::string& type) {
+  return type.empty() || type.size() > name_bytes_max
+             ? malformed("a type name must have 1 to 255 bytes")
+             : failure{};
+}
+
 failure check_call(const v1::Call& call) {
-  if (call.type().empty() || call.type().size() > name_bytes_max)
-    return malformed("a type name must have 1 to 255 bytes");
+  if (auto why = check_type(call.type()))
+    return why;
   if (auto why = check_key("a key", call.key()))
     return why;
   if (auto why = check_key("an idempotency key", call.idempotency_key()))
@@ -59,6 +65,8 @@ failure check_request(const v1::Request& request) {
     return check_batch(request.batch());
   if (request.has_watch())
     return check_key("a key", request.watch().key());
+  if (request.has_subscribe()) // the node answers other limits with an error
+    return check_type(request.subscribe().type());
   if (!request.has_invoke())
     return {}; // the kinds of later releases get an error response
   std::chrono::milliseconds timeout{request.invoke().timeout_ms()};

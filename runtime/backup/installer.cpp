@@ -6,7 +6,8 @@
 
 namespace troupe::backup {
 
-// An empty partition of entities may have stored the definitions of its views.
+// An empty partition may have stored its subscribers, or the definitions of its
+// views.
 static bool holds_data(const replication::chunked_snapshot& first) try {
   std::string_view state = *first.bytes();
   bool has_data = !first.is_whole();
@@ -15,7 +16,9 @@ static bool holds_data(const replication::chunked_snapshot& first) try {
         field.bytes.empty() || field.bytes == entities::list_header;
     if (!is_harmless)
       storage::each_write_in(field, [&](entities::table in, auto, auto) {
-        (in == entities::table::meta ? is_harmless : has_data) = true;
+        bool is_own =
+            in == entities::table::meta || in == entities::table::topics;
+        (is_own ? is_harmless : has_data) = true;
       });
     has_data = has_data || !is_harmless;
   }

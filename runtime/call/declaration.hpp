@@ -14,6 +14,11 @@ namespace troupe {
 template <class... Ms>
 struct messages {};
 
+namespace entities {
+template <class E>
+struct typed_api;
+} // namespace entities
+
 } // namespace troupe
 
 /// Compile-time facts about the declaration of a typed region:
@@ -21,6 +26,8 @@ struct messages {};
 ///     struct room {
 ///       static constexpr auto name = "room";
 ///       using api = troupe::messages<void(Say), Headcount(Who)>;
+///       using subscriptions = troupe::messages<Welcome(Join)>; // optional
+///       using publishes = troupe::messages<Line>;              // optional
 ///     };
 namespace troupe::calls {
 
@@ -68,6 +75,78 @@ template <class R, class M>
 using reply_of =
     std::conditional_t<can_ask<R, M>, declared_reply<R, M>, invalid_reply>;
 
+template <class R>
+struct subscriptions_in : std::type_identity<messages<>> {};
+template <class R>
+requires requires {
+  typename R::subscriptions;
+}
+struct subscriptions_in<R> : std::type_identity<typename R::subscriptions> {};
+template <class R>
+using subscriptions_of = typename subscriptions_in<R>::type;
+
+template <class R>
+struct publications_in : std::type_identity<messages<>> {};
+template <class R>
+requires requires {
+  typename R::publishes;
+}
+struct publications_in<R> : std::type_identity<typename R::publishes> {};
+template <class R>
+using publications_of = typename publications_in<R>::type;
+
+template <class M, class List>
+inline constexpr bool is_listed = false;
+template <class M, class... Ms>
+inline constexpr bool
+    is_listed<M, messages<Ms...>> = (std::is_same_v<M, Ms> || ...);
+
+template <class R, class M>
+constexpr void check_publishes() {
+  static_assert(is_listed<M, publications_of<R>>,
+                "this message type is not published: add it to `publishes`");
+}
+
+template <class... Ms>
+std::vector<std::string_view> names_in(messages<Ms...>) {
+  static_assert((protobuf_message<Ms> && ...),
+                "`publishes` must list protobuf messages");
+  return {name_of<Ms>()...};
+}
+
+template <class... Signatures>
+std::vector<region_api::method> methods_in(messages<Signatures...>) {
+  if constexpr ((signature_traits<Signatures>::is_valid && ...))
+    return {{name_of<typename signature_traits<Signatures>::request>(),
+             name_of<typename signature_traits<Signatures>::reply>()}...};
+  return {};
+}
+
+template <class R, class M>
+auto find_welcome() {
+  if constexpr (entity_class<R>) {
+    if constexpr (is_listed<M, subscriptions_of<R>>)
+      return std::type_identity<
+          typename entities::typed_api<R>::template reply_to<M>>{};
+    else
+      return std::type_identity<invalid_reply>{};
+  } else {
+    return std::type_identity<
+        typename find_reply<M, subscriptions_of<R>>::type>{};
+  }
+}
+
+/// The first message of a subscription to the region or entity type `R`.
+template <class R, class M>
+using welcome_of = typename decltype(find_welcome<R, M>())::type;
+
+template <class R, class M>
+constexpr void check_subscription() {
+  static_assert(!std::is_same_v<welcome_of<R, M>, invalid_reply>,
+                "nobody subscribes with this message type: add it to "
+                "`subscriptions`");
+}
+
 template <class R, class Api = typename R::api>
 struct declaration;
 template <class R, class... Signatures>
@@ -76,11 +155,10 @@ struct declaration<R, messages<Signatures...>> {
       (signature_traits<Signatures>::is_valid && ...);
 
   static const region_api& api() {
+    // Threads may outlive `main`.
     static const auto& described = *new region_api{
-        // threads may outlive `main`
-        {{name_of<typename signature_traits<Signatures>::request>(),
-          name_of<typename signature_traits<Signatures>::reply>()}...},
-        singleton<R>};
+        methods_in(typename R::api{}), singleton<R>,
+        methods_in(subscriptions_of<R>{}), names_in(publications_of<R>{})};
     return described;
   }
 };

@@ -18,6 +18,9 @@ class client_port : public entities::call_port {
 public:
   using watch_function =
       std::function<void(bool stored, const entities::outcome&)>;
+  /// An error ends the subscription.
+  using item_function =
+      std::function<void(bool is_gap, const entities::outcome&)>;
 
   /// The result lives as long as the client.
   virtual std::string_view intern(std::string_view region) = 0;
@@ -25,6 +28,9 @@ public:
   virtual std::shared_ptr<const std::atomic<bool>>
   watch(std::string_view region, std::string_view key,
         watch_function callback) = 0;
+  /// The result is as for `watch`.
+  virtual std::shared_ptr<const std::atomic<bool>>
+  subscribe(entities::call request, item_function callback) = 0;
   virtual void close() = 0;
 };
 

@@ -184,14 +184,33 @@ void engine::report(const client_failure& what) const {
 std::shared_ptr<const std::atomic<bool>>
 engine::watch(std::string_view region, std::string_view key,
               watch_function callback) {
+  return open(std::shared_ptr<watcher>{
+      new watcher{std::string{region}, std::string{key}, std::move(callback)}});
+}
+
+std::shared_ptr<const std::atomic<bool>>
+engine::subscribe(call request, item_function callback) {
+  v1::Subscribe first;
+  first.set_type(std::string{request.type});
+  first.set_payload(std::move(request.payload));
+  return open(std::shared_ptr<watcher>{
+      new watcher{std::string{request.region}, std::move(request.key),
+                  std::move(callback), std::move(first)}});
+}
+
+std::shared_ptr<const std::atomic<bool>>
+engine::open(std::shared_ptr<watcher> one) {
   auto id = ++last_watch_;
-  std::shared_ptr<watcher> one{
-      new watcher{std::string{region}, std::string{key}, std::move(callback)}};
   boost::asio::post(context_, [this, id, one] {
     watchers_[id] = one;
-    if (auto why = check_target({.region = one->region, .key = one->key}))
+    call target{.region = one->region, .key = one->key};
+    if (one->subscription) {
+      target.type = one->subscription->type();
+      target.payload = one->subscription->payload();
+    }
+    if (auto why = check_target(target))
       return watched(id, false, {why.code, {}, why.detail});
-    core_.watches().add(id, one->region, one->key);
+    core_.watches().add(id, one->region, one->key, one->subscription);
     post_flush();
   });
   return {&one->is_stale, [weak = weak_from_this(), id, one](const void*) {
@@ -211,6 +230,11 @@ void engine::stale_changed(watch_id watch, bool is_stale) {
     found->second->is_stale = is_stale;
 }
 
+void engine::published(watch_id watch, const v1::Item& item) {
+  watched(watch, item.kind() == v1::Item::GAP,
+          {errc::none, item.type(), item.payload()});
+}
+
 void engine::watched(watch_id watch, bool stored, const outcome& state) {
   auto found = watchers_.find(watch);
   if (found == watchers_.end())
@@ -225,7 +249,9 @@ void engine::watched(watch_id watch, bool stored, const outcome& state) {
     if (!one->is_cancelled)
       one->callback(stored, state);
   } catch (...) {
-    report({one->region, one->key, "a watch", exception_of_callback()});
+    report({one->region, one->key,
+            one->subscription ? "a subscription" : "a watch",
+            exception_of_callback()});
   }
 }
 

@@ -36,13 +36,16 @@ public:
   std::shared_ptr<const std::atomic<bool>>
   watch(std::string_view region, std::string_view key,
         watch_function callback) override;
+  std::shared_ptr<const std::atomic<bool>>
+  subscribe(entities::call request, item_function callback) override;
   void close() override;
 
 private:
   struct watcher {
     std::string region;
     std::string key;
-    watch_function callback;
+    watch_function callback; // or an `item_function`
+    std::optional<v1::Subscribe> subscription{};
     std::recursive_mutex running{}; // held by the callback and by a cancel
     bool is_cancelled = false;
     std::atomic<bool> is_stale{true};
@@ -59,11 +62,13 @@ private:
                 const entities::outcome& result) override;
   void watched(watch_id watch, bool stored,
                const entities::outcome& state) override;
+  void published(watch_id watch, const v1::Item& item) override;
   void stale_changed(watch_id watch, bool is_stale) override;
 
   bool is_own_thread() const {
     return std::this_thread::get_id() == thread_id_;
   }
+  std::shared_ptr<const std::atomic<bool>> open(std::shared_ptr<watcher> one);
   errc submit(entities::call&& request, bool may_wait);
   errc refuse(std::unique_lock<std::mutex> guard, entities::call&& request,
               failure why);

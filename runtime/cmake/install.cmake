@@ -50,7 +50,8 @@ install(DIRECTORY proto ${PROJECT_BINARY_DIR}/generated/troupe/proto
   DESTINATION ${headers}
   FILES_MATCHING PATTERN "*.proto" PATTERN "*.pb.h")
 configure_package_config_file(runtime/cmake/troupeConfig.cmake.in
-  ${PROJECT_BINARY_DIR}/troupeConfig.cmake INSTALL_DESTINATION ${package})
+  ${PROJECT_BINARY_DIR}/troupeConfig.cmake INSTALL_DESTINATION ${package}
+  PATH_VARS CMAKE_INSTALL_INCLUDEDIR)
 write_basic_package_version_file(
   ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
   COMPATIBILITY SameMajorVersion)

@@ -14,7 +14,8 @@ endif()
 #
 # Compiles schemas into a target. ROOT is the base of imports and of the generated
 # headers: ROOT/shop/cart.proto becomes "shop/cart.pb.h". It defaults to the current
-# source directory. FILES defaults to every .proto file directly in ROOT.
+# source directory. FILES defaults to every .proto file directly in ROOT. A schema
+# may also import "troupe/proto/address.proto".
 function(troupe_protobuf)
   cmake_parse_arguments(PARSE_ARGV 0 arg "" "TARGET;ROOT" FILES)
   list(APPEND arg_FILES ${arg_UNPARSED_ARGUMENTS})
@@ -46,8 +47,10 @@ function(troupe_protobuf)
     list(APPEND generated "${out}/${name}.pb.cc" "${out}/${name}.pb.h")
   endforeach()
   file(MAKE_DIRECTORY "${out}")
+  get_property(own_schemas GLOBAL PROPERTY TROUPE_SCHEMA_ROOT)
   add_custom_command(OUTPUT ${generated}
-    COMMAND protobuf::protoc "--proto_path=${root}" "--cpp_out=${out}" ${schemas}
+    COMMAND protobuf::protoc "--proto_path=${root}" "--proto_path=${own_schemas}"
+            "--cpp_out=${out}" ${schemas}
     DEPENDS ${schemas} VERBATIM)
   # Without a target of its own, protoc and all sources would wait for the
   # target's libraries.

@@ -85,6 +85,10 @@ export const load = (region, limit, ticks = 1) =>
 /** @returns {Resource<{feeds: import('./types.js').Feed[]}>} */
 export const feeds = () => read(url(['feeds']), session.tick);
 
+/** @param {string} region @returns {Resource<import('./types.js').SubscriberCount>} */
+export const subscribers = region =>
+  read(url(['regions', region, 'subscribers']), Math.floor(session.tick / 3));
+
 /** @param {string} region @returns {Resource<import('./types.js').RegionSchema>} */
 export const schema = region =>
   read(url(['regions', region, 'schema']), session.status?.node.incarnation ?? 0);

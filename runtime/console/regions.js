@@ -10,6 +10,7 @@ import {nodeColour, nodeLink, partitionLink, regionLink} from './names.js';
 import {rebalance} from './placement_commands.js';
 import {href, parameter, setParameters} from './route.js';
 import {mayIn, session} from './session.js';
+import {subscriberPanel} from './subscribers.js';
 import {badge, disclosure, empty, facts, heading, input, link, loaded, muted, paged, panel, table}
   from './widgets.js';
 
@@ -137,6 +138,7 @@ function details(row) {
     panel('Summary', null, regionRows([row], region)),
     typePanel(region),
     hotSpots(region),
+    subscriberPanel(region),
     feedPanel(region),
     h('div.halves', {},
       panel('Options', null, facts(Object.entries(settings).map(([name, value]) =>

@@ -42,6 +42,7 @@
  *   rejection?:string, detail?:string}} JobCall
  * @typedef {{started_by:string, idle_ms:number, waits_for:string, error?:string,
  *   finished_count:number, finished:JobCall[], open:JobCall[]}} JobProgress
+ * @typedef {{key:string, subscribers:number}} KeySubscribers
  * @typedef {{key:string, value:unknown, detail?:string}} KeyedValue
  * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[]}} Load
  * @typedef {{node:string|null, calls_per_second:number, busy:number, region?:string,
@@ -97,8 +98,8 @@
  * @typedef {{regions:RegionSummary[], quorum:boolean, age_ms:number, has_map?:boolean}} RegionList
  * @typedef {{region:string, nodes:string[], owners:number[], stages:string}} RegionMap
  * @typedef {{region:string, kind:string, state:string|null, messages:Method[],
- *   types:Record<string,TypeDefinition>, indexes?:Index[], typed?:boolean,
- *   singleton?:boolean}} RegionSchema
+ *   types:Record<string,TypeDefinition>, indexes?:Index[], typed?:boolean, singleton?:boolean,
+ *   subscriptions?:Subscription[], publishes?:string[]}} RegionSchema
  * @typedef {{partitions:number, strategy:string, strategy_options:Record<string,string>,
  *   roles:string[], keep_running:boolean, overrun:string, durability:string,
  *   wants:Record<string,string>, spill:string, copies_min:number, grows_to?:number}} RegionSettings
@@ -116,6 +117,9 @@
  *   map_level:number, map_level_newest:number, quorum:boolean, voters:string[], learners:string[],
  *   lease_ms:number, version:string, node:OwnNode, messages:MessageCounts, degraded:Degraded[],
  *   age_ms:number, has_map?:boolean}} Status
+ * @typedef {{region:string, publishes:boolean, subscribers:number, keys:number,
+ *   queued_bytes:number, largest:KeySubscribers[], unanswered_partitions:number}} SubscriberCount
+ * @typedef {{type:string, welcome:string}} Subscription
  * @typedef {{type:string, calls_per_second:number, errors_per_second:number, p50_ms:number|null,
  *   p99_ms:number|null, handler_p99_ms:number|null}} TypeActivity
  * @typedef {{fields?:Field[], values?:string[]}} TypeDefinition

@@ -130,6 +130,7 @@ int run(int argc, char** argv) {
   add_top(app, with);
   add_describe(app, with);
   add_messages(app, with);
+  add_subscriptions(app, with);
   add_cluster_commands(app, with);
   add_raft_commands(app);
   add_region_commands(app, with);

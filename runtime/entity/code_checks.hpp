@@ -39,9 +39,11 @@ unlisted_handler() {
 #pragma GCC diagnostic warning "-Wdeprecated-declarations"
 template <class E, class M>
 auto check_listed() {
-  if constexpr (!std::is_const_v<M> && !accepts<E, M> && requires {
-                  M::descriptor();
-                }) {
+  if constexpr (
+      !std::is_const_v<
+          M> && !accepts<E, M> && !(is_publisher<E> && is_listed<M, calls::subscriptions_of<E>>)&&requires {
+        M::descriptor();
+      }) {
     if constexpr (has_handler<E, M> || has_procedure<E, M>) { // it is public
       unlisted_handler<E, M>();
       (void)&notes_unlisted<E, M>;

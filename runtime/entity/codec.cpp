@@ -7,6 +7,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/client.pb.h>
 #include <troupe/proto/entity.pb.h>
+#include <troupe/proto/topic.pb.h>
 #include <troupe/proto/view.pb.h>
 #include <troupe/runtime/entity/indexes.hpp>
 
@@ -52,6 +53,18 @@ migration_progress decode_progress(std::string_view bytes) {
     out.error = "partition " + std::to_string(report.missed(0))
                 + " did not answer: repeat the call";
   return out;
+}
+
+std::optional<leave_reason> decode_presence(std::string_view bytes,
+                                            Address& address,
+                                            std::string& request) {
+  proto::PresenceChange change;
+  decode(bytes, change);
+  address = change.address();
+  request = change.request();
+  if (change.kind() == proto::PresenceChange::JOINED)
+    return std::nullopt;
+  return static_cast<leave_reason>(change.kind());
 }
 
 std::string encode_job(std::string_view region, std::string_view key,

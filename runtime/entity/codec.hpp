@@ -9,6 +9,7 @@
 
 #include <troupe/cluster/entity/format/call.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/topic/notices.hpp>
 #include <troupe/runtime/call/reply_codec.hpp>
 
 namespace troupe {
@@ -48,6 +49,9 @@ std::string encode(const google::protobuf::Message& message);
 scan_page<std::string> decode_page(std::string_view bytes);
 migration_progress decode_progress(std::string_view bytes);
 
+/// Reads a PresenceChange. Returns none if the subscriber has joined.
+std::optional<leave_reason>
+decode_presence(std::string_view bytes, Address& address, std::string& request);
 /// The payload of the effect that runs a job.
 std::string encode_job(std::string_view region, std::string_view key,
                        const google::protobuf::Message& request, wall_time now);

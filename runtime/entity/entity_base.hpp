@@ -136,6 +136,7 @@ protected:
 
 private:
   friend struct entities::typed_api<Self>;
+  friend class publishing_entity<Self, State>;
 
   static std::chrono::milliseconds bounded(std::chrono::milliseconds span) {
     return std::clamp<std::chrono::milliseconds>(span, {},

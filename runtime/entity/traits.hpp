@@ -20,20 +20,24 @@ namespace troupe {
 template <auto... Fs>
 struct functions {};
 
+template <class Self, class State>
+class publishing_entity;
+
 } // namespace troupe
 
 /// Compile-time facts about an entity class.
 namespace troupe::entities {
 
-template <class M, class List>
-inline constexpr bool is_listed = false;
-template <class M, class... Ms>
-inline constexpr bool
-    is_listed<M, messages<Ms...>> = (std::is_same_v<M, Ms> || ...);
+using calls::is_listed;
 
 template <class E, class M>
 concept accepts =
     is_listed<M, typename E::api> || is_listed<M, typename E::internal>;
+
+/// Any other entity may use the names `subscriptions` and `publishes` freely.
+template <class E>
+concept is_publisher =
+    std::is_base_of_v<publishing_entity<E, typename E::state_type>, E>;
 
 template <class E, class M>
 concept has_handler = requires(E& entity, const M& message) {

@@ -9,6 +9,7 @@
 
 #include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
+#include <troupe/runtime/call/presence.hpp>
 #include <troupe/runtime/entity/entity_base.hpp>
 #include <troupe/runtime/entity/mirrors.hpp>
 
@@ -149,13 +150,39 @@ private:
   template <class... Public, class... Internal, auto... Fs>
   static entity_type describe(messages<Public...>, messages<Internal...>,
                               functions<Fs...>) {
-    return {E::name,
-            name_of<state_type>(),
-            {method_for<Public>(false)..., method_for<Internal>(true)...},
-            {typed_effect<Fs>::with(Fs)...},
-            indexes_of<E>(),
-            start_typed_find,
-            checked_facts<E>()};
+    entity_type out{
+        E::name,
+        name_of<state_type>(),
+        {method_for<Public>(false)..., method_for<Internal>(true)...},
+        {typed_effect<Fs>::with(Fs)...},
+        indexes_of<E>(),
+        start_typed_find,
+        checked_facts<E>()};
+    if constexpr (is_publisher<E>) {
+      add_subscriptions(out, calls::subscriptions_of<E>{});
+      out.publishes = calls::names_in(calls::publications_of<E>{});
+    }
+    return out;
+  }
+
+  template <class... Ms>
+  static void add_subscriptions(entity_type& to, messages<Ms...>) {
+    (add_subscription<Ms>(to), ...);
+  }
+
+  template <class M>
+  static void add_subscription(entity_type& to) {
+    using welcome = typename result_of<E, M>::value;
+    static_assert(has_handler<E, M> && !std::is_void_v<welcome>,
+                  "each subscription needs a handler that returns its welcome: "
+                  "Welcome on(const Request&)");
+    to.subscriptions.push_back({name_of<M>(), name_of<welcome>()});
+    if (!accepts<E, M>)
+      to.methods.push_back(method_for<M>(true));
+    if constexpr (has_handler<E, joined<M>> || has_handler<E, left<M>>) {
+      static const auto& name = *new std::string{presence_type(name_of<M>())};
+      to.methods.push_back({name, {}, true, false, handle_presence<M>});
+    }
   }
 
   template <class M>
@@ -181,12 +208,40 @@ private:
 
   // -- handlers ---------------------------------------------------------------
 
+  template <class M>
+  static errc handle(turn& current, std::string_view request) {
+    return run(current, parse_reusing<M, void>(request));
+  }
+
+  template <class M>
+  static errc handle_presence(turn& current, std::string_view change) {
+    Address address;
+    std::string request;
+    auto reason = decode_presence(change, address, request);
+    if (!reason) {
+      if constexpr (has_handler<E, joined<M>>)
+        return run_notice(current,
+                          calls::make_notice<joined, M>(address, request));
+    } else if constexpr (has_handler<E, left<M>>) {
+      auto notice = calls::make_notice<left, M>(address, request);
+      notice.reason = *reason;
+      return run_notice(current, notice);
+    }
+    return errc::none;
+  }
+
+  template <class Notice>
+  static errc run_notice(turn& current, const Notice& notice) {
+    static_assert(std::is_same_v<result_of<E, Notice>, result_traits<void>>,
+                  "the handlers of joined<> and left<> must return void");
+    return run(current, notice);
+  }
+
   // The state is parsed for each handler, so a failure needs no rollback.
   template <class M>
-  static errc handle(turn& current, std::string_view request) try {
+  static errc run(turn& current, const M& message) try {
     using result = result_of<E, M>;
     constexpr bool has_value = !std::is_void_v<typename result::value>;
-    const auto& message = parse_reusing<M, void>(request);
     auto& state = parse_reusing<state_type, E>(current.state);
     E object;
     static_cast<base&>(object).turn_ = &current;

@@ -80,6 +80,12 @@ struct index_view {
   TROUPE_FIELD(names, fields){};
 };
 
+struct subscription_view {
+  TROUPE_MESSAGE(subscription_view, "Subscription");
+  TROUPE_FIELD(std::string, type){};
+  TROUPE_FIELD(std::string, welcome){};
+};
+
 struct region_schema {
   TROUPE_MESSAGE(region_schema, "RegionSchema");
   TROUPE_FIELD(std::string, region){};
@@ -91,6 +97,27 @@ struct region_schema {
   // Of partition actors.
   TROUPE_FIELD(bool, typed, .if_default = omit){};
   TROUPE_FIELD(bool, singleton, .if_default = omit){};
+  // Of publishers.
+  TROUPE_FIELD(std::vector<subscription_view>, subscriptions,
+               .if_default = omit){};
+  TROUPE_FIELD(names, publishes, .if_default = omit){};
+};
+
+struct key_subscribers {
+  TROUPE_MESSAGE(key_subscribers, "KeySubscribers");
+  TROUPE_FIELD(std::string, key){};
+  TROUPE_FIELD(std::uint64_t, subscribers){};
+};
+
+struct subscriber_count {
+  TROUPE_MESSAGE(subscriber_count, "SubscriberCount");
+  TROUPE_FIELD(std::string, region){};
+  TROUPE_FIELD(bool, publishes){}; // otherwise all numbers are 0
+  TROUPE_FIELD(std::uint64_t, subscribers){};
+  TROUPE_FIELD(std::uint64_t, keys){};
+  TROUPE_FIELD(std::uint64_t, queued_bytes){};
+  TROUPE_FIELD(std::vector<key_subscribers>, largest){};
+  TROUPE_FIELD(std::uint32_t, unanswered_partitions){};
 };
 
 } // namespace troupe::management

@@ -99,6 +99,19 @@ calls::ask_origin node::asks() {
   return {impl_->node_.actors->asks()};
 }
 
+subscription_port& node::subscriptions() {
+  return impl_->node_.actors->subscriptions();
+}
+
+Address node::address_of(const any_actor& actor) {
+  return impl_->node_.actors->plane().addresses().address_of(actor.pointer);
+}
+
+caf::actor node::resolve(const Address& address) {
+  return caf::actor_cast<caf::actor>(
+      impl_->node_.actors->plane().addresses().resolve(address));
+}
+
 void node::subscribe(const caf::actor& who) {
   // A router would make a dead letter of each event, which is an event.
   if (!who || dynamic_cast<router*>(caf::actor_cast<caf::abstract_actor*>(who)))

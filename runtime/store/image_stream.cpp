@@ -105,6 +105,16 @@ void image_stream::end_records() {
         return true;
       });
   put_last_entry(buffer_, applied_);
+  if (std::string saved;
+      view_->get(record_store::key_of(key_, table::topics, {}), saved)) {
+    std::string head;
+    replication::begin_bytes_field(head, proto::KeptEvents::kTopicsFieldNumber,
+                                   saved.size());
+    replication::begin_bytes_field(buffer_,
+                                   proto::KeptState::kEventsFieldNumber,
+                                   head.size() + saved.size());
+    buffer_.append(head).append(saved);
+  }
   view_ = nullptr;
 }
 

@@ -26,6 +26,9 @@ void visit_entry(std::string_view entry, const write_visitor& visit) {
   each_field(entry, [&](auto& field) {
     if (field.id == proto::KeptEvents::kPlaceFieldNumber)
       offset = field.bytes;
+    if (field.id == proto::KeptEvents::kTopicsFieldNumber)
+      visit(entities::table::topics, {},
+            {field.bytes.empty() ? entities::record_value{} : field.bytes});
     if (field.id != proto::KeptEvents::kEventsFieldNumber)
       return;
     if (field_of(field.bytes, proto::KeptEvent::kTypeFieldNumber)

@@ -79,13 +79,17 @@ struct message_books {
   std::uint64_t under_way() const { return accepted - settled - unknown; }
 };
 
-/// Calls entities and asks typed regions through one node of a simulated
-/// cluster.
-class node_caller : public entities::caller_access<node_caller> {
+/// Calls entities, asks typed regions and subscribes actors through one node of
+/// a simulated cluster.
+class node_caller : public entities::caller_access<node_caller>,
+                    public troupe::detail::subscriber_access<node_caller> {
 public:
   explicit node_caller(entities::call_port& port) : port_(&port) {}
   entities::call_port& entity_port() { return *port_; }
   calls::ask_origin asks() { return {*port_}; }
+  subscription_port& subscriptions() {
+    return dynamic_cast<subscription_port&>(*port_);
+  }
 
 private:
   entities::call_port* port_;
@@ -195,6 +199,9 @@ public:
   /// As `node::observe` and `node::view`.
   void observe(std::size_t node, const caf::actor& who);
   cluster_view view(std::size_t node) const;
+  /// As `node::address_of` and `node::resolve`.
+  Address address_of(std::size_t node, const any_actor& actor);
+  caf::actor resolve(std::size_t node, const Address& address);
 
   /// RUNS until the cluster lets another node in. Returns its number.
   std::size_t add_node(node_traits traits = {});

@@ -9,7 +9,7 @@ namespace troupe::testing {
 namespace {
 
 /// Calls through the current process of one machine.
-class machine_port final : public calls::call_port {
+class machine_port final : public calls::call_port, public subscription_port {
 public:
   machine_port(cluster::impl& all, std::size_t node) : all_(all), node_(node) {}
 
@@ -37,6 +37,10 @@ public:
                    "the call did not finish");
   }
 
+  void submit(subscription_request&& request) override {
+    all_.live(node_).actors().subscriptions().submit(std::move(request));
+  }
+
 private:
   cluster::impl& all_;
   std::size_t node_;
@@ -53,6 +57,16 @@ calls::call_port& cluster::impl::port_of(std::size_t node) {
 
 node_caller cluster::via(std::size_t node) {
   return node_caller{impl_->port_of(node)};
+}
+
+Address cluster::address_of(std::size_t node, const any_actor& actor) {
+  return impl_->live(node).actors().plane().addresses().address_of(
+      actor.pointer);
+}
+
+caf::actor cluster::resolve(std::size_t node, const Address& address) {
+  return caf::actor_cast<caf::actor>(
+      impl_->live(node).actors().plane().addresses().resolve(address));
 }
 
 entities::call_port& cluster::entity_port() {

@@ -77,11 +77,15 @@ caf::message response_for(partition& self, const handled_message& message,
 template <class Reply, class M>
 class awaiting_handler final : public suspended_handler {
 public:
-  awaiting_handler(partition& self, const std::string& key, const M& message)
+  awaiting_handler(partition& self, const std::string& key, const M& message,
+                   const proto::TopicJoin* join)
       : self_(self),
         key_(key),
         message_(message),
-        to_(current_recipient(self)) {}
+        to_(current_recipient(self)) {
+    if (join)
+      join_ = *join;
+  }
 
   /// A task that does not wait responds like any other handler.
   template <class Actor>
@@ -113,8 +117,11 @@ private:
   caf::message finish() {
     auto ended = std::move(*task_);
     task_.reset();
-    return response_for(self_, {key_, calls::name_of<M>(), to_},
-                        ended.await_resume());
+    auto response = response_for(self_, {key_, calls::name_of<M>(), to_},
+                                 ended.await_resume());
+    return join_
+               ? finish_join(self_, *join_, key_, message_, std::move(response))
+               : std::move(response);
   }
 
   void wait(caf::response_promise promise) {
@@ -126,6 +133,7 @@ private:
   const std::string key_;
   const M message_;
   const recipient to_;
+  rare<proto::TopicJoin> join_; // if the message is a request to subscribe
   caf::response_promise promise_;
   std::unique_ptr<stream_progress> progress_;
   std::optional<task<Reply>> task_;
@@ -141,7 +149,8 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
   };
   try {
     if constexpr (std::is_same_v<result, task<Reply>>) {
-      return std::make_shared<awaiting_handler<Reply, M>>(self, key, message)
+      return std::make_shared<awaiting_handler<Reply, M>>(self, key, message,
+                                                          nullptr)
           ->start(self);
     } else if constexpr (std::is_void_v<result>) {
       call_handler(self, key, message);
@@ -161,6 +170,31 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
     }
   } catch (const call_error& error) {
     return response_for(self, handled(), error);
+  }
+}
+
+/// The subscriber is added in the step in which its handler ends, so the
+/// welcome and the following publications fit together.
+template <class Welcome, class Actor, class M>
+caf::result<caf::message> run_join(Actor& self, const std::string& key,
+                                   const M& request,
+                                   const proto::TopicJoin& join) {
+  if (auto refusal = refuse_join(self, join, key))
+    return std::move(*refusal);
+  using result =
+      std::remove_cvref_t<decltype(call_handler(self, key, request))>;
+  if constexpr (!std::is_same_v<result, task<Welcome>>) {
+    return finish_join(self, join, key, request,
+                       run_handler<Welcome>(self, key, request).value);
+  } else {
+    try {
+      return std::make_shared<awaiting_handler<Welcome, M>>(self, key, request,
+                                                            &join)
+          ->start(self);
+    } catch (const call_error& error) {
+      return response_for(self, {key, calls::name_of<M>(), recipient::caller},
+                          error);
+    }
   }
 }
 

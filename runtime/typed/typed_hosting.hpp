@@ -33,6 +33,12 @@ concept handler_result = std::is_same_v<Result, Reply> || std::is_same_v<
             std::is_void_v<Reply>&&
                 std::is_same_v<Result, caf::response_promise>);
 
+template <class Actor, class M>
+inline constexpr bool has_handler =
+    calls::singleton<typename Actor::declaration>
+        ? has_keyless_handler<Actor, M>
+        : has_keyed_handler<Actor, M>;
+
 template <class Actor, class Signature>
 constexpr bool check_handler() {
   using traits = calls::signature_traits<Signature>;
@@ -42,9 +48,7 @@ constexpr bool check_handler() {
                 "with protobuf messages, so that it can cross the network");
   if constexpr (travels) {
     using message = typename traits::request;
-    constexpr bool exists = calls::singleton<typename Actor::declaration>
-                                ? has_keyless_handler<Actor, message>
-                                : has_keyed_handler<Actor, message>;
+    constexpr bool exists = has_handler<Actor, message>;
     static_assert(exists, "the actor needs a public on(const std::string& key, "
                           "const Message&), without the key in a singleton");
     if constexpr (exists) {
@@ -52,12 +56,59 @@ constexpr bool check_handler() {
                                            std::declval<const message&>()));
       constexpr bool fits =
           handler_result<std::remove_cvref_t<result>, typename traits::reply>;
-      static_assert(fits, "the handler must return the reply that `api` "
+      static_assert(fits, "the handler must return the reply that its region "
                           "declares, or a reply<>, task<> or promise of it");
       return fits;
     }
   }
   return false;
+}
+
+template <class Actor, class Signature>
+constexpr bool check_subscription() {
+  if constexpr (check_handler<Actor, Signature>()) {
+    using welcome = typename calls::signature_traits<Signature>::reply;
+    using request = typename calls::signature_traits<Signature>::request;
+    using result = std::remove_cvref_t<decltype(call_handler(
+        std::declval<Actor&>(), {}, std::declval<const request&>()))>;
+    constexpr bool fits =
+        !std::is_void_v<
+            welcome> && (std::is_same_v<result, welcome> || std::is_same_v<result, reply<welcome>> || std::is_same_v<result, task<welcome>>);
+    static_assert(fits, "a subscription needs a welcome, and its handler must "
+                        "return that, or a reply<> or task<> of it");
+    return fits;
+  }
+  return false;
+}
+
+template <class Actor, class... Signatures>
+constexpr bool check_subscriptions(messages<Signatures...>) {
+  return (check_subscription<Actor, Signatures>() && ...);
+}
+
+template <class Actor, class Notice>
+void call_with_notice(Actor& self, const std::string& key,
+                      const Notice& notice) {
+  static_assert(std::is_void_v<decltype(call_handler(self, key, notice))>,
+                "the handlers of joined<> and left<> must return void");
+  call_handler(self, key, notice);
+}
+
+template <class M, class Actor>
+void tell_presence(Actor& self, const proto::PresenceChange& change) {
+  if (change.type() != calls::name_of<M>())
+    return;
+  if (change.kind() == proto::PresenceChange::JOINED) {
+    if constexpr (has_handler<Actor, joined<M>>)
+      call_with_notice(
+          self, change.key(),
+          calls::make_notice<joined, M>(change.address(), change.request()));
+  } else if constexpr (has_handler<Actor, left<M>>) {
+    auto notice =
+        calls::make_notice<left, M>(change.address(), change.request());
+    notice.reason = static_cast<leave_reason>(change.kind());
+    call_with_notice(self, change.key(), notice);
+  }
 }
 
 /// The class that is spawned: the user's, with the declared handlers.
@@ -77,16 +128,45 @@ public:
 
   caf::behavior make_behavior() override {
     caf::message_handler declared{handler_for<Signatures>()...};
+    if constexpr (!std::is_same_v<subscriptions, messages<>>)
+      declared = declared.or_else(publisher_handlers(subscriptions{}));
     return declared.or_else(Actor::make_behavior());
   }
 
 private:
+  using subscriptions = calls::subscriptions_of<typename Actor::declaration>;
+
   template <class Signature>
   auto handler_for() {
     using traits = calls::signature_traits<Signature>;
     return [this](const std::string& key,
                   const typename traits::request& message) {
       return run_handler<typename traits::reply, Actor>(*this, key, message);
+    };
+  }
+
+  template <class... Welcomes, class... Requests>
+  caf::message_handler publisher_handlers(messages<Welcomes(Requests)...>) {
+    std::vector<std::string_view> observed;
+    (note_presence<std::remove_cvref_t<Requests>>(observed), ...);
+    start_publisher(*this, observed, [this](auto& change) {
+      (tell_presence<std::remove_cvref_t<Requests>, Actor>(*this, change), ...);
+    });
+    return session_handler(*this).or_else(
+        join_handler<Welcomes, std::remove_cvref_t<Requests>>()...);
+  }
+
+  template <class M>
+  static void note_presence(std::vector<std::string_view>& observed) {
+    if (has_handler<Actor, joined<M>> || has_handler<Actor, left<M>>)
+      observed.push_back(calls::name_of<M>());
+  }
+
+  template <class Welcome, class M>
+  auto join_handler() {
+    return [this](const std::string& key, const M& request,
+                  const proto::TopicJoin& join) {
+      return run_join<Welcome, Actor>(*this, key, request, join);
     };
   }
 };
@@ -106,7 +186,9 @@ partition_factory make_typed_factory(messages<Signatures...>, Ts... xs) {
   static_assert(
       !std::is_final_v<Actor>,
       "troupe derives from a typed_partition, so it must not be final");
-  if constexpr ((check_handler<Actor, Signatures>() && ...))
+  if constexpr ((check_handler<Actor, Signatures>() && ...)
+                && check_subscriptions<Actor>(
+                    calls::subscriptions_of<typename Actor::declaration>{}))
     return make_partition_class_factory<hosted_partition<Actor, Signatures...>>(
         std::move(xs)...);
   return {};

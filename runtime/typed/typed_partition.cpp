@@ -27,6 +27,20 @@ calls::call_port& ask_port_of(partition& self) {
   return partition_runtime::of(self).plane().asks();
 }
 
+subscription_port& subscription_port_of(partition& self) {
+  return partition_runtime::of(self).plane().subscriptions();
+}
+
+Address address_in(const partition& self, const any_actor& actor) {
+  return partition_runtime::of(self).plane().addresses().address_of(
+      actor.pointer);
+}
+
+caf::actor resolve_in(const partition& self, const Address& address) {
+  return caf::actor_cast<caf::actor>(
+      partition_runtime::of(self).plane().addresses().resolve(address));
+}
+
 // Otherwise a promise in a member would keep the ended actor, its state and the
 // caller alive forever. The response to a direct request needs the actor.
 caf::strong_actor_ptr detach_promise(partition& self) {

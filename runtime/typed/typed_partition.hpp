@@ -6,18 +6,19 @@
 
 #include <troupe/actors/partition/protobuf_partition.hpp>
 #include <troupe/runtime/call/ask_access.hpp>
+#include <troupe/runtime/call/presence.hpp>
 #include <troupe/runtime/call/task.hpp>
+#include <troupe/runtime/typed/subscriber_access.hpp>
+#include <troupe/runtime/typed/typed_publisher.hpp>
 
 namespace troupe {
-
-namespace entities {
-template <class E>
-struct typed_api;
-} // namespace entities
 
 namespace detail {
 
 calls::call_port& ask_port_of(partition& self);
+subscription_port& subscription_port_of(partition& self);
+Address address_in(const partition& self, const any_actor& actor);
+caf::actor resolve_in(const partition& self, const Address& address);
 /// Prepares the current message for a promise that does not keep `self` alive.
 /// Returns the actor that the promise holds instead.
 caf::strong_actor_ptr detach_promise(partition& self);
@@ -40,14 +41,20 @@ struct partition_with<void> : std::type_identity<partition> {};
 /// `task<Reply>`, `caf::result<Reply>` or `caf::typed_response_promise<Reply>`.
 /// While a task awaits, other messages run. A rejection undoes nothing.
 ///
+/// For each `Welcome(Request)` in `R::subscriptions` it needs such a handler
+/// too, which returns `Welcome`, `reply<Welcome>` or `task<Welcome>`. It may
+/// have handlers for `joined<Request>` and `left<Request>`.
+///
 /// Register hooks in the constructor, or in an override of `make_behavior`. The
 /// behavior that it returns handles further messages, and may be empty.
 ///
 /// `ask`, `ask_all`, `tell` and `call` leave after the commit of earlier
 /// events, and their replies run in this actor.
 template <class R, class State = void>
-class typed_partition : public detail::partition_with<State>::type,
-                        public calls::ask_access<typed_partition<R, State>> {
+class typed_partition
+    : public detail::partition_with<State>::type,
+      public calls::ask_access<typed_partition<R, State>>,
+      public detail::subscriber_access<typed_partition<R, State>> {
   using base = typename detail::partition_with<State>::type;
 
 public:
@@ -86,8 +93,65 @@ public:
     return port.start(entities::typed_api<E>::actor_call(actor, key, message));
   }
 
+  // -- publishing; a singleton passes no key ----------------------------------
+
+  /// Sends the message to the key's subscribers, after the commit of all events
+  /// up to the end of this handler. Throws if it has more than 1 MiB.
+  template <class M>
+  void publish(std::string_view key, const M& message) {
+    calls::check_publishes<R, M>();
+    detail::publish(*this, key, message, nullptr);
+  }
+  template <class M>
+  requires calls::singleton<R>
+  void publish(const M& message) { publish({}, message); }
+  /// The same for one subscriber, in order with the other publications.
+  template <class M>
+  void publish_to(std::string_view key, const Address& to, const M& message) {
+    calls::check_publishes<R, M>();
+    detail::publish(*this, key, message, &to);
+  }
+  template <class M>
+  requires calls::singleton<R>
+  void publish_to(const Address& to, const M& message) {
+    publish_to({}, to, message);
+  }
+
+  /// Those who have subscribed to the key with a request of the type `M`.
+  template <class M>
+  std::vector<subscriber<M>> subscribers(std::string_view key = {}) const {
+    calls::check_subscription<R, M>();
+    std::vector<subscriber<M>> all;
+    detail::each_subscriber(
+        *this, key, calls::name_of<M>(), [&](auto& address, auto request) {
+          all.push_back(calls::make_notice<subscriber, M>(address, request));
+        });
+    return all;
+  }
+  /// Of all types, without listing them.
+  std::size_t subscriber_count(std::string_view key = {}) const {
+    return detail::subscriber_count(*this, key);
+  }
+  /// The keys of this partition that have subscribers, sorted.
+  std::vector<std::string> subscribed_keys() const {
+    return detail::subscribed_keys(*this);
+  }
+
+  /// As in `node`.
+  Address address_of(const any_actor& actor) const {
+    return detail::address_in(*this, actor);
+  }
+  caf::actor resolve(const Address& address) const {
+    return detail::resolve_in(*this, address);
+  }
+
 private:
   friend calls::ask_access<typed_partition>;
+  friend detail::subscriber_access<typed_partition>;
+
+  subscription_port& subscriptions() {
+    return detail::subscription_port_of(*this);
+  }
 
   calls::ask_origin asks() {
     return {detail::ask_port_of(*this),

@@ -13,6 +13,7 @@
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/runtime/call/declaration.hpp>
+#include <troupe/runtime/typed/subscriber_access.hpp>
 
 namespace troupe {
 
@@ -101,6 +102,25 @@ public:
   template <class M>
   errc tell(const M& message) const {
     return at().start(calls::make_ask<R, one>(no_key{}, message, nullptr));
+  }
+
+  /// As `node::subscribe` and `node::unsubscribe`.
+  template <class M>
+  void subscribe(const any_actor& self, std::string_view key,
+                 const M& request) const {
+    at().submit(detail::make_subscription<R>(self, key, request));
+  }
+  template <class M>
+  void subscribe(const any_actor& self, const M& request) const {
+    at().submit(detail::make_subscription<R>(self, no_key{}, request));
+  }
+  void unsubscribe(const any_actor& self, std::string_view key) const {
+    at().submit(detail::make_request<R>(subscription_request::kind::unsubscribe,
+                                        self, key));
+  }
+  void unsubscribe(const any_actor& self) const {
+    at().submit(detail::make_request<R>(subscription_request::kind::unsubscribe,
+                                        self, no_key{}));
   }
 
   /// As in `region`, but only for the declared messages.

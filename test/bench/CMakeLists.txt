@@ -63,3 +63,17 @@ foreach(name catalog jobs)
   troupe_bench(${name} ${name}_bench.cpp troupe_entities bench_load troupe_test_protos)
   target_include_directories(bench_${name} PRIVATE ${PROJECT_SOURCE_DIR})
 endforeach()
+
+# Part of every build, because the linter needs the generated header.
+add_library(bench_topics_protos STATIC)
+troupe_protobuf(TARGET bench_topics_protos ROOT topics)
+find_program(REDIS_SERVER redis-server)
+if(NATS_SERVER AND NATS_LIBRARY AND REDIS_SERVER AND REDIS_LIBRARY)
+  troupe_bench(topics topics/main.cpp bench_topics_protos troupe_runtime bench_load
+               nlohmann_json::nlohmann_json Boost::headers ${NATS_LIBRARY} ${REDIS_LIBRARY})
+  target_sources(bench_topics PRIVATE topics/peers.cpp ../chaos/harness/http_client.cpp
+                 ../chaos/harness/process.cpp ../chaos/harness/waiting.cpp)
+  target_compile_definitions(bench_topics PRIVATE NATS_SERVER="${NATS_SERVER}"
+                             REDIS_SERVER="${REDIS_SERVER}")
+  target_include_directories(bench_topics PRIVATE ${PROJECT_SOURCE_DIR})
+endif()

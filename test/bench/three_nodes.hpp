@@ -32,6 +32,7 @@ void with_three_nodes(auto set_up, auto work) {
   troupe::node_options options;
   options.expect = 3;
   options.log = "error";
+  options.http = "127.0.0.1:0";
   options.settings = *troupe::settings_preset("wan"); // no move under load
   for (int i = 0; i < 3; ++i)
     options.join.push_back("127.0.0.1:" + troupe::test::free_port("127.0.0.1"));

@@ -7,7 +7,8 @@ add_executable(client_caller caller/main.cpp)
 target_link_libraries(client_caller PRIVATE client_tally troupe::client)
 add_dependencies(client_node troupectl)
 
-foreach(script transcripts calls protocol access http faults tracing generated network proxy)
+foreach(script transcripts calls protocol access http faults tracing generated network proxy
+               subscriptions)
   add_cluster_test(clients_${script} ${script}_test.py)
 endforeach()
 long_only(clients_network) # needs namespaces

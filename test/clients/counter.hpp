@@ -35,6 +35,28 @@ struct counter : troupe::entity<counter, Total> {
   }
 };
 
+struct ticker : troupe::publishing_entity<ticker, Total> {
+  static constexpr auto name = "ticker";
+  using api = troupe::messages<Count>;
+  using subscriptions = troupe::messages<Follow>;
+  using publishes = troupe::messages<Total>;
+
+  troupe::reply<Total> on(const Follow& request) const {
+    if (request.seat() < 0)
+      return troupe::reject{"no such seat"};
+    return state();
+  }
+  void on(const Count& request) {
+    Total next;
+    next.mutable_ballast()->assign(request.ballast_bytes(), 'x');
+    for (std::uint32_t i = 0; i < request.count(); ++i) {
+      next.set_total(state().total() + 1);
+      edit().set_total(next.total());
+      publish(next);
+    }
+  }
+};
+
 /// For a second region, with other rights.
 struct vault : troupe::entity<vault, Total> {
   static constexpr auto name = "vault";

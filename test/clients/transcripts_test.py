@@ -24,6 +24,7 @@ class Runner:
     def __init__(self):
         self.now = 0
         self.lines = []
+        self.subscriptions = []
 
     def run(self, line):
         if line.startswith("> receive"):
@@ -35,6 +36,8 @@ class Runner:
         if line.startswith("> "):
             self.perform(*line.partition(" | ")[0].split()[1:])
             if not line.startswith("> queue"):
+                for watch in self.subscriptions:
+                    self.core.watches.resume(watch)
                 self.core.flush(self.now)
 
     def perform(self, verb, *words):
@@ -57,6 +60,10 @@ class Runner:
                 )
             case "watch", watch, region, key:
                 self.core.watches.add(int(watch), region, key.encode())
+            case "subscribe", watch, region, key, kind:
+                request = wire.Subscribe(key=key.encode(), type=kind)
+                self.core.watches.add(int(watch), region, request.key, None, request)
+                self.subscriptions.append(int(watch))
             case "unwatch", watch:
                 self.core.watches.remove(int(watch))
             case "receive", link, frame:
@@ -89,6 +96,10 @@ class Runner:
         is_absent = not stored and not isinstance(state, Failure)
         text = "absent" if is_absent else text_of(state)
         self.lines.append(f"< watched {watch} {text}")
+
+    def published(self, watch, item):
+        kind = wire.Item.Kind.Name(item.kind)
+        self.lines.append(f"< published {watch} {kind} {item.payload.hex() or '-'}")
 
 
 class Transcripts(unittest.TestCase):

@@ -16,7 +16,8 @@ set_tests_properties(entity_compile_errors PROPERTIES LABELS unit TIMEOUT ${time
 if(TROUPE_BUILD_SAMPLES)
   add_test(NAME tickets_simulated COMMAND ${launch} $<TARGET_FILE:tickets_test>)
   add_test(NAME shop_simulated COMMAND ${launch} $<TARGET_FILE:shop_test>)
-  set_tests_properties(tickets_simulated shop_simulated PROPERTIES
+  add_test(NAME rooms_simulated COMMAND ${launch} $<TARGET_FILE:rooms_test>)
+  set_tests_properties(tickets_simulated shop_simulated rooms_simulated PROPERTIES
     LABELS actor TIMEOUT ${time_limit})
   add_test(NAME tickets
     COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/tickets/run ${PROJECT_BINARY_DIR} 60)

@@ -90,6 +90,7 @@ include(cluster.cmake)
 include(log.cmake)
 include(entity.cmake)
 include(store.cmake)
+include(topic.cmake)
 
 get_property(mutations GLOBAL PROPERTY mutations)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/all "${mutations}")

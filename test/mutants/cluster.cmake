@@ -131,7 +131,8 @@ mutant(what_nobody_answers_is_waited_for actor_partition
   actors/partition/lifecycle_driver.cpp "now > patience" "false"
   "*longer than a stop may take*")
 mutant(mailbox_has_no_bound actor_data_plane actors/plane/message_sender.cpp
-  "crowded = plane_.flow().update_crowded(at);" ";" "*senders fill a mailbox*")
+  "crowded = plane_.flow().update_crowded(at) &&" "crowded = false &&"
+  "*senders fill a mailbox*")
 mutant(large_messages_have_no_bound actor_data_plane actors/plane/flow_control.cpp
   "actor.local_payload * factor >= mailbox_bytes_max()" "false" "*of large messages*")
 mutant(large_messages_pass_the_door_uncounted actor_data_plane

@@ -63,8 +63,8 @@ mutant(split_misses_later_changes sim_entity cluster/entity/splits/splitter.cpp
 # INV-SPLIT-3
 mutant(split_parent_keeps_its_keys sim_entity cluster/entity/splits/splitter.cpp
   [==[
-joined_fields(modulus));
-  set_modulus(modulus);]==] "joined_fields(modulus));" "splits:*")
+std::move(last));
+  set_modulus(modulus);]==] "std::move(last));" "splits:*")
 # INV-SPLIT-4
 mutant(split_child_has_no_cursors sim_entity cluster/entity/splits/splitter.cpp
   "data_.copy_cursors(cursors);" "" "splits:*")

@@ -2,6 +2,7 @@
 // the comment of that mistake. Without it, the file is valid. Run by
 // check_mistakes.py.
 #include <test/protos/rooms.pb.h>
+#include <troupe/client.hpp>
 #include <troupe/entity.hpp>
 #include <troupe/troupe.hpp>
 
@@ -70,5 +71,43 @@ void use(troupe::node& node, caf::event_based_actor* self) {
   rooms.ask("k", Add{}).idempotency_key("x").get().ignore();
 #elif MISTAKE == 13 // Seek; does not accept
   rooms.send("k", Seek{});
+#endif
+}
+
+struct feed {
+  static constexpr auto name = "feed";
+  using api = troupe::messages<void(Bump)>;
+  using subscriptions = troupe::messages<Total(Read)>;
+  using publishes = troupe::messages<Bump>;
+};
+
+struct feed_actor : troupe::typed_partition<feed> {
+  using typed_partition::typed_partition;
+
+#if MISTAKE == 14 // Read; must return the reply
+  void on(const std::string&, const Read&) {
+  }
+#else
+  static Total on(const std::string&, const Read&) {
+    return {};
+  }
+#endif
+  void on(const std::string& key, const Bump& m) {
+    publish(key, m);
+#if MISTAKE == 15 // Seek; add it to `publishes`
+    publish(key, Seek{});
+#endif
+  }
+};
+
+void subscribe(troupe::node& node, caf::event_based_actor* self,
+               troupe::client& client) {
+  node.spawn_region<feed_actor>().subscribe(self, "k", Read{});
+  auto ignores_all = client.subscribe<feed>("k", Read{}, [](const auto&) {});
+#if MISTAKE == 16 // Seek; add it to `subscriptions`
+  node.subscribe<feed>(self, "k", Seek{});
+#elif MISTAKE == 17 // needs handlers for troupe::gap
+  auto without_gaps = client.subscribe<feed>(
+      "k", Read{}, [](const Total&) {}, [](const Bump&) {});
 #endif
 }

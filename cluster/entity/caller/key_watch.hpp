@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include <troupe/cluster/call/stream_handle.hpp>
 #include <troupe/cluster/map/error.hpp>
 
 namespace troupe::entities {
@@ -19,11 +20,8 @@ using watched_state_ptr = std::shared_ptr<const watched_state>;
 using watch_callback = std::function<void(watched_state_ptr)>;
 
 /// Delivers the current state, and one later state after each `resume`.
-/// Destroying it ends the watch, but a callback may still be running.
-class key_watch {
+class key_watch : public calls::stream_handle {
 public:
-  virtual ~key_watch() = default;
-  virtual void resume() = 0;
   /// The entity's partition does not answer, so changes may be missing.
   virtual bool is_stale() = 0;
 };

@@ -24,6 +24,7 @@ void change_set::begin(std::string_view entity_key) {
   reply.clear();
   timers_.clear();
   sends_.clear();
+  publications_.clear();
   output_bytes_ = 0;
 }
 
@@ -94,16 +95,17 @@ void change_set::carry_on() {
 std::string change_set::save() const {
   auto out =
       joined_fields(edited, erased_, edited ? new_state : std::string_view{},
-                    timers_.size(), sends_.size());
+                    timers_.size(), sends_.size() + publications_.size());
   for (auto& [name, change] : timers_) {
     put_fields(out, name, change.has_value());
     if (change)
       put_fields(out, change->due, change->period, change->type,
                  change->payload, change->trace.packed());
   }
-  for (auto& x : sends_)
-    put_fields(out, x.to.text(), x.key, x.type, x.payload, x.sender,
-               x.trace.packed());
+  for (auto* list : {&sends_, &publications_})
+    for (auto& x : *list)
+      put_fields(out, x.to.text(), x.key, x.type, x.payload, x.sender,
+                 x.trace.packed());
   if (maps_)
     maps_->save(out);
   return out;
@@ -124,11 +126,13 @@ void change_set::load(std::string_view saved) {
     }
   }
   while (sends-- > 0) {
-    auto& x = sends_.emplace_back();
+    outgoing x;
     std::string_view to;
     read_fields(saved, to, x.key, x.type, x.payload, x.sender);
     x.to = destination::from(to);
     x.trace = read_trace(saved);
+    (x.to.kind == target_kind::topic ? publications_ : sends_)
+        .push_back(std::move(x));
   }
   if (!saved.empty())
     maps().load(saved);
@@ -145,6 +149,20 @@ void change_set::commit(std::uint64_t timer_seed) {
     maps_->commit();
   if (!timers_.empty())
     commit_timers(timer_seed);
+  if (!publications_.empty())
+    commit_publications();
+}
+
+// Only now, so that they vanish with a rejection or an abort. [INV-TOPIC-3]
+void change_set::commit_publications() {
+  auto* table = environment_.topic_table;
+  if (!table) // an older program commits the hold
+    return;
+  for (auto& one : publications_)
+    if (Address to; one.key.empty())
+      table->publish(key, {one.type, one.payload});
+    else if (to.ParseFromString(one.key))
+      table->publish_to(key, to, {one.type, one.payload});
 }
 
 void change_set::commit_timers(std::uint64_t seed) {
@@ -197,6 +215,31 @@ void change_set::send(target_kind kind, std::string_view target,
                     kind == target_kind::entity ? "" : key,
                     {},
                     trace});
+}
+
+// A new subscriber waits behind a hold, so nobody joins before the commit.
+void change_set::publish(std::string to, std::string_view type,
+                         std::string payload) {
+  check_limit(errc::message_too_large, "the publication", payload.size(),
+              environment_.publication_bytes_max);
+  add_output(to, payload);
+  if (subscriber_count() > 0)
+    publications_.push_back({.to = {target_kind::topic},
+                             .key = std::move(to),
+                             .type = std::string{type},
+                             .payload = std::move(payload)});
+}
+
+std::size_t change_set::subscriber_count() {
+  auto* table = environment_.topic_table;
+  auto* all = table ? table->subscribers().find(key) : nullptr;
+  return all ? all->size() : 0;
+}
+
+void change_set::each_subscriber(std::string_view type,
+                                 const topics::subscriber_visitor& visit) {
+  if (auto* table = environment_.topic_table)
+    table->subscribers().each(key, type, visit);
 }
 
 void change_set::set_timer(std::string_view name, wall_time due,

@@ -46,10 +46,16 @@ public:
   void erase() override;
   map_changes& maps() override;
   void note_map(std::string_view name, unsigned line) override;
+  void publish(std::string to, std::string_view type,
+               std::string payload) override;
+  std::size_t subscriber_count() override;
+  void each_subscriber(std::string_view type,
+                       const topics::subscriber_visitor& visit) override;
 
 private:
   void add_output(std::string_view name, std::string_view payload);
   void commit_timers(std::uint64_t seed);
+  void commit_publications();
   void check_timer_count() const;
   std::size_t timer_count() const;
 
@@ -60,6 +66,7 @@ private:
   std::optional<map_changes> maps_;       // once the handler uses a map
   text_map<std::optional<timer>> timers_; // none: cancelled
   std::vector<outgoing> sends_;
+  std::vector<outgoing> publications_; // `key` is the address, if there is one
   std::size_t output_bytes_ = 0;
   std::string carried_state_;
   text_map<unsigned> map_lines_; // where the program declares each map

@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/entity/format/records.hpp>
 #include <troupe/cluster/load/load_probe.hpp>
+#include <troupe/cluster/topic/topic_table.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
 namespace troupe::entities {
@@ -55,6 +56,9 @@ public:
                               std::string_view error) = 0;
   /// The partition's position in each stream, as a serialized StreamPlace.
   virtual text_map<std::string> feed_positions() { return {}; }
+  /// Null unless the entity type has subscriptions.
+  topics::topic_table* topic_table = nullptr;
+  std::size_t publication_bytes_max = value_bytes_max;
   /// Null if the load is not measured.
   load_probe* probe = nullptr;
   /// Null unless spans are exported.

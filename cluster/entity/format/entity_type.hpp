@@ -8,9 +8,12 @@
 #include <string_view>
 #include <vector>
 
+#include <troupe/cluster/call/region_api.hpp>
 #include <troupe/cluster/entity/format/call.hpp>
 
 namespace troupe {
+
+class Address;
 
 /// One run of an effect function.
 struct attempt {
@@ -49,6 +52,7 @@ enum class target_kind : std::uint8_t {
   effect = 2,
   child = 3, // the new partition of a split
   job = 4,   // with a journal; it never enters the outbox window
+  topic = 5, // a publication, which only a hold stores
 };
 
 /// The numbers are stored.
@@ -108,6 +112,14 @@ public:
   virtual map_access& maps() = 0;
   /// The handler uses the constant `map_of` in this source line.
   virtual void note_map(std::string_view name, unsigned line) = 0;
+  /// `to` is a serialized Address, or empty for all subscribers.
+  virtual void publish(std::string to, std::string_view type,
+                       std::string payload) = 0;
+  virtual std::size_t subscriber_count() = 0;
+  /// Visits the addresses and requests of the subscribers with such a request.
+  virtual void each_subscriber(
+      std::string_view type,
+      const std::function<void(const Address&, std::string_view)>& visit) = 0;
 
   std::string key;
   wall_time now;
@@ -171,6 +183,12 @@ struct code_facts {
   names receivers;         // the regions of `send` and of jobs
 };
 
+/// The type of the message that tells an entity of a subscriber with such a
+/// request. Its payload is a PresenceChange.
+inline std::string presence_type(std::string_view request_type) {
+  return "presence/" + std::string{request_type};
+}
+
 /// An entity class without its C++ types. It has static storage.
 struct entity_type {
   std::string_view name;
@@ -180,6 +198,9 @@ struct entity_type {
   std::vector<index_type> indexes{};
   procedure_function* find = nullptr; // takes a v1::Find
   const code_facts* facts = nullptr;
+  /// Each has an internal method too.
+  std::vector<calls::region_api::method> subscriptions{};
+  std::vector<std::string_view> publishes{};
 
   const method* find_method(std::string_view request_type) const {
     return find_in(methods, request_type);

@@ -41,6 +41,8 @@ enum class table : std::uint8_t {
   /// Feed positions. The log has them beside the lists, unless they were
   /// inherited in a split.
   places = 'P',
+  /// The topic table for the next owner, which the log has beside the lists.
+  topics = 'Z',
   /// Never stored: the paged tables are in the node's store, as of this entry.
   base = 'B',
 };
@@ -96,7 +98,8 @@ static_assert(
             index_of_table(in) != i || in < table{'A'} || in > table{'Z'})
           return false;
       return std::ranges::none_of(resident_tables, is_paged)
-             && !is_paged(table::places) && !is_paged(table::base);
+             && !is_paged(table::places) && !is_paged(table::topics)
+             && !is_paged(table::base);
     }(),
     "each table needs a capital letter of its own");
 

@@ -342,6 +342,52 @@ outcome host::run_single(std::string_view key, std::string_view type,
       {.key = key, .type = type, .payload = payload, .trace = trace}, to);
 }
 
+// -- subscriptions ------------------------------------------------------------
+
+std::pair<errc, std::string> host::join(const proto::TopicJoin& join,
+                                        std::string_view key,
+                                        topics::encoded_message request) {
+  auto& all = context_.type.subscriptions;
+  if (std::ranges::count(all, request.type,
+                         &calls::region_api::method::request_type)
+      == 0)
+    return {errc::unknown_type, "entity '" + std::string{context_.type.name}
+                                    + "' has no subscription for "
+                                    + std::string{request.type}};
+  auto& table = *context_.environment.topic_table;
+  if (auto refusal = table.check_join(join, key))
+    return {errc::none, std::move(*refusal)};
+  auto* to =
+      parts_.handlers.handler_for(item_kind::internal_call, request.type);
+  if ((!can_write() && !to->read_only)
+      || !data_.holds().reserve(key, parts_.gate.must_wait(key)))
+    return {errc::none, table.retry_answer()};
+  auto result = parts_.handlers.call(
+      {.key = key, .type = request.type, .payload = request.bytes}, to);
+  if (result.code != errc::none)
+    return {result.code, std::string{result.bytes}};
+  if (auto limit = context_.environment.publication_bytes_max;
+      result.bytes.size() > limit)
+    return {errc::message_too_large,
+            limit_exceeded(errc::message_too_large, "the welcome",
+                           result.bytes.size(), limit)
+                .detail};
+  return {errc::none,
+          table.add(join, key, request, {result.type, result.bytes})};
+}
+
+// It is a message, so it waits behind a hold, and is parked if it fails.
+void host::tell_presence() {
+  if (!takes_results())
+    return;
+  auto change = context_.environment.topic_table->subscribers().take_change();
+  if (auto type = presence_type(change.type()); context_.type.find_method(type))
+    parts_.inboxes.deliver({.key = change.key(),
+                            .type = type,
+                            .payload = change.SerializeAsString()},
+                           false);
+}
+
 // -- time ---------------------------------------------------------------------
 
 void host::run_due() {

@@ -61,6 +61,13 @@ public:
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
                      std::string_view payload, std::string_view trace = {});
+  /// Runs the handler of a request to subscribe, and adds the subscriber. The
+  /// result's bytes are a TopicAnswer, or the text of the error.
+  std::pair<errc, std::string> join(const proto::TopicJoin& join,
+                                    std::string_view key,
+                                    topics::encoded_message request);
+  /// Gives the topic table's next change of presence to its entity, if it can.
+  void tell_presence();
   /// Runs the duties that are due.
   void run_due();
   /// Nothing but later timers and parked messages is left.

@@ -15,8 +15,10 @@ namespace {
 constexpr std::string_view begin_transfer = "begin";     // a `format_text`
 constexpr std::string_view records_transfer = "records"; // a list of writes
 constexpr std::string_view window_transfer =
-    "effect";                                      // any entry of the window
-constexpr std::string_view seal_transfer = "seal"; // the child's modulus
+    "effect"; // any entry of the window
+constexpr std::string_view topics_transfer = "topics"; // an offset and a piece
+// The child's modulus, and the size of its topic table if there is one.
+constexpr std::string_view seal_transfer = "seal";
 
 bool is_finished(const table_cursor& at) {
   return at.table == split_state::finished;
@@ -317,11 +319,28 @@ bool splitter::copy_client_cursors() {
   return page.has_room();
 }
 
+// The table refuses all requests meanwhile. [INV-TOPIC-1]
+bool splitter::copy_topics() {
+  auto* table = context_.environment.topic_table;
+  if (!sealed_.topics)
+    sealed_.topics =
+        table ? table->save([this](auto key) { return moves(hash_of(key)); })
+              : "";
+  auto piece = std::string_view{*sealed_.topics}.substr(sealed_.topic_bytes,
+                                                        batch_bytes_max);
+  if (piece.empty())
+    return true;
+  send(topics_transfer, joined_fields(sealed_.topic_bytes, piece));
+  sealed_.topic_bytes += piece.size();
+  return piece.size() < batch_bytes_max;
+}
+
 // Nothing runs between its pages. The last gives up the keys. [INV-SPLIT-9]
 void splitter::seal() {
   TROUPE_ASSERT(growth_.phase == split_phase::switching,
                 "[INV-SPLIT-3] keys are given up before the map has switched");
-  if (!move_parked() || !pass_on_window() || !copy_client_cursors())
+  if (!move_parked() || !pass_on_window() || !copy_client_cursors()
+      || !copy_topics())
     return;
   write_list cursors{true};
   data_.copy_cursors(cursors); // [INV-SPLIT-4]
@@ -330,7 +349,13 @@ void splitter::seal() {
   each_write(cursors.take(), [this](auto... write) { add(write...); });
   send(records_transfer, collected_.take());
   auto modulus = 2 * growth_.old_modulus();
-  state_.mark = send(seal_transfer, joined_fields(modulus));
+  auto last = joined_fields(modulus);
+  if (sealed_.topic_bytes > 0) {
+    put_fields(last, sealed_.topic_bytes);
+    context_.environment.topic_table->erase(
+        [this](auto key) { return moves(hash_of(key)); });
+  }
+  state_.mark = send(seal_transfer, std::move(last));
   set_modulus(modulus);
   watch_changes();
 }
@@ -373,12 +398,22 @@ bool splitter::receive(const batch_item& transfer) {
     state_.child = partition_;
   } else if (transfer.type == seal_transfer) {
     std::uint32_t modulus = 0;
+    std::size_t topic_bytes = 0;
     read_fields(payload, modulus);
+    read_added_fields(payload, topic_bytes);
     set_modulus(modulus);
+    if (auto* table = context_.environment.topic_table)
+      table->load_pieces(topic_bytes);
     if (data_.has(capability::journals)) // as any new owner [INV-JOB-5]
       data_.retry_lead += retry_delay_max;
   } else if (state_.child != partition_ || payload.empty()) {
     // Without the beginning, which it has lost, the records are incomplete.
+  } else if (transfer.type == topics_transfer) {
+    std::size_t offset = 0;
+    std::string_view piece;
+    read_fields(payload, offset, piece);
+    if (auto* table = context_.environment.topic_table)
+      table->receive_piece(offset, piece);
   } else if (transfer.type == window_transfer) {
     outgoing entry{.to = {target_kind::effect}};
     read_fields(payload, entry.to.name, entry.key, entry.type, entry.payload,

@@ -90,6 +90,7 @@ private:
   bool move_parked();
   bool pass_on_window();
   bool copy_client_cursors();
+  bool copy_topics();
   void purge_page();
   template <class F>
   void visit_page(table_cursor& at, F visit);
@@ -107,6 +108,8 @@ private:
     std::string inbox{};
     sequence window{};
     std::string client{};
+    std::optional<std::string> topics{};
+    std::size_t topic_bytes = 0; // that are sent
   } sealed_;
 };
 

@@ -35,6 +35,9 @@ void add_health(CLI::App& app, session& with);
 /// ping, send
 void add_messages(CLI::App& app, session& with);
 
+/// subscribe, subscribers
+void add_subscriptions(CLI::App& app, session& with);
+
 /// describe
 void add_describe(CLI::App& app, session& with);
 

@@ -47,6 +47,12 @@ std::string show_schema(const json& schema, bool colours) {
   else
     out += ": partition actors, which do not declare their messages.\n"
            "The node's program has these types:\n";
+  for (auto& one : schema.value("subscriptions", json::array()))
+    out += printable("subscription " + text_of(one, "type") + ": welcomed with "
+                     + text_of(one, "welcome"))
+           + '\n';
+  if (schema.contains("publishes"))
+    out += printable("publishes " + text_of(schema, "publishes")) + '\n';
   for (auto& one : schema.value("indexes", json::array()))
     out += printable("index " + text_of(one, "name") + ": "
                      + text_of(one, "fields"))

@@ -88,7 +88,7 @@ std::vector<route> all_routes() {
        {console_routes(), status_routes(), region_routes(), message_routes(),
         admin_routes(), event_routes(), feed_routes(), entity_routes(),
         pending_routes(), view_routes(), query_routes(), data_routes(),
-        client_routes()})
+        client_routes(), subscription_routes()})
     out.insert(out.end(), group.begin(), group.end());
   return out;
 }

@@ -22,6 +22,8 @@ struct api_request {
   bool is_protobuf = false;         // by its Content-Type
   bool is_client = false; // it asks for a WebSocket with the client protocol
   trace_context trace = {};
+  bool from_other_site = false; // a browser says so
+  bool is_reconnection = false; // it has the header Last-Event-ID
 };
 
 } // namespace troupe::http

@@ -9,6 +9,7 @@
 
 #include <troupe/cluster/entity/caller/key_watch.hpp>
 #include <troupe/cluster/protocol/protocol.hpp>
+#include <troupe/cluster/topic/outsider.hpp>
 
 namespace troupe::http {
 
@@ -20,8 +21,8 @@ public:
   virtual void failed(const entities::outcome& error) = 0;
 };
 
-/// The services that clients, schemas and watches need from their node. The
-/// caller has checked the roles and the limits.
+/// The services that clients, schemas, watches and subscriptions need from
+/// their node. The caller has checked the roles and the limits.
 ///
 /// Threads: as `api_backend`. Completions run once, on any thread.
 class client_backend {
@@ -53,6 +54,14 @@ public:
   virtual std::unique_ptr<entities::key_watch>
   watch(const std::string& region, std::string key,
         entities::watch_callback callback) = 0;
+  /// The request must have passed `check_subscription`.
+  virtual std::unique_ptr<calls::stream_handle>
+  subscribe(const std::string& region, v1::Subscribe request,
+            topics::item_callback callback) = 0;
+  /// Of one key, or of all. The region's schema must have subscriptions.
+  virtual void count_subscribers(const std::string& region,
+                                 std::optional<std::string> key,
+                                 topics::count_callback done) = 0;
 
 protected:
   ~client_backend() = default;

@@ -41,6 +41,13 @@ struct state_stream {
   bool reports_status = false; // whether the state may be stale
 };
 
+/// An answer with the items of one subscription, as server-sent events.
+struct item_stream {
+  std::string region;
+  v1::Subscribe request;
+  bool begins_with_gap = false;
+};
+
 /// The connection continues with the client protocol.
 struct client_upgrade {
   v1::Welcome welcome;
@@ -51,7 +58,7 @@ struct client_upgrade {
 using deferred_answer = std::function<api_answer()>;
 
 using api_reply = std::variant<api_answer, event_stream, state_stream,
-                               client_upgrade, deferred_answer>;
+                               item_stream, client_upgrade, deferred_answer>;
 
 /// Takes the one reply of a request, from any thread.
 using respond = std::function<void(api_reply)>;
@@ -187,6 +194,7 @@ std::vector<route> view_routes();
 std::vector<route> query_routes();
 std::vector<route> data_routes();
 std::vector<route> client_routes();
+std::vector<route> subscription_routes();
 
 // -- what the groups share ----------------------------------------------------
 
@@ -213,6 +221,8 @@ pending submit_for_region(api_call& call, proto::MapCommand command,
 
 planned_moves moves_of(const proto::CommandReply& reply);
 
+/// Fails until the node has joined its cluster.
+result<v1::Welcome> welcome_of(api_call& call);
 /// The key in `?key=`.
 result<std::string> parse_key(const api_call& call);
 

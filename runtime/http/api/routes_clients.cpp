@@ -5,8 +5,6 @@
 
 namespace troupe::http {
 
-namespace {
-
 result<v1::Welcome> welcome_of(api_call& call) {
   auto* node = call.backend.clients();
   auto welcome = node ? node->welcome() : std::nullopt;
@@ -15,6 +13,8 @@ result<v1::Welcome> welcome_of(api_call& call) {
                      "the node has not joined its cluster yet"};
   return *welcome;
 }
+
+namespace {
 
 result<client_upgrade> connect_client(api_call& call) {
   if (!call.request.is_client)

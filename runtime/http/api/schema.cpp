@@ -6,6 +6,8 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/descriptor_database.h>
 
+#include <troupe/cluster/text.hpp>
+
 namespace troupe::http {
 
 namespace pb = google::protobuf;
@@ -97,6 +99,26 @@ failure read_state_type(client_backend& node, const std::string& region,
   return {};
 }
 
+failure check_subscription(client_backend& node, const std::string& region,
+                           const std::string& type) {
+  v1::Schema schema;
+  if (auto why = node.schema(region, schema))
+    return why;
+  std::string known;
+  for (auto& one : schema.subscriptions()) {
+    if (one.type() == type)
+      return {};
+    known += (known.empty() ? "" : ", ") + one.type();
+  }
+  return {errc::unknown_type,
+          "region '" + region
+              + (known.empty()
+                     ? "' declares no subscriptions on this node"
+                     : "' has no subscription for '" + for_people(type, 200)
+                           + "', only for " + known),
+          {}};
+}
+
 used_types types_of(const v1::Schema& schema) {
   used_types out;
   std::set<const void*> seen{nullptr};
@@ -105,10 +127,13 @@ used_types types_of(const v1::Schema& schema) {
       to.push_back(type);
   };
   add(find_descriptor(schema.state_type()), out.messages);
-  for (auto& method : schema.methods()) {
-    add(find_descriptor(method.type()), out.messages);
-    add(find_descriptor(method.reply_type()), out.messages);
-  }
+  for (auto* methods : {&schema.methods(), &schema.subscriptions()})
+    for (auto& method : *methods) {
+      add(find_descriptor(method.type()), out.messages);
+      add(find_descriptor(method.reply_type()), out.messages);
+    }
+  for (auto& type : schema.publishes())
+    add(find_descriptor(type), out.messages);
   for (std::size_t next = 0; next < out.messages.size(); ++next)
     for (int i = 0; i < out.messages[next]->field_count(); ++i) {
       auto* field = out.messages[next]->field(i);
@@ -147,6 +172,9 @@ management::region_schema view_of(const std::string& region,
   for (auto& x : schema.methods())
     out.messages.push_back(
         {x.type(), x.reply_type(), x.read_only(), x.procedure()});
+  for (auto& x : schema.subscriptions())
+    out.subscriptions.push_back({x.type(), x.reply_type()});
+  out.publishes.assign(schema.publishes().begin(), schema.publishes().end());
   for (auto& x : schema.indexes())
     out.indexes.push_back({x.name(), {x.fields().begin(), x.fields().end()}});
   auto used = types_of(schema);

@@ -24,6 +24,10 @@ failure read_schema(client_backend& node, const std::string& region,
 /// Fails for partition actors.
 failure read_state_type(client_backend& node, const std::string& region,
                         std::string& out);
+/// Fails unless the region declares a subscription with this type of request.
+failure check_subscription(client_backend& node, const std::string& region,
+                           const std::string& type);
+
 /// Adds the files that define its types, and their imports.
 void add_files(v1::Schema& to);
 

@@ -21,8 +21,8 @@ void client_outbox::add(const v1::NodeFrame& frame) {
   std::string encoded(size, '\0');
   std::ignore = frame.SerializeWithCachedSizesToArray(
       reinterpret_cast<std::uint8_t*>(encoded.data()));
-  push({response.id(), !response.has_state(), std::move(encoded),
-        std::move(memory)});
+  push({response.id(), !response.has_state() && !response.has_items(),
+        std::move(encoded), std::move(memory)});
 }
 
 // An error needs no account: its request's memory is still held.

@@ -77,6 +77,26 @@ failure make_scan(entities::call& request) {
   return {};
 }
 
+void write_items(const std::shared_ptr<client_outbox>& out, std::uint64_t id,
+                 std::span<const proto::TopicItem* const> items) {
+  using proto::TopicItem;
+  auto& last = *items.back();
+  response_frame response{id};
+  for (auto* one :
+       items.first(items.size() - (last.kind() == TopicItem::END ? 1 : 0))) {
+    auto& added = *response->mutable_items()->add_items();
+    added.set_kind(one->kind() == TopicItem::WELCOME ? v1::Item::WELCOME
+                   : one->kind() == TopicItem::GAP   ? v1::Item::GAP
+                                                     : v1::Item::PUBLICATION);
+    added.set_type(one->type());
+    added.set_payload(one->payload());
+  }
+  if (response->has_items())
+    out->add(response);
+  if (last.kind() == TopicItem::END)
+    out->add_error(id, static_cast<errc>(last.code()), last.payload());
+}
+
 } // namespace
 
 client_requests::client_requests(api_backend& backend, caller who,
@@ -92,21 +112,22 @@ client_requests::client_requests(api_backend& backend, caller who,
 void client_requests::run(v1::ClientFrame& frame, const std::string& client_id,
                           const std::shared_ptr<memory_lease>& memory) {
   for (auto id : frame.cancel())
-    watches_.erase(id);
+    streams_.erase(id);
   for (auto id : frame.resume())
-    if (auto found = watches_.find(id); found != watches_.end())
-      found->second->resume();
+    if (auto found = streams_.find(id); found != streams_.end())
+      found->second.handle->resume();
   for (auto& request : *frame.mutable_requests()) {
     auto why = request.has_batch()      ? run_batch(request, client_id, memory)
                : request.has_invoke()   ? invoke(request, client_id, memory)
                : request.has_describe() ? describe(request)
-               : request.has_watch()
-                   ? watch(request)
+               : request.has_watch()    ? watch(request)
+               : request.has_subscribe()
+                   ? subscribe(request)
                    : failure{errc::malformed_message,
                              "this node does not know the kind of request",
                              {}};
     bool is_repeatable = !why && note_region(request.region());
-    if (why || !request.has_watch())
+    if (why || !(request.has_watch() || request.has_subscribe()))
       open_.emplace_hint(open_.end(), request.id(),
                          open_request{memory, is_repeatable});
     if (why)
@@ -118,7 +139,7 @@ void client_requests::run(v1::ClientFrame& frame, const std::string& client_id,
 
 void client_requests::ended(std::uint64_t id) {
   if (open_.erase(id) == 0)
-    watches_.erase(id);
+    streams_.erase(id);
 }
 
 // Returns whether it has entities. Only regions that exist are remembered.
@@ -133,8 +154,8 @@ bool client_requests::note_region(const std::string& name) {
 
 std::vector<std::uint64_t> client_requests::stale_watches() {
   std::vector<std::uint64_t> stale;
-  for (auto& [id, one] : watches_)
-    if (one->is_stale())
+  for (auto& [id, one] : streams_)
+    if (one.watch && one.watch->is_stale())
       stale.push_back(id);
   return stale;
 }
@@ -270,7 +291,7 @@ void client_requests::release_replies(const std::string& client_id) {
                     [](const outcome&) {});
 }
 
-// -- single calls and watches -------------------------------------------------
+// -- single calls -------------------------------------------------------------
 
 failure client_requests::invoke(const v1::Request& request,
                                 const std::string& client_id,
@@ -335,15 +356,25 @@ failure client_requests::invoke(const v1::Request& request,
   return {};
 }
 
-failure client_requests::watch(const v1::Request& request) {
-  if (auto why = check(role::data, request.region()))
+// -- watches and subscriptions ------------------------------------------------
+
+failure client_requests::check_stream(const std::string& region) {
+  if (auto why = check(role::data, region))
     return why;
-  if (watches_.size() >= protocol::watches_max)
-    return {errc::overloaded, "a connection can have 16384 watches", {}};
+  if (streams_.size() >= protocol::watches_max)
+    return {errc::overloaded,
+            "a connection can have 16384 watches and subscriptions",
+            {}};
+  return {};
+}
+
+failure client_requests::watch(const v1::Request& request) {
+  if (auto why = check_stream(request.region()))
+    return why;
   std::string type;
   if (auto why = read_state_type(node_, request.region(), type))
     return why;
-  watches_[request.id()] =
+  auto opened =
       node_.watch(request.region(), request.watch().key(),
                   [out = out_, id = request.id(),
                    type](const entities::watched_state_ptr& next) {
@@ -356,7 +387,23 @@ failure client_requests::watch(const v1::Request& request) {
                     state.set_payload(next->bytes);
                     out->add(response);
                   });
+  auto* same = opened.get();
+  streams_[request.id()] = {std::move(opened), same};
   return {};
+}
+
+failure client_requests::subscribe(const v1::Request& request) {
+  auto why = check(role::send, request.region());
+  if (!why)
+    why = check_stream(request.region());
+  if (!why)
+    why =
+        check_subscription(node_, request.region(), request.subscribe().type());
+  if (!why)
+    streams_[request.id()] = {
+        node_.subscribe(request.region(), request.subscribe(),
+                        std::bind_front(write_items, out_, request.id()))};
+  return why;
 }
 
 } // namespace troupe::http

@@ -29,7 +29,8 @@ public:
            const std::shared_ptr<memory_lease>& memory);
   /// The request's last response has left the outbox.
   void ended(std::uint64_t id);
-  void end_watches() { watches_.clear(); }
+  /// Also the subscriptions.
+  void end_watches() { streams_.clear(); }
   std::vector<std::uint64_t> stale_watches();
   /// Why the client should use another node, given the regions that it has
   /// used.
@@ -38,7 +39,7 @@ public:
   void abandon(const failure& why);
 
   const caller& who() const { return who_; }
-  /// Without watches.
+  /// Without watches and subscriptions.
   std::size_t open() const { return open_.size(); }
 
 private:
@@ -54,6 +55,11 @@ private:
     bool is_repeatable = false;
   };
 
+  struct open_stream {
+    std::unique_ptr<calls::stream_handle> handle;
+    entities::key_watch* watch = nullptr; // the same; null: a subscription
+  };
+
   bool note_region(const std::string& name);
   failure check(role needed, const std::string& region);
   protocol::batch_origin origin(const std::string& client_id) const;
@@ -64,7 +70,9 @@ private:
   void release_replies(const std::string& client_id);
   failure invoke(const v1::Request& request, const std::string& client_id,
                  const std::shared_ptr<memory_lease>& memory);
+  failure check_stream(const std::string& region);
   failure watch(const v1::Request& request);
+  failure subscribe(const v1::Request& request);
 
   api_backend& backend_;
   client_backend& node_;
@@ -76,7 +84,7 @@ private:
   std::map<std::uint64_t, open_request> open_;
   /// The regions that it has used, and whether they have entities.
   std::map<std::string, bool> regions_;
-  std::map<std::uint64_t, std::unique_ptr<entities::key_watch>> watches_;
+  std::map<std::uint64_t, open_stream> streams_;
 };
 
 } // namespace troupe::http

@@ -3,6 +3,7 @@
 #include <troupe/runtime/http/server/client_connection.hpp>
 #include <troupe/runtime/http/server/event_writer.hpp>
 #include <troupe/runtime/http/server/header_checks.hpp>
+#include <troupe/runtime/http/server/item_writer.hpp>
 #include <troupe/runtime/http/server/response_head.hpp>
 #include <troupe/runtime/http/server/sender.hpp>
 #include <troupe/runtime/http/server/state_writer.hpp>
@@ -56,7 +57,8 @@ bool begins_long_response(const api_request& request) {
   auto path =
       std::string_view{request.target}.substr(0, request.target.find('?'));
   return request.is_client
-         || (request.method == "GET" && path.ends_with("/watch"));
+         || (request.method == "GET"
+             && (path.ends_with("/watch") || path.ends_with("/subscribe")));
 }
 
 std::string hint_for(boost::system::error_code ec) {
@@ -509,10 +511,14 @@ void connection::promote(api_reply reply) {
   }
   auto* upgrade = std::get_if<client_upgrade>(&reply);
   core_->count_request(meter_, route_, upgrade ? 101 : 200, 0);
-  long_response_ =
-      upgrade
-          ? serve_client(lend(false), parser_->get(), upgrade->welcome)
-          : write_states(lend(false), std::get<state_stream>(std::move(reply)));
+  if (upgrade)
+    long_response_ =
+        serve_client(lend(false), parser_->get(), upgrade->welcome);
+  else if (auto* items = std::get_if<item_stream>(&reply))
+    long_response_ = write_items(lend(false), std::move(*items));
+  else
+    long_response_ =
+        write_states(lend(false), std::get<state_stream>(std::move(reply)));
   parser_.reset();
   buffer_.clear();
   buffer_.shrink_to_fit();

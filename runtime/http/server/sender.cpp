@@ -44,6 +44,15 @@ bool may_be_from_page(const beast_http::fields& head) {
   return has("Origin") || (has("Accept-Language") && !program);
 }
 
+/// A GET for an image or a script has no Origin.
+bool is_from_other_site(const beast_http::fields& head) {
+  auto origin = head[beast_http::field::origin];
+  return head["Sec-Fetch-Site"].ends_with("-site")
+         || (!origin.empty()
+             && !origin.ends_with(
+                 "://" + std::string{head[beast_http::field::host]}));
+}
+
 bool is_protobuf(const beast_http::fields& head) {
   auto type = head[beast_http::field::content_type];
   type = type.substr(0, type.find_first_of("; "));
@@ -96,6 +105,8 @@ api_request with_head(api_request sender,
   out.is_protobuf = is_protobuf(head);
   out.is_client = asks_for_client_protocol(head);
   out.from_page = may_be_from_page(head);
+  out.from_other_site = is_from_other_site(head);
+  out.is_reconnection = head.count("Last-Event-ID") > 0;
   out.shown.authorization = joined_values(head, "Authorization");
   if (auto parent = joined_values(head, "traceparent"); !parent.empty())
     out.trace = trace_context{parent, joined_values(head, "tracestate")};

@@ -6,6 +6,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
+#include <troupe/actors/subscriber/subscription_service.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/config/nearest_name.hpp>
@@ -93,14 +94,25 @@ failure client_service::describe(const std::string& region, v1::Region& out) {
   return {};
 }
 
+static void write_method(const calls::region_api::method& from,
+                         v1::Schema::Method& to) {
+  to.set_type(std::string{from.request_type});
+  to.set_reply_type(std::string{from.reply_type});
+}
+
+static void write_subscriptions(const auto& declared, v1::Schema& out) {
+  for (auto& one : declared.subscriptions)
+    write_method(one, *out.add_subscriptions());
+  for (auto type : declared.publishes)
+    out.add_publishes()->assign(type);
+}
+
 static void write_schema(const calls::region_api& api, v1::Schema& out) {
   out.set_declared(true);
   out.set_singleton(api.is_singleton);
-  for (auto& one : api.methods) {
-    auto& method = *out.add_methods();
-    method.set_type(std::string{one.request_type});
-    method.set_reply_type(std::string{one.reply_type});
-  }
+  for (auto& one : api.methods)
+    write_method(one, *out.add_methods());
+  write_subscriptions(api, out);
 }
 
 failure client_service::schema(const std::string& region, v1::Schema& out) {
@@ -115,6 +127,7 @@ failure client_service::schema(const std::string& region, v1::Schema& out) {
   }
   out.set_declared(true);
   out.set_state_type(std::string{type->state_type});
+  write_subscriptions(*type, out);
   for (auto& one : type->indexes) {
     auto& index = *out.add_indexes();
     index.mutable_name()->assign(one.name);
@@ -158,6 +171,23 @@ client_service::watch(const std::string& region, std::string key,
                       entities::watch_callback callback) {
   return node_.actors->entities()->watch(*messages_.entity_type_of(region),
                                          std::move(key), std::move(callback));
+}
+
+std::unique_ptr<calls::stream_handle>
+client_service::subscribe(const std::string& region, v1::Subscribe request,
+                          topics::item_callback callback) {
+  auto& plane = *view_.plane().find(region);
+  return node_.actors->subscriptions().subscribe(
+      plane, plane.is_singleton() ? "" : std::move(*request.mutable_key()),
+      find_message_type(request.type())->GetDescriptor()->full_name(),
+      std::move(*request.mutable_payload()), std::move(callback));
+}
+
+void client_service::count_subscribers(const std::string& region,
+                                       std::optional<std::string> key,
+                                       topics::count_callback done) {
+  node_.actors->subscriptions().count(*view_.plane().find(region),
+                                      std::move(key), std::move(done));
 }
 
 void client_service::invoke(const std::string& region, entities::call request,

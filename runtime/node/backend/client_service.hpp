@@ -4,7 +4,7 @@
 
 namespace troupe {
 
-/// Serves clients, schemas and watches.
+/// Serves clients, schemas, watches and subscriptions.
 class client_service final : public http::client_backend {
 public:
   client_service(node_view& view, message_service& messages,
@@ -26,6 +26,12 @@ public:
   std::unique_ptr<entities::key_watch>
   watch(const std::string& region, std::string key,
         entities::watch_callback callback) override;
+  std::unique_ptr<calls::stream_handle>
+  subscribe(const std::string& region, v1::Subscribe request,
+            topics::item_callback callback) override;
+  void count_subscribers(const std::string& region,
+                         std::optional<std::string> key,
+                         topics::count_callback done) override;
 
 private:
   /// Why this node cannot serve the region as an entity type.

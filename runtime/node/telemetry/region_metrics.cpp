@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <troupe/actors/router/outlet.hpp>
+
 namespace troupe {
 
 static void add_region_errors(metrics::registry& to,
@@ -99,6 +101,47 @@ static void add_mirror_metrics(metrics::registry& to, const std::string& region,
       .set(static_cast<double>(status.records()));
 }
 
+static bool has_subscriptions(const region_plane& region) {
+  if (auto* entities = region.gateway.load())
+    return entities->has_subscriptions();
+  auto* api = region.api.load();
+  return api && !api->subscriptions.empty();
+}
+
+static void add_subscription_metrics(metrics::registry& to,
+                                     const region_plane& region) {
+  auto counter = [&](const char* name, const char* help, std::uint64_t value) {
+    to.count(name, help, {{"region", region.name}}).inc(value);
+  };
+  auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
+    to.level(name, help, {{"region", region.name}})
+        .set(static_cast<double>(value));
+  };
+  auto& meter = *region.meter;
+  counter("troupe_publications_total",
+          "Publications of local partitions that had a subscriber.",
+          meter.publications);
+  gauge("troupe_subscribers", "Subscribers of local partitions, on any node.",
+        meter.subscribers);
+  gauge("troupe_publication_queue_bytes",
+        "Size of local partitions' publications that a subscriber's node has "
+        "not acknowledged.",
+        meter.publication_bytes);
+  gauge("troupe_subscriptions",
+        "Subscriptions of this node's actors, clients and browsers.",
+        meter.subscriptions);
+  counter("troupe_deliveries_total",
+          "Welcomes and publications that have reached this node, once for "
+          "each subscriber.",
+          meter.deliveries);
+  counter("troupe_subscription_gaps_total",
+          "Gaps reported to this node's subscribers.", meter.gaps);
+  gauge("troupe_subscription_stalled_partitions",
+        "Partitions that have subscribers on this node, and have not answered "
+        "it for 8 s.",
+        meter.stalled_sessions);
+}
+
 void add_region_metrics(metrics::registry& to, const region_plane& region,
                         const entities::entity_backlog::totals& backlog) {
   auto counter = [&](const char* name, const char* help, std::uint64_t value) {
@@ -138,6 +181,8 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
         "Messages or batches that wait on this node for an owner or for "
         "capacity.",
         meter.held);
+  if (has_subscriptions(region))
+    add_subscription_metrics(to, region);
   if (!region.gateway)
     return;
   add_backlog_metrics(to, region, backlog);

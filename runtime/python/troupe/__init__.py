@@ -4,10 +4,10 @@
         balance = client.call("wallet", "alice", "wallet.Deposit", {"cents": 5})
 """
 
-from troupe._async_client import AsyncClient, Page
+from troupe._async_client import AsyncClient, Item, Page
 from troupe._blocking_client import Client
 from troupe._errors import CallError, OutcomeUnknown, Rejected
 from troupe._options import Options
 
-__all__ = ["AsyncClient", "CallError", "Client", "Options", "OutcomeUnknown",
+__all__ = ["AsyncClient", "CallError", "Client", "Item", "Options", "OutcomeUnknown",
            "Page", "Rejected"]

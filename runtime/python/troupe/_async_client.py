@@ -7,7 +7,7 @@ import math
 import os
 import signal
 from collections.abc import AsyncGenerator, Callable, Mapping
-from typing import Any, NamedTuple, TypeVar, overload
+from typing import Any, Literal, NamedTuple, TypeVar, overload
 
 from google.protobuf.message import Message
 
@@ -32,6 +32,14 @@ SCHEMA_LIFETIME = 60_000
 class Page(NamedTuple):
     entries: list[tuple[str, Any]]  # keys and states
     next: str  # the cursor of the next page; empty on the last page
+
+
+class Item(NamedTuple):
+    """After a gap, publications may be missing, and a new welcome follows."""
+
+    kind: Literal["welcome", "publication", "gap"]
+    type: str = ""  # the message's full name
+    message: Any = None
 
 
 def _bytes_of(key: Key) -> bytes:
@@ -182,6 +190,29 @@ class AsyncClient:
         async with contextlib.aclosing(states):
             async for one in states:
                 yield one and await self._decode(region, one, state, as_dict=True)
+
+    async def subscribe(self, region: str, key: Key, message: Message | str,
+                        fields: Fields | None = None, *, timeout: float | None = None,
+                        ) -> AsyncGenerator[Item, None]:
+        """Sends a request as `call` does. Yields its welcome, and then each of the
+        key's publications, once and in order; or else a gap and a new welcome.
+
+        Raises TimeoutError if it has waited for `timeout` seconds.
+        """
+        request = await self._build(region, message, fields, deadline_after(TIMEOUT))
+        items = self._engine().subscribe(region, wire.Subscribe(
+            key=_bytes_of(key), type=request.DESCRIPTOR.full_name,
+            payload=request.SerializeToString()), timeout)
+        async with contextlib.aclosing(items):
+            async for one in items:
+                if one.kind == wire.Item.GAP:
+                    yield Item("gap")
+                    continue
+                decoded = await self._decode(region, Reply(one.type, one.payload), None,
+                                             as_dict=isinstance(message, str))
+                is_welcome = one.kind == wire.Item.WELCOME
+                yield Item("welcome" if is_welcome else "publication", one.type,
+                           decoded)
 
     # -- messages --------------------------------------------------------------------
 

@@ -12,8 +12,8 @@ from typing import Any, TypeVar, overload
 
 from google.protobuf.message import Message
 
-from troupe._async_client import (TIMEOUT, AsyncClient, Fields, Key, M, Page, Value,
-                                  deadline_after)
+from troupe._async_client import (TIMEOUT, AsyncClient, Fields, Item, Key, M, Page,
+                                  Value, deadline_after)
 from troupe._engine import now_ms
 from troupe._errors import CallError
 from troupe._options import Options
@@ -127,6 +127,12 @@ class Client:
               ) -> Generator[Any, None, None]:
         return self._iterate(self._client.watch(
             region, key, state=state, timeout=timeout, on_stale=on_stale), ends=True)
+
+    def subscribe(self, region: str, key: Key, message: Message | str,
+                  fields: Fields | None = None, *, timeout: float | None = None,
+                  ) -> Generator[Item, None, None]:
+        return self._iterate(self._client.subscribe(
+            region, key, message, fields, timeout=timeout), ends=True)
 
     # -- the client's thread ---------------------------------------------------------
 

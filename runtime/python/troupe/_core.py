@@ -76,6 +76,8 @@ class Core:
             self._singles.answered(now, request.subject, outcome_of(response.result))
         elif kinds == ("watch", "state"):
             self.watches.received(request.subject, response.state)
+        elif kinds == ("watch", "items"):
+            self.watches.received_items(request.subject, response.items)
         elif kinds == ("describe", "region"):
             held = self._regions.described(now, request.region, response.region)
             self._channels.tick(now)  # regroups after a split
@@ -93,8 +95,9 @@ class Core:
             self._singles.answered(now, request.subject, why)
         elif request.kind == "watch":
             # Another node than a seed may not host the region at all.
+            is_certain = seed_version is not None or why.code == "rejected"
             self.watches.failed(now, request.subject,
-                                Failure(UNKNOWN, "") if seed_version is None else why)
+                                why if is_certain else Failure(UNKNOWN, ""))
         elif self._regions.refused(now, request.region, why, seed_version):
             self._channels.discard(request.region)
 

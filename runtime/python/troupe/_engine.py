@@ -6,6 +6,7 @@ import os
 import time
 from collections import deque
 from collections.abc import AsyncGenerator, Callable
+from typing import Any
 
 from troupe._core import Core
 from troupe._errors import CallError, error_for
@@ -13,6 +14,7 @@ from troupe._options import Credentials, Options
 from troupe._protocol import (GET_SCHEMA, KEY_BYTES_MAX, NAME_BYTES_MAX,
                               PAYLOAD_BYTES_MAX, UNKNOWN, Call, Failure, Outcome, Reply)
 from troupe._socket import Socket
+from troupe.proto import client_pb2 as wire
 
 CALL_BYTES_MAX = 32 << 20
 
@@ -36,12 +38,16 @@ def check_limits(call: Call) -> None:
             raise CallError(code, f"{subject} has {size} bytes, the limit is {limit}")
 
 
-class LatestState:
-    """A slow watcher skips to the latest state."""
+class Unread:
+    """What the reader of a watch or subscription has not taken. An error is last."""
 
     def __init__(self) -> None:
-        self.unread: list[tuple[bool, Outcome]] = []  # a state, then maybe an error
+        self.entries: deque[Reply | wire.Item | Failure | None] = deque()
         self.changed = asyncio.Event()
+
+    def add(self, entry: Reply | wire.Item | Failure | None) -> None:
+        self.entries.append(entry)
+        self.changed.set()
 
 
 class Engine:
@@ -52,7 +58,7 @@ class Engine:
         self._core = Core(os.urandom(16), own.seeds, own.may_dial, self)
         self._sockets: dict[int, Socket] = {}
         self._tasks: set[asyncio.Task[None]] = set()
-        self._watches: dict[int, LatestState] = {}
+        self._watches: dict[int, Unread] = {}
         self._watch_ids = itertools.count(1)
         self._calls: set[Call] = set()
         self._call_bytes = 0
@@ -109,38 +115,50 @@ class Engine:
         if self._queue:
             self._queue[0].set()
 
-    async def watch(self, region: str, key: bytes, timeout: float | None,
-                    on_stale: Callable[[bool], object] | None,
-                    ) -> AsyncGenerator[Reply | None, None]:
+    def watch(self, region: str, key: bytes, timeout: float | None,
+              on_stale: Callable[[bool], object] | None) -> AsyncGenerator[Any, None]:
+        """Yields a `Reply` for each state, or None while none is stored."""
         def report(is_stale: bool) -> None:
             if on_stale:
                 self.loop.call_soon(on_stale, is_stale)  # not inside the core
 
         check_limits(Call(region, key, "", b"", b"", 0))
+        return self._read("state", timeout, lambda watch: self._core.watches.add(
+            watch, region, key, report))
+
+    def subscribe(self, region: str, request: wire.Subscribe,
+                  timeout: float | None) -> AsyncGenerator[wire.Item, None]:
+        check_limits(Call(region, request.key, request.type, request.payload, b"", 0))
+        return self._read("item", timeout, lambda watch: self._core.watches.add(
+            watch, region, request.key, subscription=request))
+
+    async def _read(self, noun: str, timeout: float | None,
+                    start: Callable[[int], None]) -> AsyncGenerator[Any, None]:
         watch = next(self._watch_ids)
-        latest = self._watches[watch] = LatestState()
-        self._core.watches.add(watch, region, key, report)
-        self._request_flush()
+        unread = self._watches[watch] = Unread()
+        start(watch)
         try:
             while not self._is_stopped:
-                if not latest.unread:
-                    latest.changed.clear()
-                    await self._await_change(latest, timeout)
-                    continue
-                stored, state = latest.unread.pop(0)
-                if isinstance(state, Failure):
-                    raise error_for(*state)
-                yield state if stored else None
+                if not unread.entries:
+                    self._core.watches.resume(watch)
+                    self._request_flush()
+                    await self._await_change(unread, noun, timeout)
+                elif isinstance(entry := unread.entries.popleft(), Failure):
+                    raise error_for(*entry)
+                else:
+                    yield entry
         finally:
             del self._watches[watch]
             self._core.watches.remove(watch)
             self._request_flush()
 
-    async def _await_change(self, latest: LatestState, timeout: float | None) -> None:
+    async def _await_change(self, unread: Unread, noun: str,
+                            timeout: float | None) -> None:
+        unread.changed.clear()
         try:
-            await asyncio.wait_for(latest.changed.wait(), timeout)
+            await asyncio.wait_for(unread.changed.wait(), timeout)
         except asyncio.TimeoutError:
-            raise TimeoutError(f"no new state within {timeout} s") from None
+            raise TimeoutError(f"no new {noun} within {timeout} s") from None
 
     async def stop(self, wait: bool) -> None:
         """A request for a schema is not worth waiting for."""
@@ -153,8 +171,8 @@ class Engine:
             self.finished(call, Failure(
                 "stopping" if call.type == GET_SCHEMA else UNKNOWN,
                 "the client was closed"))
-        for latest in self._watches.values():
-            latest.changed.set()
+        for unread in self._watches.values():
+            unread.changed.set()
         for handle in filter(None, (self._flush, self._tick)):
             handle.cancel()
         if self._sockets:  # a second `stop` finds none
@@ -216,8 +234,10 @@ class Engine:
             future.set_result(outcome)
 
     def watched(self, watch: int, stored: bool, state: Outcome) -> None:
-        latest = self._watches[watch]
-        if isinstance(state, Reply):
-            latest.unread.clear()
-        latest.unread.append((stored, state))
-        latest.changed.set()
+        unread = self._watches[watch]
+        if isinstance(state, Reply):  # a slow watcher skips to the latest state
+            unread.entries.clear()
+        unread.add(state if stored or isinstance(state, Failure) else None)
+
+    def published(self, watch: int, item: wire.Item) -> None:
+        self._watches[watch].add(item)

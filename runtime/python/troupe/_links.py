@@ -215,9 +215,10 @@ class Links:
         return True
 
     def take_request(self, link: int, response: wire.Response) -> OpenRequest | None:
-        """A watch stays open after a state."""
+        """A watch stays open after a state or items."""
         request = self._links[link].open.get(response.id)
-        if request and not (request.kind == "watch" and response.HasField("state")):
+        continues = response.WhichOneof("kind") in ("state", "items")
+        if request and not (request.kind == "watch" and continues):
             del self._links[link].open[response.id]
             self._links[link].watches -= request.kind == "watch"
         return request

@@ -1,4 +1,5 @@
-"""A client's watches. Each is opened again after its link has ended."""
+"""A client's watches and subscriptions. Each is opened again after its link has ended,
+which is a gap for a subscription."""
 
 import heapq
 from collections.abc import Callable
@@ -16,7 +17,9 @@ class Watch:
     region: str
     key: bytes
     on_stale: Callable[[bool], None] | None
-    awaits_state: bool = True  # since it was last opened
+    subscription: wire.Subscribe | None
+    awaits_state: bool = True  # or a welcome; since it was last opened
+    owes_resume: bool = False
     is_stale: bool = False
     link: int = 0
     request: int = 0
@@ -38,12 +41,14 @@ class Watches:
         self._unsent: list[tuple[int, int]] = []  # a heap, by the time when it is due
 
     def add(self, watch: int, region: str, key: bytes,
-            on_stale: Callable[[bool], None] | None = None) -> None:
+            on_stale: Callable[[bool], None] | None = None,
+            subscription: wire.Subscribe | None = None) -> None:
         if len(self._watches) >= WATCHES_MAX:
-            why = Failure("overloaded", f"a client can have {WATCHES_MAX} watches")
+            why = Failure("overloaded",
+                          f"a client can have {WATCHES_MAX} watches and subscriptions")
             self._out.watched(watch, False, why)
         else:
-            self._watches[watch] = Watch(region, key, on_stale)
+            self._watches[watch] = Watch(region, key, on_stale, subscription)
             heapq.heappush(self._unsent, (0, watch))
 
     def remove(self, watch: int) -> None:
@@ -58,8 +63,12 @@ class Watches:
                     return
                 request = self._links.add_request(
                     one.link, OpenRequest("watch", one.region, watch))
-                request.watch.SetInParent()
-                request.watch.key, one.request = one.key, request.id
+                one.request = request.id
+                if one.subscription:
+                    request.subscribe.CopyFrom(one.subscription)
+                else:
+                    request.watch.SetInParent()
+                    request.watch.key = one.key
             heapq.heappop(self._unsent)
 
     def received(self, watch: int, state: wire.State) -> None:
@@ -75,6 +84,25 @@ class Watches:
             one.last = state.stored, state.payload
             self._out.watched(watch, state.stored, Reply(state.type, state.payload))
 
+    def received_items(self, watch: int, items: wire.Items) -> None:
+        if one := self._watches.get(watch):
+            one.failures, one.owes_resume = 0, True
+            for item in items.items:
+                self._pass_on(watch, one, item)
+
+    def resume(self, watch: int) -> None:
+        """The subscriber has read all items."""
+        if (one := self._watches.get(watch)) and one.owes_resume:
+            one.owes_resume = False
+            self._links.resume_watch(one.link, one.request)
+
+    def _pass_on(self, watch: int, one: Watch, item: wire.Item) -> None:
+        """Only a stream that has begun can have a gap."""
+        is_gap = item.kind == wire.Item.GAP
+        if not (is_gap and one.awaits_state):
+            self._out.published(watch, item)
+        one.awaits_state = is_gap
+
     def set_stale(self, link: int, requests: set[int]) -> None:
         for one in self._watches.values():
             if one.link == link and not one.awaits_state:
@@ -84,7 +112,9 @@ class Watches:
         if not (one := self._watches.get(watch)):
             return
         if why.code in TRANSIENT or why.code == UNKNOWN:
-            one.link = 0
+            if one.subscription:
+                self._pass_on(watch, one, wire.Item(kind=wire.Item.GAP))
+            one.link, one.owes_resume = 0, False
             one.awaits_state = True
             one.set_stale(True)
             one.failures += 1

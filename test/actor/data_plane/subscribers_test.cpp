@@ -139,7 +139,7 @@ TEST_CASE("subscribers: who monitors one hears of the end of its node",
   w.in_partition([&](partition* self) { self->monitor(w.senders.at(0)); });
   w.on(1).plane->streams().owner_lost(node_id{2}, incarnation{1}, log_index{9});
   w.run();
-  CHECK(w.answers.empty()); // it may only be cut off
+  CHECK(w.answers == lines{"down"}); // although it may only be cut off
   w.goodbye(2, 1);
   w.run();
   CHECK(w.answers == lines{"down"});

@@ -4,6 +4,7 @@
 //   probe      prints the error of one call
 //   trace PARENT STATE  calls a handler, a procedure and an actor in this trace
 //   watch KEY  prints each total
+//   subscribe KEY SEAT  prints each item
 //   entity|procedure|actor PREFIX LANES SECONDS  runs a load
 #include <future>
 #include <stdexcept>
@@ -124,6 +125,22 @@ void follow(troupe::client& cluster, const std::string& key) {
   ended.get_future().get();
 }
 
+void subscribe(troupe::client& cluster, const std::string& key, int seat) {
+  std::promise<void> ended;
+  Follow request;
+  request.set_seat(seat);
+  auto subscription = cluster.subscribe<ticker>(
+      key, request,
+      [](const Total& item) { std::cout << item.total() << std::endl; },
+      [](const troupe::gap&) { std::cout << "gap" << std::endl; },
+      [&](const troupe::unsubscribed& end) {
+        std::cout << to_string(end.code) << ": " << end.why << std::endl;
+        ended.set_value();
+      });
+  ended.get_future().get();
+  expect(subscription.is_stale());
+}
+
 void put_load(troupe::client& cluster, const std::vector<std::string>& args) {
   auto& kind = args.at(0);
   auto call = [&, one = add(1)](const std::string& key, load::callback done) {
@@ -164,6 +181,8 @@ int main(int argc, char** argv) try {
         cluster.find<Get>("article", index.where(args.at(1)).limit(2)).get();
     for (auto& [key, state] : page->entries)
       std::cout << key << '\n';
+  } else if (args[0] == "subscribe") {
+    subscribe(cluster, args.at(1), std::stoi(args.at(2)));
   } else if (args[0] == "watch") {
     follow(cluster, args.at(1));
   } else {

@@ -43,6 +43,8 @@ struct score {
   static constexpr auto name = "score";
   static constexpr bool singleton = true;
   using api = troupe::messages<Total(Add), void(Fill)>;
+  using subscriptions = troupe::messages<Total(Follow)>;
+  using publishes = troupe::messages<Add>;
 };
 
 struct score_actor : troupe::typed_partition<score, Total> {
@@ -52,8 +54,10 @@ struct score_actor : troupe::typed_partition<score, Total> {
     if (request.by() < 0)
       return troupe::reject{"negative"};
     state.set_total(state.total() + request.by());
+    publish(request);
     return state;
   }
+  Total on(const Follow&) { return state; }
   void on(const Fill&) {}
 };
 
@@ -80,6 +84,10 @@ int main(int argc, char** argv) {
     app.host<vault>({.partitions = 1});
     if (app.setting("chain", false))
       app.host<chain>(options);
+    if (app.setting("ticker", false))
+      app.host<ticker>(options);
+    if (app.setting("proxies_ticker", false))
+      app.proxy<ticker>(options);
     if (app.setting("score", false))
       app.node().spawn_region<score_actor>();
     app.node().spawn_region(

@@ -143,7 +143,12 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
   auto [files, work] = *std::exchange(saved_, std::nullopt);
   bool resumes = plan_.resumes_restored_work.value_or(random_.below(3) == 0);
   bool holds_work = resumes || random_.below(2) == 0;
+  if (audience_)
+    audience_->expect_gaps();
+  audience_.reset();
   site_.emplace(random_.below(1u << 30), files, holds_work, downtime);
+  if (has(work_kind::subscription))
+    audience_.emplace(*site_);
   work_ = std::move(work);
   has_pauses_ = true; // the backup may have some
   // The stopped partitions run again, which has ended some obstacles.

@@ -8,6 +8,8 @@ bad_day::bad_day(std::uint64_t seed, plan what)
 }
 
 void bad_day::run(pair_set& met) {
+  if (has(work_kind::subscription))
+    audience_.emplace(*site_);
   stall_work();
   if (plan_.finishes_upgrade)
     site_->finish_upgrade();
@@ -18,6 +20,8 @@ void bad_day::run(pair_set& met) {
   for (auto what : plan_.actions) {
     for (auto* one : unfinished())
       met.emplace(one->kind, what);
+    if (audience_ && audience_->is_listening())
+      met.emplace(work_kind::subscription, what);
     act(what);
   }
   if (saved_)
@@ -28,6 +32,8 @@ void bad_day::run(pair_set& met) {
   apply_remedies();
   for (auto& one : work_.pieces)
     work_.audit(*site_, one);
+  if (audience_)
+    audience_->audit(plan_.map_level >= 16);
   // Nothing is suspended or unfinished now, so this one has no excuse.
   if (std::ranges::count(plan_.actions, action::compact) > 0 && !compact())
     throw violation{"commands", "compact", "it fails without a cause"};
@@ -99,6 +105,8 @@ void bad_day::stall_work() {
 }
 
 void bad_day::crash_an_owner() {
+  if (audience_)
+    audience_->expect_gaps();
   auto owner = site_->region("account").owner(1);
   site_->crash_and_start(owner.value_or(0), any_of({0ms, 4000ms}));
   site_->cluster.run_until([&] { return site_->is_running("account", 1); });

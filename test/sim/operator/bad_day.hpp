@@ -1,5 +1,6 @@
 #pragma once
 
+#include "audience.hpp"
 #include "workload.hpp"
 
 namespace firm {
@@ -84,6 +85,7 @@ private:
   plan plan_;
   troupe::raft::random_engine random_{seed_};
   std::optional<deployment> site_{std::in_place, seed_, plan_.map_level};
+  std::optional<audience> audience_;
   workload work_;
   std::optional<std::pair<backup, workload>> saved_;
   bool has_pauses_ = false;

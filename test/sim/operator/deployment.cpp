@@ -79,6 +79,8 @@ deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
 void deployment::start(std::size_t node) {
   installers_.at(release_)();
   cluster.start(node);
+  if (on_start)
+    on_start(node);
 }
 
 // -- the map ------------------------------------------------------------------
@@ -112,6 +114,13 @@ region_growth deployment::growth(const std::string& name) {
 
 key_layout deployment::layout(const std::string& name) {
   return growth(name).layout;
+}
+
+std::size_t deployment::subscribers(const std::string& name) {
+  std::size_t sum = 0;
+  for (std::size_t node = 0; node < nodes; ++node)
+    sum += machines().live(node).plane().find(name)->meter->subscribers;
+  return sum;
 }
 
 // -- commands -----------------------------------------------------------------

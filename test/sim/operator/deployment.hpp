@@ -41,6 +41,8 @@ public:
              std::chrono::milliseconds downtime);
 
   troupe::testing::cluster cluster;
+  /// Gets each node that starts again.
+  std::function<void(std::size_t)> on_start;
 
   const troupe::testing::region& region(const std::string& name) const {
     return regions_.at(name);
@@ -73,6 +75,8 @@ public:
   /// The values of a partition's records, as a backup would have them.
   std::vector<std::string> records(const std::string& name,
                                    troupe::partition_id partition);
+  /// As `troupe_subscribers`, summed over the nodes.
+  std::size_t subscribers(const std::string& name);
   health_report health();
 
 private:

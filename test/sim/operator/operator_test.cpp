@@ -35,8 +35,8 @@ static std::string fault_in(std::uint64_t seed, bad_day::plan plan) {
 
 TEST_CASE("operator: pending work survives every action", "[sim][operator]") {
   using enum work_kind;
-  const std::vector kinds{message,     timer,  effect,    job,
-                          transaction, mirror, migration, split};
+  const std::vector kinds{message, timer,     effect, job,         transaction,
+                          mirror,  migration, split,  subscription};
   pair_set met;
   auto seeds = troupe::test::seeds_of(500, 100);
   for (auto seed : seeds) {
@@ -97,6 +97,14 @@ TEST_CASE("operator: a node that restarts knows that a region was deleted",
   using enum work_kind;
   CHECK(fault_in(seed, plan_for(seed, {message, timer, effect, job, transaction,
                                        mirror, migration, split}))
+        == "");
+}
+
+TEST_CASE("operator: subscriptions need a finished upgrade",
+          "[sim][operator]") {
+  CHECK(fault_in(1, {.kinds = {work_kind::subscription},
+                     .actions = {action::roll_back},
+                     .map_level = 15})
         == "");
 }
 

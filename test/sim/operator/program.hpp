@@ -18,11 +18,12 @@ enum class work_kind {
   transaction,
   mirror,
   migration,
-  split
+  split,
+  subscription
 };
-inline constexpr std::array work_names{"message",   "timer",       "effect",
-                                       "job",       "transaction", "mirror",
-                                       "migration", "split"};
+inline constexpr std::array work_names{
+    "message", "timer",     "effect", "job",         "transaction",
+    "mirror",  "migration", "split",  "subscription"};
 
 /// What no crash or restore of the cluster affects.
 struct outside_world {
@@ -79,13 +80,15 @@ inline Book notify(const troupe::attempt&, const Notify& m) {
 }
 
 template <class State>
-struct account : troupe::entity<account<State>, State> {
+struct account : troupe::publishing_entity<account<State>, State> {
   static constexpr auto name = "account";
   static constexpr bool is_new = std::same_as<State, Books>;
   static constexpr troupe::index_of<std::uint64_t> waiting{"waiting",
                                                            {"waits_for"}};
   using indexes = troupe::index_list<waiting>;
-  using api = troupe::messages<Books, Get, Order, Transfer>;
+  using api = troupe::messages<Books, Get, Order, Transfer, Pulse>;
+  using subscriptions = troupe::messages<Follow>;
+  using publishes = troupe::messages<Pulse>;
   using internal =
       troupe::messages<Book, Ring, Run, Done, Take, Migrate, troupe::JobFailed>;
   using effects = troupe::functions<notify>;
@@ -96,6 +99,12 @@ struct account : troupe::entity<account<State>, State> {
     std::ignore = books.ParseFromString(this->state().SerializeAsString());
     return books;
   }
+  Pulse on(const Follow&) const { return last_pulse(); }
+  void on(const Pulse&) {
+    this->edit().set_pulses(this->state().pulses() + 1);
+    this->publish(last_pulse());
+  }
+  void on(const troupe::left<Follow>&) { on(Pulse{}); }
   void on(const Book& m) { book(m); }
   void on(const Ring& m) { book(m.book()); }
   void on(const Take&) { this->edit().set_waits_for(0); }
@@ -167,6 +176,11 @@ struct account : troupe::entity<account<State>, State> {
   }
 
 private:
+  Pulse last_pulse() const {
+    Pulse last;
+    last.set_number(this->state().pulses());
+    return last;
+  }
   void book(const Book& m) {
     outside.check(m);
     this->edit().add_booked(m.id());

@@ -62,6 +62,13 @@ private:
       auto id = next();
       auto region = next_name();
       core_->watches().add(id, region, next<std::string>());
+    } else if (verb == "subscribe") {
+      auto id = next();
+      auto region = next_name();
+      auto key = next<std::string>();
+      v1::Subscribe request;
+      request.set_type(next<std::string>());
+      core_->watches().add(id, region, key, request);
     } else if (verb == "unwatch") {
       core_->watches().remove(next());
     } else if (verb == "receive") {
@@ -122,6 +129,11 @@ private:
     effects_.push_back(
         "watched " + std::to_string(id) + ' '
         + (stored || state.code != errc::none ? text_of(state) : "absent"));
+  }
+  void published(clients::watch_id id, const v1::Item& item) override {
+    effects_.push_back("published " + std::to_string(id) + ' '
+                       + v1::Item::Kind_Name(item.kind()) + ' '
+                       + hex_word(item.payload()));
   }
 
   clients::time now_{};

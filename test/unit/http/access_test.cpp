@@ -115,6 +115,8 @@ const std::map<std::string, std::string> needed = {
     {"POST /v1/regions/{region}/call/{type}", "send"},
     {"GET /v1/regions/{region}/watch", "data"},
     {"GET /v1/regions/{region}/schema", "any"},
+    {"GET /v1/regions/{region}/subscribe", "send"},
+    {"GET /v1/regions/{region}/subscribers", "read"},
     {"GET /v1/connect", "any"},
     {"GET /v1/openapi.json", "any"},
 };

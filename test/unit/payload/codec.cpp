@@ -175,13 +175,14 @@ TEST_CASE("a type that nobody registered is refused by its name",
            "add_message_type on every node, or send a protobuf message");
 }
 
-TEST_CASE("actor handles and system messages stay in the process",
-          "[unit][payload]") {
+TEST_CASE(
+    "without a node, actor handles and system messages stay in the process",
+    "[unit][payload]") {
   fixture f;
   auto actor = f.sys.spawn([] {});
   auto err = f.encode_error(actor);
   CHECK(err.kind == payload_error_kind::unsupported_type);
-  CHECK(err.text.find("cannot send a @actor: an actor handle") == 0);
+  CHECK(err.text.find("cannot send a @actor: only a single actor handle") == 0);
   err = f.encode_error(caf::exit_msg{actor.address(), caf::none});
   CHECK(err.kind == payload_error_kind::unsupported_type);
   CHECK(err.text.find("cannot send a @exit: CAF's system messages") == 0);

@@ -1,6 +1,7 @@
 # flake8: noqa
 # mypy: ignore-errors
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
@@ -119,6 +120,27 @@ class Invoke(_message.Message):
     timeout_ms: int
     def __init__(self, call: _Optional[_Union[Call, _Mapping]] = ..., timeout_ms: _Optional[int] = ..., made_at_ms: _Optional[int] = ...) -> None: ...
 
+class Item(_message.Message):
+    __slots__ = ["kind", "payload", "type"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    GAP: Item.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    PAYLOAD_FIELD_NUMBER: _ClassVar[int]
+    PUBLICATION: Item.Kind
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    WELCOME: Item.Kind
+    kind: Item.Kind
+    payload: bytes
+    type: str
+    def __init__(self, kind: _Optional[_Union[Item.Kind, str]] = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ...) -> None: ...
+
+class Items(_message.Message):
+    __slots__ = ["items"]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[Item]
+    def __init__(self, items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ...) -> None: ...
+
 class NodeFrame(_message.Message):
     __slots__ = ["goodbye", "map_version", "responses", "stale", "time_ms", "welcome"]
     GOODBYE_FIELD_NUMBER: _ClassVar[int]
@@ -169,36 +191,40 @@ class Region(_message.Message):
     def __init__(self, map_version: _Optional[int] = ..., base: _Optional[int] = ..., count: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., hosts: _Optional[_Iterable[_Union[Region.Host, _Mapping]]] = ..., procedures: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["batch", "describe", "id", "invoke", "region", "watch"]
+    __slots__ = ["batch", "describe", "id", "invoke", "region", "subscribe", "watch"]
     BATCH_FIELD_NUMBER: _ClassVar[int]
     DESCRIBE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     INVOKE_FIELD_NUMBER: _ClassVar[int]
     REGION_FIELD_NUMBER: _ClassVar[int]
+    SUBSCRIBE_FIELD_NUMBER: _ClassVar[int]
     WATCH_FIELD_NUMBER: _ClassVar[int]
     batch: Batch
     describe: Describe
     id: int
     invoke: Invoke
     region: str
+    subscribe: Subscribe
     watch: Watch
-    def __init__(self, id: _Optional[int] = ..., region: _Optional[str] = ..., describe: _Optional[_Union[Describe, _Mapping]] = ..., batch: _Optional[_Union[Batch, _Mapping]] = ..., invoke: _Optional[_Union[Invoke, _Mapping]] = ..., watch: _Optional[_Union[Watch, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., region: _Optional[str] = ..., describe: _Optional[_Union[Describe, _Mapping]] = ..., batch: _Optional[_Union[Batch, _Mapping]] = ..., invoke: _Optional[_Union[Invoke, _Mapping]] = ..., watch: _Optional[_Union[Watch, _Mapping]] = ..., subscribe: _Optional[_Union[Subscribe, _Mapping]] = ...) -> None: ...
 
 class Response(_message.Message):
-    __slots__ = ["error", "id", "region", "result", "results", "state"]
+    __slots__ = ["error", "id", "items", "region", "result", "results", "state"]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
     REGION_FIELD_NUMBER: _ClassVar[int]
     RESULTS_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     error: Error
     id: int
+    items: Items
     region: Region
     result: Result
     results: Results
     state: State
-    def __init__(self, id: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., region: _Optional[_Union[Region, _Mapping]] = ..., results: _Optional[_Union[Results, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., state: _Optional[_Union[State, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., region: _Optional[_Union[Region, _Mapping]] = ..., results: _Optional[_Union[Results, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., state: _Optional[_Union[State, _Mapping]] = ..., items: _Optional[_Union[Items, _Mapping]] = ...) -> None: ...
 
 class Result(_message.Message):
     __slots__ = ["error", "not_run", "payload", "type"]
@@ -227,7 +253,7 @@ class Scan(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class Schema(_message.Message):
-    __slots__ = ["declared", "files", "indexes", "methods", "singleton", "state_type"]
+    __slots__ = ["declared", "files", "indexes", "methods", "publishes", "singleton", "state_type", "subscriptions"]
     class Index(_message.Message):
         __slots__ = ["fields", "name"]
         FIELDS_FIELD_NUMBER: _ClassVar[int]
@@ -250,15 +276,19 @@ class Schema(_message.Message):
     FILES_FIELD_NUMBER: _ClassVar[int]
     INDEXES_FIELD_NUMBER: _ClassVar[int]
     METHODS_FIELD_NUMBER: _ClassVar[int]
+    PUBLISHES_FIELD_NUMBER: _ClassVar[int]
     SINGLETON_FIELD_NUMBER: _ClassVar[int]
     STATE_TYPE_FIELD_NUMBER: _ClassVar[int]
+    SUBSCRIPTIONS_FIELD_NUMBER: _ClassVar[int]
     declared: bool
     files: _containers.RepeatedScalarFieldContainer[bytes]
     indexes: _containers.RepeatedCompositeFieldContainer[Schema.Index]
     methods: _containers.RepeatedCompositeFieldContainer[Schema.Method]
+    publishes: _containers.RepeatedScalarFieldContainer[str]
     singleton: bool
     state_type: str
-    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ..., declared: bool = ..., singleton: bool = ...) -> None: ...
+    subscriptions: _containers.RepeatedCompositeFieldContainer[Schema.Method]
+    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ..., declared: bool = ..., singleton: bool = ..., subscriptions: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., publishes: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class StaleWatches(_message.Message):
     __slots__ = ["requests"]
@@ -275,6 +305,16 @@ class State(_message.Message):
     stored: bool
     type: str
     def __init__(self, stored: bool = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ...) -> None: ...
+
+class Subscribe(_message.Message):
+    __slots__ = ["key", "payload", "type"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PAYLOAD_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    payload: bytes
+    type: str
+    def __init__(self, key: _Optional[bytes] = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ...) -> None: ...
 
 class Watch(_message.Message):
     __slots__ = ["key"]

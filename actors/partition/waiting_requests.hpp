@@ -7,7 +7,7 @@
 
 #include <troupe/actors/error.hpp>
 
-namespace troupe::entities {
+namespace troupe {
 
 /// Requests that a partition answers in a later step, by their tickets.
 ///
@@ -39,4 +39,4 @@ private:
   std::uint64_t last_ticket_ = 0;
 };
 
-} // namespace troupe::entities
+} // namespace troupe

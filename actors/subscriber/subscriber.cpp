@@ -1,0 +1,102 @@
+#include <troupe/actors/subscriber/subscriber.hpp>
+
+#include <limits>
+#include <mutex>
+
+#include <caf/abstract_actor.hpp>
+
+#include <troupe/actors/scheduling/home_context.hpp>
+#include <troupe/actors/subscriber/delivery_element.hpp>
+
+namespace troupe::topics {
+
+// A vector may have twice the room that it needs.
+template <class F>
+auto subscriber::with_backlog(F change) {
+  std::lock_guard guard{mutex_};
+  auto before = backlog_.batch_count();
+  auto result = change();
+  if (auto more = backlog_.batch_count() - before) // modulo 2^64
+    context_->bytes += more * 2 * sizeof(batch_ptr);
+  return result;
+}
+
+void subscriber::push(const batch_ptr& next, caf::execution_unit* unit) {
+  auto due = with_backlog([&] { return backlog_.push(next, limits()); });
+  if (!due.empty())
+    hand_over(due, unit);
+}
+
+void subscriber::push_last(const batch_ptr& last, caf::execution_unit* unit) {
+  auto due = with_backlog([&] {
+    backlog_.reopen();
+    return backlog_.push(last, limits(),
+                         std::numeric_limits<std::size_t>::max());
+  });
+  if (!due.empty())
+    hand_over(due, unit);
+}
+
+void subscriber::resume() {
+  bool needs_gap = false;
+  auto due = with_backlog([&] {
+    needs_gap = backlog_.is_busy() && backlog_.has_skipped();
+    return backlog_.next(limits());
+  });
+  if (!due.empty())
+    hand_over(due, nullptr);
+  else if (needs_gap)
+    context_->renew(this);
+}
+
+void subscriber::skip() {
+  with_backlog([&] {
+    backlog_.skip();
+    return true;
+  });
+}
+
+void subscriber::reopen() {
+  std::lock_guard guard{mutex_};
+  backlog_.reopen();
+}
+
+std::uint64_t subscriber::oldest_batch() {
+  std::lock_guard guard{mutex_};
+  return backlog_.oldest() ? (*backlog_.oldest())->number : 0;
+}
+
+// An actor that has ended destroys its elements at once, and gets no more.
+void actor_subscriber::hand_over(const portion& next,
+                                 caf::execution_unit* unit) {
+  auto to = consumer_.lock();
+  if (!to || to->get()->getf(caf::abstract_actor::is_terminated_flag))
+    return;
+  unit = home_context(*to, unit);
+  const caf::message* pending = nullptr;
+  for (auto& [from, begin, end] : next)
+    for (auto i = begin; i < end; ++i) {
+      auto& message = from->items[i].decoded;
+      if (message.empty())
+        continue;
+      if (auto* earlier = std::exchange(pending, &message))
+        to->enqueue(caf::mailbox_element_ptr{new delivery_element{*earlier}},
+                    unit);
+    }
+  if (!pending)
+    return resume();
+  auto done = [self = boost::intrusive_ptr{this}] { self->resume(); };
+  to->enqueue(caf::mailbox_element_ptr{new last_delivery_element{
+                  *pending, std::move(done)}},
+              unit);
+}
+
+void outside_subscriber::hand_over(const portion& next, caf::execution_unit*) {
+  std::vector<const proto::TopicItem*> items;
+  for (auto& [from, begin, end] : next)
+    for (auto i = begin; i < end; ++i)
+      items.push_back(&from->encoded[i]);
+  callback_(items);
+}
+
+} // namespace troupe::topics

@@ -1,0 +1,322 @@
+#include <troupe/actors/subscriber/subscription_service.hpp>
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/subscriber/batch_maker.hpp>
+#include <troupe/cluster/entity/format/limits.hpp>
+
+namespace troupe::topics {
+
+namespace {
+
+using request_kind = subscription_request::kind;
+
+// No actor has a number with this bit alone at its top.
+constexpr std::uint64_t outsider_bit = std::uint64_t{1} << 62;
+
+failure node_is_stopping() {
+  return {errc::stopping, "this node is stopping", {}};
+}
+
+failure above_limit(errc code, const char* what, std::size_t bytes,
+                    std::size_t limit) {
+  if (bytes <= limit)
+    return {};
+  return {code,
+          std::string{what} + " has " + std::to_string(bytes)
+              + " bytes, and the limit is " + std::to_string(limit),
+          {}};
+}
+
+} // namespace
+
+class subscription_service::handle final : public calls::stream_handle {
+public:
+  handle(subscription_service& service, subscriber_ptr one)
+      : service_(service), post_(service.poster()), one_(std::move(one)) {}
+  ~handle() override {
+    post_([&service = service_, actor = one_->actor] {
+      service.remove_actor(actor, false);
+    });
+  }
+
+  void resume() override { one_->resume(); }
+
+private:
+  subscription_service& service_;
+  const actor_watches::poster post_;
+  const subscriber_ptr one_;
+};
+
+subscription_service::subscription_service(data_plane& plane)
+    : plane_(plane), watches_(plane, poster()), requester_(plane) {
+  context_->renew = [this, post = poster()](subscriber_ptr one) {
+    post([this, one = std::move(one)] {
+      if (one->has_ended())
+        return;
+      one->reopen();
+      hub_.renew(*one);
+    });
+  };
+  plane.addresses().on_subscriber_exit = [this, post = poster()](auto actor) {
+    post([this, actor] { remove_actor(actor, true); });
+  };
+}
+
+actor_watches::poster subscription_service::poster() {
+  return [this, lifetime = plane_.lifetime()](std::function<void()> task) {
+    if (rundown::use node{*lifetime})
+      requester_.loop().post([this, task = std::move(task)] {
+        task();
+        schedule();
+      });
+  };
+}
+
+// -- subscribing --------------------------------------------------------------
+
+void subscription_service::submit(subscription_request&& request) {
+  if (!request.actor || remote_sender::of(request.actor))
+    throw std::invalid_argument{
+        "only an actor of this process can subscribe through this node"};
+  requester_.loop().post([this, request = std::move(request)]() mutable {
+    run(request);
+    schedule();
+  });
+}
+
+void subscription_service::run(subscription_request& request) {
+  auto* region = plane_.find(request.region);
+  if (!region)
+    return request.refuse(errc::unknown_region,
+                          "this node neither hosts nor proxies the region '"
+                              + std::string{request.region} + "'");
+  auto actor = plane_.senders().remember(plane_.system(), request.actor);
+  if (!plane_.senders().mark_subscriber(actor))
+    return;
+  switch (request.what) {
+  case request_kind::subscribe:
+    return add(*region, request.key,
+               new actor_subscriber{context_, actor, request.type,
+                                    std::move(request.payload), request.actor});
+  case request_kind::unsubscribe:
+    return drop(hub_.remove(region->name, request.key, actor));
+  case request_kind::watch:
+    return watch(actor, request);
+  case request_kind::unwatch:
+    return watches_.remove(actor, request);
+  }
+}
+
+void subscription_service::watch(std::uint64_t actor,
+                                 subscription_request& request) {
+  auto why = above_limit(errc::key_too_long, "the key", request.key.size(),
+                         entities::key_bytes_max);
+  if (is_stopped_)
+    why = node_is_stopping();
+  else if (!plane_.is_attached())
+    why = {errc::wrong_state, "this node is not started", {}};
+  else if (!plane_.find(request.region)->gateway)
+    why = {errc::unknown_region,
+           "this node neither hosts nor proxies the entity type '"
+               + std::string{request.region} + "'",
+           {}};
+  if (why)
+    return request.refuse(why.code, why.detail);
+  watches_.add(actor, std::move(request));
+}
+
+std::unique_ptr<calls::stream_handle>
+subscription_service::subscribe(const region_plane& region, std::string key,
+                                std::string_view type, std::string request,
+                                item_callback callback) {
+  subscriber_ptr one{
+      new outside_subscriber{context_, outsider_bit | ++last_outsider_, type,
+                             std::move(request), std::move(callback)}};
+  poster()(
+      [this, &region, key = std::move(key), one] { add(region, key, one); });
+  return std::make_unique<handle>(*this, std::move(one));
+}
+
+// Before its first lease, a node's map may be old.
+failure subscription_service::check_region(const region_plane& region) const {
+  if (is_stopped_)
+    return node_is_stopping();
+  if (region.deleted)
+    return {
+        errc::unknown_region, "region '" + region.name + "' was deleted", {}};
+  if (plane_.lease_end() != boot_time{0} && plane_.level() < map_level_topics)
+    return {errc::conflict,
+            "subscriptions need map level " + std::to_string(map_level_topics)
+                + ", but the cluster is at level "
+                + std::to_string(plane_.level())
+                + ": upgrade all nodes, then run troupectl upgrade finish",
+            {}};
+  return {};
+}
+
+failure subscription_service::check(const region_plane& region,
+                                    std::string_view key,
+                                    const subscription& one) const {
+  auto why = check_region(region);
+  if (!why)
+    why = above_limit(
+        errc::key_too_long, "the key", key.size(),
+        std::min(key_bytes_max, plane_.cfg().settings.key_bytes_max));
+  if (!why)
+    why = above_limit(errc::message_too_large, "the request to subscribe",
+                      one.request.size(), request_bytes_max);
+  if (!why && hub_.size() >= node_subscriptions_max)
+    why = {errc::overloaded,
+           "this node has " + std::to_string(node_subscriptions_max)
+               + " subscriptions, which is the limit",
+           {}};
+  return why;
+}
+
+void subscription_service::add(const region_plane& region,
+                               const std::string& key,
+                               const subscriber_ptr& one) {
+  drop(hub_.remove(region.name, key, one->actor));
+  ++region.meter->subscriptions;
+  auto why = check(region, key, *one);
+  if (!why)
+    return hub_.add(region.name, key, one);
+  auto last = end_item(why);
+  const auto* item = &last;
+  subscription* to = one.get();
+  deliver(region.name, key, {&item, 1}, {&to, 1});
+}
+
+void subscription_service::drop(const topic_hub::removal& removed) {
+  if (!removed.one)
+    return;
+  --plane_.find(removed.region)->meter->subscriptions;
+  static_cast<subscriber&>(*removed.one).skip();
+  static_cast<subscriber&>(*removed.one).release();
+}
+
+void subscription_service::remove_actor(std::uint64_t actor, bool has_exited) {
+  for (auto& one : hub_.remove_actor(actor, has_exited))
+    drop(one);
+  watches_.remove_actor(actor);
+}
+
+void subscription_service::count(const region_plane& region,
+                                 std::optional<std::string> key,
+                                 count_callback done) {
+  poster()([this, &region, key = std::move(key), done = std::move(done)] {
+    requester_.count(region, key, done);
+  });
+}
+
+void subscription_service::stop() {
+  requester_.loop().post([this] {
+    is_stopped_ = true;
+    tick();
+    watches_.end_all(node_is_stopping());
+  });
+  requester_.stop();
+}
+
+// -- hub_environment ----------------------------------------------------------
+
+node_start subscription_service::self() {
+  return {plane_.cfg().self, plane_.cfg().started};
+}
+
+key_layout subscription_service::layout_of(std::string_view region) {
+  auto& found = *plane_.find(region);
+  bool is_ready = plane_.lease_end() != boot_time{0} && found.id != 0
+                  && plane_.level() >= map_level_topics;
+  return is_ready ? found.layout() : key_layout{0, 0};
+}
+
+void subscription_service::deliver(
+    std::string_view region, std::string_view key,
+    std::span<const proto::TopicItem* const> items,
+    std::span<subscription* const> to) {
+  auto& from = *plane_.find(region);
+  auto made = make_batch(plane_, from, key, items, to, context_);
+  made->number = ++last_batch_;
+  batch_ptr next = std::move(made);
+  auto* unit = requester_.loop().context();
+  auto kind = items.front()->kind();
+  for (auto* one : to) {
+    auto& target = static_cast<subscriber&>(*one);
+    if (kind != proto::TopicItem::END) {
+      target.push(next, unit);
+    } else {
+      --from.meter->subscriptions;
+      target.push_last(next, unit);
+      target.release();
+    }
+  }
+  if (kind == proto::TopicItem::GAP)
+    from.meter->gaps += to.size();
+  else if (kind != proto::TopicItem::END)
+    from.meter->deliveries += items.size() * to.size();
+  if (context_->bytes > node_queue_bytes_max)
+    shed_backlogs();
+}
+
+// Those who have waited longest go first. [INV-TOPIC-4]
+void subscription_service::shed_backlogs() {
+  std::vector<std::pair<std::uint64_t, subscriber*>> behind;
+  for (auto* one : hub_.subscriptions())
+    if (auto oldest = static_cast<subscriber*>(one)->oldest_batch())
+      behind.emplace_back(oldest, static_cast<subscriber*>(one));
+  std::ranges::stable_sort(behind, {}, [](auto& one) { return one.first; });
+  for (auto [oldest, one] : behind)
+    if (context_->bytes > node_queue_bytes_max / 4 * 3)
+      one->skip();
+}
+
+// -- requests -----------------------------------------------------------------
+
+void subscription_service::schedule() {
+  constexpr std::chrono::milliseconds tick_period{100};
+  if (is_stopped_ || hub_.is_idle())
+    return;
+  if (hub_.has_requests() && !std::exchange(has_flush_, true))
+    requester_.loop().post([this] { flush(); });
+  auto now = plane_.now();
+  auto due = std::min(now + tick_period, hub_.next_retry());
+  if (due >= next_tick_)
+    return;
+  next_tick_ = due;
+  requester_.loop().after(std::max(due - now, boot_time{}), [this, due] {
+    if (next_tick_ == due)
+      tick();
+  });
+}
+
+void subscription_service::flush() {
+  has_flush_ = false;
+  for (auto& request : hub_.take_requests()) {
+    auto done = [this, to = request.to,
+                 id = request.id](const calls::outcome& result) {
+      hub_.finished(plane_.now(), to, id, result.code, result.bytes);
+      schedule();
+    };
+    requester_.send(std::move(request), std::move(done));
+  }
+}
+
+void subscription_service::tick() {
+  next_tick_ = boot_time::max();
+  auto now = plane_.now();
+  for (auto name : hub_.regions()) {
+    auto& region = *plane_.find(name);
+    if (auto why = check_region(region))
+      hub_.end(name, why);
+    region.meter->stalled_sessions = hub_.stalled_sessions(now, name);
+  }
+  hub_.tick(now);
+  schedule();
+}
+
+} // namespace troupe::topics

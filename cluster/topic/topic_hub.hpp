@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <troupe/cluster/topic/hub_session.hpp>
+
+namespace troupe::topics {
+
+/// An item of the kind END.
+proto::TopicItem end_item(const failure& why);
+
+/// The subscriptions of one node. All those of a partition share one session,
+/// so each publication crosses the link once.
+///
+/// In:         subscriptions, the results of requests, ticks.
+/// Out:        requests, and `hub_environment::deliver`.
+/// Invariants: [INV-TOPIC-1..2], [INV-TOPIC-5] in README.md.
+/// Threads:    none of its own.
+class topic_hub {
+public:
+  explicit topic_hub(hub_environment& environment)
+      : environment_(environment) {}
+
+  struct removal {
+    std::string_view region{};
+    subscription_ptr one{}; // null: there was none
+  };
+
+  /// The actor must not subscribe to this key yet. `region` must outlive the
+  /// hub.
+  void add(std::string_view region, const std::string& key,
+           const subscription_ptr& one);
+  /// The subscriber gets no item for these two.
+  removal remove(std::string_view region, std::string_view key,
+                 std::uint64_t actor);
+  std::vector<removal> remove_actor(std::uint64_t actor, bool has_exited);
+  /// For a subscriber that has skipped items: a gap, and then a new welcome.
+  void renew(subscription& one);
+  /// Ends the subscriptions of a region, each with an item of the kind END.
+  void end(std::string_view region, const failure& why);
+
+  std::size_t size() const { return all_.size(); }
+  std::vector<subscription*> subscriptions() const {
+    return {all_.begin(), all_.end()};
+  }
+  /// It needs no ticks.
+  bool is_idle() const { return sessions_.empty(); }
+  /// Those that have sessions.
+  std::vector<std::string_view> regions() const;
+  std::size_t stalled_sessions(time now, std::string_view region) const;
+
+  bool has_requests() const { return !changed_.empty(); }
+  std::vector<hub_request> take_requests();
+  /// `bytes` are the answer, or the text of the error.
+  void finished(time now, const partition_name& from, std::uint64_t id,
+                errc code, std::string_view bytes);
+  /// Repeats failed requests, and follows splits.
+  void tick(time now);
+  /// A tick is needed by then at the latest.
+  time next_retry() const { return next_retry_; }
+
+private:
+  struct actor_order {
+    using is_transparent = void;
+    static auto key(const subscription* x) {
+      return std::pair{x->actor, x->id_};
+    }
+    static auto key(std::uint64_t actor) {
+      return std::pair{actor, std::uint64_t{0}};
+    }
+    bool operator()(auto x, auto y) const { return key(x) < key(y); }
+  };
+
+  hub_session& session_of(const partition_name& name);
+  std::vector<hub_session*> sessions_of(std::string_view region);
+  key_layout follow(std::string_view region);
+  void remove(subscription& one, bool has_exited);
+  void end(subscription& one, const failure& why);
+
+  hub_environment& environment_;
+  std::uint64_t last_id_ = 0;
+  std::map<std::string_view, key_layout> layouts_; // that the sessions follow
+  std::map<partition_name, hub_session> sessions_;
+  std::set<partition_name> changed_; // they may have requests
+  std::set<subscription*, actor_order> all_;
+  time next_retry_ = time::max();
+};
+
+} // namespace troupe::topics
