@@ -22,19 +22,19 @@ auto subscriber::with_backlog(F change) {
 }
 
 void subscriber::push(const batch_ptr& next, caf::execution_unit* unit) {
-  auto due = with_backlog([&] { return backlog_.push(next, limits()); });
-  if (!due.empty())
-    hand_over(due, unit);
-}
-
-void subscriber::push_last(const batch_ptr& last, caf::execution_unit* unit) {
+  bool confirms = false;
   auto due = with_backlog([&] {
-    backlog_.reopen();
-    return backlog_.push(last, limits(),
-                         std::numeric_limits<std::size_t>::max());
+    if (next->is_last)
+      backlog_.reopen();
+    auto first =
+        backlog_.push(next, limits(),
+                      next->is_last ? std::numeric_limits<std::size_t>::max()
+                                    : backlog_bytes_max);
+    confirms = backlog_.is_busy();
+    return first;
   });
   if (!due.empty())
-    hand_over(due, unit);
+    hand_over(due, confirms, unit);
 }
 
 void subscriber::resume() {
@@ -44,7 +44,7 @@ void subscriber::resume() {
     return backlog_.next(limits());
   });
   if (!due.empty())
-    hand_over(due, nullptr);
+    hand_over(due, true, nullptr);
   else if (needs_gap)
     context_->renew(this);
 }
@@ -67,10 +67,12 @@ std::uint64_t subscriber::oldest_batch() {
 }
 
 // An actor that has ended destroys its elements at once, and gets no more.
-void actor_subscriber::hand_over(const portion& next,
+void actor_subscriber::hand_over(const portion& next, bool confirms,
                                  caf::execution_unit* unit) {
-  auto to = consumer_.lock();
-  if (!to || to->get()->getf(caf::abstract_actor::is_terminated_flag))
+  auto locked = confirms ? consumer_.lock() : nullptr;
+  auto& to = confirms ? locked : keeps_alive_;
+  if (!to
+      || (confirms && to->get()->getf(caf::abstract_actor::is_terminated_flag)))
     return;
   unit = home_context(*to, unit);
   const caf::message* pending = nullptr;
@@ -79,10 +81,13 @@ void actor_subscriber::hand_over(const portion& next,
       auto& message = from->items[i].decoded;
       if (message.empty())
         continue;
-      if (auto* earlier = std::exchange(pending, &message))
+      if (auto* earlier =
+              confirms ? std::exchange(pending, &message) : &message)
         to->enqueue(caf::mailbox_element_ptr{new delivery_element{*earlier}},
                     unit);
     }
+  if (!confirms)
+    return;
   if (!pending)
     return resume();
   auto done = [self = boost::intrusive_ptr{this}] { self->resume(); };
@@ -91,7 +96,8 @@ void actor_subscriber::hand_over(const portion& next,
               unit);
 }
 
-void outside_subscriber::hand_over(const portion& next, caf::execution_unit*) {
+void outside_subscriber::hand_over(const portion& next, bool,
+                                   caf::execution_unit*) {
   std::vector<const proto::TopicItem*> items;
   for (auto& [from, begin, end] : next)
     for (auto i = begin; i < end; ++i)

@@ -18,6 +18,9 @@ namespace troupe::topics {
 
 class subscriber;
 
+// No actor has a number with this bit alone at its top.
+inline constexpr std::uint64_t outsider_bit = std::uint64_t{1} << 62;
+
 /// What a node's subscribers share. A mailbox may keep it after the node's end.
 struct subscriber_context : boost::intrusive_ref_counter<subscriber_context> {
   /// Of all batches, and of the pointers to them in backlogs.
@@ -43,6 +46,7 @@ struct batch : boost::intrusive_ref_counter<batch> {
 
   const context_ptr context;
   std::uint64_t number = 0; // rises with each batch of the node
+  bool is_last = false;     // it follows what waits, even if items were skipped
   std::size_t total_bytes = 0;
   boost::container::small_vector<item, 1> items;
   std::vector<proto::TopicItem> encoded; // the same, for outsiders
@@ -60,13 +64,11 @@ public:
         context_(std::move(context)) {}
   ~subscriber() override { skip(); }
 
-  virtual bool is_actor() const = 0;
+  bool is_actor() const { return actor >> 62 != outsider_bit >> 62; }
   /// The hub has forgotten it, so it must no longer keep its consumer alive.
   virtual void release() {}
 
   void push(const batch_ptr& next, caf::execution_unit* unit);
-  /// Follows what waits, even if items were skipped.
-  void push_last(const batch_ptr& last, caf::execution_unit* unit);
   /// The consumer is done with its portion.
   void resume();
 
@@ -80,7 +82,9 @@ protected:
 
 private:
   virtual portion_limits limits() const = 0;
-  virtual void hand_over(const portion& next, caf::execution_unit* unit) = 0;
+  /// With `confirms`, `resume` must follow. Without, this is the hub's thread.
+  virtual void hand_over(const portion& next, bool confirms,
+                         caf::execution_unit* unit) = 0;
   template <class F>
   auto with_backlog(F change);
 
@@ -89,8 +93,8 @@ private:
   small_mutex mutex_;
 };
 
-/// Fills an actor's mailbox. The next portion follows when the actor is done
-/// with the last element, and so on the actor's own thread.
+/// Fills an actor's mailbox. Every 64th element confirms that the actor is done
+/// with it, and the next portion then follows on the actor's own thread.
 class actor_subscriber final : public subscriber {
 public:
   actor_subscriber(context_ptr context, std::uint64_t number,
@@ -101,12 +105,12 @@ public:
         consumer_(consumer.get()),
         keeps_alive_(consumer) {}
 
-  bool is_actor() const override { return true; }
   void release() override { keeps_alive_.reset(); }
 
 private:
-  portion_limits limits() const override { return {64, 64u << 10}; }
-  void hand_over(const portion& next, caf::execution_unit* unit) override;
+  portion_limits limits() const override { return {64, 64u << 10, false}; }
+  void hand_over(const portion& next, bool confirms,
+                 caf::execution_unit* unit) override;
 
   const caf::weak_actor_ptr consumer_;
   caf::strong_actor_ptr keeps_alive_;
@@ -122,11 +126,10 @@ public:
                    std::move(request_bytes)),
         callback_(std::move(callback)) {}
 
-  bool is_actor() const override { return false; }
-
 private:
   portion_limits limits() const override { return {1024, 64u << 10}; }
-  void hand_over(const portion& next, caf::execution_unit* unit) override;
+  void hand_over(const portion& next, bool confirms,
+                 caf::execution_unit* unit) override;
 
   const item_callback callback_;
 };

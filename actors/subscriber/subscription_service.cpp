@@ -14,9 +14,6 @@ namespace {
 
 using request_kind = subscription_request::kind;
 
-// No actor has a number with this bit alone at its top.
-constexpr std::uint64_t outsider_bit = std::uint64_t{1} << 62;
-
 failure node_is_stopping() {
   return {errc::stopping, "this node is stopping", {}};
 }
@@ -242,16 +239,15 @@ void subscription_service::deliver(
   auto& from = *plane_.find(region);
   auto made = make_batch(plane_, from, key, items, to, context_);
   made->number = ++last_batch_;
+  auto kind = items.front()->kind();
+  made->is_last = kind == proto::TopicItem::END;
   batch_ptr next = std::move(made);
   auto* unit = requester_.loop().context();
-  auto kind = items.front()->kind();
   for (auto* one : to) {
     auto& target = static_cast<subscriber&>(*one);
-    if (kind != proto::TopicItem::END) {
-      target.push(next, unit);
-    } else {
+    target.push(next, unit);
+    if (next->is_last) {
       --from.meter->subscriptions;
-      target.push_last(next, unit);
       target.release();
     }
   }
@@ -266,9 +262,9 @@ void subscription_service::deliver(
 // Those who have waited longest go first. [INV-TOPIC-4]
 void subscription_service::shed_backlogs() {
   std::vector<std::pair<std::uint64_t, subscriber*>> behind;
-  for (auto* one : hub_.subscriptions())
-    if (auto oldest = static_cast<subscriber*>(one)->oldest_batch())
-      behind.emplace_back(oldest, static_cast<subscriber*>(one));
+  for (auto& one : hub_.subscriptions())
+    if (auto oldest = static_cast<subscriber&>(one).oldest_batch())
+      behind.emplace_back(oldest, &static_cast<subscriber&>(one));
   std::ranges::stable_sort(behind, {}, [](auto& one) { return one.first; });
   for (auto [oldest, one] : behind)
     if (context_->bytes > node_queue_bytes_max / 4 * 3)

@@ -17,6 +17,8 @@ namespace troupe::topics {
 struct portion_limits {
   std::size_t items;
   std::size_t bytes;
+  /// Portions need no confirmation until they add up to these limits.
+  bool confirms_each = true;
 };
 
 /// The items that wait for one subscriber, who takes one portion at a time.
@@ -40,6 +42,7 @@ public:
   std::size_t batch_count() const {
     return waiting_ ? waiting_->batches.size() : 0;
   }
+  /// The subscriber must confirm its last portion, with `next`.
   bool is_busy() const { return is_busy_; }
   /// Null if nothing waits.
   const BatchPtr* oldest() const {
@@ -53,7 +56,10 @@ public:
       return {};
     if (!is_busy_ && batch->size() <= limits.items
         && batch->bytes() <= limits.bytes) {
-      is_busy_ = true;
+      unconfirmed_items_ += batch->size();
+      unconfirmed_bytes_ += batch->bytes();
+      is_busy_ = limits.confirms_each || unconfirmed_items_ >= limits.items
+                 || unconfirmed_bytes_ >= limits.bytes;
       return {{batch, 0, batch->size()}};
     }
     auto& waiting = waiting_.own();
@@ -69,6 +75,8 @@ public:
   /// The subscriber has handled its portion. Returns the next, which is empty
   /// if nothing waits.
   portion next(portion_limits limits) {
+    unconfirmed_items_ = 0;
+    unconfirmed_bytes_ = 0;
     portion out;
     std::size_t items = 0, bytes = 0;
     auto has_room = [&] {
@@ -111,6 +119,8 @@ private:
   };
 
   rare<queue> waiting_; // never empty
+  std::uint32_t unconfirmed_bytes_ = 0;
+  std::uint16_t unconfirmed_items_ = 0;
   bool is_busy_ = false;
   bool has_skipped_ = false;
 };

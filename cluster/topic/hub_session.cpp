@@ -44,38 +44,36 @@ TopicItem gap_item() {
 std::vector<subscription_ptr> hub_session::subscriptions() const {
   std::vector<subscription_ptr> all;
   for (auto& [key, one] : topics_)
-    for (auto& [actor, member] : one.by_actor)
-      all.push_back(member);
+    all.insert(all.end(), one.members.begin(), one.members.end());
   return all;
-}
-
-subscription* hub_session::find(std::string_view key,
-                                std::uint64_t actor) const {
-  auto in = topics_.find(key);
-  if (in == topics_.end())
-    return nullptr;
-  auto found = in->second.by_actor.find(actor);
-  return found == in->second.by_actor.end() ? nullptr : found->second.get();
 }
 
 void hub_session::add(const subscription_ptr& one, const std::string& key) {
   auto& [stored_key, to] = *topics_.try_emplace(key).first;
   to.session = this;
   to.key = &stored_key;
-  bool is_new = to.by_actor.emplace(one->actor, one).second;
-  TROUPE_ASSERT(is_new, "actor {} subscribes to a key twice", one->actor);
+  to.region = name_.first;
   one->topic_ = &to;
+  one->place_ = to.members.size();
+  to.members.push_back(one);
+  bool is_new = index_.insert(*one).second;
+  TROUPE_ASSERT(is_new, "actor {} subscribes to a key twice", one->actor);
   one->id_ = ++last_id_;
   waiting_.push_back(one);
 }
 
 void hub_session::remove(subscription& one, bool has_exited) {
+  index_.erase(index_.iterator_to(one));
   auto& from = *std::exchange(one.topic_, nullptr);
   one.is_live_ = false;
   if (position_ && one.has_joined_)
     add_leave(*from.key, one.actor, one.id_, has_exited);
-  from.by_actor.erase(std::uint64_t{one.actor});
-  if (from.by_actor.empty())
+  from.members.back()->place_ = one.place_;
+  std::swap(from.members[one.place_], from.members.back());
+  from.members.pop_back();
+  if (from.members.size() < from.members.capacity() / 4)
+    from.members.shrink_to_fit();
+  if (from.members.empty())
     topics_.erase(topics_.find(*from.key));
   // Without an open session, nothing else would remove the ended ones.
   if (++removed_ > waiting_.size() / 2 + joins_max)
@@ -101,8 +99,9 @@ void hub_session::add_leave(std::string_view key, std::uint64_t actor,
 
 void hub_session::renew(subscription& one) {
   deliver(one, gap_item()); // [INV-TOPIC-2]
-  if (std::exchange(one.is_live_, false))
+  if (one.is_live_)
     waiting_.push_back(&one);
+  one.is_live_ = false;
 }
 
 void hub_session::restart() {
@@ -110,7 +109,7 @@ void hub_session::restart() {
   const auto* run = &gap;
   for (auto& [key, one] : topics_) {
     deliver_to_all(one, {&run, 1}); // [INV-TOPIC-2]
-    for (auto& [actor, member] : one.by_actor)
+    for (auto& member : one.members)
       member->is_live_ = false;
   }
   position_.reset();
@@ -333,7 +332,7 @@ void hub_session::deliver(const TopicAnswer& answer) {
     if (item.kind() != TopicItem::PUBLICATION) {
       if (to && to->run != 0)
         deliver_to_all(*to, std::exchange(runs[to->run - 1].items, {}));
-      deliver_single(to, item);
+      deliver_single(item);
     } else if (to) {
       if (to->run == 0) {
         to->run = ++count;
@@ -351,8 +350,9 @@ void hub_session::deliver(const TopicAnswer& answer) {
 }
 
 // A request that has run twice has two welcomes. Each is a valid beginning.
-void hub_session::deliver_single(topic* to, const TopicItem& item) {
-  auto* one = to ? find(item.key(), item.actor()) : nullptr;
+void hub_session::deliver_single(const TopicItem& item) {
+  auto found = index_.find({item.actor(), item.key(), name_.first});
+  auto* one = found == index_.end() ? nullptr : &*found;
   bool is_welcome = item.kind() == TopicItem::WELCOME;
   if (!one || one->id_ != item.id()) {
     if (is_welcome)
@@ -366,7 +366,7 @@ void hub_session::deliver_single(topic* to, const TopicItem& item) {
 void hub_session::deliver_to_all(topic& to, items run) {
   thread_local std::vector<subscription*> live;
   live.clear();
-  for (auto& [actor, one] : to.by_actor)
+  for (auto& one : to.members)
     if (one->is_live_)
       live.push_back(one.get());
   if (!live.empty() && !run.empty())

@@ -61,14 +61,16 @@ public:
   /// Subscriptions that the hub must end, and why.
   using refusals = std::vector<std::pair<subscription_ptr, failure>>;
 
-  /// `last_id` numbers the requests and sessions of the whole hub.
+  /// `index` and `last_id`, which numbers requests and sessions, are the hub's.
   hub_session(partition_name name, hub_environment& environment,
-              std::uint64_t& last_id)
-      : name_(std::move(name)), environment_(environment), last_id_(last_id) {}
+              subscription_index& index, std::uint64_t& last_id)
+      : name_(std::move(name)),
+        environment_(environment),
+        index_(index),
+        last_id_(last_id) {}
 
   const partition_name& name() const { return name_; }
   std::vector<subscription_ptr> subscriptions() const;
-  subscription* find(std::string_view key, std::uint64_t actor) const;
 
   void add(const subscription_ptr& one, const std::string& key);
   void remove(subscription& one, bool has_exited);
@@ -114,11 +116,12 @@ private:
                  bool has_exited);
 
   void deliver(const proto::TopicAnswer& answer);
-  void deliver_single(topic* to, const proto::TopicItem& item);
+  void deliver_single(const proto::TopicItem& item);
   void deliver_to_all(topic& to, items run);
 
   const partition_name name_;
   hub_environment& environment_;
+  subscription_index& index_;
   std::uint64_t& last_id_;
   std::map<std::string, topic, std::less<>> topics_;
   std::uint32_t modulus_ = 0;

@@ -30,28 +30,24 @@ proto::TopicItem end_item(const failure& why) {
 void topic_hub::add(std::string_view region, const std::string& key,
                     const subscription_ptr& one) {
   session_of({region, partition_in(follow(region), key)}).add(one, key);
-  all_.insert(one.get());
 }
 
 auto topic_hub::remove(std::string_view region, std::string_view key,
                        std::uint64_t actor) -> removal {
-  auto layout = layouts_.find(region);
-  if (layout == layouts_.end())
+  auto found = all_.find({actor, key, region});
+  if (found == all_.end())
     return {};
-  auto in = sessions_.find({region, partition_in(layout->second, key)});
-  subscription_ptr one =
-      in == sessions_.end() ? nullptr : in->second.find(key, actor);
-  if (one)
-    remove(*one, false);
+  subscription_ptr one{&*found};
+  remove(*one, false);
   return {region, one};
 }
 
 auto topic_hub::remove_actor(std::uint64_t actor, bool has_exited)
     -> std::vector<removal> {
   std::vector<removal> removed;
-  for (auto one = all_.lower_bound(actor);
-       one != all_.end() && (*one)->actor == actor; ++one)
-    removed.push_back({(*one)->topic_->session->name().first, *one});
+  for (auto one = all_.lower_bound({actor, {}, {}});
+       one != all_.end() && one->actor == actor; ++one)
+    removed.push_back({one->topic_->region, &*one});
   for (auto& [region, one] : removed)
     remove(*one, has_exited);
   return removed;
@@ -60,7 +56,6 @@ auto topic_hub::remove_actor(std::uint64_t actor, bool has_exited)
 void topic_hub::remove(subscription& one, bool has_exited) {
   auto& from = *one.topic_->session;
   changed_.insert(from.name());
-  all_.erase(&one);
   from.remove(one, has_exited);
 }
 
@@ -91,7 +86,7 @@ void topic_hub::end(std::string_view region, const failure& why) {
 hub_session& topic_hub::session_of(const partition_name& name) {
   changed_.insert(name);
   auto [found, is_new] =
-      sessions_.try_emplace(name, name, environment_, last_id_);
+      sessions_.try_emplace(name, name, environment_, all_, last_id_);
   if (is_new)
     found->second.set_modulus(modulus_in(layouts_.at(name.first), name.second));
   return found->second;

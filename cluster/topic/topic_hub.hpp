@@ -45,9 +45,7 @@ public:
   void end(std::string_view region, const failure& why);
 
   std::size_t size() const { return all_.size(); }
-  std::vector<subscription*> subscriptions() const {
-    return {all_.begin(), all_.end()};
-  }
+  subscription_index& subscriptions() { return all_; }
   /// It needs no ticks.
   bool is_idle() const { return sessions_.empty(); }
   /// Those that have sessions.
@@ -65,17 +63,6 @@ public:
   time next_retry() const { return next_retry_; }
 
 private:
-  struct actor_order {
-    using is_transparent = void;
-    static auto key(const subscription* x) {
-      return std::pair{x->actor, x->id_};
-    }
-    static auto key(std::uint64_t actor) {
-      return std::pair{actor, std::uint64_t{0}};
-    }
-    bool operator()(auto x, auto y) const { return key(x) < key(y); }
-  };
-
   hub_session& session_of(const partition_name& name);
   std::vector<hub_session*> sessions_of(std::string_view region);
   key_layout follow(std::string_view region);
@@ -87,7 +74,7 @@ private:
   std::map<std::string_view, key_layout> layouts_; // that the sessions follow
   std::map<partition_name, hub_session> sessions_;
   std::set<partition_name> changed_; // they may have requests
-  std::set<subscription*, actor_order> all_;
+  subscription_index all_; // after the sessions, so that it ends first
   time next_retry_ = time::max();
 };
 

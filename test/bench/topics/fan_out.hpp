@@ -14,6 +14,8 @@ struct audience {
   std::vector<std::string> keys;
   std::size_t subscribers;
   std::string payload;
+  /// All keys have the same actors, as they have the same connections to Redis.
+  bool shares_actors;
 };
 
 /// One system with its subscribers, which count what they get.

@@ -3,7 +3,7 @@
 //
 //   bench_topics rate [--keys 1] [--subscribers 1000] [--rounds 5] [--seconds
 //   1]
-//                [--only troupe|NATS|Redis]
+//                [--only troupe|NATS|Redis] [--share 1]
 //   bench_topics latency|moves
 //   bench_topics memory [--keys 10000] [--subscribers 10]
 #include <malloc.h>
@@ -51,6 +51,10 @@ struct board_actor : troupe::typed_partition<board> {
   }
 };
 
+troupe::region_options options_of(const audience& all) {
+  return {.partitions = all.keys.size() > 1 ? 8U : 1U};
+}
+
 void await(const std::function<bool()>& condition) {
   if (!troupe::chaos::eventually(60s, condition))
     fail("the subscribers do not get what they should");
@@ -62,6 +66,11 @@ public:
   listeners(const nodes& cluster, const audience& all, auto on_note) {
     for (auto& key : all.keys)
       for (std::size_t i = 0; i < all.subscribers; ++i) {
+        if (all.shares_actors && all_.size() >= all.subscribers) {
+          all_.push_back({all_[i].home, &key, all_[i].actor});
+          ++started_;
+          continue;
+        }
         auto* home = cluster[2 - i % 2];
         all_.push_back(
             {home, &key, home->system().spawn([=, this]() -> caf::behavior {
@@ -103,7 +112,7 @@ private:
 class troupe_fan_out final : public fan_out {
 public:
   troupe_fan_out(const nodes& cluster, const audience& all)
-      : boards_(cluster[0]->proxy_region<board>()),
+      : boards_(cluster[0]->proxy_region<board>(options_of(all))),
         listeners_(cluster, all, [this](const Note&) { deliveries.add(1); }) {
     note_.set_payload(all.payload);
     listeners_.subscribe();
@@ -152,9 +161,11 @@ void report_rates(const nodes& cluster, const audience& all,
   for (auto round = args.count("rounds", 5); round > 0; --round)
     for (auto& [name, system] : systems)
       rates[name].push_back(measure_rate(*system, all, args));
-  for (auto& [name, values] : rates)
-    std::printf("%s: %s deliveries per second\n", name.c_str(),
-                grouped(median(values)).c_str());
+  auto actors = all.subscribers * (all.shares_actors ? 1 : all.keys.size());
+  std::printf("| %zu | %zu | %zu |", all.keys.size(), all.subscribers, actors);
+  for (auto* name : {"troupe", "NATS", "Redis"})
+    std::printf(" %.0f |", rates.contains(name) ? median(rates[name]) : 0.0);
+  std::puts("");
 }
 
 // -- times --------------------------------------------------------------------
@@ -166,7 +177,8 @@ public:
     Ping request;
     request.set_payload(all.payload);
     actor_ = home.system().spawn(
-        [=, key = all.keys[0], boards = home.proxy_region<board>()](
+        [=, key = all.keys[0],
+         boards = home.proxy_region<board>(options_of(all))](
             caf::event_based_actor* self) -> caf::behavior {
           return {[=](caf::get_atom) {
             auto time = self->make_response_promise<double>();
@@ -216,9 +228,9 @@ void report_latency(const nodes& cluster, const audience& all) {
     std::this_thread::sleep_for(500us);
     requests.push_back(asks.measure());
   }
-  std::printf("p50 in us: publication %.0f, round trip %.0f, ratio %.2f\n",
-              median(publications), median(requests),
-              median(publications) / median(requests));
+  std::printf(
+      "From `publish` to the subscriber, p50: %.0f us, %.2f of a round trip\n",
+      median(publications), median(publications) / median(requests));
 }
 
 // The subscriber's node sends one publication after each request.
@@ -233,10 +245,10 @@ void report_moves(const nodes& cluster, const audience& all) {
   one.subscribe();
   requester asks{*cluster[2], all};
   troupe::chaos::http_client commands{cluster[0]->http_address()};
-  auto boards = cluster[2]->proxy_region<board>();
+  auto boards = cluster[2]->proxy_region<board>(options_of(all));
   Note note;
   note.set_payload(all.payload);
-  std::vector<double> silences, waits, ratios;
+  std::vector<double> silences, ratios;
   for (int move = 0; move < 40; ++move) {
     auto* to = cluster[boards.owner(all.keys[0]) == cluster[0]->name() ? 1 : 0];
     troupe::chaos::json body{
@@ -251,12 +263,10 @@ void report_moves(const nodes& cluster, const audience& all) {
       wait = std::max(wait, asks.measure());
     }
     silences.push_back(static_cast<double>(silence.exchange(0)) / 1000);
-    waits.push_back(wait);
     ratios.push_back(silences.back() / wait);
   }
-  std::printf("medians of 40 moves in us: silence %.0f, a request's wait %.0f, "
-              "ratio %.2f\n",
-              median(silences), median(waits), median(ratios));
+  std::printf("Silence in a move: %.0f us, %.2f of a request's wait\n",
+              median(silences), median(ratios));
 }
 
 // -- memory -------------------------------------------------------------------
@@ -267,10 +277,15 @@ void report_memory(const nodes& cluster, const audience& all) {
     auto heap = ::mallinfo2();
     return static_cast<double>(heap.uordblks + heap.hblkhd);
   };
+  auto earlier = all; // they fill the pools that all messages share
+  for (auto& key : earlier.keys)
+    key += '+';
+  listeners first{cluster, earlier, [](const Note&) {}};
+  first.subscribe();
   listeners actors{cluster, all, [](const Note&) {}};
   auto before = allocated();
   actors.subscribe();
-  std::printf("%.0f bytes for each subscription\n",
+  std::printf("An idle subscription, on all nodes: %.0f bytes\n",
               (allocated() - before)
                   / static_cast<double>(all.keys.size() * all.subscribers));
 }
@@ -284,19 +299,17 @@ int main(int argc, char** argv) {
                args.count("subscribers", part == "rate"     ? 1000
                                          : part == "memory" ? 10
                                                             : 1),
-               args.payload()};
+               args.payload(),
+               args.count("share", 0) > 0};
   for (auto left = args.count("keys", part == "memory" ? 10'000 : 1); left > 0;
        --left)
     all.keys.push_back("key-" + std::to_string(left));
-  troupe::region_options options{
-      .partitions = static_cast<std::uint32_t>(
-          args.count("partitions", all.keys.size() > 1 ? 8 : 1))};
   nodes cluster;
   auto set_up = [&](troupe::node& node) {
     if (cluster.size() < (part == "moves" ? 2U : 1U))
-      node.spawn_region<board_actor>(options);
+      node.spawn_region<board_actor>(options_of(all));
     else
-      node.proxy_region<board>();
+      node.proxy_region<board>(options_of(all));
     cluster.push_back(&node);
   };
   with_three_nodes(set_up, [&](troupe::node&) {
