@@ -150,8 +150,12 @@ void publisher::post_changes() {
 void publisher::tick() {
   has_tick_ = false;
   postponed_changes_ = 0;
-  if (!self_.life->is_stopping())
-    table_.tick(topic_tick);
+  if (self_.life->is_stopping())
+    return;
+  table_.tick(topic_tick);
+  // At the limit itself, a table cannot tell which node has filled the others.
+  if (self_.plane().counters().topic_bytes > topics::node_queue_bytes_max / 2)
+    table_.end_stalled();
 }
 
 void publisher::account(std::size_t subscribers, std::size_t bytes,

@@ -155,7 +155,9 @@ void address_book::on_monitor(node_start from, std::string_view frame) {
 
 void address_book::watch(node_start watcher, node_start home,
                          std::uint64_t actor) {
-  if (home != self() || !plane_.senders().add_watcher(actor, watcher))
+  if (home != self())
+    send_down(watcher, home, actor, caf::exit_reason::remote_link_unreachable);
+  else if (!plane_.senders().add_watcher(actor, watcher))
     send_down(watcher, home, actor, caf::exit_reason::unknown);
 }
 

@@ -11,7 +11,7 @@
 /// A hub's request to a topic table is the message `("", topic_atom, bytes)`,
 /// which neither HTTP nor a feed can produce. It passes other messages and
 /// their limits, because the publications of a long backlog would otherwise
-/// overflow the table. A session has at most two in flight.
+/// overflow the table. A session awaits at most two.
 namespace troupe {
 
 using topic_atom = caf::atom_constant<caf::atom("trp_topics")>;

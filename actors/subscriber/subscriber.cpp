@@ -1,6 +1,5 @@
 #include <troupe/actors/subscriber/subscriber.hpp>
 
-#include <limits>
 #include <mutex>
 
 #include <caf/abstract_actor.hpp>
@@ -24,12 +23,11 @@ auto subscriber::with_backlog(F change) {
 void subscriber::push(const batch_ptr& next, caf::execution_unit* unit) {
   bool confirms = false;
   auto due = with_backlog([&] {
-    if (next->is_last)
+    if (next->is_last) { // nobody could shed that backlog any more
+      backlog_.skip();
       backlog_.reopen();
-    auto first =
-        backlog_.push(next, limits(),
-                      next->is_last ? std::numeric_limits<std::size_t>::max()
-                                    : backlog_bytes_max);
+    }
+    auto first = backlog_.push(next, limits());
     confirms = backlog_.is_busy();
     return first;
   });
@@ -47,6 +45,15 @@ void subscriber::resume() {
     hand_over(due, true, nullptr);
   else if (needs_gap)
     context_->renew(this);
+}
+
+// Without a backlog, no `resume` might follow that asks for the gap.
+void subscriber::shed() {
+  with_backlog([&] {
+    if (backlog_.oldest())
+      backlog_.skip();
+    return true;
+  });
 }
 
 void subscriber::skip() {

@@ -46,7 +46,7 @@ struct batch : boost::intrusive_ref_counter<batch> {
 
   const context_ptr context;
   std::uint64_t number = 0; // rises with each batch of the node
-  bool is_last = false;     // it follows what waits, even if items were skipped
+  bool is_last = false;     // it replaces the backlog
   std::size_t total_bytes = 0;
   boost::container::small_vector<item, 1> items;
   std::vector<proto::TopicItem> encoded; // the same, for outsiders
@@ -72,6 +72,9 @@ public:
   /// The consumer is done with its portion.
   void resume();
 
+  /// Discards the backlog, if there is one. A gap then follows.
+  void shed();
+  /// Discards all further items too.
   void skip();
   void reopen();
   /// The number of the first batch that waits; 0: none does.

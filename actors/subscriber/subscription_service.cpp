@@ -80,9 +80,20 @@ void subscription_service::submit(subscription_request&& request) {
     throw std::invalid_argument{
         "only an actor of this process can subscribe through this node"};
   requester_.loop().post([this, request = std::move(request)]() mutable {
-    run(request);
-    schedule();
+    early_.push_back(std::move(request));
+    if (early_.size() == 1)
+      run_all();
   });
+}
+
+// The plane's configuration may be read only once the node has started.
+void subscription_service::run_all() {
+  if (!plane_.is_attached() && !is_stopped_)
+    return requester_.loop().after(std::chrono::milliseconds{20},
+                                   [this] { run_all(); });
+  for (auto& request : std::exchange(early_, {}))
+    run(request);
+  schedule();
 }
 
 void subscription_service::run(subscription_request& request) {
@@ -114,8 +125,6 @@ void subscription_service::watch(std::uint64_t actor,
                          entities::key_bytes_max);
   if (is_stopped_)
     why = node_is_stopping();
-  else if (!plane_.is_attached())
-    why = {errc::wrong_state, "this node is not started", {}};
   else if (!plane_.find(request.region)->gateway)
     why = {errc::unknown_region,
            "this node neither hosts nor proxies the entity type '"
@@ -206,6 +215,8 @@ void subscription_service::count(const region_plane& region,
                                  std::optional<std::string> key,
                                  count_callback done) {
   poster()([this, &region, key = std::move(key), done = std::move(done)] {
+    if (plane_.level() < map_level_topics) // an owner may not know the request
+      return done({});
     requester_.count(region, key, done);
   });
 }
@@ -213,6 +224,7 @@ void subscription_service::count(const region_plane& region,
 void subscription_service::stop() {
   requester_.loop().post([this] {
     is_stopped_ = true;
+    run_all();
     tick();
     watches_.end_all(node_is_stopping());
   });
@@ -268,7 +280,7 @@ void subscription_service::shed_backlogs() {
   std::ranges::stable_sort(behind, {}, [](auto& one) { return one.first; });
   for (auto [oldest, one] : behind)
     if (context_->bytes > node_queue_bytes_max / 4 * 3)
-      one->skip();
+      one->shed();
 }
 
 // -- requests -----------------------------------------------------------------

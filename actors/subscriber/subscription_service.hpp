@@ -44,6 +44,7 @@ private:
 
   /// For those who may outlive the node.
   actor_watches::poster poster();
+  void run_all();
   void run(subscription_request& request);
   void watch(std::uint64_t actor, subscription_request& request);
   void add(const region_plane& region, const std::string& key,
@@ -63,6 +64,7 @@ private:
   std::atomic<std::uint64_t> last_outsider_{0};
   topic_hub hub_{*this};
   actor_watches watches_;
+  std::vector<subscription_request> early_; // until the node has started
   std::uint64_t last_batch_ = 0;
   boot_time next_tick_ = boot_time::max();
   bool has_flush_ = false;

@@ -144,6 +144,11 @@ void client_core::handle(time now, const open_request& request,
   }
 }
 
+static bool is_from_partition(errc code) {
+  return code == errc::rejected || code == errc::handler_failed
+         || code == errc::message_too_large;
+}
+
 void client_core::fail(time now, const open_request& request,
                        const failure& why,
                        std::optional<std::uint64_t> seed_version) {
@@ -157,7 +162,7 @@ void client_core::fail(time now, const open_request& request,
   case open_request::kind::watch:
     // Another node than a seed may not host the region at all.
     return watches_.failed(now, request.subject,
-                           seed_version || why.code == errc::rejected
+                           seed_version || is_from_partition(why.code)
                                ? why
                                : failure{errc::outcome_unknown, {}, {}});
   case open_request::kind::describe:

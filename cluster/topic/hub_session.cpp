@@ -226,7 +226,7 @@ auto hub_session::finished(time now, std::uint64_t id, errc code,
     failure why;
     if (answer.status() == TopicAnswer::FULL)
       why = {errc::overloaded, answer.text(), {}};
-    else if (is_final(code))
+    else if (is_final(code) && !may_be_anothers(code, *join.mapped()))
       why = {code, std::string{bytes}, {}};
     if (auto& one = join.mapped(); !why)
       join_finished(now, one, answer.status() == TopicAnswer::DONE);
@@ -244,6 +244,14 @@ auto hub_session::finished(time now, std::uint64_t id, errc code,
     poll_finished(now, answer, code == errc::unknown_type);
   }
   return out;
+}
+
+// An actor that ends fails all its open requests, so only a second failure in a
+// row is the request's own.
+bool hub_session::may_be_anothers(errc code, subscription& one) {
+  bool is_first = code == errc::handler_failed && !one.has_failed_;
+  one.has_failed_ = true;
+  return is_first;
 }
 
 // Other subscriptions do not wait for one that has failed.
@@ -359,6 +367,7 @@ void hub_session::deliver_single(const TopicItem& item) {
       add_leave(item.key(), item.actor(), item.id(), false); // [INV-TOPIC-5]
   } else if (one->is_live_ != is_welcome) {
     one->is_live_ = true;
+    one->has_failed_ = false;
     deliver(*one, item);
   }
 }

@@ -107,6 +107,7 @@ private:
   void take_joins(std::vector<hub_request>& out);
   void forget_ended();
   void repeat_requests();
+  static bool may_be_anothers(errc code, subscription& one);
   void join_finished(time now, const subscription_ptr& one, bool has_succeeded);
   void leave_finished(time now, const proto::TopicAnswer& answer);
   void poll_finished(time now, const proto::TopicAnswer& answer,

@@ -41,7 +41,8 @@ private:
 
   bool is_live_ : 1 = false;
   bool has_joined_ : 1 = false;  // the partition may know it
-  std::uint32_t place_ : 30 = 0; // among its topic's members
+  bool has_failed_ : 1 = false;  // its last join
+  std::uint32_t place_ : 29 = 0; // among its topic's members
   topic* topic_ = nullptr;
   std::uint64_t id_ = 0;
 

@@ -186,6 +186,15 @@ void topic_table::tick(time elapsed) {
   }
 }
 
+void topic_table::end_stalled() {
+  constexpr std::chrono::seconds patience{1};
+  for (auto one = sessions_.begin(); one != sessions_.end();) {
+    auto& in = one->second;
+    bool is_stalled = in.poll == 0 && !in.items.empty() && in.waited > patience;
+    one = is_stalled ? end(one) : std::next(one);
+  }
+}
+
 // -- subscriptions ------------------------------------------------------------
 
 std::optional<std::string> topic_table::check_join(const proto::TopicJoin& join,
@@ -193,6 +202,9 @@ std::optional<std::string> topic_table::check_join(const proto::TopicJoin& join,
   auto* in = find(join.session());
   if (modulus_ == 0 || join.modulus() != modulus_ || !in || !is_current(*in)
       || subscribers_.change_count() >= limits_.subscribers)
+    return retry_answer();
+  // Welcomes must not overflow the queue. [INV-TOPIC-4]
+  if (!in->items.empty() && queued_bytes_ > limits_.queue_bytes / 2)
     return retry_answer();
   if (auto* known = subscribers_.find(key);
       known
@@ -217,10 +229,13 @@ std::string topic_table::add(const proto::TopicJoin& join, std::string_view key,
                              encoded_message request, encoded_message welcome) {
   if (auto refusal = check_join(join, key))
     return *refusal;
+  if (queued_bytes_ + key.size() + welcome.type.size() + welcome.bytes.size()
+          + 2 * item_overhead_bytes
+      > limits_.queue_bytes)
+    return retry_answer();
   subscriber_id who{node_of(join.session()), join.actor(), join.id()};
   subscribers_.add(key, who, request.type, std::string{request.bytes});
   enqueue(who.node.node, make_item(TopicItem::WELCOME, key, welcome, who));
-  shrink_to(limits_.queue_bytes);
   return answer_with(TopicAnswer::DONE);
 }
 

@@ -82,6 +82,8 @@ public:
                   encoded_message message);
   /// Ends the slowest sessions until at most this much is queued.
   void shrink_to(std::size_t bytes);
+  /// Ends the sessions that have left an answer unacknowledged for a second.
+  void end_stalled();
 
   // -- moves and splits -------------------------------------------------------
 

@@ -28,13 +28,14 @@ template <class Self, class State>
 class publishing_entity : public entity<Self, State> {
 protected:
   /// Sends the message to this entity's subscribers, if the handler commits.
+  /// A `const` handler cannot publish, because a retry would run it again.
   template <class M>
-  void publish(const M& message) const {
+  void publish(const M& message) {
     add_publication({}, message);
   }
   /// The same for one of them, in order with the other publications.
   template <class M>
-  void publish_to(const Address& to, const M& message) const {
+  void publish_to(const Address& to, const M& message) {
     if (auto bytes = to.SerializeAsString(); !bytes.empty())
       add_publication(std::move(bytes), message);
   }
@@ -58,7 +59,7 @@ protected:
 
 private:
   template <class M>
-  void add_publication(std::string to, const M& message) const {
+  void add_publication(std::string to, const M& message) {
     calls::check_publishes<Self, M>();
     this->turn_->publish(std::move(to), calls::name_of<M>(),
                          entities::encode(message));

@@ -29,6 +29,8 @@ struct room_actor : troupe::typed_partition<room, Histories> {
   troupe::reply<History> on(const std::string& key, const Join& m) {
     if (m.name().empty() || m.name().size() > 32)
       return troupe::reject{"a name has 1 to 32 bytes"};
+    if (subscriber_count(key) >= 200) // each of them gets each list of members
+      return troupe::reject{"the room is full"};
     auto found = state.by_room().find(key);
     return found == state.by_room().end() ? History{} : found->second;
   }

@@ -3,7 +3,7 @@
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/api/schema.hpp>
 #include <troupe/runtime/http/api/suggestions.hpp>
-#include <troupe/runtime/http/json/not_json.hpp>
+#include <troupe/runtime/http/json/json_body.hpp>
 #include <troupe/runtime/http/json/proto_json.hpp>
 
 namespace troupe::http {

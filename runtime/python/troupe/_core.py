@@ -95,7 +95,8 @@ class Core:
             self._singles.answered(now, request.subject, why)
         elif request.kind == "watch":
             # Another node than a seed may not host the region at all.
-            is_certain = seed_version is not None or why.code == "rejected"
+            is_certain = seed_version is not None or why.code in (
+                "rejected", "handler_failed", "message_too_large")
             self.watches.failed(now, request.subject,
                                 why if is_certain else Failure(UNKNOWN, ""))
         elif self._regions.refused(now, request.region, why, seed_version):

@@ -172,7 +172,7 @@ struct gong : troupe::publishing_entity<gong, Board> {
     }
     return end_as(m.ending());
   }
-  void on(const Whisper& m) const {
+  void on(const Whisper& m) {
     for (auto& one : subscribers<Follow>())
       if (one.request.name() == m.name())
         publish_to(one.address, m);

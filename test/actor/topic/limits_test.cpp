@@ -123,6 +123,40 @@ TEST_CASE("limits: the queues of a node's partitions are bounded together",
     c.check_complete(*one);
 }
 
+TEST_CASE("limits: a stalled node goes before the queues of a node are full",
+          "[actor][topic]") {
+  troupe::testing::cluster_options options;
+  options.nodes = {{}, {.weight = 0}, {.weight = 0}};
+  options.settings = *troupe::settings_preset("wan");
+  band c{kind::memory, 64, options};
+  auto healthy = c.listen(2);
+  for (int i = 0; i < 70; ++i)
+    c.listen(1, "slow", std::to_string(i));
+  c.pause(1);
+  for (int i = 0; i < 70; ++i) {
+    c.via(0).ask<drum>(std::to_string(i), beat(1, 1'000'000)).get().value();
+    c.run_for(50ms);
+  }
+  CHECK(meter_of(c, 0).publication_bytes < 40u << 20);
+  c.via(0).ask<drum>("k", beat(3, 1'000'000)).get().value();
+  c.run_for(100ms);
+  CHECK(healthy->publications == 3);
+}
+
+TEST_CASE("limits: large welcomes take turns", "[actor][topic]") {
+  band c{GENERATE(kind::memory, kind::entity)};
+  std::vector<heard_ptr> all{c.listen(1)};
+  auto request = follow("ann");
+  request.set_welcome_bytes(1'000'000);
+  for (int i = 0; i < 30; ++i)
+    all.push_back(c.begin_listening(i % 3, "k", request));
+  c.run_for(5s);
+  for (auto& one : all) {
+    CHECK(one->is_live);
+    CHECK(one->gaps == 0);
+  }
+}
+
 TEST_CASE("limits: polls pass a full mailbox", "[actor][topic]") {
   troupe::testing::cluster_options options;
   options.settings.stream_messages_max = 1000;
