@@ -61,25 +61,29 @@ std::size_t publisher::publication_bytes_max() const {
                   self_.plane().cfg().settings.frame_bytes_max / 2);
 }
 
-void publisher::check_travels(const google::protobuf::Message& message) const {
-  auto refuse = [&](const std::string& why) {
-    throw refusal_thrown{errc::message_too_large,
-                         std::string{message.GetDescriptor()->full_name()}
-                             + " cannot be published: it " + why};
-  };
+std::string publisher::why_it_cannot_travel(
+    const google::protobuf::Message& message) const {
+  std::string why;
   auto bytes = message.ByteSizeLong();
   if (bytes > publication_bytes_max())
-    refuse("has " + std::to_string(bytes) + " bytes, and the limit is "
-           + std::to_string(publication_bytes_max()));
-  if (bytes >= 2 * std::size_t{protobuf_depth_max} && is_too_deep(message))
-    refuse("is nested more than " + std::to_string(protobuf_depth_max)
-           + " deep");
+    why = "has " + std::to_string(bytes) + " bytes, and the limit is "
+          + std::to_string(publication_bytes_max());
+  else if (bytes >= 2 * std::size_t{protobuf_depth_max} && is_too_deep(message))
+    why = "is nested more than " + std::to_string(protobuf_depth_max) + " deep";
+  return why.empty() ? why
+                     : std::string{message.GetDescriptor()->full_name()}
+                           + " cannot be published: it " + why;
 }
 
+// An exception after `persist` would restart the actor, and so affect all keys.
 void publisher::publish(std::string_view key,
                         const google::protobuf::Message& message,
                         const Address* to) {
-  check_travels(message);
+  if (auto why = why_it_cannot_travel(message); !why.empty()) {
+    self_.report_failure("a publication",
+                         make_error(errc::message_too_large, why));
+    return table_.interrupt(key);
+  }
   if (!table_.subscribers().find(key))
     return;
   scratch_bytes<publisher> encoded;
@@ -93,7 +97,8 @@ caf::message publisher::accept(const proto::TopicJoin& join,
                                const std::string& key,
                                const google::protobuf::Message& request,
                                const google::protobuf::Message& welcome) {
-  check_travels(welcome);
+  if (auto why = why_it_cannot_travel(welcome); !why.empty())
+    return caf::make_message(make_error(errc::message_too_large, why));
   return caf::make_message(table().add(join, key,
                                        {request.GetDescriptor()->full_name(),
                                         request.SerializePartialAsString()},

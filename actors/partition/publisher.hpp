@@ -40,7 +40,7 @@ public:
   caf::message accept(const proto::TopicJoin& join, const std::string& key,
                       const google::protobuf::Message& request,
                       const google::protobuf::Message& welcome);
-  /// To all subscribers, or only `to`. Throws if it could not travel.
+  /// To all subscribers, or only `to`. One that cannot travel is a gap.
   void publish(std::string_view key, const google::protobuf::Message& message,
                const Address* to);
   std::size_t publication_bytes_max() const;
@@ -50,7 +50,8 @@ public:
   std::string save() const;
 
 private:
-  void check_travels(const google::protobuf::Message& message) const;
+  std::string
+  why_it_cannot_travel(const google::protobuf::Message& message) const;
   void post_changes();
   void tick();
   void account(std::size_t subscribers, std::size_t bytes, bool has_sessions);

@@ -104,6 +104,12 @@ void hub_session::renew(subscription& one) {
   one.is_live_ = false;
 }
 
+void hub_session::renew_all(topic& of) {
+  for (auto& one : of.members)
+    if (one->is_live_)
+      renew(*one);
+}
+
 void hub_session::restart() {
   auto gap = gap_item();
   const auto* run = &gap;
@@ -340,7 +346,10 @@ void hub_session::deliver(const TopicAnswer& answer) {
     if (item.kind() != TopicItem::PUBLICATION) {
       if (to && to->run != 0)
         deliver_to_all(*to, std::exchange(runs[to->run - 1].items, {}));
-      deliver_single(item);
+      if (item.kind() != TopicItem::GAP)
+        deliver_single(item);
+      else if (to)
+        renew_all(*to);
     } else if (to) {
       if (to->run == 0) {
         to->run = ++count;

@@ -105,6 +105,7 @@ private:
   proto::TopicSession id() const;
   hub_request make_request(proto::TopicRequest& request);
   void take_joins(std::vector<hub_request>& out);
+  void renew_all(topic& of);
   void forget_ended();
   void repeat_requests();
   static bool may_be_anothers(errc code, subscription& one);

@@ -253,7 +253,7 @@ auto topic_table::make_item(TopicItem::Kind kind, std::string_view key,
   next.mutable_payload()->assign(message.bytes);
   next.set_actor(to.actor);
   next.set_id(to.id);
-  publications_ += kind != TopicItem::WELCOME;
+  publications_ += kind == TopicItem::PUBLICATION || kind == TopicItem::DIRECT;
   auto made =
       std::make_shared<item>(item{++last_number_, reused.SerializeAsString()});
   queued_bytes_ += made->bytes.size() + item_overhead_bytes;
@@ -276,10 +276,19 @@ void topic_table::release(item_ptr done) {
 }
 
 void topic_table::publish(std::string_view key, encoded_message message) {
+  broadcast(TopicItem::PUBLICATION, key, message);
+}
+
+void topic_table::interrupt(std::string_view key) {
+  broadcast(TopicItem::GAP, key, {}); // [INV-TOPIC-2]
+}
+
+void topic_table::broadcast(TopicItem::Kind kind, std::string_view key,
+                            encoded_message message) {
   auto* all = subscribers_.find(key);
   if (!all)
     return;
-  auto next = make_item(TopicItem::PUBLICATION, key, message, {});
+  auto next = make_item(kind, key, message, {});
   for (auto one = all->begin(); one != all->end();) {
     auto node = one->first.node.node;
     enqueue(node, next);

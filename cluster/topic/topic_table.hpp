@@ -80,6 +80,8 @@ public:
   /// Has no effect unless that actor subscribes to the key.
   void publish_to(std::string_view key, const Address& to,
                   encoded_message message);
+  /// Gives the key's subscribers a gap: it has changed without a publication.
+  void interrupt(std::string_view key);
   /// Ends the slowest sessions until at most this much is queued.
   void shrink_to(std::size_t bytes);
   /// Ends the sessions that have left an answer unacknowledged for a second.
@@ -128,6 +130,8 @@ private:
 
   item_ptr make_item(proto::TopicItem::Kind kind, std::string_view key,
                      encoded_message message, const subscriber_id& to);
+  void broadcast(proto::TopicItem::Kind kind, std::string_view key,
+                 encoded_message message);
   void enqueue(node_id node, const item_ptr& next);
   void release(item_ptr done);
   static bool has_key(const item& one, const key_filter& includes);

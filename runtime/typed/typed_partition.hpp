@@ -96,7 +96,8 @@ public:
   // -- publishing; a singleton passes no key ----------------------------------
 
   /// Sends the message to the key's subscribers, after the commit of all events
-  /// up to the end of this handler. Throws if it has more than 1 MiB.
+  /// up to the end of this handler. If it has more than 1 MiB, that is logged,
+  /// and they get a gap instead.
   template <class M>
   void publish(std::string_view key, const M& message) {
     calls::check_publishes<R, M>();

@@ -67,12 +67,10 @@ std::optional<caf::message> refuse_join(partition& self,
 caf::message finish_join(partition& self, const proto::TopicJoin& join,
                          const std::string& key,
                          const google::protobuf::Message& request,
-                         caf::message response) try {
+                         caf::message response) {
   auto* welcome = as_protobuf(std::as_const(response).content(), 0);
   return welcome ? publisher_of(self).accept(join, key, request, *welcome)
                  : response;
-} catch (const refusal_thrown&) { // the handler's events must remain
-  return caf::make_message(error_of(std::current_exception()));
 }
 
 } // namespace troupe::detail

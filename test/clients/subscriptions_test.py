@@ -120,6 +120,16 @@ class Subscriptions(ClientCase):
             self.assertEqual(self.http(path, **headers).status, status, path)
         self.assertEqual(self.subscribers("?key=k")["subscribers"], 1)
 
+    @quick
+    def test_an_erasure_is_a_gap_and_presence_can_be_paused(self):
+        self.found(1, ticker=True)
+        self.ctl("pending", "ticker", "--type", "presence/tally.Follow", "--pause")
+        self.count(2)
+        words = self.python_words(self.addresses())
+        self.expect([words], 2)
+        self.ctl("entity", "ticker", "k", "--erase")
+        self.expect([words], "gap", 0)
+
     def test_the_deletion_of_its_region_ends_a_subscription(self):
         self.found(1, ticker=True)
         self.configure(proxies_ticker=True)

@@ -28,7 +28,8 @@ class Jobs(ClusterCase):
         self.eventually(lambda: "last error" in self.ctl("pending", "entity"))
         self.assertIn("may have erased data: 3 in entity", self.ctl("compact"))
 
-        self.eventually(lambda: "a job faults.Composed of region entity" in self.health())
+        self.eventually(
+            lambda: "a job faults.Composed of region entity" in self.health())
         self.assertIn("throw SECRET", self.health())
         self.assertNotIn("effect", self.health())
         seen = self.request("/v1/health", token="reader")[1]

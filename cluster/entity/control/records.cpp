@@ -26,9 +26,16 @@ static errc store_record(turn& current, std::string_view request) {
   return errc::none;
 }
 
+// No handler of the entity publishes this change.
+static void interrupt_subscribers(host_parts& host, std::string_view key) {
+  if (auto* table = host.context.environment.topic_table)
+    table->interrupt(key);
+}
+
 control_reply import_record(host_parts& host, const batch_item& call) {
   static constexpr method import{
       .request_type = import_type, .reply_type = {}, .handler = store_record};
+  interrupt_subscribers(host, call.key);
   return host.handlers.call(call, &import);
 }
 
@@ -43,6 +50,7 @@ control_reply answer_probe(host_parts&, const batch_item&) {
 }
 
 control_reply erase_entity(host_parts& host, const batch_item& call) {
+  interrupt_subscribers(host, call.key);
   host.handlers.erase(call.key);
   return {};
 }

@@ -177,6 +177,8 @@ void executor::erase(std::string_view key) {
 bool executor::run_one_way(const batch_item& message) {
   auto measured = measure(current_.key, message.type);
   auto* to = handler_for(item_kind::message, message.type);
+  if (!to && message.type.starts_with(presence_prefix)) // after a rollback
+    return true;
   context_.budget.begin_handler();
   bool succeeded = to && run(*to, message.payload, message.trace) == errc::none;
   context_.budget.end_handler(current_.key, message.flow);

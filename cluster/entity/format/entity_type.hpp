@@ -183,10 +183,11 @@ struct code_facts {
   names receivers;         // the regions of `send` and of jobs
 };
 
+inline constexpr std::string_view presence_prefix = "presence/";
 /// The type of the message that tells an entity of a subscriber with such a
 /// request. Its payload is a PresenceChange.
 inline std::string presence_type(std::string_view request_type) {
-  return "presence/" + std::string{request_type};
+  return std::string{presence_prefix}.append(request_type);
 }
 
 /// An entity class without its C++ types. It has static storage.

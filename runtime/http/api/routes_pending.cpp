@@ -1,4 +1,5 @@
 // Surveying, pausing and dropping the pending work of entities.
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/entity/format/limits.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/proto/entity.pb.h>
@@ -42,8 +43,12 @@ result<proto::PendingFilter> parse_filter(const api_call& call,
                        "the limit is " + std::to_string(entities::key_bytes_max)
                            + " bytes"};
   out.set_type(std::string{call.param("type", "")});
+  auto message_type =
+      out.type().substr(out.type().starts_with(entities::presence_prefix)
+                            ? entities::presence_prefix.size()
+                            : 0);
   if (action == PendingCommand::ACTION_PAUSE && !out.type().empty())
-    if (auto error = check_protobuf(out.type(), {});
+    if (auto error = check_protobuf(message_type, {});
         error && error->code == api_errc::unknown_type)
       return *error;
   if (call.query.contains("key"))

@@ -249,16 +249,28 @@ TEST_CASE("topics: a subscriber learns why it is refused", "[actor][topic]") {
   CHECK(c.changes().empty());
 }
 
-TEST_CASE("topics: a publication that is too large fails, with or without "
-          "subscribers",
+TEST_CASE("topics: an entity's publication that is too large fails, with or "
+          "without subscribers",
           "[actor][topic]") {
-  band c{GENERATE(kind::memory, kind::entity)};
+  band c{kind::entity};
   CHECK(c.send(beat(1, 1 << 20)).code() == errc::message_too_large);
   auto ann = c.listen(c.node(1));
   CHECK(c.send(beat(1, 1 << 20)).code() == errc::message_too_large);
   c.send(beat(1, (1 << 20) - 100)).value();
   c.check_complete(*ann);
   CHECK(ann->publications == 1);
+}
+
+TEST_CASE("topics: an actor's publication that is too large is a gap for its "
+          "key alone",
+          "[actor][topic]") {
+  band c{GENERATE(kind::memory, kind::durable)};
+  auto ann = c.listen(c.node(1)), bob = c.listen(c.node(1), "bob", "other");
+  c.send(beat(2, 1 << 20)).value();
+  c.check_complete(*ann);
+  CHECK(ann->gaps == 1);
+  CHECK(bob->gaps == 0);
+  CHECK(c.changes() == names{"+ann"});
 }
 
 namespace {
