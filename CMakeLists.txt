@@ -51,6 +51,7 @@ find_package(ZLIB REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(CLI11 REQUIRED)
+find_package(CURL 7.87 REQUIRED) # only for troupectl
 find_package(tomlplusplus REQUIRED)
 find_package(CAF REQUIRED)
 include(runtime/cmake/rocksdb.cmake)

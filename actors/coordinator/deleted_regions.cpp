@@ -26,13 +26,15 @@ void coordinator_actor::region_deleted(region_id id) {
   states_dropped_ = false;
 }
 
-// Before the join the map may be outdated, and the region may exist again. This
-// runs only once, because without a free descriptor the raft log would wait.
+// Before the join the map may be outdated, and the region may exist again.
+// States are dropped only once, because without a free descriptor the raft log
+// would wait.
 void coordinator_actor::drop_deleted_states() {
-  if (!core_->joined() || !core_->map().has_deleted()
-      || std::exchange(states_dropped_, true))
+  if (!core_->joined())
     return;
   plane_.set_deleted_names(core_->map().deleted_names());
+  if (!core_->map().has_deleted() || std::exchange(states_dropped_, true))
+    return;
   std::vector<std::string> names;
   for (auto& [id, region] : core_->map().regions())
     names.push_back(region.settings.name);

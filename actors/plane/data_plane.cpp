@@ -118,9 +118,9 @@ void data_plane::region_deleted(region_id id) {
     plane->deleted = true;
 }
 
-void data_plane::set_deleted_names(std::vector<std::string> names) {
+void data_plane::set_deleted_names(const std::vector<std::string>& names) {
   std::lock_guard guard{deleted_mutex_};
-  deleted_names_ = std::move(names);
+  deleted_names_ = names;
 }
 
 // A program that declares the region is about to create it again.

@@ -141,7 +141,7 @@ public:
   /// The slots and the router remain for the next region of that name.
   void region_deleted(region_id id);
   /// Takes `shard_map::deleted_names`.
-  void set_deleted_names(std::vector<std::string> names);
+  void set_deleted_names(const std::vector<std::string>& names);
   /// Also if that happened before this node started. Threads: any.
   bool is_deleted(std::string_view region);
   void route_changed(partition_key key, const route& to);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -10,6 +11,8 @@
 namespace troupe::backup {
 
 using region_growths = std::map<region_id, region_growth>;
+/// The last change in the map of each durable partition that does not run.
+using stopped_partitions = std::map<partition_key, log_index>;
 
 /// One attempt at a consistent cut: all nodes hold their output, and only then
 /// is any of them released.
@@ -31,8 +34,10 @@ public:
   /// From one version of the map.
   struct plan {
     std::set<node_id> nodes;
-    std::set<partition_key> partitions;
+    std::set<partition_key> partitions; // that need an image
     region_growths growths;
+    /// Several replicas may offer an image of these, and any of them will do.
+    stopped_partitions stopped{};
   };
   struct reply {
     std::string error{};
@@ -46,12 +51,15 @@ public:
   phase current() const { return phase_; }
   const std::set<node_id>& awaited() const { return awaited_; }
   const std::string& error() const { return error_; }
+  /// After a failure: a stopped partition of which no replica has an image.
+  std::optional<partition_key> unreadable() const { return unreadable_; }
   /// No epoch in the images is greater.
   std::uint64_t map_version() const { return held_version_; }
 
   /// Ignores repeated replies, and those to earlier phases.
   void receive(node_id from, phase to, const reply& answer);
-  void see_map(std::uint64_t version, const region_growths& growths);
+  void see_map(std::uint64_t version, const region_growths& growths,
+               const stopped_partitions& stopped = {});
   void fail(std::string_view reason);
 
 private:
@@ -61,6 +69,7 @@ private:
   std::uint64_t held_version_ = 0;
   std::uint64_t newest_version_ = 0;
   std::string error_;
+  std::optional<partition_key> unreadable_;
 };
 
 } // namespace troupe::backup

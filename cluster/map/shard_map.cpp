@@ -100,6 +100,8 @@ applied shard_map::apply(log_index at, const proto::MapEntry& entry) {
       break;
     case one::kBackupTaken:
       backup_time_ms_ = command.backup_taken().time_ms();
+      if (level_ >= map_level_backup_intervals)
+        backup_interval_ms_ = command.backup_taken().interval_ms();
       break;
     case one::kRestore:
       result = on(ctx, command.restore());

@@ -84,6 +84,8 @@ public:
   bool rests() const { return rests_; }
   /// The time of the last backup's cut; 0: there was none.
   std::uint64_t backup_time_ms() const { return backup_time_ms_; }
+  /// Of the follower that made it; 0: none did.
+  std::uint64_t backup_interval_ms() const { return backup_interval_ms_; }
   /// Snapshots with a lower epoch are from a superseded restore.
   std::uint64_t restore_began() const { return restore_began_; }
   log_index version() const { return version_; }
@@ -177,6 +179,8 @@ private:
   static void start_again(apply_context&, region_record& region,
                           partition_id p);
   failure check_restore(const proto::Restore& cmd) const;
+  void note_deleted(const std::string& name);
+  region_record& add_region(apply_context&, const region_settings& settings);
   void suspend_for_restore(apply_context&, const region_record& region);
   void start_restored(apply_context&, const proto::Restore& cmd);
 
@@ -215,6 +219,7 @@ private:
   bool restored_ = false;
   std::uint64_t restore_began_ = 0;
   std::uint64_t backup_time_ms_ = 0;
+  std::uint64_t backup_interval_ms_ = 0;
   log_index version_;
   std::map<node_id, node_record> nodes_;
   std::map<region_id, region_record> regions_;

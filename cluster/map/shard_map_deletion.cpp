@@ -42,6 +42,16 @@ failure shard_map::in_use(const region_record& region, bool force) const {
           "without this check"};
 }
 
+void shard_map::note_deleted(const std::string& name) {
+  constexpr std::size_t names_max = 256;
+  if (level_ < map_level_deleted_names)
+    return;
+  std::erase(deleted_names_, name);
+  if (deleted_names_.size() == names_max)
+    deleted_names_.erase(deleted_names_.begin());
+  deleted_names_.push_back(name);
+}
+
 command_result shard_map::on(apply_context& ctx,
                              const proto::DeleteRegion& cmd) {
   if (region(cmd.region()) == nullptr)
@@ -62,13 +72,8 @@ command_result shard_map::on(apply_context& ctx,
   for (auto id : all) {
     auto gone = std::move(regions_.extract(id).mapped().settings);
     region_ids_.erase(gone.name);
-    if (level_ >= map_level_deleted_names && gone.entities) {
-      constexpr std::size_t names_max = 256;
-      std::erase(deleted_names_, gone.name);
-      if (deleted_names_.size() == names_max)
-        deleted_names_.erase(deleted_names_.begin());
-      deleted_names_.push_back(gone.name);
-    }
+    if (gone.entities)
+      note_deleted(gone.name);
     for (partition_id p = 0; p < gone.partitions; ++p)
       ctx.out.partitions.push_back({id, p});
     ctx.out.regions.push_back(id);

@@ -78,6 +78,25 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
   }
 }
 
+// Returns the region of that name, if there is one already.
+region_record& shard_map::add_region(apply_context& ctx,
+                                     const region_settings& settings) {
+  auto id = region_ids_.try_emplace(settings.name, next_region_).first->second;
+  auto [found, is_new] = regions_.try_emplace(id);
+  auto& region = found->second;
+  if (!is_new)
+    return region;
+  ++next_region_;
+  region.id = id;
+  region.settings = settings;
+  region.partitions.resize(settings.partitions, ctx.at);
+  region.version = ctx.at;
+  if (settings.entities)
+    region.growth = {{settings.partitions, settings.partitions},
+                     settings.partitions};
+  return region;
+}
+
 command_result shard_map::on(apply_context& ctx,
                              const proto::AnnounceRegion& cmd) {
   auto* node = this->node(node_id{cmd.node()});
@@ -99,27 +118,16 @@ command_result shard_map::on(apply_context& ctx,
     return too_early(", which has no entities");
   if (settings.level() > level_)
     return too_early(", which has no copies_min");
-  auto id = region_ids_.try_emplace(settings.name, next_region_).first->second;
-  auto found = regions_.find(id);
-  if (found == regions_.end()) {
-    ++next_region_;
-    region_record fresh;
-    fresh.id = id;
-    fresh.settings = settings;
-    fresh.partitions.resize(settings.partitions, ctx.at);
-    fresh.version = ctx.at;
-    if (settings.entities)
-      fresh.growth = {{settings.partitions, settings.partitions},
-                      settings.partitions};
-    found = regions_.emplace(id, std::move(fresh)).first;
+  bool is_new = !this->region(settings.name);
+  auto& region = add_region(ctx, settings);
+  if (is_new) {
     auto& event = emit(ctx, proto::EVENT_KIND_REGION_ANNOUNCED, *node);
     event.set_region(settings.name);
     event.set_cause("announced");
     event.set_text(std::to_string(settings.partitions) + " partitions");
     if (cmd.await_restore() && settings.durable() && !restored_)
-      suspend_for_restore(ctx, found->second);
+      suspend_for_restore(ctx, region);
   }
-  auto& region = found->second;
   if (!region.options_agree(settings, level_)
       || (cmd.hosts() && settings.entities != region.settings.entities))
     return {other_settings(settings, region.settings), {}, {}};

@@ -19,6 +19,12 @@ static void each_partition_row(const region_record& region, F use) {
 failure shard_map::check_restore(const proto::Restore& cmd) const {
   if (cmd.phase() != proto::Restore::BEGIN && cmd.epoch() < restore_began_)
     return {errc::conflict, "another restore has begun", {}};
+  for (auto& one : cmd.absent())
+    if (auto settings = from_proto(one);
+        level_ >= map_level_unhosted_backups
+        && (!settings.durable() || settings.partitions == 0
+            || settings.partitions > partitions_max))
+      return {errc::conflict, "a region of the backup has invalid options", {}};
   for (auto& target : cmd.targets()) {
     auto* found = region(region_id{target.region()});
     if (!found || !found->settings.durable())
@@ -73,6 +79,13 @@ void shard_map::start_restored(apply_context& ctx, const proto::Restore& cmd) {
       auto& a = *find_row(row);
       a.containment.reset();
       a.replicas = replica_set{{node_id{node}}, {}, ctx.at};
+      if (level_ >= map_level_unhosted_backups
+          && region(region_id{target.region()})->hosts.empty()) {
+        // As if its owner had stopped. A later host starts from this replica.
+        a.quarantined = false;
+        a.epoch = a.source_epoch = epoch{cmd.epoch()};
+        return touch(ctx, row, a);
+      }
       auto& start = *assign.add_rows() = row;
       start.set_node(node);
       start.set_source(node);
@@ -89,6 +102,12 @@ command_result shard_map::on(apply_context& ctx, const proto::Restore& cmd) {
     restore_began_ = ctx.at.value;
     for (auto& target : cmd.targets())
       suspend_for_restore(ctx, *region(region_id{target.region()}));
+    for (auto& one : cmd.absent())
+      if (level_ >= map_level_unhosted_backups && !region(one.name())) {
+        auto& added = add_region(ctx, from_proto(one));
+        ctx.out.regions.push_back(added.id);
+        suspend_for_restore(ctx, added);
+      }
     return {};
   }
   if (cmd.phase() == proto::Restore::RESIZE) {
@@ -103,7 +122,9 @@ command_result shard_map::on(apply_context& ctx, const proto::Restore& cmd) {
     return {};
   }
   if (cmd.phase() == proto::Restore::FINISH)
-    start_restored(ctx, cmd);
+    for (auto& name : cmd.deleted_regions())
+      note_deleted(name);
+  start_restored(ctx, cmd);
   for (auto& [id, other] : regions_) // also those that the backup lacks
     each_partition_row(other, [&](auto& row) {
       if (find_row(row)->awaits_restore())

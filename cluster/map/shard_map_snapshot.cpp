@@ -14,6 +14,7 @@ void shard_map::save(proto::MapSnapshot& to) const {
   to.set_restored(restored_);
   to.set_restore_began(restore_began_);
   to.set_backup_time_ms(backup_time_ms_);
+  to.set_backup_interval_ms(backup_interval_ms_);
   for (auto& [id, node] : nodes_)
     to_proto(node, *to.add_nodes());
   for (auto& [id, region] : regions_) {
@@ -47,6 +48,7 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
   next.restored_ = from.restored();
   next.restore_began_ = from.restore_began();
   next.backup_time_ms_ = from.backup_time_ms();
+  next.backup_interval_ms_ = from.backup_interval_ms();
   for (auto& row : from.nodes()) {
     auto node = from_proto(row);
     if (!node)

@@ -77,6 +77,10 @@ inline constexpr std::uint32_t map_level_link_checks = 15;
 inline constexpr std::uint32_t map_level_deleted_names = 16;
 /// Subscriptions, actor handles in messages, and monitors of actors' exits.
 inline constexpr std::uint32_t map_level_topics = 16;
+/// A restore keeps the regions that no node hosts.
+inline constexpr std::uint32_t map_level_unhosted_backups = 16;
+/// The map records how often a backup's follower reports.
+inline constexpr std::uint32_t map_level_backup_intervals = 16;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

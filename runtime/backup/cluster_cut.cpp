@@ -1,37 +1,45 @@
 #include <troupe/runtime/backup/cluster_cut.hpp>
 
-#include <troupe/cluster/backup/cut_coordinator.hpp>
+#include <troupe/cluster/backup/cut_plan.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
 
-static region_growths growths_in(const shard_map& map) {
-  region_growths growths;
-  for (auto& [id, region] : map.regions())
-    growths[id] = region.growth;
-  return growths;
+static std::vector<node_id> required_sources(const node_view& view,
+                                             partition_key key) {
+  if (auto nodes = sources_of(view.map, key); !nodes.empty())
+    return nodes;
+  auto& row = *view.map.find(key);
+  if (row.awaits_restore())
+    throw std::runtime_error{view.name_of(key) + " awaits a restore"};
+  throw temporary_error{
+      view.name_of(key) + " is " + std::string{to_string(row.stage)}
+      + (view.map.is_up(row.owner) ? "" : ", and none of its replicas is up")};
 }
 
-// Throws unless all durable partitions run.
-static cut_coordinator::plan plan_of(const node_view& view) {
-  cut_coordinator::plan plan{{}, {}, growths_in(view.map)};
-  for (auto& [id, record] : view.map.nodes())
-    if (record.liveness == liveness::up)
-      plan.nodes.insert(id);
-  for (auto& [id, region] : view.map.regions())
-    for (partition_id p = 0;
-         region.settings.durable() && p < region.partitions.size(); ++p) {
-      auto& row = region.partitions[p];
-      if (row.is_set_aside())
-        throw std::runtime_error{view.name_of({id, p})
-                                 + " is suspended, quarantined or parked"
-                                 + (row.failure ? ": " + *row.failure : "")};
-      if (row.stage != stage::running)
-        throw temporary_error{view.name_of({id, p}) + " is "
-                              + std::string{to_string(row.stage)}};
-      plan.partitions.insert({id, p});
+// Asks for the images of the stopped partitions. The empty ones need none.
+static void add_stopped(const node_view& view,
+                        const stopped_partitions& stopped,
+                        proto::StorageRequest& request,
+                        proto::StorageReply& cut) {
+  request.clear_marks();
+  for (auto [key, version] : stopped)
+    for (auto node : required_sources(view, key)) {
+      auto& mark = node ? *request.add_marks() : *cut.add_marks();
+      mark.set_region(key.region.value);
+      mark.set_partition(key.partition);
+      mark.set_node(node.value);
     }
-  return plan;
+}
+
+// Of several images of one partition, each partition number prefers another.
+static void choose_images(proto::StorageReply& cut) {
+  std::map<partition_key, std::vector<proto::PartitionMark>> offers;
+  for (auto& mark : cut.marks())
+    offers[partition_in(mark)].push_back(mark);
+  cut.clear_marks();
+  for (auto& [key, marks] : offers)
+    *cut.add_marks() = marks[key.partition % marks.size()];
 }
 
 proto::StorageReply cut_cluster(const local_node& node,
@@ -41,9 +49,10 @@ proto::StorageReply cut_cluster(const local_node& node,
   using phase = cut_coordinator::phase;
   constexpr std::chrono::seconds timeout{5};
   auto view = node.view();
-  auto plan = plan_of(view);
+  auto plan = plan_of(view.map);
   cut_coordinator machine{plan};
   proto::StorageReply cut;
+  add_stopped(view, plan.stopped, request, cut);
   bool follows = request.follows();
   auto send_to = [&](const std::set<node_id>& nodes, step::Step next) {
     request.set_step(next);
@@ -73,7 +82,8 @@ proto::StorageReply cut_cluster(const local_node& node,
     run(phase::releasing, step::RELEASE);
     if (!node.wait_until(timeout, [&] {
           auto now = node.view();
-          machine.see_map(now.map.version().value, growths_in(now.map));
+          machine.see_map(now.map.version().value, growths_in(now.map),
+                          stopped_in(now.map));
           return machine.current() >= phase::done;
         }))
       machine.fail("the shard map of this node lags");
@@ -82,8 +92,13 @@ proto::StorageReply cut_cluster(const local_node& node,
   }
   if (machine.current() == phase::failed) {
     send_to(plan.nodes, step::FINISH);
+    if (auto key = machine.unreadable())
+      throw no_cut{"no current replica of " + view.name_of(*key)
+                   + " can be read: it is damaged, or its node's program has "
+                     "no entities"};
     throw temporary_error{machine.error()};
   }
+  choose_images(cut);
   cut.set_map_version(machine.map_version());
   view.map.save(*cut.mutable_map());
   cut.mutable_map()->clear_events();

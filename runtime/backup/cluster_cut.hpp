@@ -4,6 +4,11 @@
 
 namespace troupe::backup {
 
+/// No cut is possible until an operator acts.
+struct no_cut : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+
 using step_sender = std::function<std::future<proto::StorageReply>(
     node_id, proto::StorageRequest)>;
 

@@ -24,6 +24,16 @@ local_cut::local_cut(const local_node& node, std::chrono::milliseconds hold_max)
                                     .last());
 }
 
+void local_cut::add_stopped(partition_key key) try {
+  if (node_.log.is_damaged() && !node_.log.seems_intact(key))
+    return;
+  auto image = node_.log.image_of(key);
+  image.stream();
+  images_.try_emplace(key, std::move(image));
+} catch (const storage::storage_error&) {
+  return; // another replica may have one
+}
+
 proto::StorageReply local_cut::summary() const {
   auto reply = node_.state_types(view_.map);
   reply.set_map_version(view_.map.version().value);

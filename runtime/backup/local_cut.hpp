@@ -13,6 +13,8 @@ public:
   /// The hold ends by itself after `hold_max`.
   local_cut(const local_node& node, std::chrono::milliseconds hold_max);
 
+  /// Adds the image of a partition that does not run, if it can be read.
+  void add_stopped(partition_key key);
   /// Lists the partitions.
   proto::StorageReply summary() const;
   /// Ends the hold. Throws unless it and the ownerships have lasted until now.

@@ -60,7 +60,11 @@ step_runner::command(const proto::MapCommand& command) const {
   if (!command.has_restore() && !command.has_backup_taken()
       && !command.has_configure_region())
     throw std::runtime_error{"this command is not part of a backup or restore"};
-  auto answer = node_.command(command);
+  auto dated = command;
+  if (dated.has_backup_taken() && dated.backup_taken().time_ms() == 0)
+    dated.mutable_backup_taken()->set_time_ms(
+        node_.actors.plane().time_ms(boot_now()));
+  auto answer = node_.command(dated);
   if (answer.code() != 0)
     throw std::runtime_error{answer.detail()};
   proto::StorageReply reply;
@@ -77,6 +81,9 @@ proto::StorageReply step_runner::hold(const proto::StorageRequest& request) {
       request.session(), node_,
       std::chrono::milliseconds{std::min(request.hold_ms(), 5000u)});
   auto& cut = cut_of(request);
+  for (auto& mark : request.marks())
+    if (mark.node() == node_.id().value)
+      cut.add_stopped(partition_in(mark));
   if (request.follows())
     cut.retain_later_entries(false);
   return cut.summary();

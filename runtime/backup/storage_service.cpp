@@ -32,8 +32,9 @@ proto::StorageRequest parse_storage_request(const std::string& bytes) {
 
 class storage_service::workers {
 public:
-  explicit workers(const surroundings& in)
-      : node_{in.actors, in.log, in.links, is_stopping_},
+  workers(const surroundings& in, const storage_service& service)
+      : service_(service),
+        node_{in.actors, in.log, in.links, is_stopping_},
         last_id_(in.actors.plane().cfg().started.value << 40) {}
 
   ~workers() {
@@ -103,6 +104,13 @@ private:
     return map_;
   }
 
+  proto::StorageReply cut(const proto::StorageRequest& request) try {
+    return cut_cluster(node_, request, std::bind_front(&workers::ask, this));
+  } catch (const backup::no_cut& why) {
+    service_.on_no_cut_(why.what());
+    throw;
+  }
+
   void route(const proto::StorageRequest& request, completion done) {
     auto& map =
         recent_map(std::chrono::milliseconds{request.has_piece() ? 250 : 0});
@@ -111,8 +119,7 @@ private:
           "the cluster's map is at level " + std::to_string(map.level())
           + "; upgrade all nodes, then: troupectl upgrade finish"};
     if (request.step() == proto::StorageRequest::CUT)
-      return done(
-          cut_cluster(node_, request, std::bind_front(&workers::ask, this)));
+      return done(cut(request));
     auto to = request.node() == 0 ? node_.id() : node_id{request.node()};
     if (!map.is_up(to))
       throw backup::temporary_error{"the node is not up"};
@@ -181,6 +188,7 @@ private:
                       static_cast<std::uint8_t>(kind), order_of(kind), parts});
   }
 
+  const storage_service& service_;
   std::atomic<bool> is_stopping_{false};
   const backup::local_node node_;
   backup::step_runner runner_{node_};
@@ -193,7 +201,10 @@ private:
   work_queue callers_{"troupe.backup"}; // routes requests, and waits for cuts
 };
 
-storage_service::storage_service() = default;
+storage_service::storage_service(
+    std::function<void(const std::string&)> on_no_cut)
+    : on_no_cut_(std::move(on_no_cut)) {
+}
 storage_service::~storage_service() = default;
 
 void storage_service::start(surroundings in) {
@@ -210,7 +221,7 @@ void storage_service::stop() {
 
 auto storage_service::running() -> workers* {
   if (in_ && !workers_)
-    workers_ = std::make_unique<workers>(*in_);
+    workers_ = std::make_unique<workers>(*in_, *this);
   return workers_.get();
 }
 

@@ -22,7 +22,8 @@ public:
     link::transport& links;
   };
 
-  storage_service();
+  /// `on_no_cut` gets the reason whenever a cut fails for good.
+  explicit storage_service(std::function<void(const std::string&)> on_no_cut);
   ~storage_service();
 
   void start(surroundings in);
@@ -42,6 +43,7 @@ private:
 
   workers* running();
 
+  const std::function<void(const std::string&)> on_no_cut_;
   std::mutex mutex_; // guards the rest
   std::optional<surroundings> in_;
   std::unique_ptr<workers> workers_;

@@ -361,6 +361,9 @@ TROUPE_CONDITION(no_backup, warning, "the cluster has no backup",
 TROUPE_CONDITION(last_backup, remark,
                  "the last backup is {hours} h {minutes} min old",
                  no_backup.remedy);
+TROUPE_CONDITION(
+    backup_impossible, warning, "no backup can be made: {reason}",
+    "bring back or repair a replica of that partition, or delete its region");
 TROUPE_CONDITION(backup_overdue, warning, last_backup.what, no_backup.remedy);
 
 // -- memory and clocks --------------------------------------------------------

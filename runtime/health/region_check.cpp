@@ -72,6 +72,7 @@ void region_check::check_partitions() {
   check_stopped<more_quarantined>(
       3, [](auto& p) { return needs_owner(p) && p.quarantined; });
   check_owners();
+  check_stored_images();
   if (!region_.partitions.empty() && region_.partitions[0].awaits_restore)
     add<restore_awaited>(found_, region_.region);
   else
@@ -84,6 +85,21 @@ void region_check::check_partitions() {
   if (!region_.other_keys.empty())
     add<keys_differ>(found_, list_of(region_.other_keys), region_.region);
   check_restarts();
+}
+
+// A backup takes a stopped partition from any of its replicas.
+void region_check::check_stored_images() {
+  for (auto& p : region_.partitions) {
+    bool is_absent = std::ranges::none_of(
+        p.replicas, [&](auto& x) { return is_running(x); });
+    if (p.stage == partition_stage::unassigned && !p.replicas.empty()
+        && (is_absent || (p.quarantined && p.was_unreadable)))
+      return void(add<backup_impossible>(
+          found_, "no current replica of partition "
+                      + std::to_string(p.partition) + " of region "
+                      + region_.region
+                      + (is_absent ? " is up" : " can be read")));
+  }
 }
 
 void region_check::check_owners() {

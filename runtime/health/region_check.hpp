@@ -45,6 +45,7 @@ private:
   template <const condition& More>
   void check_stopped(std::size_t named_max, auto is_stopped);
   void check_owners();
+  void check_stored_images();
   void explain_unassigned(const numbers& partitions, bool are_queued);
   void check_affinity();
   void check_restarts();

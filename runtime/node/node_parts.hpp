@@ -93,7 +93,8 @@ struct node_parts {
   std::optional<time_note> saved_time;
   std::optional<activity_recorder> activity;
   std::optional<inquiries> others;
-  storage_service storage;
+  storage_service storage{
+      [this](const std::string& why) { health.cut_failed(why); }};
   std::unique_ptr<http_backend> http;
   file_watch files{std::chrono::seconds{5}}; // last: it looks at the others
 };

@@ -140,6 +140,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has received data with a bad checksum."
           description: "Check the network hardware."
+      - alert: TroupeBackupFollowerStopped
+        expr: |
+          min by (job) (troupe_backup_age_seconds)
+            > 2 * max by (job) (troupe_backup_interval_seconds > 0)
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "The follower of {{ $labels.job }} has stopped saving cuts."
+          description: "Check troupectl backup follow, its destination, and troupectl health."
       - alert: TroupeBackupOld
         expr: |
           max by (job) (troupe_backup_age_seconds) > 2 * 86400

@@ -4,17 +4,15 @@ It also prints the longest wait of any key after each fault.
 """
 
 import http.client
-import os
 import signal
 import subprocess
-import sys
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import namespace
 from client_case import ROOT, ClientCase, tally
 from faults_test import Loads
-from harness import BUILD
 
 NODES = range(1, 6)
 RING = [(a, b) for a in NODES for b in NODES if (a - b) % 5 in (2, 3)]
@@ -145,16 +143,10 @@ class Network(Loads):
 
 
 def main():
-    if "TROUPE_IN_NAMESPACE" in os.environ:
-        create_network()
-        unittest.main()
-    elif subprocess.run(["unshare", "-rnm", "true"]).returncode != 0:
-        print("skipped: this machine allows no namespaces")
-    else:
-        subprocess.run([ROOT / ".ci/prepare", "iproute2", "nftables"], check=True)
-        os.environ["TROUPE_IN_NAMESPACE"] = "1"
-        os.execvp("unshare", ["unshare", "-rnm", sys.executable, "-B", sys.argv[0],
-                              BUILD, *sys.argv[1:]])
+    namespace.enter(lambda: subprocess.run(
+        [ROOT / ".ci/prepare", "iproute2", "nftables"], check=True))
+    create_network()
+    unittest.main()
 
 
 if __name__ == "__main__":

@@ -207,6 +207,39 @@ class Procedures(ClusterCase):
         position = self.log("watch").split("resume with ")[1].split()
         self.assertIn("another cluster", self.ctl("events", *position))
 
+    def test_a_release_keeps_a_region_that_it_does_not_host(self) -> None:
+        self.found(1)
+        self.order("k", region="entity")
+        self.kill(1)
+        (self.folder / "rolled_back").touch()
+        self.start(1)
+        self.eventually(lambda: "not hosted by any node" in self.health())
+        self.ctl("backup", "create", "first")
+        self.assertIn("no node hosts region entity", self.restore("first", 3))
+        self.ctl("backup", "create", "second")
+        self.kill(1, 2, 3)
+        (self.folder / "rolled_back").unlink()
+        for i in 1, 2, 3:
+            self.start(i)
+        self.assertEqual(self.orders("k", "entity"), 1)
+        self.restore("second", 1)
+        self.assertEqual(self.orders("k", "entity"), 1)
+
+    def test_health_says_why_there_is_no_cut(self) -> None:
+        self.found(1)
+        self.order("k")
+        self.ctl("suspend", "actor", 0)  # so it gets no further replicas
+        self.start(2)
+        self.start(3)
+        self.eventually(lambda: len(self.get("/v1/status")["voters"]) == 3)
+        self.kill(1)
+        self.eventually(lambda: "no backup can be made: no current" in self.health())
+        self.refuses("none of its replicas is up",
+                     "--timeout", 1, "backup", "create", "never")
+        self.start(1)
+        self.ctl("backup", "create", "later")
+        self.assertNotIn("no backup can be made", self.health())
+
     def test_an_interrupted_restore_can_be_repeated(self) -> None:
         self.found(1, partitions=300)
         self.order("k")

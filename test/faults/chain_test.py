@@ -1,36 +1,15 @@
 """Backup chains, held restores, incomplete exports and aborted splits."""
 
-import json
+import os
 import random
 import shutil
 import signal
-import time
 import unittest
 from hashlib import sha256
-from typing import Any
+from unittest import mock
 
-from harness import BUILD, ClusterCase, quick
-
-
-class WalletCase(ClusterCase):
-    program = [str(BUILD / "samples/wallet")]
-
-    def call(self, key: str, kind: str, **fields: Any) -> int:
-        return int(self.get(f"/v1/regions/wallet/send?key={key}", {
-            "type": f"wallet.{kind}", "message": fields})["message"].get("cents", 0))
-
-    def load(self, *records: Any) -> None:
-        (self.folder / "records").write_text("\n".join(map(json.dumps, records)))
-        self.ctl("import", "wallet", "records")
-
-    def set_timer(self, key: str, seconds: int, cents: int) -> None:
-        self.load({"key": key, "timer": "t", "type": "wallet.Deposit", "value": {
-            "cents": cents}, "due_ms": int(time.time() + seconds) * 1000})
-
-    def add_cut(self, *flags: str) -> Any:
-        self.call("k", "Deposit", cents=1)
-        return json.loads(
-            self.ctl("--json", "backup", "follow", "chain", "--once", *flags))
+from harness import quick
+from wallet_case import WalletCase
 
 
 class Chains(WalletCase):
@@ -47,7 +26,15 @@ class Chains(WalletCase):
                      "backup", "verify", "chain", "--at", cuts[1]["time"])
         self.restore("chain", 1, "--at", cuts[3]["time"])
         self.assertEqual((self.call("k", "Get"), self.call("a7", "Get")), (4, 7))
-        self.refuses("another cluster", "backup", "follow", "chain")
+        # The restored cluster gets a chain of its own, and prunes only that.
+        self.assertEqual(self.add_cut("--keep", "1ms")["cut"], 1)
+        self.add_cut("--full")
+        self.add_cut("--keep", "1ms")
+        rows = self.rows("chain", "--all")
+        self.assertEqual([row["first"] for row in rows], [3, 4, 5, 2, 3])
+        self.refuses("several clusters", "backup", "restore", "chain")
+        self.restore("chain", 1, "--cluster", rows[-1]["cluster"])
+        self.assertEqual(self.call("k", "Get"), 7)
 
     @quick
     def test_defective_files_are_refused_by_name(self) -> None:
@@ -62,17 +49,86 @@ class Chains(WalletCase):
                 (bad / file.name).unlink()
                 if defect is not None:
                     (bad / file.name).write_bytes(defect)
-                for command in "verify", "restore":
-                    self.refuses(f"bad/{file.name}", "backup", command, "bad")
-                if int(file.stem) > 1:
+                if defect is None and file.name == cuts[2]["file"]:  # an early copy
+                    self.assertIn(f"to {cuts[1]['time']}",
+                                  self.ctl("backup", "verify", "bad"))
+                else:
+                    for command in "verify", "restore":
+                        self.refuses(f"bad/{file.name}", "backup", command, "bad")
+                if file.name != cuts[0]["file"]:
                     self.ctl("backup", "verify", "bad", "--at", cuts[0]["time"])
                 shutil.rmtree(bad)
-        file.unlink()
+        (self.folder / "chain" / cuts[1]["file"]).unlink()
         self.assertIn("full cut 4", self.ctl("backup", "follow", "chain", "--once"))
         prune = "backup", "prune", "chain", "--before"
         self.refuses("in the future", *prune, "9999-01-01T00:00:00Z")
         self.ctl(*prune, self.add_cut()["time"])
         self.ctl("backup", "verify", "chain")
+
+    def test_a_copy_takes_the_chain_after_a_lost_disk(self) -> None:
+        self.found(1)
+        for cuts in 3, 1:
+            for _ in range(cuts):
+                self.add_cut()
+            shutil.copytree(self.folder / "chain", self.folder / "copy",
+                            dirs_exist_ok=True)
+            shutil.rmtree(self.folder / "chain")
+        self.assertEqual(self.ctl("backup", "verify", "copy").count("reaches"), 2)
+        self.assertIn("2 chains", self.restore("copy", 1))
+        self.assertEqual(self.call("k", "Get"), 4)
+
+    def test_a_restore_across_a_gap_needs_confirmation(self) -> None:
+        self.found(1)
+        cuts = [self.add_cut(*["--full"] * (n == 2)) for n in range(3)]
+        (self.folder / "chain" / cuts[1]["file"]).unlink()
+        self.assertIn("after a gap", self.try_ctl("backup", "list", "chain").stdout)
+        self.refuses("--accept-earlier",
+                     "backup", "restore", "chain", "--at", cuts[1]["time"])
+        self.restore("chain", 1, "--at", cuts[1]["time"], "--accept-earlier")
+        self.assertEqual(self.call("k", "Get"), 1)
+
+    @quick
+    def test_a_follower_needs_only_its_role_and_ends_on_sigterm(self) -> None:
+        self.allow(root='roles = ["admin"]', copier='roles = ["backup"]')
+        self.found(1, 'http.access = "access.toml"')
+        self.call("k", "Deposit", cents=1)
+        with mock.patch.dict(os.environ, TROUPE_TOKEN="copier"):
+            follower = self.spawn_ctl("follow", "backup", "follow", "chain")
+            self.eventually(lambda: self.metric("troupe_backup_interval_seconds") == 60)
+            follower.terminate()
+            self.assertEqual(follower.wait(timeout=60), 0)
+            self.refuses("lacks the role", "compact")
+            self.refuses("lacks the role", "backup", "restore", "chain")
+        self.ctl("backup", "verify", "chain")
+
+    def test_a_restored_cluster_has_a_backup(self) -> None:
+        self.found(1)
+        self.add_cut()
+        self.flags = [*self.flags, "--set", "backup_age_max=1h"]
+        self.restore("chain", 1)
+        self.await_health()
+
+    def test_a_follower_begins_a_chain_after_a_restore(self) -> None:
+        self.found(1)
+        self.call("k", "Deposit", cents=1)
+        self.spawn_ctl("follow", "backup", "follow", "chain", "--every", "100ms")
+        self.eventually(lambda: "full cut 1" in self.log("follow"))
+        self.restore("chain", 1)
+        self.eventually(lambda: self.log("follow").count("full cut 1") == 2)
+        self.assertEqual(len({row["cluster"] for row in self.rows("chain")}), 2)
+
+    @quick
+    def test_suspended_partitions_stop_no_backup(self) -> None:
+        self.found(3)
+        self.load(*({"key": f"a{n}", "state": {"cents": 1}} for n in range(320)))
+        self.add_cut()
+        self.load(*({"key": f"b{n}", "state": {"cents": 1}} for n in range(320)))
+        for partition in range(16):
+            self.ctl("suspend", "wallet", partition)
+        self.kill(3)
+        self.ctl("backup", "follow", "chain", "--once")
+        self.restore("chain", 1)
+        self.assertEqual(self.ctl("export", "wallet").count('"state"'), 641)
 
     def test_a_follower_continues_after_a_compaction(self) -> None:
         self.found(1)

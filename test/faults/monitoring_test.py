@@ -38,6 +38,10 @@ CAUSES = {
     "DiskCorruption": {"troupe_damaged_files_total{}": "0+1x20"},
     "StoreErrors": {"troupe_entity_store_errors_total{}": "0+1x20"},
     "NetworkCorruption": {"troupe_link_damaged_total{}": "0+1x20"},
+    "BackupFollowerStopped": {
+        "troupe_backup_age_seconds{}": "0+60x20",
+        "troupe_backup_interval_seconds{}": "60+0x20",
+    },
     "BackupOld": {"troupe_backup_age_seconds{}": "200000+60x20"},
     "NoBackup": {
         "troupe_backup_age_seconds{}": "-1+0x1450",

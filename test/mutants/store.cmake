@@ -44,3 +44,12 @@ mutant(cut_ignores_a_broken_hold sim_entity cluster/backup/cut_coordinator.cpp
   "!answer.error.empty()" "false" "*every cut*")
 mutant(cut_ignores_splits sim_entity cluster/backup/cut_coordinator.cpp
   "now->second != before" "false" "*split advances*")
+mutant(cut_ignores_a_start sim_entity cluster/backup/cut_coordinator.cpp
+  "!std::ranges::includes(stopped, plan_.stopped)" "stopped.size() > 9" "*must stay stopped*")
+# INV-STORE-9
+mutant(chain_takes_any_predecessor unit_backup runtime/ctl/backup/backup_chain.cpp
+  "cut.previous() != state.newest.digest" "false" "*right data*")
+mutant(chain_trusts_a_false_past unit_backup runtime/ctl/backup/timeline.cpp
+  "is_dated_[i] && cuts[i].time_ms >= latest" "is_dated_[i]" "*right data*")
+mutant(chain_trusts_a_false_future sim_operator runtime/ctl/backup/timeline.cpp
+  "  doubt_excursions();" "" "*cut that was meant*")

@@ -118,10 +118,12 @@ void add_token(CLI::App& app, session& with) {
                 "Last valid day in UTC, as YYYY-MM-DD");
   x->add_option("--file", what->file,
                 "Write the token to this new file instead of printing it");
-  x->footer(std::string{"No node is contacted. The role operate includes read; "
-                        "admin includes all roles.\n\n"
-                        "Example:\n  "}
-            + example);
+  x->footer(
+      std::string{
+          "No node is contacted. The roles operate and backup include read; "
+          "admin includes all roles.\n\n"
+          "Example:\n  "}
+      + example);
   x->callback([&with, what] { make_token(*what, with); });
 }
 

@@ -1,24 +1,41 @@
 #pragma once
 
+#include <troupe/runtime/ctl/backup/cluster_chains.hpp>
 #include <troupe/runtime/ctl/client/session.hpp>
-#include <troupe/runtime/ctl/disk/saved_cut.hpp>
 
 /// All of these throw `failure`.
 namespace troupe::ctl {
 
-saved_cut create_backup(session& with, const std::string& directory);
+saved_cut create_backup(session& with, const store_ptr& store);
 
 struct follow_options {
   std::chrono::milliseconds interval = std::chrono::seconds{5};
   std::chrono::milliseconds full_interval = std::chrono::hours{24};
   bool begins_full = false;
   bool is_once = false;
+  std::optional<std::chrono::milliseconds> kept_span; // none: it does not prune
 };
 
 /// Adds cuts to a chain. Unless it `is_once`, it retries after failures, and
-/// ends only if the directory does not fit the cluster.
-void follow_cluster(session& with, const std::string& directory,
+/// ends at SIGTERM or SIGINT.
+void follow_cluster(session& with, const store_ptr& store,
                     const follow_options& options);
+
+/// Fails if the cut lacks records that its own totals count.
+void require_intact(const saved_cut& files);
+
+struct pruned {
+  std::size_t cuts = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t from_ms = 0; // the time of the oldest full cut that is needed
+};
+/// Deletes the cuts that no restore to this time or a later one needs. It first
+/// checks the cut for that time.
+pruned prune_before(const cluster_chains& chains, std::uint64_t time_ms);
+/// The span counts from the last cut, so a follower that has stopped loses
+/// nothing.
+pruned prune_to_span(const cluster_chains& chains,
+                     std::chrono::milliseconds span);
 
 struct restore_options {
   bool holds = false;

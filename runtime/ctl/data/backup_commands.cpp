@@ -1,12 +1,10 @@
-#include <filesystem>
-
 #include <google/protobuf/util/time_util.h>
 
 #include <troupe/cluster/text.hpp>
+#include <troupe/runtime/ctl/backup/backup_folder.hpp>
+#include <troupe/runtime/ctl/backup/timeline.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
-#include <troupe/runtime/ctl/disk/backup_chain.hpp>
-#include <troupe/runtime/ctl/disk/backup_files.hpp>
 #include <troupe/runtime/ctl/disk/entity_checks.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
@@ -16,13 +14,30 @@ namespace troupe::ctl {
 namespace {
 
 struct backup_arguments {
-  std::string directory;
-  std::optional<std::uint64_t> time_ms;
+  std::string location;
+  store_options store;
+  cut_choice choice;
   std::optional<std::chrono::milliseconds> kept_span;
   bool lists_all = false;
+  bool accepts_earlier = false;
   follow_options follow;
   restore_options restore;
 };
+
+store_ptr store_of(session& with, const backup_arguments& args) {
+  auto options = args.store;
+  options.patience = with.wait_timeout();
+  if (!options.kms_key.empty() && options.encryption.empty())
+    options.encryption = "aws:kms";
+  if (args.location.starts_with("s3://"))
+    return open_s3_store(args.location, options);
+  if (args.location.find("://") != std::string::npos
+      || !options.encryption.empty())
+    throw failure{
+        exit_code::usage,
+        "object storage and its encryption need a location s3://BUCKET/PREFIX"};
+  return open_local_store(args.location);
+}
 
 void report_backup(session& with, const saved_cut& files,
                    const std::string& result,
@@ -41,79 +56,138 @@ void report_backup(session& with, const saved_cut& files,
   });
 }
 
-backup_chain existing_chain(const std::string& directory) {
-  backup_chain chain{directory};
-  if (chain.empty())
-    throw failure{exit_code::refused, directory + " holds no backup chain",
-                  "troupectl backup follow makes one"};
-  return chain;
-}
-
-saved_cut open_backup(const backup_arguments& args) {
-  auto too_early = [&](const proto::BackupManifest& first) {
-    return failure{exit_code::refused, args.directory + " has no cut before "
-                                           + exact_utc_text(first.time_ms())};
-  };
-  if (std::error_code error;
-      !std::filesystem::exists(args.directory, error) && !error)
-    throw failure{exit_code::refused,
-                  "there is no directory " + args.directory};
-  backup_chain chain{args.directory};
-  if (chain.empty()) {
-    auto single = backup_files{args.directory}.open();
-    if (args.time_ms && single.manifest.time_ms() > *args.time_ms)
-      throw too_early(single.manifest);
-    return single;
+chosen_cut open_checked(const backup_folder& folder, const cut_choice& choice,
+                        const std::function<void(const saved_cut&)>& check) {
+  std::optional<chosen_cut> cut;
+  try {
+    check(cut.emplace(folder.open(choice)).files);
+    return std::move(*cut);
+  } catch (failure& error) {
+    if (!folder.chains().empty() && error.hint == bad_file_hint)
+      error.hint = "copy that file again, or choose another cut with --at; "
+                   "troupectl backup verify shows how far the chain reaches";
+    throw;
   }
-  auto number = args.time_ms ? chain.find(*args.time_ms) : chain.last();
-  if (!number)
-    throw too_early(chain.index_of(chain.first()).cut.manifest());
-  return chain.open(*number);
 }
 
-void require_intact(const saved_cut& files) {
-  if (auto flaws = audit_backup(files); !flaws.empty())
-    throw failure{exit_code::refused, list_of(flaws), incomplete_copy_hint};
+// Reads every byte of the cluster's chains, and says what they can restore.
+std::vector<std::string> verify_chains(const cluster_chains& own) {
+  std::vector<std::string> reaches;
+  std::optional<failure> defect;
+  for (auto* chain : own.chains()) {
+    std::vector<std::size_t> usable;
+    auto found = chain->each_usable(backup_chain::depth::data,
+                                    [&](auto at) { usable.push_back(at); });
+    defect = defect ? defect : found;
+    if (!usable.empty())
+      reaches.push_back(
+          "the chain of cluster " + chain->cluster + " reaches from "
+          + exact_utc_text(chain->cuts[usable.front()].time_ms) + " to "
+          + exact_utc_text(chain->cuts[usable.back()].time_ms));
+  }
+  if (defect && !reaches.empty())
+    defect->hint = "without the cuts that need this file, " + list_of(reaches)
+                   + "; see troupectl backup list";
+  if (defect)
+    throw failure{*defect};
+  return reaches;
 }
 
 void run_verify(session& with, const backup_arguments& args) {
-  if (!args.time_ms)
-    backup_chain{args.directory}.verify();
-  auto files = open_backup(args);
-  require_intact(files);
-  report_backup(with, files, "intact");
+  backup_folder folder{store_of(with, args)};
+  auto choice = args.choice;
+  bool is_whole =
+      !choice.time_ms && choice.file.empty() && !folder.chains().empty();
+  for (auto& cluster : is_whole ? folder.clusters(choice.cluster)
+                                : std::vector{choice.cluster}) {
+    choice.cluster = cluster;
+    auto notices = is_whole ? verify_chains(folder.chains_of(cluster))
+                            : std::vector<std::string>{};
+    auto cut = open_checked(folder, choice, require_intact);
+    notices.insert(notices.end(), cut.notices.begin(), cut.notices.end());
+    if (!cut.shortfall.empty())
+      notices.push_back("warning: " + cut.shortfall);
+    if (auto strays = folder.strays(); !strays.empty())
+      notices.push_back(std::to_string(strays.size()) + " files such as "
+                        + strays[0]
+                        + " have no name of a cut, and are ignored");
+    report_backup(with, cut.files, "intact", notices);
+  }
 }
 
 void run_restore(session& with, const backup_arguments& args) {
-  auto files = open_backup(args);
-  auto flaws = audit_backup(files);
-  auto notices = restore_backup(with, files, args.restore);
+  std::vector<std::string> flaws;
+  auto cut = open_checked(backup_folder{store_of(with, args)}, args.choice,
+                          [&](auto& files) { flaws = audit_backup(files); });
+  if (!cut.shortfall.empty() && !args.accepts_earlier)
+    throw failure{exit_code::refused, cut.shortfall,
+                  "nothing was loaded; to restore that earlier cut, add "
+                  "--accept-earlier"};
+  auto& notices = cut.notices;
+  if (!cut.shortfall.empty())
+    notices.push_back(cut.shortfall);
+  for (auto& notice : notices)
+    with.progress(printable(notice));
+  for (auto& notice : restore_backup(with, cut.files, args.restore))
+    notices.push_back(notice);
   for (auto& flaw : flaws)
     notices.push_back(flaw + ": " + incomplete_copy_hint);
-  report_backup(with, files, "restored", notices);
+  report_backup(with, cut.files, "restored", notices);
 }
 
-// One row stands for a full cut and its increments, unless all are listed.
-void run_list(session& with, const backup_arguments& args) {
-  auto chain = existing_chain(args.directory);
-  auto rows = json::array();
-  auto defect = chain.each_usable([&](const cut_index& one) {
-    auto time = exact_utc_text(one.cut.manifest().time_ms());
-    bool is_full = one.cut.base() == one.cut.number();
-    if (is_full || args.lists_all)
-      rows.push_back(
-          {{"first", one.cut.number()}, {"from", time}, {"full", is_full}});
+// A row stands for cuts between which any time can be restored, unless all are
+// listed.
+std::optional<failure> add_rows(const backup_chain& chain, bool lists_all,
+                                json& rows) {
+  timeline times{chain.cuts,
+                 static_cast<std::uint64_t>(
+                     std::chrono::system_clock::now().time_since_epoch()
+                     / std::chrono::milliseconds{1})};
+  std::optional<std::size_t> previous;
+  auto how = chain.store->is_remote() ? backup_chain::depth::names
+                                      : backup_chain::depth::indexes;
+  return chain.each_usable(how, [&](std::size_t at) {
+    auto& cut = chain.cuts[at];
+    auto time = exact_utc_text(cut.time_ms);
+    bool has_gap = previous
+                   && (cut.follows_gap || cut.follows_jump
+                       || chain.cuts[*previous].number + 1 != cut.number
+                       || times.is_dated(at) != times.is_dated(*previous));
+    if (cut.is_full || has_gap || lists_all)
+      rows.push_back({{"first", cut.number},
+                      {"from", time},
+                      {"full", cut.is_full},
+                      {"cluster", chain.cluster},
+                      {"after_gap", has_gap},
+                      {"false_time", !times.is_dated(at)}});
     auto& row = rows.back();
-    row["last"] = one.cut.number();
+    row["last"] = cut.number;
     row["until"] = time;
-    row["bytes"] = number_of(row, "bytes") + one.file_bytes;
+    row["file"] = cut.file();
+    row["bytes"] = number_of(row, "bytes") + chain.sizes[at];
+    previous = at;
   });
+}
+
+void run_list(session& with, const backup_arguments& args) {
+  backup_folder folder{store_of(with, args)};
+  auto rows = json::array();
+  std::optional<failure> defect;
+  for (auto& cluster : folder.clusters(args.choice.cluster))
+    for (auto own = folder.chains_of(cluster); auto* chain : own.chains())
+      if (auto found = add_rows(*chain, args.lists_all, rows); !defect)
+        defect = found;
   with.record(json{{"cuts", rows}}.dump(), [&](const json&) {
-    table out{{"FIRST", "LAST", "FROM", "UNTIL", "BYTES"}};
+    table out{{"FIRST", "LAST", "FROM", "UNTIL", "BYTES", "CLUSTER", "NOTE",
+               "LAST FILE"}};
     for (auto& row : rows)
       out.add({text_of(row, "first"), text_of(row, "last"),
                text_of(row, "from"), text_of(row, "until"),
-               text_of(row, "bytes")});
+               text_of(row, "bytes"), text_of(row, "cluster"),
+               row.value("false_time", false)  ? "false time"
+               : row.value("after_gap", false) ? "after a gap"
+                                               : "-",
+               text_of(row, "file")});
     return out.text(with.colours());
   });
   if (defect)
@@ -121,35 +195,33 @@ void run_list(session& with, const backup_arguments& args) {
                   "the cuts that need this file are not listed"};
 }
 
-// The span counts from the last cut, so a follower that has stopped loses
-// nothing.
 void run_prune(session& with, const backup_arguments& args) {
-  if (!args.time_ms && !args.kept_span)
+  if (!args.choice.time_ms && !args.kept_span)
     throw failure{exit_code::usage, "prune needs --keep or --before"};
-  auto chain = existing_chain(args.directory);
-  auto time_ms = args.time_ms.value_or(0);
-  if (args.kept_span) {
-    time_ms = chain.index_of(chain.last()).cut.manifest().time_ms();
-    time_ms -= std::min<std::uint64_t>(time_ms, args.kept_span->count());
-  }
-  auto first = chain.first();
-  bool is_needed = false; // stays true if the time went back later
-  chain.each_usable([&](const cut_index& one) {
-    is_needed = is_needed || one.cut.manifest().time_ms() > time_ms;
-    first = is_needed ? first : one.cut.base();
-  });
-  auto cuts = first - chain.first();
-  auto oldest = chain.open(first);
-  if (cuts > 0)
-    require_intact(oldest);
-  json summary{{"cuts", cuts},
-               {"bytes", chain.prune(first)},
-               {"from", exact_utc_text(oldest.manifest.time_ms())}};
+  backup_folder folder{store_of(with, args)};
+  auto own = folder.chains_of(args.choice.cluster);
+  auto done = args.kept_span ? prune_to_span(own, *args.kept_span)
+                             : prune_before(own, *args.choice.time_ms);
+  json summary{{"cuts", done.cuts},
+               {"bytes", done.bytes},
+               {"from", exact_utc_text(done.from_ms)}};
   with.record(summary.dump(), [&](const json&) {
     return "deleted " + text_of(summary, "cuts") + " cuts with "
            + text_of(summary, "bytes") + " bytes; the chain begins at "
            + text_of(summary, "from") + '\n';
   });
+}
+
+void add_encryption(CLI::App* to, store_options& options) {
+  to->add_option("--sse", options.encryption,
+                 "The server-side encryption of new files in object storage")
+      ->check(CLI::IsMember({"AES256", "aws:kms", "aws:kms:dsse"}));
+  to->add_option("--sse-kms-key", options.kms_key, "The KMS key for it");
+}
+
+void add_cluster(CLI::App* to, cut_choice& choice) {
+  to->add_option("--cluster", choice.cluster,
+                 "Only the chains of the cluster with this id");
 }
 
 CLI::Option* add_time(CLI::App* to, const char* name,
@@ -202,46 +274,60 @@ void add_backup_commands(CLI::App& app, session& with) {
                  void (*run)(session&, const backup_arguments&)) {
     auto* x = add_command(*backup, verb, description,
                           "troupectl backup " + verb + " backups/" + example);
-    x->add_option("DIR", args->directory,
-                  "The backup's directory on this machine")
+    x->add_option("DIR", args->location, "A directory, or s3://BUCKET/PREFIX")
         ->required();
     return x->callback([&with, args, run] { run(with, *args); });
   };
-  add("create", "Copy one consistent cut of all durable regions", "monday",
-      [](auto& with, auto& args) {
-        report_backup(with, create_backup(with, args.directory), "complete");
-      });
-
-  auto* x = add("follow", "Add a consistent cut to a chain every few seconds",
-                "chain", [](auto& with, auto& args) {
-                  follow_cluster(with, args.directory, args.follow);
+  auto* x = add("create", "Copy one consistent cut of all durable regions",
+                "monday", [](auto& with, auto& args) {
+                  report_backup(with, create_backup(with, store_of(with, args)),
+                                "complete");
                 });
+
+  add_encryption(x, args->store);
+  x = add("follow", "Add a consistent cut to a chain every few seconds",
+          "chain", [](auto& with, auto& args) {
+            follow_cluster(with, store_of(with, args), args.follow);
+          });
   add_span(x, "--every", args->follow.interval,
            "The time between two cuts (default: 5s)");
   add_span(x, "--full-every", args->follow.full_interval,
            "The longest time between two full cuts (default: 24h)");
   x->add_flag("--full", args->follow.begins_full, "Begin with a full cut");
   x->add_flag("--once", args->follow.is_once, "Add one cut, and exit");
+  add_span(x, "--keep", args->follow.kept_span,
+           "Prune this cluster's cuts that this span does not need");
+  add_encryption(x, args->store);
 
   x = add("list", "Show the times that a chain can restore", "chain", run_list);
   x->add_flag("--all", args->lists_all, "Show each cut");
+  add_cluster(x, args->choice);
 
   x = add("prune", "Delete the old cuts of a chain", "chain --keep 7d",
           run_prune);
   add_span(x, "--keep", args->kept_span,
            "This span before the last cut stays restorable")
-      ->excludes(add_time(x, "--before", args->time_ms,
+      ->excludes(add_time(x, "--before", args->choice.time_ms,
                           "This time and later ones stay restorable"));
 
+  add_cluster(x, args->choice);
   x = add("verify", "Check a backup's files, without a cluster", "monday",
           run_verify);
-  add_time(x, "--at", args->time_ms,
-           "Check only the data that a restore to this time needs");
+  add_time(x, "--at", args->choice.time_ms,
+           "Check only the data that a restore to this time needs")
+      ->excludes(x->add_option("--cut", args->choice.file,
+                               "The cut in this file of a chain"));
+  add_cluster(x, args->choice);
 
   x = add("restore", "Load a backup into a new, running cluster", "monday",
           run_restore);
-  add_time(x, "--at", args->time_ms,
-           "Restore the last cut up to this time (default: the last of all)");
+  add_time(x, "--at", args->choice.time_ms,
+           "Restore the last cut up to this time (default: the last of all)")
+      ->excludes(x->add_option("--cut", args->choice.file,
+                               "The cut in this file of a chain"));
+  add_cluster(x, args->choice);
+  x->add_flag("--accept-earlier", args->accepts_earlier,
+              "Also if the last cut is well before that time");
   x->add_flag("--hold", args->restore.holds,
               "Pause the entities' timers and effects");
   x->add_flag("--force", args->restore.is_forced,

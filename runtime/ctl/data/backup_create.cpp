@@ -1,11 +1,11 @@
+#include <troupe/runtime/ctl/backup/backup_files.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/remote_cut.hpp>
-#include <troupe/runtime/ctl/disk/backup_files.hpp>
 
 namespace troupe::ctl {
 
-saved_cut create_backup(session& with, const std::string& directory) {
-  backup_files files{directory};
+saved_cut create_backup(session& with, const store_ptr& store) {
+  backup_files files{store};
   files.create();
   remote_cut cut{with, false};
   auto manifest = cut.manifest();
@@ -19,8 +19,9 @@ saved_cut create_backup(session& with, const std::string& directory) {
         });
   });
   files.finish(std::move(manifest));
-  cut.saved(true);
-  return files.open();
+  cut.saved();
+  cut.record({});
+  return files.open(store->list());
 }
 
 } // namespace troupe::ctl

@@ -1,11 +1,12 @@
-#include <filesystem>
+#include <future>
 #include <iostream>
-#include <thread>
 
+#include <troupe/runtime/ctl/backup/backup_files.hpp>
+#include <troupe/runtime/ctl/backup/chain_folder.hpp>
+#include <troupe/runtime/ctl/backup/timeline.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/remote_cut.hpp>
-#include <troupe/runtime/ctl/disk/backup_chain.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/data/stop_signal.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
 
@@ -13,86 +14,143 @@ namespace troupe::ctl {
 
 namespace {
 
+using std::chrono::milliseconds;
+
 /// No retry can succeed.
 struct lasting_failure : failure {};
 
-bool is_denied(const failure& error) {
-  auto body = json::parse(error.json, nullptr, false);
-  auto code = body.is_object() ? text_of(body, "error") : "";
-  return code == "unauthenticated" || code == "forbidden";
+void warn(const std::string& text) {
+  std::cerr << "warning: " + printable(text) + '\n';
 }
 
-std::unique_ptr<disk::file> lock_chain(const std::string& directory) {
-  make_backup_directory(directory);
-  if (std::filesystem::exists(directory + "/manifest.json"))
-    throw failure{exit_code::refused, directory + " holds a single backup",
-                  "give the chain a new directory"};
-  auto lock = disk::posix_file_system().lock(directory + "/lock");
-  if (lock.error == -EWOULDBLOCK)
-    throw failure{exit_code::refused,
-                  "another follower writes to " + directory};
-  if (lock.error != 0)
-    refuse(disk::failed_call("lock", directory, lock.error));
-  return std::move(lock.handle);
+void refuse_single_backup(const backup_store& store,
+                          const std::vector<stored_file>& files) {
+  if (std::ranges::count(files, backup_files::manifest_name, &stored_file::name)
+      > 0)
+    throw lasting_failure{{exit_code::refused,
+                           store.location() + " holds a single backup",
+                           "give the chain a new directory"}};
+}
+
+// A wrong location or credential ends the command, but an outage does not.
+void claim(backup_store& store) try {
+  store.prepare();
+  refuse_single_backup(store, store.list());
+  store.lock();
+} catch (const failure& error) {
+  if (error.code != exit_code::unreachable)
+    throw;
 }
 
 class chain_follower {
 public:
-  chain_follower(session& with, const std::string& directory,
-                 const follow_options& options)
+  chain_follower(session& with, store_ptr store, const follow_options& options)
       : with_(with),
         options_(options),
-        lock_(lock_chain(directory)),
-        chain_(directory),
-        needs_full_(options.begins_full || chain_.empty()) {
-    check_files([this] { state_ = chain_.state_at(chain_.last()); });
-  }
+        store_(std::move(store)),
+        needs_full_(options.begins_full) {}
 
   void add_cut() {
-    constexpr std::chrono::minutes idle_interval{1};
     check_cluster();
+    if (!needs_full_ && is_due(checked_at_, store_->is_remote() ? 60 : 1))
+      check_presence();
     remote_cut cut{with_, true};
-    needs_full_ = needs_full_ || is_full_due(cut.manifest().time_ms());
-    bool records =
-        !recorded_at_ || client::clock::now() - *recorded_at_ >= idle_interval;
-    if (records)
-      check_files([this] { chain_.check_presence(state_.newest.cut.base()); });
-    if (records || std::ranges::any_of(cut.partitions(), [&](auto& one) {
-          return saved_entry(cut, one) != one.last();
-        }))
-      write(cut);
-    cut.saved(records);
-    if (records)
+    cluster_look now{std::chrono::floor<milliseconds>(
+                         client::clock::now().time_since_epoch()),
+                     cut.manifest().time_ms()};
+    needs_full_ = needs_full_ || is_full_due(now.cluster_time_ms);
+    auto name = next_name(now);
+    bool records = is_due(recorded_at_, 1);
+    if (records || name.follows_gap || name.follows_jump
+        || std::ranges::any_of(cut.partitions(), [&](auto& one) {
+             return saved_entry(cut, one) != one.last();
+           }))
+      write(cut, name);
+    last_look_ = now;
+    cut.saved();
+    if (records) {
+      cut.record(options_.is_once ? milliseconds{}
+                                  : std::max(options_.interval, idle_interval));
       recorded_at_ = client::clock::now();
+    }
+    if (options_.kept_span && (name.is_full || is_due(pruned_at_, 60)))
+      begin_pruning();
+  }
+
+  /// Throws if the last pruning has failed.
+  void await_pruning() {
+    if (pruning_.valid())
+      pruning_.get();
   }
 
 private:
-  void check_files(const std::function<void()>& check) try {
-    if (!needs_full_)
-      check();
-  } catch (const failure& error) {
-    std::cerr << "warning: " << printable(error.what)
-              << "; the next cut is a full one\n";
-    needs_full_ = true;
+  using instant = std::optional<client::clock::time_point>;
+
+  static bool is_due(instant last, int minutes) {
+    return !last || client::clock::now() - *last >= minutes * idle_interval;
   }
 
   void check_cluster() {
     auto status = with_.get("/v1/status");
-    auto id = text_of(status, "cluster_id");
     if (!status.value("quorum", false))
       throw failure{exit_code::refused,
                     with_.node().where() + " has no quorum"};
-    if (!cluster_id_.empty() && cluster_id_ != id)
-      throw lasting_failure{
-          {exit_code::refused, "the chain belongs to another cluster",
-           "give each cluster a new directory, also after a restore"}};
     if (number_of(status, "map_level") < map_level_streams)
       throw lasting_failure{
           {exit_code::refused,
            "a backup chain needs map level "
                + std::to_string(map_level_streams),
            "upgrade all nodes, then: troupectl upgrade finish"}};
-    cluster_id_ = id;
+    if (auto id = text_of(status, "cluster_id"); id != cluster_id_)
+      open_chain(id);
+  }
+
+  // After a restore or recovery the cluster has another id, and so a new chain.
+  void open_chain(const std::string& cluster_id) {
+    auto files = store_->list();
+    refuse_single_backup(*store_, files);
+    auto all = chains_in(store_, files);
+    cluster_chains own{all, cluster_tag(cluster_id)};
+    last_ = {};
+    last_look_.reset();
+    recorded_at_.reset();
+    state_ = {};
+    if (!own.chains().empty())
+      continue_chain(own.latest(), files);
+    needs_full_ = needs_full_ || last_.number == 0;
+    checked_at_ = client::clock::now();
+    cluster_id_ = cluster_id;
+  }
+
+  void continue_chain(cluster_chains::position end,
+                      const std::vector<stored_file>& files) try {
+    auto next = end.name();
+    ++next.number;
+    if (std::ranges::count(files, next.file(), &stored_file::name) > 0)
+      return; // another chain has such numbers too
+    last_ = end.name();
+    series_.clear();
+    for (auto at = end.chain->base_of(end.at); at <= end.at; ++at)
+      series_.push_back(end.chain->cuts[at].file());
+    if (!needs_full_)
+      state_ = end.chain->state_at(end.at);
+  } catch (const failure& error) {
+    if (error.code == exit_code::unreachable)
+      throw;
+    begin_anew(error.what);
+  }
+
+  void check_presence() {
+    auto files = store_->list();
+    checked_at_ = client::clock::now();
+    for (auto& name : series_)
+      if (!std::ranges::binary_search(files, name, {}, &stored_file::name))
+        return begin_anew(store_->path_of(name) + " is missing");
+  }
+
+  void begin_anew(const std::string& reason) {
+    warn(reason + "; the next cut is a full one");
+    needs_full_ = true;
   }
 
   // Full cuts bound the work of a restore, and let older cuts be pruned.
@@ -105,45 +163,70 @@ private:
            || state_.added_bytes > std::max(2 * state_.full_bytes, bytes_min);
   }
 
-  replication::entry_id saved_entry(const remote_cut& cut,
-                                    const remote_cut::partition& of) const {
-    auto region = state_.regions.find(cut.manifest().regions(of.region).name());
-    if (needs_full_ || region == state_.regions.end())
-      return {};
-    auto found = region->second.find(of.mark.partition());
-    return found == region->second.end() ? replication::entry_id{}
-                                         : found->second.last;
+  cut_name next_name(cluster_look now) const {
+    auto name = last_.number == 0
+                    ? cut_name{new_chain_name(cluster_id_, now.cluster_time_ms),
+                               1, now.cluster_time_ms}
+                    : next_increment(last_, last_look_, now,
+                                     options_.is_once ? milliseconds{}
+                                                      : options_.interval);
+    name.is_full = needs_full_;
+    return name;
   }
 
-  void write(remote_cut& cut) {
-    auto number = chain_.last() + 1;
+  /// None: the next cut needs its whole state.
+  std::optional<replication::entry_id>
+  saved_entry(const remote_cut& cut, const remote_cut::partition& of) const {
+    auto region = state_.regions.find(cut.manifest().regions(of.region).name());
+    if (needs_full_ || region == state_.regions.end())
+      return std::nullopt;
+    auto found = region->second.find(of.mark.partition());
+    return found == region->second.end() ? std::nullopt
+                                         : std::optional{found->second.last};
+  }
+
+  void write(remote_cut& cut, const cut_name& name) {
     proto::ChainCut header;
     *header.mutable_manifest() = cut.manifest();
-    header.set_number(number);
-    header.set_base(needs_full_ ? number : state_.newest.cut.base());
+    header.set_number(name.number);
+    header.set_base(name.is_full ? name.number : state_.newest.cut.base());
     header.set_previous(state_.newest.digest);
+    header.set_previous_file(last_.number > 0 ? last_.file() : "");
     header.set_cluster_id(cluster_id_);
-    cut_writer file{chain_.path_of(number), std::move(header)};
+    cut_writer file{*store_, name.file(), std::move(header)};
     cut.copy_all([&](auto& one, auto& read) {
       if (auto after = saved_entry(cut, one); after != one.last())
-        read(after,
-             [&](auto piece) { file.add(block_of(one, piece), piece.bytes); });
+        read(after.value_or(replication::entry_id{}), [&](auto piece) {
+          if (stop_signal::has_arrived())
+            throw failure{exit_code::refused, "the follower was stopped"};
+          file.add(block_of(one, piece), piece.bytes);
+        });
     });
-    file.commit();
-    bool is_full = std::exchange(needs_full_, true); // in case these two fail
-    chain_.extend();
-    chain_.advance(state_, number);
+    auto id = std::exchange(cluster_id_,
+                            {}); // after a failure, the file may be there
+    auto index = file.commit();
+    cluster_id_ = std::move(id);
+    if (name.is_full)
+      series_.clear();
+    state_.add(series_.size(), std::move(index));
+    series_.push_back(name.file());
+    last_ = name;
     needs_full_ = false;
-    json line{{"cut", number},
-              {"time", exact_utc_text(cut.manifest().time_ms())},
-              {"full", is_full},
+    report();
+  }
+
+  void report() {
+    json line{{"cut", last_.number},
+              {"time", exact_utc_text(last_.time_ms)},
+              {"full", last_.is_full},
               {"whole_partitions",
                std::ranges::count_if(state_.newest.cut.blocks(),
                                      &proto::ChainCut::Block::starts_state)},
-              {"bytes", state_.newest.file_bytes}};
+              {"bytes", state_.newest.file_bytes},
+              {"file", last_.file()}};
     with_.record(line.dump(), [&](const json&) {
-      return (is_full ? "full cut " : "cut ") + text_of(line, "cut") + " of "
-             + text_of(line, "time") + ": " + text_of(line, "bytes")
+      return (last_.is_full ? "full cut " : "cut ") + text_of(line, "cut")
+             + " of " + text_of(line, "time") + ": " + text_of(line, "bytes")
              + " bytes, " + text_of(line, "whole_partitions")
              + " whole partitions\n";
     });
@@ -162,24 +245,55 @@ private:
     return block;
   }
 
+  // It reads a full cut, for which the next cuts must not wait.
+  void begin_pruning() {
+    if (pruning_.valid()
+        && pruning_.wait_for(milliseconds{}) == std::future_status::timeout)
+      return;
+    pruned_at_ = client::clock::now();
+    pruning_ = std::async(
+        std::launch::async,
+        [store = store_, cluster = cluster_tag(cluster_id_),
+         span = *options_.kept_span, is_once = options_.is_once] {
+          try {
+            auto all = chains_in(store, store->list());
+            if (cluster_chains own{all, cluster}; !own.chains().empty())
+              prune_to_span(own, span);
+          } catch (const failure& error) {
+            if (is_once)
+              throw;
+            warn("the chain was not pruned: " + error.what);
+          }
+        });
+  }
+
   session& with_;
   const follow_options& options_;
-  std::unique_ptr<disk::file> lock_;
-  backup_chain chain_;
-  std::string cluster_id_ = chain_.cluster_id();
+  const store_ptr store_;
+  std::string cluster_id_;          // empty: the folder must be read
+  cut_name last_;                   // with the number 0: a new chain begins
+  std::vector<std::string> series_; // the files since the last full cut
   chain_state state_;
   bool needs_full_;
-  std::optional<client::clock::time_point> recorded_at_;
+  std::optional<cluster_look> last_look_; // that has found the chain up to date
+  instant recorded_at_;
+  instant checked_at_;
+  instant pruned_at_;
+  std::future<void> pruning_;
 };
 
 } // namespace
 
-void follow_cluster(session& with, const std::string& directory,
+void follow_cluster(session& with, const store_ptr& store,
                     const follow_options& options) {
-  chain_follower follower{with, directory, options};
-  if (options.is_once)
-    return follower.add_cut();
-  for (;;) {
+  stop_signal::install(options.is_once ? 1 : 0);
+  claim(*store);
+  chain_follower follower{with, store, options};
+  if (options.is_once) {
+    follower.add_cut();
+    return follower.await_pruning();
+  }
+  while (!stop_signal::has_arrived()) {
     auto next = client::clock::now() + options.interval;
     try {
       follower.add_cut();
@@ -188,14 +302,13 @@ void follow_cluster(session& with, const std::string& directory,
     } catch (const failure& error) {
       if (error.code == exit_code::usage || is_denied(error))
         throw;
-      std::cerr << "warning: no cut was added: " << printable(error.what)
-                << '\n';
+      warn("no cut was added: " + error.what);
       with.node().pass_over();
-      next = client::clock::now()
-             + std::min<session::milliseconds>(options.interval,
-                                               std::chrono::seconds{5});
+      next =
+          client::clock::now()
+          + std::min<milliseconds>(options.interval, std::chrono::seconds{5});
     }
-    std::this_thread::sleep_until(next);
+    stop_signal::sleep_until(next);
   }
 }
 

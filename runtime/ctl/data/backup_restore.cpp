@@ -30,10 +30,12 @@ public:
   std::vector<std::string> run() {
     cluster_.ask(step::DESCRIBE);
     check_cluster();
+    add_targets();
     check_feeds();
     check_empty();
     if (!options_.is_forced)
       check_state_types();
+    add_absent_regions();
     suspend();
     if (cluster_.map().restore_began() > plan_.epoch())
       throw failure{exit_code::refused, "another restore has begun"};
@@ -41,7 +43,9 @@ public:
     plan_.set_epoch(cluster_.map().version().value);
     install_all();
     configure_regions();
+    *plan_.mutable_deleted_regions() = files_.manifest.deleted_regions();
     send(proto::Restore::FINISH);
+    count_as_backup();
     await_start();
     return notices_;
   }
@@ -56,7 +60,7 @@ private:
     wait_for_all(
         "the partitions and their replicas", [&](auto& region, auto& row) {
           replica_placement places{cluster_.map().nodes(), region};
-          return row.parked
+          return row.parked || region.hosts.empty()
                  || (row.stage == stage::running
                      && !places.must_grow(*row.replicas,
                                           cluster_.map().replicas_min(region)));
@@ -67,10 +71,16 @@ private:
                        : "any effects, outlet messages and timers that were "
                          "pending at the backup run again");
     for (auto& saved : files_.manifest.regions())
-      if (options_.holds && saved.has_growth())
+      if (options_.holds && saved.has_growth() && is_hosted(saved.name()))
         notices_.push_back(held_work_notice(with_, saved.name()));
     for (auto& saved : files_.manifest.regions())
-      if (saved.has_growth())
+      if (!is_hosted(saved.name()))
+        notices_.push_back("no node hosts region " + saved.name()
+                           + ", whose data has one replica until a program "
+                             "does; to delete it: "
+                             "troupectl delete-region "
+                           + saved.name());
+      else if (saved.has_growth())
         note_views(saved.name());
     for (auto& one : feeds_)
       notices_.push_back(one.notice(with_));
@@ -117,9 +127,56 @@ private:
     return *found;
   }
 
-  void check_cluster() {
+  bool is_hosted(const std::string& name) const {
+    auto* found = cluster_.map().region(name);
+    return found && !found->hosts.empty();
+  }
+
+  // A program that hosts none of the regions is probably the wrong one.
+  bool is_absent(const std::string& name) const {
+    return !cluster_.map().region(name)
+           && cluster_.map().level() >= map_level_unhosted_backups
+           && std::ranges::any_of(files_.manifest.regions(), [&](auto& one) {
+                return is_hosted(one.name());
+              });
+  }
+
+  /// Those of absent regions have the id 0.
+  void add_targets() {
+    plan_.clear_targets();
     for (int i = 0; i < files_.manifest.regions_size(); ++i)
-      plan_.add_targets()->set_region(region_at(i).id.value);
+      plan_.add_targets()->set_region(
+          is_absent(files_.manifest.regions(i).name()) ? 0
+                                                       : region_at(i).id.value);
+  }
+
+  // They begin as their program would have announced them.
+  void add_absent_regions() {
+    proto::MapCommand command;
+    for (auto& saved : files_.manifest.regions())
+      if (is_absent(saved.name())) {
+        auto& settings = *command.mutable_restore()->add_absent() =
+            saved.settings();
+        if (saved.has_growth())
+          settings.set_partitions(saved.growth().base());
+      }
+    if (!command.has_restore())
+      return;
+    cluster_.command(command);
+    add_targets();
+  }
+
+  // At this moment, the backup has all data of the cluster.
+  void count_as_backup() try {
+    proto::MapCommand command;
+    command.mutable_backup_taken();
+    cluster_.command(command);
+  } catch (const failure& error) {
+    notices_.push_back("the cluster has not recorded that it has a backup: "
+                       + error.what);
+  }
+
+  void check_cluster() {
     if (cluster_.map().version().value <= files_.manifest.map_version())
       throw failure{exit_code::refused,
                     "this cluster's epochs are not above those in the backup",
@@ -161,6 +218,8 @@ private:
   void check_empty() try {
     step request;
     for (int i = 0; i < plan_.targets_size(); ++i) {
+      if (plan_.targets(i).region() == 0)
+        continue;
       auto& region = region_at(i);
       if (feed::reader_region::from(region.settings.name))
         continue;
@@ -198,7 +257,9 @@ private:
 
   // Data may arrive until the partitions have stopped.
   void suspend() {
-    bool was_running = !region_at(0).partitions[0].awaits_restore();
+    bool was_running = false;
+    for (int i = 0; i < plan_.targets_size(); ++i)
+      was_running = was_running || !region_at(i).partitions[0].awaits_restore();
     plan_.set_epoch(send(proto::Restore::BEGIN));
     try {
       wait_for_all("the partitions to stop",
@@ -244,7 +305,8 @@ private:
   node_id node_for(const region_record& region, partition_id p) const {
     auto hosts = cluster_.running_nodes();
     std::erase_if(hosts, [&](node_id id) {
-      return !shard_map::can_take(region, p, *cluster_.map().node(id));
+      return !region.hosts.empty()
+             && !shard_map::can_take(region, p, *cluster_.map().node(id));
     });
     if (hosts.empty())
       throw failure{exit_code::refused,
@@ -313,8 +375,11 @@ private:
     });
     if (hold)
       unsent += hold->entry();
-    if (std::lock_guard guard{feeds_mutex_}; reader)
-      feeds_.emplace_back(*reader, unsent);
+    if (std::lock_guard guard{feeds_mutex_}; reader) {
+      restored_feed paused{*reader, unsent};
+      if (is_hosted(saved.name()))
+        feeds_.push_back(std::move(paused));
+    }
     send(true);
   }
 

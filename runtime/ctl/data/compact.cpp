@@ -67,7 +67,9 @@ static job_counts check_jobs(session& with, storage_client& cluster,
       if (region.growth.layout.base > 0
           && !count_jobs(with, region.settings.name, journalled, others))
         unknown.push_back(region.settings.name);
-    } catch (const failure&) { // releases before level 15 cannot count
+    } catch (const failure& error) { // releases before level 15 cannot count
+      if (is_denied(error))
+        throw;
       if (cluster.map().level() >= map_level_queues)
         unknown.push_back(region.settings.name);
     }

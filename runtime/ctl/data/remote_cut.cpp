@@ -54,6 +54,9 @@ remote_cut::remote_cut(session& with, bool follows)
   manifest_.set_map_version(cut.map_version());
   if (auto level = cluster_.map().level(); level >= map_level_queues)
     manifest_.set_map_level(level);
+  for (auto& name : cluster_.map().deleted_names())
+    if (!cluster_.map().region(name))
+      manifest_.add_deleted_regions(name);
   std::map<std::uint32_t, int> indexes;
   for (auto& [id, region] : cluster_.map().regions())
     if (region.settings.durable()) {
@@ -127,6 +130,8 @@ void remote_cut::copy_all(
 void remote_cut::read(storage_client& from, const partition& part,
                       replication::entry_id after,
                       const std::function<void(piece)>& use) {
+  if (part.mark.node() == 0) // it has never had an owner
+    return use({{}, true, true});
   step request;
   auto& wanted = *request.mutable_piece();
   wanted.set_region(part.mark.region());
@@ -146,12 +151,11 @@ void remote_cut::read(storage_client& from, const partition& part,
   }
 }
 
-void remote_cut::saved(bool records) try {
-  is_saved_ = true;
+void remote_cut::record(std::chrono::milliseconds interval) try {
   proto::MapCommand command;
   command.mutable_backup_taken()->set_time_ms(manifest_.time_ms());
-  if (records)
-    cluster_.command(command);
+  command.mutable_backup_taken()->set_interval_ms(interval.count());
+  cluster_.command(command);
 } catch (const failure& error) {
   with_.progress("the cluster has not recorded the backup's time: "
                  + printable(error.what));

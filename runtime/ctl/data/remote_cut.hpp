@@ -38,11 +38,13 @@ public:
   /// Without files.
   const proto::BackupManifest& manifest() const { return manifest_; }
   const std::vector<partition>& partitions() const { return partitions_; }
-  /// Calls `copy` for each partition, on one thread per owner.
+  /// Calls `copy` for each partition, on one thread for each node.
   void
   copy_all(const std::function<void(const partition&, const reader&)>& copy);
-  /// The cut is on disk. The cluster `records` its time for `health`.
-  void saved(bool records);
+  /// The cut has reached its destination.
+  void saved() { is_saved_ = true; }
+  /// Tells the cluster so, and within which time a follower will again.
+  void record(std::chrono::milliseconds interval);
 
 private:
   using step = proto::StorageRequest;

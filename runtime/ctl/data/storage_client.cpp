@@ -6,6 +6,12 @@
 
 namespace troupe::ctl {
 
+bool is_denied(const failure& error) {
+  auto body = json::parse(error.json, nullptr, false);
+  auto code = body.is_object() ? text_of(body, "error") : "";
+  return code == "unauthenticated" || code == "forbidden";
+}
+
 storage_client::storage_client(session& with, std::string hint)
     : with_(with), hint_(std::move(hint)), session_(std::random_device{}()) {
 }

@@ -49,4 +49,7 @@ private:
   const std::atomic<bool>* is_cancelled_ = nullptr;
 };
 
+/// The node does not know the caller, or the caller lacks a role.
+bool is_denied(const failure& error);
+
 } // namespace troupe::ctl

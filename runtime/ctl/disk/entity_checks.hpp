@@ -1,6 +1,6 @@
 #pragma once
 
-#include <troupe/runtime/ctl/disk/saved_cut.hpp>
+#include <troupe/runtime/ctl/backup/saved_cut.hpp>
 #include <troupe/runtime/log/event_log.hpp>
 
 /// Offline checks that entity data is complete.

@@ -5,13 +5,21 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 
 #include <fcntl.h>
 #include <unistd.h>
 
 namespace troupe::ctl {
 
-new_file::new_file(std::string path, mode_t mode) : path_(std::move(path)) {
+new_file::new_file(std::string path, mode_t mode, placing how)
+    : path_(std::move(path)) {
+  if (how == placing::adds && ::access("/proc/self/fd", X_OK) == 0)
+    fd_ = ::open(std::filesystem::path{path_}.parent_path().c_str(),
+                 O_WRONLY | O_TMPFILE | O_CLOEXEC, mode);
+  is_unnamed_ = fd_ >= 0;
+  if (is_unnamed_)
+    return;
   ::unlink(part_.c_str()); // of a run that was killed
   fd_ = ::open(part_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   check(fd_ >= 0);
@@ -35,7 +43,12 @@ void new_file::append(std::string_view bytes) {
 }
 
 void new_file::commit() {
-  check(::fsync(fd_) == 0 && std::rename(part_.c_str(), path_.c_str()) == 0);
+  check(::fsync(fd_) == 0);
+  auto unnamed = "/proc/self/fd/" + std::to_string(fd_);
+  check(is_unnamed_ ? ::linkat(AT_FDCWD, unnamed.c_str(), AT_FDCWD,
+                               path_.c_str(), AT_SYMLINK_FOLLOW)
+                          == 0
+                    : std::rename(part_.c_str(), path_.c_str()) == 0);
 }
 
 void new_file::check(bool has_worked) const {

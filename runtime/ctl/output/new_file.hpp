@@ -17,7 +17,14 @@ void write_new_file(const std::string& path, std::string_view bytes,
 /// nothing behind.
 class new_file {
 public:
-  new_file(std::string path, mode_t mode);
+  enum class placing {
+    replaces,
+    /// The name is new. A tool that copies the folder sees no temporary file,
+    /// if the file system allows that.
+    adds,
+  };
+
+  new_file(std::string path, mode_t mode, placing how = placing::replaces);
   new_file(const new_file&) = delete;
   new_file& operator=(const new_file&) = delete;
   ~new_file();
@@ -31,6 +38,7 @@ private:
   const std::string path_;
   const std::string part_ = path_ + ".new";
   int fd_ = -1;
+  bool is_unnamed_ = false;
 };
 
 } // namespace troupe::ctl

@@ -74,7 +74,8 @@ bool caller::may(role needed, std::string_view region) const {
     return true;
   return std::any_of(entries_.begin(), entries_.end(), [&](auto* x) {
     return needed == role::any || has(x->roles, role::admin)
-           || (needed == role::read && has(x->roles, role::operate))
+           || (needed == role::read
+               && (has(x->roles, role::operate) || has(x->roles, role::backup)))
            || (has(x->roles, needed)
                && (!is_per_region(needed) || x->regions.empty()
                    || has(x->regions, region)));

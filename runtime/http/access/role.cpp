@@ -14,6 +14,8 @@ std::string_view to_string(role x) {
     return "read";
   case role::data:
     return "data";
+  case role::backup:
+    return "backup";
   case role::any:
     return "any";
   case role::none:

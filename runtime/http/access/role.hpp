@@ -14,12 +14,14 @@ enum class role {
   send,    // messages to partitions, of all regions or of some
   read,    // whatever changes nothing
   data,    // the keys and states of entities, of all regions or of some
+  backup,  // copies all data, and records that it has; `read` too
   any,     // every caller that the node knows; the route checks the rest
   none,    // a route that is for everybody
 };
 
 /// Those that a caller can have, from the least on.
-inline constexpr role caller_roles[] = {role::read, role::send, role::data,
+inline constexpr role caller_roles[] = {role::read,    role::send,
+                                        role::data,    role::backup,
                                         role::operate, role::admin};
 
 std::string_view to_string(role x);

@@ -3,6 +3,7 @@
 
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/text.hpp>
+#include <troupe/proto/backup.pb.h>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/json/record_lines.hpp>
 #include <troupe/runtime/management/entities.hpp>
@@ -155,7 +156,27 @@ pending post_import(api_call& call, callback<records_imported> done) {
   return {entities::timeout_default};
 }
 
+// Returns the request as this node understands it, if it only serves a backup.
+std::optional<std::string> as_backup_step(const std::string& body) {
+  using step = proto::StorageRequest;
+  step request;
+  bool is_valid = request.ParseFromString(body);
+  request.DiscardUnknownFields();
+  auto next = request.step();
+  if (is_valid
+      && (next == step::DESCRIBE || next == step::CUT || next == step::READ
+          || next == step::FINISH
+          || (next == step::COMMAND && request.command().has_backup_taken())))
+    return request.SerializeAsString();
+  return std::nullopt;
+}
+
 pending post_storage(api_call& call, callback<api_answer> done) {
+  if (auto step = call.who.may(role::admin, {}) ? std::nullopt
+                                                : as_backup_step(call.body))
+    call.body = std::move(*step);
+  else if (auto refusal = refusal_of(call, role::admin))
+    return *refusal;
   if (call.backend.storage_request(
           std::move(call.body), [done](std::string reply) {
             done(api_answer{200, std::move(reply), "application/x-protobuf"});
@@ -179,9 +200,9 @@ std::vector<route> data_routes() {
             "Stores up to 10,000 records in JSON Lines, without running "
             "handlers. A dry run only checks them.")
           .takes({"application/x-ndjson"}),
-      route("POST /v1/storage", role::admin, "runStorageStep", post_storage,
+      route("POST /v1/storage", role::backup, "runStorageStep", post_storage,
             "One step of a backup, restore or compaction. Internal: use the "
-            "commands instead.")
+            "commands instead. All but the steps of a backup need `admin`.")
           .takes({"application/x-protobuf"})
           .returns({"application/x-protobuf"}),
   };

@@ -44,6 +44,11 @@ public:
     table.set_for(std::chrono::seconds{90}, Condition.id,
                   health::make<Condition>(name()));
   }
+  /// A follower tries again every few seconds.
+  void cut_failed(const std::string& why) {
+    table.set_for(std::chrono::seconds{20}, health::backup_impossible.id,
+                  health::make<health::backup_impossible>(why));
+  }
   std::shared_ptr<outlet_tally> outlet(const std::string& subject);
   /// On the disk writer's thread.
   void check_disk_space(bool is_log_starved);

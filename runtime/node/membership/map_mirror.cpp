@@ -17,6 +17,11 @@ void map_mirror::update(const node_core& core, boot_time now,
   next.version = core.map().version();
   next.level = core.map().level();
   next.backup_time_ms = core.map().backup_time_ms();
+  next.backup_interval_ms = core.map().backup_interval_ms();
+  if (std::exchange(backup_time_ms_, next.backup_time_ms)
+      != next.backup_time_ms)
+    backup_seen_at_ = now;
+  next.backup_seen_at = backup_seen_at_;
   next.next_region = core.map().next_region();
   next.region_changes = region_changes_;
   next.lease_end = core.lease_end();

@@ -27,6 +27,8 @@ public:
     log_index version;
     std::uint32_t level = 0;
     std::uint64_t backup_time_ms = 0;
+    std::uint64_t backup_interval_ms = 0;
+    boot_time backup_seen_at{}; // when this node learnt of that time
     region_id next_region;
     std::uint64_t region_changes = 0; // how often one came, went or changed
     boot_time lease_end{0};
@@ -113,7 +115,9 @@ public:
 
 private:
   std::uint64_t region_changes_ = 0; // the coordinator's thread
-  start_readiness readiness_;        // the same
+  std::uint64_t backup_time_ms_ = 0;
+  boot_time backup_seen_at_{};
+  start_readiness readiness_; // the same
   mutable std::mutex mutex_;
   summary state_;
   std::map<node_id, node_record> nodes_;

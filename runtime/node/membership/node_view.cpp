@@ -373,11 +373,15 @@ std::uint64_t node_view::time_ms() const {
   return plane().is_attached() ? plane().time_ms(boot_now()) : wall_ms();
 }
 
+// The stored time may come from a false future.
 std::optional<boot_time> node_view::backup_age() const {
-  auto made_ms = node.map.state().backup_time_ms;
+  auto state = node.map.state();
+  auto made_ms = state.backup_time_ms;
   if (made_ms == 0)
     return std::nullopt;
-  return std::chrono::milliseconds{std::max(time_ms(), made_ms) - made_ms};
+  return std::max<boot_time>(
+      std::chrono::milliseconds{std::max(time_ms(), made_ms) - made_ms},
+      boot_now() - state.backup_seen_at);
 }
 
 } // namespace troupe

@@ -100,6 +100,11 @@ std::string metrics_with_cluster(metrics::registry& to, node_view& view,
       .set(std::chrono::duration<double>{
           view.backup_age().value_or(std::chrono::seconds{-1})}
                .count());
+  to.level("troupe_backup_interval_seconds",
+           "Time between two reports of the follower that made the last "
+           "backup; 0 if none did.")
+      .set(static_cast<double>(view.node.map.state().backup_interval_ms)
+           / 1000);
   to.level("troupe_map_level",
            "Cluster feature version of this node's shard map.")
       .set(now.level);

@@ -7,12 +7,14 @@ memory     peak memory while one partition is copied, backed up and restored
 splits     p99 before and during splits
 backup     the rate of a full backup, idle and beside calls
 increment  the size of an increment, and the bytes logged
+object_storage  a full cut to SeaweedFS beside rclone, and the memory of troupectl
 """
 
 import argparse
 import json
 import os
 import shutil
+import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -20,6 +22,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
 
+import namespace
+import seaweedfs
+from harness import BUILD
 from run import Cluster
 
 CPU_TIME = "process_cpu_seconds_total"
@@ -119,8 +124,33 @@ def increment(cluster: Cluster, args: argparse.Namespace) -> None:
     print(f"An increment: {size / (after - before):.2f} times the bytes logged")
 
 
+def object_storage(cluster: Cluster, args: argparse.Namespace) -> None:
+    def run(*command: str) -> list[float]:
+        """The seconds, and the peak memory in KiB."""
+        subprocess.run(["time", "-f", "%e %M", "-o", "cost", *command],
+                       cwd=cluster.folder, stdout=subprocess.DEVNULL, check=True)
+        return list(map(float, (cluster.folder / "cost").read_text().split()))
+
+    server = seaweedfs.Server(cluster)
+    ctl = str(BUILD / "runtime/ctl/troupectl"), "--addr", f"{cluster.host}:8101"
+    rclone = "rclone", "-q", "--s3-env-auth", "--s3-endpoint", server.url
+    cluster.found(3, SETTINGS, partitions=9)
+    fill(cluster, args)
+    cluster.ctl("backup", "follow", "chain", "--once")
+    ours, theirs = [], []
+    for n in range(3):
+        ours.append(run(*ctl, "backup", "follow", f"s3://bucket/{n}", "--once"))
+        theirs.append(run(*rclone, "copy", "chain", f":s3:bucket/copy{n}"))
+    took, peer = (median(seconds for seconds, _ in runs) for runs in (ours, theirs))
+    check = run(*ctl, "backup", "verify", "s3://bucket/0")
+    print(f"A full cut of {args.mib:,} MiB to object storage: {took:.1f} s, rclone",
+          f"{peer:.1f} s; peak {max(kib for _, kib in ours) / 1024:.0f} MiB,",
+          f"to verify it {check[1] / 1024:.0f}")
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (memory, splits, backup, increment)}
+    parts = {part.__name__: part
+             for part in (memory, splits, backup, increment, object_storage)}
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", choices=parts)
@@ -129,6 +159,8 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=5, help="of each load")
     parser.add_argument("--rate", type=int, default=2000, help="calls a second")
     args = parser.parse_args()
+    if args.part == "object_storage":
+        namespace.enter(seaweedfs.install)
     with Cluster() as cluster:
         parts[args.part](cluster, args)
 

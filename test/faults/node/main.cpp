@@ -182,7 +182,8 @@ int main(int argc, char** argv) {
       return std::vector<troupe::node_id>(input.partitions.size(),
                                           input.nodes[0].id);
     });
-    app.host<customer>({.partitions = 3});
+    if (!exists("rolled_back"))
+      app.host<customer>({.partitions = 3});
     node.spawn_region("memory", actor, {.partitions = 3});
     auto region =
         node.spawn_region("actor", actor,

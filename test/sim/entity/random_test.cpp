@@ -145,6 +145,31 @@ TEST_CASE("backups: a cut fails if a split advances meanwhile",
   CHECK(cut.current() == (advances ? phase::failed : phase::done));
 }
 
+TEST_CASE("backups: a stopped partition needs one image, and must stay stopped",
+          "[sim][entity]") {
+  using troupe::backup::cut_coordinator;
+  using phase = cut_coordinator::phase;
+  troupe::partition_key key{troupe::region_id{1}, 0};
+  troupe::backup::stopped_partitions stopped{{key, troupe::log_index{3}}};
+  cut_coordinator cut{
+      {{troupe::node_id{1}, troupe::node_id{2}}, {key}, {}, stopped}};
+  auto images = GENERATE(0u, 1u, 2u);
+  for (auto step : {phase::probing, phase::holding, phase::releasing})
+    for (auto node : {1u, 2u}) {
+      cut_coordinator::reply reply{.map_version = 7};
+      if (step == phase::holding && node <= images)
+        reply.images.push_back(key);
+      cut.receive(troupe::node_id{node}, step, reply);
+    }
+  bool has_run = GENERATE(false, true);
+  if (has_run)
+    stopped[key] = troupe::log_index{6};
+  cut.see_map(7, {}, stopped);
+  CHECK(cut.current()
+        == (images > 0 && !has_run ? phase::done : phase::failed));
+  CHECK(cut.unreadable().has_value() == (images == 0));
+}
+
 TEST_CASE("clients: calls take effect once, and watchers see committed states",
           "[sim][entity]") {
   std::size_t steps = 0;

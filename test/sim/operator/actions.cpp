@@ -25,10 +25,9 @@ void bad_day::act(action what) {
   case action::delete_region:
     return delete_coupons();
   case action::back_up:
-    saved_ = {site_->back_up(), work_};
-    return;
+    return back_up();
   case action::restore:
-    saved_ = {site_->back_up(), work_};
+    back_up();
     return restore(24h);
   case action::roll_back:
     return site_->deploy(release::old);
@@ -138,8 +137,17 @@ void bad_day::abort_lost_transactions() {
   }
 }
 
+// Some partitions are suspended, or no node hosts them.
+void bad_day::back_up() {
+  saved_ = {site_->back_up(), work_};
+  follower_.add_meant_cut(*site_);
+  if (site_->health().contains("backup_impossible"))
+    throw violation{"reports", "backup", "health calls it impossible"};
+}
+
 // The mirror is loaded again, as the report of a restore demands.
 void bad_day::restore(std::chrono::milliseconds downtime) {
+  std::exchange(follower_, {}).audit(*site_);
   auto [files, work] = *std::exchange(saved_, std::nullopt);
   bool resumes = plan_.resumes_restored_work.value_or(random_.below(3) == 0);
   bool holds_work = resumes || random_.below(2) == 0;
@@ -169,13 +177,20 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
 }
 
 void bad_day::jump_clocks() {
-  site_->shift_clocks(25h);
-  site_->cluster.run_for(2s);
+  auto shift = [&](std::chrono::hours by) {
+    follower_.add_cut(*site_);
+    site_->shift_clocks(by);
+    site_->cluster.run_for(2s);
+    follower_.add_cut(*site_);
+  };
+  auto distance = plan_.time_goes_back ? -25h : 25h;
+  shift(distance);
   for (auto& one : work_.pieces) // a request makes a partition read the time
     work_.has_booked(*site_, one);
   site_->cluster.run_for(1s);
-  if (plan_.time_returns.value_or(random_.below(2) == 0))
-    site_->shift_clocks(-25h);
+  if (plan_.time_returns.value_or(random_.below(2) == 0)
+      || plan_.time_goes_back)
+    shift(-distance);
 }
 
 } // namespace firm

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "audience.hpp"
+#include "follower.hpp"
 #include "workload.hpp"
 
 namespace firm {
@@ -37,6 +38,7 @@ public:
     std::optional<Order::Form> job_form{};
     std::optional<bool> resumes_restored_work{}; // at once, after a hold
     std::optional<bool> time_returns{};          // after its jump
+    bool time_goes_back = false; // at its jump, which then returns
     /// Further jobs wait, more than the outbox window takes.
     bool floods = false;
     /// Below 16, jobs have no journal.
@@ -69,6 +71,7 @@ private:
   /// False if the command reports that erased data may remain.
   bool compact();
   void delete_coupons();
+  void back_up();
   void restore(std::chrono::milliseconds downtime);
   void jump_clocks();
   void abort_lost_transactions();
@@ -87,6 +90,7 @@ private:
   std::optional<deployment> site_{std::in_place, seed_, plan_.map_level};
   std::optional<audience> audience_;
   workload work_;
+  follower follower_;
   std::optional<std::pair<backup, workload>> saved_;
   bool has_pauses_ = false;
 };

@@ -2,6 +2,7 @@
 
 #include <test/expose.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
+#include <troupe/cluster/backup/cut_plan.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/pause_list.hpp>
 #include <troupe/cluster/entity/format/pending_report.hpp>
@@ -39,8 +40,8 @@ testing::cluster::impl& deployment::machines() {
 // No node runs while the releases are declared, so each takes the one that is
 // installed when it starts.
 deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
-                       std::uint64_t first_epoch)
-    : cluster(nodes, slow_cluster(seed)) {
+                       std::uint64_t first_epoch, release first_release)
+    : cluster(nodes, slow_cluster(seed)), release_(first_release) {
   auto& all = machines();
   auto id = all.live(0).core().map().cluster_id();
   std::vector<founder> founders;
@@ -114,6 +115,11 @@ region_growth deployment::growth(const std::string& name) {
 
 key_layout deployment::layout(const std::string& name) {
   return growth(name).layout;
+}
+
+std::uint64_t deployment::cluster_time_ms() {
+  auto& plane = machines().live(0).plane();
+  return plane.time_ms(plane.now());
 }
 
 std::size_t deployment::subscribers(const std::string& name) {
@@ -226,26 +232,44 @@ bool deployment::scrub(bool is_forced) {
 
 // -- backups ------------------------------------------------------------------
 
-// Output leaves only once all in-sync replicas have its entry, so any of them
-// is part of a consistent cut.
+std::vector<node_id> deployment::sources_of(const std::string& name,
+                                            partition_id partition) {
+  if (is_running(name, partition))
+    return {machines().find(name, partition)->owner};
+  return troupe::backup::sources_of(*machines().newest_map(),
+                                    {record_of(name)->id, partition});
+}
+
 std::string deployment::state_of(const std::string& name,
                                  partition_id partition) {
-  auto replicas = region(name).keepers(partition);
-  if (replicas.empty()) // the child of a split that has just begun
-    return {};
-  return machines()
-      .at(region(name).owner(partition).value_or(replicas[0]))
-      .disk.image_of({record_of(name)->id, partition})
-      .state();
+  auto sources = sources_of(name, partition);
+  auto source =
+      sources.at(partition % std::max<std::size_t>(sources.size(), 1));
+  for (auto& one : machines().machines_)
+    if (one->id == source)
+      return one->disk.image_of({record_of(name)->id, partition}).state();
+  return {}; // the child of a split that has just begun
 }
 
 backup deployment::back_up() {
+  cluster.run_until([&] {
+    for (auto& name : region_names())
+      for (partition_id p = 0; p < growth(name).partitions(); ++p)
+        if (sources_of(name, p).empty())
+          return false;
+    return true;
+  });
   backup saved{{},
                cluster.wall_clock(),
                machines().newest_map()->version().value,
-               machines().newest_map()->level()};
+               machines().newest_map()->level(),
+               release_,
+               machines().newest_map()->deleted_names()};
+  std::erase_if(saved.deleted_regions,
+                [&](auto& name) { return record_of(name); });
   for (auto& name : region_names()) {
-    auto& one = saved.regions[name] = {growth(name), {}};
+    auto& one =
+        saved.regions[name] = {record_of(name)->settings, growth(name), {}};
     while (one.states.size() < one.growth.partitions())
       one.states.push_back(state_of(name, one.states.size()));
   }
@@ -295,7 +319,8 @@ static void hold_work(std::string& state) {
 
 deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
                        std::chrono::milliseconds downtime)
-    : deployment(seed, saved.map_level, saved.map_version + 1000) {
+    : deployment(seed, saved.map_level, saved.map_version + 1000,
+                 saved.running) {
   shift_clocks(saved.time + downtime - cluster.wall_clock());
   proto::CommandRequest request;
   auto& plan = *request.mutable_map()->mutable_restore();
@@ -305,6 +330,14 @@ deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
     cluster.run_for(1s);
     plan.set_epoch(machines().newest_map()->version().value);
   };
+  for (auto& [name, one] : saved.regions)
+    if (!record_of(name)) {
+      to_proto(one.settings, *plan.add_absent());
+      plan.mutable_absent()->rbegin()->set_partitions(one.growth.layout.base);
+    }
+  if (plan.absent_size() > 0)
+    send(proto::Restore::BEGIN);
+  plan.clear_absent();
   for (auto& [name, one] : saved.regions) {
     auto& target = *plan.add_targets();
     target.set_region(record_of(name)->id.value);
@@ -330,11 +363,15 @@ deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
     }
   }
   cluster.run_for(1s);
+  plan.mutable_deleted_regions()->Add(saved.deleted_regions.begin(),
+                                      saved.deleted_regions.end());
   plan.set_phase(proto::Restore::FINISH);
   machines().command(request, "the restore");
   for (auto& name : region_names())
     for (partition_id p = 0; p < layout(name).count; ++p)
-      cluster.run_until([&] { return is_running(name, p); });
+      cluster.run_until([&] {
+        return is_running(name, p) || record_of(name)->hosts.empty();
+      });
 }
 
 } // namespace firm

@@ -15,6 +15,7 @@ enum class release { old, current };
 /// All durable partitions at one instant.
 struct backup {
   struct region {
+    troupe::region_settings settings;
     troupe::region_growth growth;
     std::vector<std::string> states;
   };
@@ -22,6 +23,9 @@ struct backup {
   troupe::wall_time time;
   std::uint64_t map_version = 0;
   std::uint32_t map_level = 0;
+  release running =
+      release::current; // and so does the cluster that restores it
+  std::vector<std::string> deleted_regions{};
 };
 
 /// The ids of the conditions that are no mere remarks, and of `work_paused`,
@@ -35,7 +39,7 @@ public:
   static constexpr std::uint32_t partitions = 2; // of each region, at first
 
   deployment(std::uint64_t seed, std::uint32_t map_level)
-      : deployment(seed, map_level, 1) {}
+      : deployment(seed, map_level, 1, release::current) {}
   /// A new cluster that restores the backup, after that downtime.
   deployment(std::uint64_t seed, const backup& saved, bool holds_work,
              std::chrono::milliseconds downtime);
@@ -54,6 +58,7 @@ public:
   troupe::key_layout layout(const std::string& name);
   troupe::region_growth growth(const std::string& name);
   release running_release() const { return release_; }
+  std::uint64_t cluster_time_ms();
 
   /// Restarts one node after another.
   void deploy(release next);
@@ -81,16 +86,18 @@ public:
 
 private:
   deployment(std::uint64_t seed, std::uint32_t map_level,
-             std::uint64_t first_epoch);
+             std::uint64_t first_epoch, release first_release);
 
   troupe::testing::cluster::impl& machines();
   const troupe::region_record* record_of(const std::string& name);
   void start(std::size_t node);
+  std::vector<troupe::node_id> sources_of(const std::string& name,
+                                          troupe::partition_id partition);
   std::string state_of(const std::string& name, troupe::partition_id partition);
 
   std::map<std::string, troupe::testing::region> regions_;
   std::map<release, std::function<void()>> installers_;
-  release release_ = release::current;
+  release release_;
 };
 
 } // namespace firm

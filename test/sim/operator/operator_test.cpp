@@ -16,6 +16,7 @@ static bad_day::plan plan_for(std::uint64_t seed,
     plan.actions.push_back(
         static_cast<action>(random.below(action_names.size())));
   plan.crashes = random.below(3) > 0;
+  plan.time_goes_back = random.below(3) == 0;
   return plan;
 }
 
@@ -80,6 +81,29 @@ TEST_CASE("operator: a brief jump of the time repeats no call of a job without "
         == "");
 }
 
+TEST_CASE("operator: a restore takes the cut that was meant, despite jumps of "
+          "the time",
+          "[sim][operator]") {
+  using enum action;
+  auto actions = GENERATE(std::vector{back_up, clock_jump},
+                          std::vector{clock_jump, back_up, clock_jump});
+  CHECK(fault_in(1, {.kinds = {work_kind::message},
+                     .actions = actions,
+                     .crashes = false,
+                     .time_returns = true,
+                     .time_goes_back = GENERATE(false, true)})
+        == "");
+}
+
+TEST_CASE("operator: an earlier release backs up and restores a region that it "
+          "does not host",
+          "[sim][operator]") {
+  CHECK(fault_in(GENERATE(1, 2, 3),
+                 {.kinds = {work_kind::message, work_kind::job},
+                  .actions = {action::roll_back, action::restore}})
+        == "");
+}
+
 static bad_day::plan
 job_plan(std::vector<action> actions, bool crashes, obstacle waits_for,
          Order::Form form, std::uint32_t map_level = troupe::map_level_newest) {
@@ -97,6 +121,13 @@ TEST_CASE("operator: a node that restarts knows that a region was deleted",
   using enum work_kind;
   CHECK(fault_in(seed, plan_for(seed, {message, timer, effect, job, transaction,
                                        mirror, migration, split}))
+        == "");
+}
+
+TEST_CASE("operator: a restored cluster knows that a region was deleted",
+          "[sim][operator]") {
+  CHECK(fault_in(1, {.kinds = {work_kind::message},
+                     .actions = {action::delete_region, action::restore}})
         == "");
 }
 

@@ -111,7 +111,7 @@ const std::map<std::string, std::string> needed = {
     {"POST /v1/regions/{region}/pending/drop", "admin"},
     {"GET /v1/regions/{region}/export", "data"},
     {"POST /v1/regions/{region}/import", "admin"},
-    {"POST /v1/storage", "admin"},
+    {"POST /v1/storage", "backup"},
     {"POST /v1/regions/{region}/call/{type}", "send"},
     {"GET /v1/regions/{region}/watch", "data"},
     {"GET /v1/regions/{region}/schema", "any"},
@@ -128,7 +128,8 @@ const std::map<std::string, std::string> allowed = {
     {"send", "none any send"},
     {"operate", "none any read operate"},
     {"data", "none any data"},
-    {"admin", "none any read send data operate admin"},
+    {"backup", "none any read backup"},
+    {"admin", "none any read send data operate backup admin"},
 };
 
 std::string filled_in(std::string_view pattern) {

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <troupe/runtime/ctl/disk/saved_cut.hpp>
+#include <troupe/runtime/ctl/backup/saved_cut.hpp>
+#include <troupe/runtime/ctl/store/backup_store.hpp>
 
 namespace troupe::ctl {
 
@@ -11,8 +12,9 @@ namespace troupe::ctl {
 /// Threads: any.
 class backup_files {
 public:
-  explicit backup_files(std::string directory)
-      : directory_(std::move(directory)) {}
+  explicit backup_files(store_ptr store) : store_(std::move(store)) {}
+
+  static constexpr const char* manifest_name = "manifest.json";
 
   /// The folder must be empty or absent.
   void create() const;
@@ -23,12 +25,11 @@ public:
   /// Writes the manifest, which completes the backup.
   void finish(proto::BackupManifest manifest) const;
 
-  saved_cut open() const;
+  /// Takes the folder's listing.
+  saved_cut open(const std::vector<stored_file>& files) const;
 
 private:
-  std::string path_of(int region, int partition) const;
-
-  std::string directory_;
+  store_ptr store_;
 };
 
 } // namespace troupe::ctl

@@ -1,12 +1,10 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include <troupe/proto/backup.pb.h>
-#include <troupe/runtime/log/file_system.hpp>
 
 namespace troupe::ctl {
 
@@ -23,16 +21,13 @@ struct saved_cut {
   std::uint64_t bytes() const;
 };
 
-// -- for both formats; these throw `failure`
-// ------------------------------------
-
-inline constexpr mode_t backup_file_mode = 0400;
-
+// These two throw `failure`.
 [[noreturn]] void refuse_backup(const std::string& path,
                                 const std::string& defect);
 void check_format(const std::string& path, std::uint32_t found,
                   std::uint32_t newest);
-std::unique_ptr<disk::file> open_backup_file(const std::string& path);
-void make_backup_directory(const std::string& path);
+
+inline constexpr const char* bad_file_hint =
+    "copy the backup again, or use another one";
 
 } // namespace troupe::ctl

@@ -1,0 +1,199 @@
+#include <troupe/runtime/ctl/store/backup_store.hpp>
+
+#include <algorithm>
+#include <future>
+
+#include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/store/s3_client.hpp>
+
+namespace troupe::ctl {
+
+namespace {
+
+/// Uploads a small file at once, and a large one in parts. One part is sent
+/// while the next is filled.
+class s3_writer final : public backup_store::writer {
+public:
+  s3_writer(const s3_client& client, std::string key,
+            std::vector<std::string> headers)
+      : client_(client), key_(std::move(key)), headers_(std::move(headers)) {}
+
+  // The service would keep the parts, and charge for them.
+  ~s3_writer() override {
+    if (sending_.valid())
+      sending_.wait();
+    if (!upload_.empty())
+      client_.try_once({"DELETE", key_, {{"uploadId", upload_}}});
+  }
+
+  void append(std::string_view bytes) override {
+    while (filling_.size() + bytes.size() > part_bytes()) {
+      auto room = part_bytes() - filling_.size();
+      filling_.reserve(part_bytes());
+      filling_ += bytes.substr(0, room);
+      bytes.remove_prefix(room);
+      send_part();
+    }
+    if (filling_.size() + bytes.size()
+        > part_bytes() / 8) // or doubling would overshoot
+      filling_.reserve(part_bytes());
+    filling_ += bytes;
+  }
+
+  void commit() override {
+    if (upload_.empty())
+      return void(client_.send({"PUT", key_, {}, headers_, filling_}));
+    send_part();
+    await_part();
+    auto list =
+        "<CompleteMultipartUpload>" + parts_ + "</CompleteMultipartUpload>";
+    auto answer = client_.send(
+        {"POST", key_, {{"uploadId", upload_}}, {}, list, "NoSuchUpload"});
+    upload_.clear();
+    if (!answer.error
+             .empty()) // unless an earlier attempt has succeeded, this fails
+      client_.send({"GET", key_, {}, {"Range: bytes=0-0"}});
+  }
+
+private:
+  // An upload has at most 10,000 parts, which makes 2 TiB. Some services take
+  // only parts of one size, and so 62 GiB.
+  std::size_t part_bytes() const {
+    return std::size_t{16} << (20 + std::max(part_count_ / 1000, 3) - 3);
+  }
+
+  void send_part() {
+    if (upload_.empty())
+      upload_ = client_.send({"POST", key_, {{"uploads", ""}}, headers_})
+                    .xml()
+                    .get("InitiateMultipartUploadResult.UploadId", "");
+    if (upload_.empty())
+      throw failure{exit_code::refused,
+                    "the service has not begun the upload of " + key_};
+    await_part();
+    sent_.swap(filling_);
+    filling_.clear();
+    sending_ = std::async(
+        std::launch::async, [this, number = std::to_string(++part_count_)] {
+          auto etag =
+              client_
+                  .send({"PUT",
+                         key_,
+                         {{"partNumber", number}, {"uploadId", upload_}},
+                         {},
+                         sent_})
+                  .etag;
+          return "<Part><PartNumber>" + number + "</PartNumber><ETag>" + etag
+                 + "</ETag></Part>";
+        });
+  }
+
+  void await_part() {
+    if (sending_.valid())
+      parts_ += sending_.get();
+  }
+
+  const s3_client& client_;
+  const std::string key_;
+  const std::vector<std::string> headers_;
+  std::string upload_; // its id, while it is open
+  std::string filling_;
+  std::string sent_;
+  std::future<std::string> sending_;
+  std::string parts_;
+  int part_count_ = 0;
+};
+
+class s3_store final : public backup_store {
+public:
+  s3_store(const std::string& url, std::string bucket, std::string prefix,
+           const store_options& options)
+      : backup_store(url),
+        client_(std::move(bucket), options.patience),
+        prefix_(std::move(prefix)) {
+    if (!options.encryption.empty())
+      headers_.push_back("x-amz-server-side-encryption: " + options.encryption);
+    if (!options.kms_key.empty())
+      headers_.push_back("x-amz-server-side-encryption-aws-kms-key-id: "
+                         + options.kms_key);
+  }
+
+  bool is_remote() const override { return true; }
+
+  std::vector<stored_file> list() override {
+    std::vector<stored_file> all;
+    s3_request request{
+        "GET",
+        "",
+        {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix_}}};
+    for (;;) {
+      auto page =
+          client_.send(request).xml().get_child("ListBucketResult", no_page_);
+      for (auto& [tag, one] : page)
+        if (auto key = one.get("Key", "");
+            tag == "Contents" && key.size() > prefix_.size())
+          all.push_back(
+              {key.substr(prefix_.size()), one.get<std::uint64_t>("Size", 0)});
+      if (page.get("IsTruncated", "") == "false")
+        break;
+      auto next = page.get("NextContinuationToken", "");
+      if (next.empty() || next == request.query["continuation-token"])
+        throw failure{exit_code::refused,
+                      "the service has not listed " + location()
+                          + " completely",
+                      "check AWS_ENDPOINT_URL"};
+      request.query["continuation-token"] = next;
+    }
+    std::ranges::sort(all, {}, &stored_file::name);
+    return all;
+  }
+
+  std::string read(const std::string& name, std::uint64_t offset,
+                   std::uint64_t bytes) override {
+    if (bytes == 0)
+      return {};
+    auto range = "Range: bytes=" + std::to_string(offset) + '-'
+                 + std::to_string(offset + bytes - 1);
+    auto answer =
+        client_.send({"GET", prefix_ + name, {}, {range}, {}, "InvalidRange"});
+    if (answer.status == 200) // it has the whole file
+      return answer.body.substr(
+          std::min<std::uint64_t>(offset, answer.body.size()), bytes);
+    return answer.error.empty() ? std::move(answer.body) : "";
+  }
+
+  std::unique_ptr<writer> create(const std::string& name) override {
+    return std::make_unique<s3_writer>(client_, prefix_ + name, headers_);
+  }
+
+  void remove(const std::string& name) override {
+    client_.send({"DELETE", prefix_ + name, {}, {}, {}, "NoSuchKey"});
+  }
+
+private:
+  const s3_client client_;
+  const std::string prefix_; // empty, or it ends with a slash
+  const boost::property_tree::ptree no_page_;
+  std::vector<std::string> headers_; // of each new file
+};
+
+} // namespace
+
+store_ptr open_s3_store(const std::string& url, const store_options& options) {
+  auto path = url.substr(url.find("//") + 2);
+  if (!path.ends_with('/'))
+    path += '/';
+  auto bucket = path.substr(0, path.find('/'));
+  if (bucket.empty() || !std::ranges::all_of(bucket, [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+      }))
+    throw failure{exit_code::usage, "the name of the bucket is not valid",
+                  "write s3://BUCKET/PREFIX, and name another service in "
+                  "AWS_ENDPOINT_URL"};
+  if (std::ranges::any_of(options.kms_key, [](char c) { return c <= ' '; }))
+    throw failure{exit_code::usage, "the KMS key has a space or a line end"};
+  return std::make_shared<s3_store>(url, bucket, path.substr(bucket.size() + 1),
+                                    options);
+}
+
+} // namespace troupe::ctl
