@@ -223,11 +223,13 @@ void change_set::publish(std::string to, std::string_view type,
   check_limit(errc::message_too_large, "the publication", payload.size(),
               environment_.publication_bytes_max);
   add_output(to, payload);
-  if (subscriber_count() > 0)
-    publications_.push_back({.to = {target_kind::topic},
-                             .key = std::move(to),
-                             .type = std::string{type},
-                             .payload = std::move(payload)});
+  if (subscriber_count() == 0)
+    return;
+  auto& added = publications_.emplace_back();
+  added.to.kind = target_kind::topic;
+  added.key = std::move(to);
+  added.type = type;
+  added.payload = std::move(payload);
 }
 
 std::size_t change_set::subscriber_count() {
