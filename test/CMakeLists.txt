@@ -58,7 +58,8 @@ endfunction()
 function(add_cluster_test name script)
   add_test(NAME ${name} COMMAND ${launch} ${PROJECT_SOURCE_DIR}/test/python
     ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR} ${script_tier} -v)
-  set_tests_properties(${name} PROPERTIES LABELS chaos TIMEOUT ${time_limit} COST 900)
+  set_tests_properties(${name} PROPERTIES
+    LABELS chaos TIMEOUT ${time_limit} SKIP_RETURN_CODE 77 COST 900)
 endfunction()
 
 add_subdirectory(protos)

@@ -9,6 +9,14 @@
 
 namespace troupe {
 
+// Nodes of version 0.2 would end at an entry that has one of them.
+static void clear_later_backup_fields(proto::MapCommand& command) {
+  if (command.has_backup_taken())
+    return command.mutable_backup_taken()->clear_interval_ms();
+  command.mutable_restore()->clear_absent();
+  command.mutable_restore()->clear_deleted_regions();
+}
+
 namespace {
 
 bool is_containment(const proto::MapCommand& what) {
@@ -115,6 +123,8 @@ void coordinator::request(boot_time now, command_origin from,
       refused = prepare_containment(entry.command, cause, map);
     } else if (what.map().has_restore() || what.map().has_backup_taken()) {
       refused = level_lacks(map, map_level_backups, "there are no backups");
+      if (map.level() < map_level_unhosted_backups)
+        clear_later_backup_fields(entry.command);
     }
     if (refused)
       commands_.answer(from, refused.code, refused.detail, refused.hint);

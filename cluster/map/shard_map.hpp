@@ -88,6 +88,7 @@ public:
   std::uint64_t backup_interval_ms() const { return backup_interval_ms_; }
   /// Snapshots with a lower epoch are from a superseded restore.
   std::uint64_t restore_began() const { return restore_began_; }
+  bool was_restored() const { return restored_; }
   log_index version() const { return version_; }
 
   const std::map<node_id, node_record>& nodes() const { return nodes_; }

@@ -121,10 +121,11 @@ command_result shard_map::on(apply_context& ctx, const proto::Restore& cmd) {
       }
     return {};
   }
-  if (cmd.phase() == proto::Restore::FINISH)
+  if (cmd.phase() == proto::Restore::FINISH) {
     for (auto& name : cmd.deleted_regions())
       note_deleted(name);
-  start_restored(ctx, cmd);
+    start_restored(ctx, cmd);
+  }
   for (auto& [id, other] : regions_) // also those that the backup lacks
     each_partition_row(other, [&](auto& row) {
       if (find_row(row)->awaits_restore())

@@ -12,6 +12,8 @@ static std::vector<node_id> required_sources(const node_view& view,
   auto& row = *view.map.find(key);
   if (row.awaits_restore())
     throw std::runtime_error{view.name_of(key) + " awaits a restore"};
+  if (row.replicas->nodes.empty())
+    throw no_cut{view.name_of(key) + " has no current replica"};
   throw temporary_error{
       view.name_of(key) + " is " + std::string{to_string(row.stage)}
       + (view.map.is_up(row.owner) ? "" : ", and none of its replicas is up")};
@@ -25,6 +27,8 @@ static void add_stopped(const node_view& view,
   request.clear_marks();
   for (auto [key, version] : stopped)
     for (auto node : required_sources(view, key)) {
+      if (!node && !request.accepts_empty())
+        throw temporary_error{view.name_of(key) + " has not started yet"};
       auto& mark = node ? *request.add_marks() : *cut.add_marks();
       mark.set_region(key.region.value);
       mark.set_partition(key.partition);
@@ -32,14 +36,20 @@ static void add_stopped(const node_view& view,
     }
 }
 
-// Of several images of one partition, each partition number prefers another.
+// Of the newest images of one partition, each partition number prefers another.
 static void choose_images(proto::StorageReply& cut) {
   std::map<partition_key, std::vector<proto::PartitionMark>> offers;
   for (auto& mark : cut.marks())
     offers[partition_in(mark)].push_back(mark);
   cut.clear_marks();
-  for (auto& [key, marks] : offers)
+  auto last_of = [](const proto::PartitionMark& mark) {
+    return std::pair{mark.epoch(), mark.number()};
+  };
+  for (auto& [key, marks] : offers) {
+    auto newest = last_of(std::ranges::max(marks, {}, last_of));
+    std::erase_if(marks, [&](auto& one) { return last_of(one) < newest; });
     *cut.add_marks() = marks[key.partition % marks.size()];
+  }
 }
 
 proto::StorageReply cut_cluster(const local_node& node,
@@ -92,7 +102,11 @@ proto::StorageReply cut_cluster(const local_node& node,
   }
   if (machine.current() == phase::failed) {
     send_to(plan.nodes, step::FINISH);
-    if (auto key = machine.unreadable())
+    // One that is moving has no image for a moment. Nodes below this level
+    // offer none.
+    if (auto key = machine.unreadable();
+        key && view.map.find(*key)->stage == stage::unassigned
+        && view.map.level() >= map_level_unhosted_backups)
       throw no_cut{"no current replica of " + view.name_of(*key)
                    + " can be read: it is damaged, or its node's program has "
                      "no entities"};

@@ -28,6 +28,7 @@ FROM debian:12-slim
 COPY --from=program /wallet/dependencies /tmp/
 RUN apt-get update \
  && apt-get satisfy -y --no-install-recommends "$(cut -d= -f2- /tmp/dependencies)" \
+      ca-certificates \
  && rm -r /var/lib/apt/lists/* /tmp/dependencies
 COPY --from=program /wallet/build/wallet /usr/bin/troupectl /usr/local/bin/
 USER 10001:10001

@@ -35,6 +35,8 @@ class Chains(WalletCase):
         self.refuses("several clusters", "backup", "restore", "chain")
         self.restore("chain", 1, "--cluster", rows[-1]["cluster"])
         self.assertEqual(self.call("k", "Get"), 7)
+        self.refuses("an earlier restore into this cluster has finished",
+                     "backup", "restore", "chain", "--cluster", rows[-1]["cluster"])
 
     @quick
     def test_defective_files_are_refused_by_name(self) -> None:

@@ -47,6 +47,26 @@ class Scripted(WalletCase):
         self.restore(CHAIN, 1)
         self.assertEqual(self.call("k", "Get"), 5)
 
+    def test_a_follower_warns_while_it_repeats_a_request(self) -> None:
+        service = Service(self)
+        self.issue("")
+        self.found(1)
+        service.errors = [(503, "SlowDown")] * 1000
+        self.spawn_ctl("follow", "backup", "follow", CHAIN)
+        self.eventually(lambda: "; trying again" in self.log("follow"))
+
+    def test_a_follower_prunes_a_full_destination(self) -> None:
+        service = Service(self)
+        self.issue("")
+        self.found(1)
+        for _ in range(3):
+            self.add_cut("--full", to=CHAIN)
+        answer = service.answer
+        with mock.patch.object(service, "answer", lambda request, body: (
+                (507, b"") if request.command == "PUT" else answer(request, body))):
+            self.spawn_ctl("follow", "backup", "follow", CHAIN, "--keep", "1ms")
+            self.eventually(lambda: len(self.rows(CHAIN)) == 2)
+
     def test_a_cut_counts_only_at_its_destination(self) -> None:
         service = Service(self)
         self.issue("")

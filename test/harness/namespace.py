@@ -22,7 +22,7 @@ def enter(*preparations: Callable[[], object]) -> None:
         return
     if subprocess.run([*UNSHARE, "true"]).returncode != 0:
         print("skipped: this machine allows no namespaces")
-        sys.exit(0)
+        sys.exit(77)
     for prepare in preparations:
         prepare()
     os.environ["TROUPE_IN_NAMESPACE"] = "1"

@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/backup/backup_folder.hpp>
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -32,7 +33,11 @@ std::vector<std::string> backup_folder::clusters(const std::string& id) const {
                   store_->location() + " holds no backup chain"
                       + (id.empty() ? "" : " of the cluster " + id),
                   "troupectl backup follow makes one"};
-  return {found.begin(), found.end()};
+  std::vector<std::string> tags{found.begin(), found.end()};
+  std::ranges::stable_sort(tags, {}, [&](auto& tag) {
+    return cluster_chains{chains_, tag}.latest_time_ms();
+  });
+  return tags;
 }
 
 cluster_chains backup_folder::chains_of(const std::string& id) const {
@@ -88,6 +93,12 @@ chosen_cut backup_folder::open_file(const std::string& name) const {
 chosen_cut backup_folder::open(const cut_choice& choice) const {
   if (!choice.file.empty())
     return open_file(std::filesystem::path{choice.file}.filename());
+  if (files_.empty())
+    throw failure{exit_code::refused,
+                  store_->location()
+                      + " holds no backup: manifest.json is missing, and there "
+                        "is no chain",
+                  "check the location"};
   if (chains_.empty())
     return open_single(choice);
   auto own = chains_of(choice.cluster);

@@ -26,7 +26,8 @@ public:
   explicit backup_folder(store_ptr store);
 
   const std::vector<backup_chain>& chains() const { return chains_; }
-  /// The tags of the clusters whose id begins so. Fails if there is none.
+  /// The tags of the clusters whose id begins so, the most recent last. Fails
+  /// if there is none.
   std::vector<std::string> clusters(const std::string& id) const;
   /// Fails unless that is one cluster.
   cluster_chains chains_of(const std::string& id) const;

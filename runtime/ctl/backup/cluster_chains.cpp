@@ -80,7 +80,7 @@ std::string cluster_chains::doubt(position found, std::uint64_t time_ms) const {
   if (distance <= time_tolerance)
     return {};
   if (!timeline{chain.cuts, now_ms_}.is_dated(next)
-      || chain.cuts[next].follows_jump)
+      || chain.cuts[next].follows_jump())
     return "the cluster time has jumped after it";
   return chain.cuts[next].follows_gap ? "the chain has a gap after it" : "";
 }
@@ -91,6 +91,20 @@ std::uint64_t cluster_chains::latest_time_ms() const {
     if (auto last = timeline{one->cuts, now_ms_}.find(~std::uint64_t{0}).last)
       latest = std::max(latest, one->cuts[*last].time_ms);
   return latest;
+}
+
+std::uint64_t
+cluster_chains::time_before_latest(std::chrono::milliseconds span) const {
+  std::map<std::uint64_t, std::uint64_t, std::greater<>> skipped; // by its end
+  for (auto* one : chains_)
+    for (auto [from_ms, to_ms] : timeline{one->cuts, now_ms_}.jumps())
+      skipped[to_ms] = to_ms - from_ms;
+  auto time_ms = latest_time_ms();
+  time_ms -= std::min<std::uint64_t>(time_ms, span.count());
+  for (auto [to_ms, length_ms] : skipped)
+    if (to_ms > time_ms)
+      time_ms -= std::min(time_ms, length_ms);
+  return time_ms;
 }
 
 std::vector<stored_file>

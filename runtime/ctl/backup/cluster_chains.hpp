@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+
 #include <troupe/runtime/ctl/backup/backup_chain.hpp>
 
 namespace troupe::ctl {
@@ -33,6 +35,8 @@ public:
   std::string doubt(position found, std::uint64_t time_ms) const;
   /// The latest time that counts.
   std::uint64_t latest_time_ms() const;
+  /// The time this long before it. What the clock has skipped does not count.
+  std::uint64_t time_before_latest(std::chrono::milliseconds span) const;
 
   /// The files that a restore needs neither for this time nor for a later one.
   std::vector<stored_file> needless_before(position kept,

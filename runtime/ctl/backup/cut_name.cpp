@@ -46,7 +46,7 @@ std::optional<cut_name> cut_name::parse(std::string_view file) {
   out.time_ms = take(rest, "-") ? take_number(rest) : 0;
   out.is_full = take(rest, "-full");
   out.follows_gap = take(rest, "-gap");
-  out.follows_jump = take(rest, "-jump");
+  out.expected_ms = take(rest, "-jump-") ? take_number(rest) : 0;
   return out.number > 0 && out.file() == file ? std::optional{out}
                                               : std::nullopt;
 }
@@ -56,7 +56,9 @@ std::string cut_name::file() const {
     return padded(number, number_size) + ".cut";
   return chain + '-' + padded(number, number_size) + '-'
          + padded(time_ms, time_size) + (is_full ? "-full" : "")
-         + (follows_gap ? "-gap" : "") + (follows_jump ? "-jump" : "") + ".cut";
+         + (follows_gap ? "-gap" : "")
+         + (follows_jump() ? "-jump-" + padded(expected_ms, time_size) : "")
+         + ".cut";
 }
 
 std::string cut_name::cluster() const {

@@ -9,7 +9,7 @@ namespace troupe::ctl {
 
 /// What the name of a chain's file says, so that a listing finds any time:
 ///
-///     START-CLUSTER-RANDOM-NUMBER-TIME[-full][-gap][-jump].cut
+///     START-CLUSTER-RANDOM-NUMBER-TIME[-full][-gap][-jump-EXPECTED].cut
 ///
 /// The first three parts name the chain. A chain that version 0.2 has begun
 /// keeps the names NUMBER.cut, and its indexes have the rest.
@@ -20,9 +20,10 @@ struct cut_name {
   bool is_full = false;
   /// Before it, the follower has not looked at the cluster for some time.
   bool follows_gap = false;
-  /// Before it, the cluster time has changed unlike the follower's clock.
-  bool follows_jump = false;
+  /// After a jump of the cluster time: its time by the follower's steady clock.
+  std::uint64_t expected_ms = 0;
 
+  bool follows_jump() const { return expected_ms > 0; }
   static std::optional<cut_name> parse(std::string_view file);
   std::string file() const;
   /// As `cluster_tag`.

@@ -43,6 +43,13 @@ public:
   };
   match find(std::uint64_t time_ms) const;
 
+  /// The times of two successive dated cuts, between which the time has jumped.
+  struct jump {
+    std::uint64_t from_ms;
+    std::uint64_t to_ms;
+  };
+  std::vector<jump> jumps() const;
+
 private:
   void doubt_excursions();
 

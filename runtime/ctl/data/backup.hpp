@@ -32,10 +32,6 @@ struct pruned {
 /// Deletes the cuts that no restore to this time or a later one needs. It first
 /// checks the cut for that time.
 pruned prune_before(const cluster_chains& chains, std::uint64_t time_ms);
-/// The span counts from the last cut, so a follower that has stopped loses
-/// nothing.
-pruned prune_to_span(const cluster_chains& chains,
-                     std::chrono::milliseconds span);
 
 struct restore_options {
   bool holds = false;

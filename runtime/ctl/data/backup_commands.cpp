@@ -150,7 +150,7 @@ std::optional<failure> add_rows(const backup_chain& chain, bool lists_all,
     auto& cut = chain.cuts[at];
     auto time = exact_utc_text(cut.time_ms);
     bool has_gap = previous
-                   && (cut.follows_gap || cut.follows_jump
+                   && (cut.follows_gap || cut.follows_jump()
                        || chain.cuts[*previous].number + 1 != cut.number
                        || times.is_dated(at) != times.is_dated(*previous));
     if (cut.is_full || has_gap || lists_all)
@@ -200,8 +200,9 @@ void run_prune(session& with, const backup_arguments& args) {
     throw failure{exit_code::usage, "prune needs --keep or --before"};
   backup_folder folder{store_of(with, args)};
   auto own = folder.chains_of(args.choice.cluster);
-  auto done = args.kept_span ? prune_to_span(own, *args.kept_span)
-                             : prune_before(own, *args.choice.time_ms);
+  auto done =
+      prune_before(own, args.kept_span ? own.time_before_latest(*args.kept_span)
+                                       : *args.choice.time_ms);
   json summary{{"cuts", done.cuts},
                {"bytes", done.bytes},
                {"from", exact_utc_text(done.from_ms)}};

@@ -1,5 +1,4 @@
 #include <future>
-#include <iostream>
 
 #include <troupe/runtime/ctl/backup/backup_files.hpp>
 #include <troupe/runtime/ctl/backup/chain_folder.hpp>
@@ -9,6 +8,7 @@
 #include <troupe/runtime/ctl/data/stop_signal.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
+#include <troupe/runtime/ctl/output/warn.hpp>
 
 namespace troupe::ctl {
 
@@ -18,10 +18,6 @@ using std::chrono::milliseconds;
 
 /// No retry can succeed.
 struct lasting_failure : failure {};
-
-void warn(const std::string& text) {
-  std::cerr << "warning: " + printable(text) + '\n';
-}
 
 void refuse_single_backup(const backup_store& store,
                           const std::vector<stored_file>& files) {
@@ -52,6 +48,9 @@ public:
 
   void add_cut() {
     check_cluster();
+    if (!options_.is_once
+        && is_due(pruned_at_, 60)) // the cut may need the room
+      begin_pruning();
     if (!needs_full_ && is_due(checked_at_, store_->is_remote() ? 60 : 1))
       check_presence();
     remote_cut cut{with_, true};
@@ -61,7 +60,7 @@ public:
     needs_full_ = needs_full_ || is_full_due(now.cluster_time_ms);
     auto name = next_name(now);
     bool records = is_due(recorded_at_, 1);
-    if (records || name.follows_gap || name.follows_jump
+    if (records || name.follows_gap || name.follows_jump()
         || std::ranges::any_of(cut.partitions(), [&](auto& one) {
              return saved_entry(cut, one) != one.last();
            }))
@@ -73,7 +72,7 @@ public:
                                   : std::max(options_.interval, idle_interval));
       recorded_at_ = client::clock::now();
     }
-    if (options_.kept_span && (name.is_full || is_due(pruned_at_, 60)))
+    if (name.is_full || options_.is_once)
       begin_pruning();
   }
 
@@ -247,8 +246,10 @@ private:
 
   // It reads a full cut, for which the next cuts must not wait.
   void begin_pruning() {
-    if (pruning_.valid()
-        && pruning_.wait_for(milliseconds{}) == std::future_status::timeout)
+    if (!options_.kept_span
+        || (pruning_.valid()
+            && pruning_.wait_for(milliseconds{})
+                   == std::future_status::timeout))
       return;
     pruned_at_ = client::clock::now();
     pruning_ = std::async(
@@ -258,7 +259,7 @@ private:
           try {
             auto all = chains_in(store, store->list());
             if (cluster_chains own{all, cluster}; !own.chains().empty())
-              prune_to_span(own, span);
+              prune_before(own, own.time_before_latest(span));
           } catch (const failure& error) {
             if (is_once)
               throw;

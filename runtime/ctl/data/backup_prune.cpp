@@ -27,11 +27,4 @@ pruned prune_before(const cluster_chains& chains, std::uint64_t time_ms) {
   return out;
 }
 
-pruned prune_to_span(const cluster_chains& chains,
-                     std::chrono::milliseconds span) {
-  auto latest = chains.latest_time_ms();
-  return prune_before(chains,
-                      latest - std::min<std::uint64_t>(latest, span.count()));
-}
-
 } // namespace troupe::ctl

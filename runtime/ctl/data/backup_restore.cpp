@@ -233,7 +233,11 @@ private:
       state_types_[node] =
           cluster_.ask(step::CHECK_EMPTY, node, request).state_types();
   } catch (failure& error) {
-    error.hint = use_new_cluster;
+    error.hint = cluster_.map().was_restored()
+                     ? "an earlier restore into this cluster has finished, "
+                       "even if its command was interrupted; check troupectl "
+                       "health and troupectl feeds, or else use a new cluster"
+                     : use_new_cluster;
     throw;
   }
 
@@ -304,8 +308,10 @@ private:
 
   node_id node_for(const region_record& region, partition_id p) const {
     auto hosts = cluster_.running_nodes();
+    bool is_unhosted = region.hosts.empty()
+                       && cluster_.map().level() >= map_level_unhosted_backups;
     std::erase_if(hosts, [&](node_id id) {
-      return !region.hosts.empty()
+      return !is_unhosted
              && !shard_map::can_take(region, p, *cluster_.map().node(id));
     });
     if (hosts.empty())

@@ -94,6 +94,7 @@ proto::StorageReply remote_cut::take_cut() {
     auto waited = client::clock::now() - began;
     request.set_hold_ms(waited < std::chrono::seconds{15} ? 200 : 2000);
     request.set_follows(follows_);
+    request.set_accepts_empty(true);
     try {
       return cluster_.ask(step::CUT, {}, request);
     } catch (const temporary_failure& error) {

@@ -5,7 +5,7 @@
 #include <troupe/cluster/map/codec.hpp>
 #include <troupe/cluster/map/region_list.hpp>
 #include <troupe/cluster/raft/configuration_changer.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/log/regions_file.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include <troupe/cluster/replication/leftover_replica.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
 #include <troupe/runtime/ctl/disk/merged_stores.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 
 namespace troupe::ctl {
 

@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include <troupe/cluster/replication/checkpoint.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
 #include <troupe/runtime/store/rocks/rocks_store.hpp>
 

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <optional>
 
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::ctl {

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 
 namespace troupe::ctl {
 

@@ -16,10 +16,10 @@
 #include <troupe/cluster/protobuf_compat.hpp>
 #include <troupe/cluster/raft/settings.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
 #include <troupe/runtime/ctl/disk/entity_checks.hpp>
 #include <troupe/runtime/ctl/disk/node_logs.hpp>
 #include <troupe/runtime/ctl/disk/raft_recover.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
 #include <troupe/runtime/group/snapshot_codec.hpp>

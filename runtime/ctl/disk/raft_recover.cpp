@@ -11,10 +11,10 @@
 
 #include <troupe/cluster/map/survivor.hpp>
 #include <troupe/cluster/text.hpp>
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
 #include <troupe/runtime/ctl/disk/last_map.hpp>
 #include <troupe/runtime/ctl/disk/merged_events.hpp>
 #include <troupe/runtime/ctl/disk/node_logs.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/group/survivor.hpp>
 #include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>

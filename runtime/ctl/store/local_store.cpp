@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include <troupe/runtime/ctl/disk/disk_refusals.hpp>
+#include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/ctl/output/new_file.hpp>
 #include <troupe/runtime/log/file_system.hpp>
 

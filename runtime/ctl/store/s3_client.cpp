@@ -13,6 +13,7 @@
 #include <boost/property_tree/xml_parser.hpp>
 
 #include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/output/warn.hpp>
 #include <troupe/runtime/ctl/store/aws_settings.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
@@ -124,6 +125,11 @@ s3_client::s3_client(std::string bucket, std::chrono::milliseconds patience)
   curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
+bool s3_client::signs_all_headers() {
+  return curl_version_info(CURLVERSION_NOW)->version_num
+         >= CURL_VERSION_BITS(8, 10, 0);
+}
+
 s3_response s3_client::attempt(const s3_request& request,
                                std::chrono::seconds silence_max,
                                std::string& reason) const {
@@ -189,6 +195,7 @@ s3_response s3_client::attempt(const s3_request& request,
 s3_response s3_client::send(const s3_request& request) const {
   thread_local std::minstd_rand random{std::random_device{}()};
   auto deadline = std::chrono::steady_clock::now() + patience_;
+  auto warns_at = std::chrono::steady_clock::now() + 2s;
   auto silence_max =
       std::clamp(std::chrono::ceil<std::chrono::seconds>(patience_), 1s, 30s);
   for (auto pause = 100ms;; pause = std::min(2 * pause, 5000ms)) {
@@ -197,13 +204,17 @@ s3_response s3_client::send(const s3_request& request) const {
     if (answer.status != 0
         && (answer.error.empty() || answer.error == request.tolerated))
       return answer;
-    if (!may_pass(answer)
-        || std::chrono::steady_clock::now() + pause > deadline)
+    auto what = request.method + (" s3://" + bucket_) + '/' + request.key + ": "
+                + reason.substr(0, 500);
+    auto now = std::chrono::steady_clock::now();
+    if (!may_pass(answer) || now + pause > deadline)
       throw failure{may_pass(answer) ? exit_code::unreachable
                                      : exit_code::refused,
-                    request.method + (" s3://" + bucket_) + '/' + request.key
-                        + ": " + reason.substr(0, 500),
-                    hint_for(answer)};
+                    what, hint_for(answer)};
+    if (now >= warns_at) {
+      warn(what + "; trying again");
+      warns_at = now + 30s;
+    }
     std::this_thread::sleep_for(pause / 2 + pause * (random() % 100) / 200);
   }
 }

@@ -44,6 +44,10 @@ public:
   /// One attempt of a few seconds, whose result does not matter.
   void try_once(const s3_request& request) const noexcept;
 
+  /// Older versions of libcurl sort two headers wrongly if the name of one
+  /// begins with that of the other.
+  static bool signs_all_headers();
+
 private:
   s3_response attempt(const s3_request& request,
                       std::chrono::seconds silence_max,

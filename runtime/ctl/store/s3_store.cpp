@@ -192,6 +192,10 @@ store_ptr open_s3_store(const std::string& url, const store_options& options) {
                   "AWS_ENDPOINT_URL"};
   if (std::ranges::any_of(options.kms_key, [](char c) { return c <= ' '; }))
     throw failure{exit_code::usage, "the KMS key has a space or a line end"};
+  if (!options.kms_key.empty() && !s3_client::signs_all_headers())
+    throw failure{
+        exit_code::usage, "--sse-kms-key needs libcurl 8.10 or later",
+        "make the key the bucket's default, and omit --sse and --sse-kms-key"};
   return std::make_shared<s3_store>(url, bucket, path.substr(bucket.size() + 1),
                                     options);
 }

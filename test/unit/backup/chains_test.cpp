@@ -263,6 +263,38 @@ TEST_CASE("chains: a time that was right for a moment counts once the clock is "
         == history.cuts[1].data);
 }
 
+TEST_CASE(
+    "chains: a time that goes back in an idle cluster brings no later change",
+    "[unit][backup]") {
+  auto store = std::make_shared<memory_store>(false);
+  cluster_history history{*store, own_id, 5h};
+  history.begin_chain(false);
+  history.add_cut(true);
+  history.look();
+  history.look();
+  history.clock_error = -45s;
+  history.add_cut(false);
+  auto& first = history.cuts[0];
+  CHECK(restore(store, {first.true_time_ms + 30'000}).data == first.data);
+}
+
+TEST_CASE("chains: the time that a clock skips uses up no retention",
+          "[unit][backup]") {
+  auto store = std::make_shared<memory_store>(false);
+  cluster_history history{*store, own_id, 500h};
+  history.begin_chain(false);
+  for (auto error : {0h, 0h, 0h, 0h, 400h, 400h}) {
+    history.clock_error = error;
+    history.add_cut(true);
+  }
+  backup_folder folder{store};
+  auto own = folder.chains_of({});
+  CHECK(own.time_before_latest(history.interval)
+        == own.latest_time_ms() - 20'000);
+  CHECK(own.time_before_latest(3 * history.interval)
+        == history.cuts[1].true_time_ms);
+}
+
 TEST_CASE("chains: the listing alone finds a time in a week",
           "[unit][backup]") {
   auto store = std::make_shared<memory_store>(true);

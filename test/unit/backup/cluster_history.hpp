@@ -38,6 +38,13 @@ public:
     last_ = {is_numbered ? "" : start};
   }
 
+  /// The follower finds no change, and writes nothing.
+  void look() {
+    wait(interval);
+    last_look_ = {now_,
+                  static_cast<std::uint64_t>((now_ + clock_error).count())};
+  }
+
   void add_cut(bool is_full) {
     wait(interval);
     ctl::cluster_look now{
