@@ -156,8 +156,10 @@ void hub_session::divide(
       to.topics_.insert(topics_.extract(one));
     }
   }
-  for (auto& one : std::exchange(leaves_, {}))
-    owner_of(one.key()).leaves_.push_back(std::move(one));
+  for (auto& one : std::exchange(leaves_, {})) {
+    auto& to = owner_of(one.key());
+    to.leaves_.push_back(std::move(one));
+  }
 }
 
 // -- requests -----------------------------------------------------------------

@@ -16,7 +16,7 @@ const messageText = (message, detail) => h('div.message', {},
 const resultText = ({rejection, reply, detail}) =>
   rejection == null ? messageText(reply, detail) : `rejected: ${rejection}`;
 
-/** @param {import('./types.js').Job} job @param {Node|false} [command] */
+/** @param {import('./types.js').Job} job @param {import('./dom.js').Child} [command] */
 export function jobCard(job, command) {
   const progress = job.progress;
   return h('div.stack', {},

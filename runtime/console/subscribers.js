@@ -5,7 +5,10 @@ import * as format from './format.js';
 import {mayIn} from './session.js';
 import {badge, empty, facts, panel, table} from './widgets.js';
 
-/** Null unless the region publishes. @param {string} region */
+/**
+ * Null unless the region publishes.
+ * @param {string} region
+ */
 export function subscriberPanel(region) {
   const count = data.subscribers(region).data;
   if (!count?.publishes) return null;

@@ -27,7 +27,8 @@ class Subscriptions(ClientCase):
         return self.get(f"/v1/regions/ticker/subscribers{query}")
 
     def python_words(self, addresses):
-        items = self.client(addresses).subscribe("ticker", "k", tally.Follow(), timeout=40)
+        items = self.client(addresses).subscribe(
+            "ticker", "k", tally.Follow(), timeout=40)
         return (word_of(x.kind, lambda: x.message.total) for x in items)
 
     def cpp_words(self, addresses):
@@ -36,7 +37,8 @@ class Subscriptions(ClientCase):
 
     def ctl_words(self, addresses):
         process = self.enterContext(subprocess.Popen(
-            [BUILD / "runtime/ctl/troupectl", "--addr", addresses, "--json", "subscribe",
+            [BUILD / "runtime/ctl/troupectl", "--addr", addresses, "--json",
+             "subscribe",
              "ticker", "--key", "k", "tally.Follow"], stdout=subprocess.PIPE))
         self.addCleanup(process.kill)
         return self.words_in(map(json.loads, process.stdout))
@@ -65,7 +67,8 @@ class Subscriptions(ClientCase):
             self.ctl("undrain", node)
             self.expect(streams + [browser], *range(total + 1, total + 1502))
             total += 1501
-        self.assertEqual(self.subscribers()["largest"], [{"key": "k", "subscribers": 4}])
+        self.assertEqual(
+            self.subscribers()["largest"], [{"key": "k", "subscribers": 4}])
         self.assertEqual(sum(self.metric('troupe_subscriptions{region="ticker"}', via=i)
                              for i in self.nodes), 4)
         self.kill(1, 2, 3)
@@ -81,7 +84,8 @@ class Subscriptions(ClientCase):
         self.found(1, ticker=True, score=True)
         client = self.client()
         items = client.subscribe("score", "", "tally.Follow", {"seat": 1}, timeout=40)
-        self.assertEqual(next(items), ("welcome", "tally.Total", {"total": 0, "ballast": b""}))
+        self.assertEqual(
+            next(items), ("welcome", "tally.Total", {"total": 0, "ballast": b""}))
         client.call("score", "", tally.Add(by=2))
         self.assertEqual(next(items), ("publication", "tally.Add", {"by": 2}))
         items.close()
@@ -89,17 +93,20 @@ class Subscriptions(ClientCase):
         for code, text, region, key, request in [
                 ("rejected", "no such seat", "ticker", "k", tally.Follow(seat=-1)),
                 ("unknown_type", "only for tally.Follow", "ticker", "k", tally.Get()),
-                ("unknown_type", "declares no subscriptions", "actor", "k", tally.Get()),
+                ("unknown_type", "declares no subscriptions",
+                 "actor", "k", tally.Get()),
                 ("unknown_region", "mean 'ticker'", "tickr", "k", tally.Follow()),
                 ("key_too_long", "1024", "ticker", "k" * 1025, tally.Follow())]:
-            self.fails(code, text, next, client.subscribe(region, key, request, timeout=40))
+            self.fails(
+                code, text, next, client.subscribe(region, key, request, timeout=40))
         raw = self.raw()
         broken = dict(key=b"k", type="tally.Follow", payload=b"\xff")
-        self.assertEqual(raw.ask("ticker", subscribe=broken).error.code, "malformed_message")
+        self.assertEqual(
+            raw.ask("ticker", subscribe=broken).error.code, "malformed_message")
         self.assertEqual(self.caller("subscribe", "k", -1).communicate()[0],
                          "rejected: no such seat\n")
-        self.refuses("no such seat", "subscribe", "ticker", "--key", "k", "tally.Follow",
-                     '{"seat": -1}')
+        self.refuses("no such seat", "subscribe", "ticker", "--key", "k",
+                     "tally.Follow", '{"seat": -1}')
         self.assertIn("subscription tally.Follow: welcomed with tally.Total",
                       self.ctl("describe", "ticker"))
         self.assertIn("declares no subscriptions", self.ctl("subscribers", "actor"))
@@ -156,7 +163,8 @@ class Subscriptions(ClientCase):
             before = list(itertools.takewhile(lambda word: word != "gap", stream))
             self.assertEqual(before, [str(i + 1) for i in range(len(before))])
             self.expect([stream], 400)
-        self.assertEqual(self.metric('troupe_subscription_gaps_total{region="ticker"}'), 2)
+        self.assertEqual(
+            self.metric('troupe_subscription_gaps_total{region="ticker"}'), 2)
 
     @quick
     def test_a_subscriber_needs_send_and_data(self):
@@ -168,15 +176,18 @@ class Subscriptions(ClientCase):
         for token in "sender", "peeker", "reader":
             items = self.client(token=token).subscribe("ticker", "k", tally.Follow())
             self.fails("forbidden", "role", next, items)
-            self.assertEqual(self.http(ROUTE, Authorization=f"Bearer {token}").status, 403)
-        items = self.client(token="both").subscribe("ticker", "k", tally.Follow(), timeout=40)
+            self.assertEqual(
+                self.http(ROUTE, Authorization=f"Bearer {token}").status, 403)
+        items = self.client(token="both").subscribe(
+            "ticker", "k", tally.Follow(), timeout=40)
         events = self.events_of(self.http(ROUTE, Authorization="Bearer both"))
         self.assertEqual([next(items).kind, next(events)["kind"]], ["welcome"] * 2)
         path = "/v1/regions/ticker/subscribers"
         count = json.load(self.http(path, Authorization="Bearer reader"))
         self.assertEqual(count["subscribers"], 2)
         self.assertNotEqual(count["largest"][0]["key"], "k")
-        self.assertEqual(self.http(path + "?key=k", Authorization="Bearer reader").status, 403)
+        self.assertEqual(
+            self.http(path + "?key=k", Authorization="Bearer reader").status, 403)
         self.allow(**{**roles, "both": roles["sender"]})
         self.assertEqual(next(events)["error"], "forbidden")
         self.fails("forbidden", "role", list, items)
