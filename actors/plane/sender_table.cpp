@@ -54,9 +54,13 @@ sender_table::stand_in(caf::actor_system& sys, data_plane& plane,
   if (in.last && in.last->first == key)
     return in.last->second;
   if (in.stand_ins.size() > stand_ins_max + 2 * in.in_use) {
-    in.take_out(unused, [](auto&, auto& one) {
+    // Below this level, no node reports the exit that would end a monitored
+    // one.
+    bool keeps_monitored = plane.level() >= map_level_topics;
+    in.take_out(unused, [&](auto&, auto& one) {
       return one.strong_refs == 1
-             && !static_cast<remote_sender*>(one.get())->is_monitored();
+             && !(keeps_monitored
+                  && static_cast<remote_sender*>(one.get())->is_monitored());
     });
     in.in_use = in.stand_ins.size();
   }

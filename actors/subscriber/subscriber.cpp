@@ -1,6 +1,7 @@
 #include <troupe/actors/subscriber/subscriber.hpp>
 
 #include <mutex>
+#include <thread>
 
 #include <caf/abstract_actor.hpp>
 
@@ -37,14 +38,21 @@ void subscriber::push(const batch_ptr& next, caf::execution_unit* unit) {
 
 void subscriber::resume() {
   bool needs_gap = false;
+  ++resuming_;
   auto due = with_backlog([&] {
     needs_gap = backlog_.is_busy() && backlog_.has_skipped();
     return backlog_.next(limits());
   });
   if (!due.empty())
     hand_over(due, true, nullptr);
-  else if (needs_gap)
+  --resuming_;
+  if (due.empty() && needs_gap)
     context_->renew(this);
+}
+
+void subscriber::await_hand_over() const {
+  while (resuming_ > 0)
+    std::this_thread::yield();
 }
 
 // Without a backlog, no `resume` might follow that asks for the gap.

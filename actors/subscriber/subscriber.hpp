@@ -83,6 +83,9 @@ public:
 protected:
   using portion = backlog<batch_ptr>::portion;
 
+  /// Waits until no other thread hands a portion over.
+  void await_hand_over() const;
+
 private:
   virtual portion_limits limits() const = 0;
   /// With `confirms`, `resume` must follow. Without, this is the hub's thread.
@@ -94,6 +97,7 @@ private:
   const context_ptr context_;
   backlog<batch_ptr> backlog_; // guarded
   small_mutex mutex_;
+  std::atomic<std::uint16_t> resuming_{0}; // calls of `resume` under way
 };
 
 /// Fills an actor's mailbox. Every 64th element confirms that the actor is done
@@ -108,7 +112,11 @@ public:
         consumer_(consumer.get()),
         keeps_alive_(consumer) {}
 
-  void release() override { keeps_alive_.reset(); }
+  // No item may follow the welcome of the actor's next subscription.
+  void release() override {
+    await_hand_over();
+    keeps_alive_.reset();
+  }
 
 private:
   portion_limits limits() const override { return {64, 64u << 10, false}; }

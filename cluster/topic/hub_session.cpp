@@ -288,8 +288,12 @@ void hub_session::poll_finished(time now, const TopicAnswer& answer,
   poll_id_ = 0;
   if (answer.status() == TopicAnswer::LOST || (is_unknown && position_))
     return restart();
-  if (answer.status() != TopicAnswer::DONE)
+  if (answer.status() != TopicAnswer::DONE) {
+    if (leaves_.size() > stalled_leaves_max
+        && answered_at_ < now - session_lifetime) // [INV-TOPIC-4]
+      restart();
     return back_off(now);
+  }
   TROUPE_ASSERT(!position_ || answer.after() == position_->number(),
                 "[INV-TOPIC-1] an answer begins after item {}, not {}",
                 answer.after(), position_->number());

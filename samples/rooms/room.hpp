@@ -1,6 +1,8 @@
 // A durable chat with presence.
 #pragma once
 
+#include <algorithm>
+
 #include <troupe/troupe.hpp>
 
 #include "rooms.pb.h"
@@ -29,7 +31,10 @@ struct room_actor : troupe::typed_partition<room, Histories> {
   troupe::reply<History> on(const std::string& key, const Join& m) {
     if (m.name().empty() || m.name().size() > 32)
       return troupe::reject{"a name has 1 to 32 bytes"};
-    if (subscriber_count(key) >= 200) // each of them gets each list of members
+    // Each member gets each list of members. After a gap, a member asks again.
+    auto is_caller = [&](auto& one) { return one.request.name() == m.name(); };
+    if (subscriber_count(key) >= 200
+        && std::ranges::none_of(subscribers<Join>(key), is_caller))
       return troupe::reject{"the room is full"};
     auto found = state.by_room().find(key);
     return found == state.by_room().end() ? History{} : found->second;

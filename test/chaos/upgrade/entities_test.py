@@ -75,7 +75,8 @@ class Upgrade(ClusterCase):
         for i, build in (1, OLD), (2, OLD), (3, NEW), (1, NEW), (2, NEW):
             self.replace(i, build, 8)
         self.await_parked()
-        self.refuses("map level 15", "pending", "probe", "--pause")
+        if self.get("/v1/status")["map_level"] < 15:
+            self.refuses("map level 15", "pending", "probe", "--pause")
 
         self.ctl("upgrade", "finish")
         self.add_work()
@@ -143,6 +144,8 @@ class Upgrade(ClusterCase):
         client_type = importlib.import_module("troupe").Client
         self.use(OLD, broken=False)
         self.found(1)
+        if self.get("/v1/status")["map_level"] >= 15:
+            self.skipTest("only the release of map level 14 has this fault")
         self.step("k0", "first", id=1, ballast_bytes=900_000)
         for _ in range(280):
             with client_type(f"{self.host}:8101", direct=False) as client:
