@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <troupe/runtime/ctl/backup/timeline.hpp>
-
 namespace troupe::ctl {
 
 constexpr auto unknown_version = ~std::uint64_t{0};
@@ -49,7 +47,7 @@ auto cluster_chains::find(std::uint64_t time_ms) const
   std::map<order, position> found;
   auto passed_at = unknown_version;
   for (auto* one : chains_) {
-    auto [last, later] = timeline{one->cuts, now_ms_}.find(time_ms);
+    auto [last, later] = times_of(*one).find(time_ms);
     if (last)
       found.emplace(order_of({one, *last}), position{one, *last});
     if (later)
@@ -79,8 +77,7 @@ std::string cluster_chains::doubt(position found, std::uint64_t time_ms) const {
     return chain.path_at(next) + " cannot be read";
   if (distance <= time_tolerance)
     return {};
-  if (!timeline{chain.cuts, now_ms_}.is_dated(next)
-      || chain.cuts[next].follows_jump())
+  if (!times_of(chain).is_dated(next) || chain.cuts[next].follows_jump())
     return "the cluster time has jumped after it";
   return chain.cuts[next].follows_gap ? "the chain has a gap after it" : "";
 }
@@ -88,7 +85,7 @@ std::string cluster_chains::doubt(position found, std::uint64_t time_ms) const {
 std::uint64_t cluster_chains::latest_time_ms() const {
   std::uint64_t latest = 0;
   for (auto* one : chains_)
-    if (auto last = timeline{one->cuts, now_ms_}.find(~std::uint64_t{0}).last)
+    if (auto last = times_of(*one).find(~std::uint64_t{0}).last)
       latest = std::max(latest, one->cuts[*last].time_ms);
   return latest;
 }
@@ -97,7 +94,7 @@ std::uint64_t
 cluster_chains::time_before_latest(std::chrono::milliseconds span) const {
   std::map<std::uint64_t, std::uint64_t, std::greater<>> skipped; // by its end
   for (auto* one : chains_)
-    for (auto [from_ms, to_ms] : timeline{one->cuts, now_ms_}.jumps())
+    for (auto [from_ms, to_ms] : times_of(*one).jumps())
       skipped[to_ms] = to_ms - from_ms;
   auto time_ms = latest_time_ms();
   time_ms -= std::min<std::uint64_t>(time_ms, span.count());
@@ -113,7 +110,7 @@ cluster_chains::needless_before(position kept, std::uint64_t time_ms) const {
   std::set<std::string> needed;
   auto kept_order = order_of(kept);
   for (auto* one : chains_) {
-    timeline times{one->cuts, now_ms_};
+    auto times = times_of(*one);
     auto [last, later] = times.find(time_ms);
     auto size = one->cuts.size();
     bool has_ended =

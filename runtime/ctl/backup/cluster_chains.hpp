@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include <troupe/runtime/ctl/backup/backup_chain.hpp>
+#include <troupe/runtime/ctl/backup/timeline.hpp>
 
 namespace troupe::ctl {
 
@@ -25,6 +26,9 @@ public:
                  const std::string& cluster);
 
   const std::vector<const backup_chain*>& chains() const { return chains_; }
+  timeline times_of(const backup_chain& chain) const {
+    return {chain.cuts, now_ms_};
+  }
 
   /// There must be a chain.
   position latest() const;

@@ -137,12 +137,9 @@ void run_restore(session& with, const backup_arguments& args) {
 
 // A row stands for cuts between which any time can be restored, unless all are
 // listed.
-std::optional<failure> add_rows(const backup_chain& chain, bool lists_all,
+std::optional<failure> add_rows(const backup_chain& chain,
+                                const timeline& times, bool lists_all,
                                 json& rows) {
-  timeline times{chain.cuts,
-                 static_cast<std::uint64_t>(
-                     std::chrono::system_clock::now().time_since_epoch()
-                     / std::chrono::milliseconds{1})};
   std::optional<std::size_t> previous;
   auto how = chain.store->is_remote() ? backup_chain::depth::names
                                       : backup_chain::depth::indexes;
@@ -175,7 +172,9 @@ void run_list(session& with, const backup_arguments& args) {
   std::optional<failure> defect;
   for (auto& cluster : folder.clusters(args.choice.cluster))
     for (auto own = folder.chains_of(cluster); auto* chain : own.chains())
-      if (auto found = add_rows(*chain, args.lists_all, rows); !defect)
+      if (auto found =
+              add_rows(*chain, own.times_of(*chain), args.lists_all, rows);
+          !defect)
         defect = found;
   with.record(json{{"cuts", rows}}.dump(), [&](const json&) {
     table out{{"FIRST", "LAST", "FROM", "UNTIL", "BYTES", "CLUSTER", "NOTE",
