@@ -15,8 +15,8 @@ struct article : troupe::entity<article, Article> {
   static constexpr troupe::index_of<std::string, std::int64_t> by_owner{
       "by_owner", {"owner", "rank"}};
   using indexes = troupe::index_list<by_owner>;
-  using api = troupe::messages<Article, Look, Add, Shift, Total>;
-  using internal = troupe::messages<Migrate>;
+  using api = troupe::messages<Article, Look, Add, Shift, Total, Basket>;
+  using internal = troupe::messages<Migrate, Refill>;
 
   const Article& on(const Look&) const { return state(); }
   void on(Article next) {
@@ -49,6 +49,21 @@ struct article : troupe::entity<article, Article> {
     auto both = co_await troupe::atomically(cx.call<article>(cx.key(), take),
                                             cx.call<article>(m.to(), give));
     co_return std::get<0>(*both);
+  }
+  void on(const Refill&) { edit().set_rank(state().rank() + 1); }
+  static troupe::task<Article> on(troupe::context cx, Basket m) {
+    Add take, last;
+    take.set_amount(-1);
+    last.set_amount(m.amount());
+    std::vector<troupe::pending_call<Article>> items;
+    for (auto& key : m.keys()) {
+      auto one = cx.call<article>(key, take);
+      items.push_back(m.holds_all() ? std::move(one)
+                                    : std::move(one).undo(Refill{}));
+    }
+    auto all = co_await troupe::atomically(cx.call<article>(cx.key(), last),
+                                           std::move(items));
+    co_return std::get<0>(*all);
   }
   static troupe::task<Add> on(troupe::read_context cx, Total m) {
     std::vector<troupe::pending_call<Article>> reads;

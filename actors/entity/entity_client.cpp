@@ -370,18 +370,20 @@ void entity_client::await_result(finished_call deferred) {
   auto waiting = std::make_shared<finished_call>(std::move(deferred));
   auto& request = waiting->item->request;
   std::string{}.swap(request.payload);
-  results_.add(request.region, request.key, waiting->result.bytes,
-               waiting->item->deadline,
-               [this, id, waiting](const outcome& result) {
-                 auto& made = waiting->item->request;
-                 waiting->result = result;
-                 if (made.kind != item_kind::control)
-                   measure(*waiting, *plane_.find(made.region)->meter);
-                 complete(made, result);
-                 lock again{mutex_};
-                 procedures_.erase(id);
-                 --deferred_calls_;
-               });
+  results_.add(
+      request.region, request.key, waiting->result.bytes,
+      waiting->item->deadline,
+      [this, id, waiting](const outcome& result) {
+        auto& made = waiting->item->request;
+        waiting->result = result;
+        if (made.kind != item_kind::control)
+          measure(*waiting, *plane_.find(made.region)->meter);
+        complete(made, result);
+        lock again{mutex_};
+        procedures_.erase(id);
+        --deferred_calls_;
+      },
+      result_waiter::asker::node);
 }
 
 // Each call is freed at once, so that the next callback's call gets its memory

@@ -65,6 +65,11 @@ private:
   void ask(std::string_view region, partition_id partition, request_kind kind,
            std::string bytes, completion done) override;
   bool supports_views() override { return plane_.level() >= map_level_queues; }
+  bool is_deleted(std::string_view region) override {
+    auto* found = plane_.find(region);
+    return !found || found->deleted;
+  }
+  bool supports_undo() override { return plane_.level() >= map_level_undo; }
   bool has_stopped() override { return stopped_; }
   void report_mistake(std::string_view region,
                       const std::string& text) override {

@@ -14,8 +14,10 @@
 #include <troupe/actors/plane/session_request.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
+#include <troupe/cluster/entity/format/derived_limits.hpp>
 #include <troupe/cluster/entity/host/host.hpp>
 #include <troupe/cluster/entity/host/step_pacer.hpp>
+#include <troupe/cluster/replication/log_record.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/proto/keep.pb.h>
@@ -25,6 +27,8 @@ namespace troupe::entities {
 namespace {
 
 constexpr std::uint32_t lanes_per_outlet = 64;
+
+static_assert(largest::log_entry <= replication::events_bytes_max);
 
 // The answers of the node's other threads to a waiting request.
 using page_gathered_atom = caf::atom_constant<caf::atom("gathered")>;
@@ -49,6 +53,7 @@ public:
     partition_runtime::of(*this).sampler.disable(); // a batch is many calls
     probe = &probe_;
     tracer = plane_.tracer();
+    actor_key_bytes_max = plane_.cfg().settings.key_bytes_max;
     if (records_)
       cache_.emplace(runtime_.budget());
     host_.emplace(type_, host::config{number(), records_.get()},

@@ -43,8 +43,10 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
                progress.idle_ms(), progress.waits_for(),
                progress.error(),   progress.error_region()};
   }
-  sum.overdue_holds += found.overdue_holds;
-  sum.held_key = std::max(sum.held_key, found.held_key);
+  sum.overdue_holds += found.holds.count;
+  sum.held_key = std::max(sum.held_key, found.holds.key);
+  sum.overdue_receipts += found.receipts.count;
+  sum.receipt_key = std::max(sum.receipt_key, found.receipts.key);
   add_report(sum.views, found.views);
   sum.backlog_bytes_max = found.backlog_bytes_max;
   sum.congested_partitions += found.is_congested;
@@ -145,7 +147,8 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
   if (request.kind == item_kind::control && request.type == deferred_type) {
     client_.loop().post([this, request = std::move(request)] {
       client_.results().add(request.region, request.key, request.payload,
-                            plane_.now() + request.timeout, request.done);
+                            plane_.now() + request.timeout, request.done,
+                            result_waiter::asker::client);
       client_.results().flush();
     });
     return errc::none;
@@ -166,6 +169,7 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
   request.type = prototype->GetDescriptor()->full_name();
   if (request.kind == item_kind::control)
     request.procedure = request.type == scan_type             ? start_scan
+                        : request.type == scrub_type          ? start_scrub
                         : request.type == entities::find_type ? type.find
                         : request.type == change_views_type ? start_view_command
                                                             : nullptr;

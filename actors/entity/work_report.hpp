@@ -34,6 +34,7 @@ public:
     add(meter_.cache_misses, counts.cache_misses);
     add(meter_.timers, counts.timers);
     add(meter_.late_timers, counts.late_timers);
+    add(meter_.hold_wait_ns, counts.hold_wait.count());
     auto& window = data.window();
     auto& queues = data.queues();
     auto all = queues.total_of();

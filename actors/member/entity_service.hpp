@@ -45,6 +45,8 @@ struct entity_backlog {
     bool views_await_level = false;
     std::size_t overdue_holds = 0;
     std::string held_key; // of one of them; users' data
+    std::size_t overdue_receipts = 0;
+    std::string receipt_key; // likewise
     /// Lacks the partitions whose views are all up to date.
     proto::ViewReport views;
     std::vector<std::string> mirrors; // that the program declares

@@ -27,7 +27,9 @@ TROUPE_IN_PLACE ledger::ended responder::close(caller_id caller,
 
 caf::error responder::check_travel(const caf::type_erased_tuple& response) {
   auto& plane = self_.plane();
-  if (!self_.region().api && !plane.checks_all_messages())
+  if (!self_.region().api
+      && (!plane.checks_all_messages()
+          || plane.find(self_.region().name)->has_entities()))
     return {};
   return plane.travel().of_response(response);
 }
@@ -98,7 +100,7 @@ bool responder::try_return(caf::mailbox_element& request,
       self_.buffer(replication::held_answer{make_element()});
   } else if (has_lease && remote) {
     self_.plane().counters().answered.add(1);
-    remote->answer(id, self_.epoch(), result);
+    remote->answer(id, self_.epoch(), result, self_.region().name);
   } else {
     auto response = make_element();
     if (!has_lease && self_.buffers_output()) // a retry may get it
@@ -117,7 +119,7 @@ void responder::send(const replication::held_bytes& response, bool has_lease) {
   self_.plane().receiver().send_response(
       *remote_sender::of(response.to),
       response.asked.request_id().integer_value(), self_.epoch(),
-      response.payload());
+      response.payload(), self_.region().name);
 }
 
 void responder::send(caf::mailbox_element_ptr response, bool has_lease,
@@ -141,7 +143,7 @@ void responder::send(caf::mailbox_element_ptr response, bool has_lease,
                          home_context(*next, context));
   }
   if (auto* remote = remote_sender::of(response->sender)) {
-    remote->answer(id, self_.epoch(), response->content());
+    remote->answer(id, self_.epoch(), response->content(), self_.region().name);
     return keep_spare(stages);
   }
   run_queue::handled(1);

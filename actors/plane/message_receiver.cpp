@@ -210,18 +210,20 @@ static std::string refusal(caf::actor_system& sys, errc code,
 
 void message_receiver::send_response(const remote_sender& to,
                                      std::uint64_t request, epoch at,
-                                     const caf::type_erased_tuple& content) {
+                                     const caf::type_erased_tuple& content,
+                                     std::string_view region) {
   scratch_bytes<payload_bytes> room;
   if (auto error = encode_payload(plane_.system(), content, 0, room.bytes,
                                   plane_.addresses().handles()))
     room.bytes = refusal(plane_.system(), errc::outcome_unknown,
                          "the response cannot be serialised: " + error->text);
-  send_response(to, request, at, room.bytes);
+  send_response(to, request, at, room.bytes, region);
 }
 
 bool message_receiver::send_response(const remote_sender& to,
                                      std::uint64_t request, epoch at,
-                                     std::string_view payload) {
+                                     std::string_view payload,
+                                     std::string_view region) {
   written_head head{
       answer_head{request, to.sender(), at.value, to.origin().started.value}};
   auto order = order_of_answers(to.sender() != 0 ? to.sender() : request);
@@ -232,8 +234,17 @@ bool message_receiver::send_response(const remote_sender& to,
   // A response no larger than an error may use the space reserved for errors.
   constexpr std::size_t small = 256;
   bool fits = request != 0 && payload.size() <= small;
-  auto sent = deliver(
-      fits ? link::frame_class::reserved : link::frame_class::answer, payload);
+  auto is_too_large = [&] {
+    if (head.bytes().size() + payload.size()
+        <= plane_.cfg().settings.frame_bytes_max)
+      return false;
+    auto* from = plane_.find(region);
+    return !from || !from->has_entities();
+  };
+  auto sent = is_too_large() ? link::send_result::too_large
+                             : deliver(fits ? link::frame_class::reserved
+                                            : link::frame_class::answer,
+                                       payload);
   if (request != 0 && sent == link::send_result::too_large)
     deliver(link::frame_class::reserved,
             refusal(plane_.system(), errc::outcome_unknown,

@@ -35,11 +35,13 @@ public:
                  const route& known, const envelope& msg);
   void answer_fence(partition_key key, const fence& f);
 
+  /// `region` is that of the responding partition, if one responds.
   void send_response(const remote_sender& to, std::uint64_t request, epoch at,
-                     const caf::type_erased_tuple& content);
+                     const caf::type_erased_tuple& content,
+                     std::string_view region = {});
   /// Returns false if the link's send buffer is full.
   bool send_response(const remote_sender& to, std::uint64_t request, epoch at,
-                     std::string_view payload);
+                     std::string_view payload, std::string_view region = {});
   /// Sends a one-way message.
   void send_to_actor(const remote_sender& to, epoch at,
                      const caf::mailbox_element& what);

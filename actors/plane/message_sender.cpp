@@ -27,8 +27,9 @@ static void time_request(data_plane& plane, region_plane& to,
 // Only an untyped region accepts what could not reach another node.
 static failure check_travel(data_plane& plane, const region_plane& to,
                             const caf::mailbox_element& message) {
-  if (to.api.load(std::memory_order_relaxed) || exactly<wire_element>(message)
-      || plane.checks_all_messages())
+  if (to.api.load(std::memory_order_relaxed)
+      || ((exactly<wire_element>(message) || plane.checks_all_messages())
+          && !to.has_entities()))
     return plane.travel().of_message(message);
   return {};
 }

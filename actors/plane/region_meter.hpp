@@ -36,6 +36,7 @@ struct region_meter {
   sharded_counter cache_hits;
   number timers{0};
   number late_timers{0};
+  number hold_wait_ns{0};
   number outbox_messages{0};
   number parked_messages{0};
   number inbox_messages{0}; // including the parked ones

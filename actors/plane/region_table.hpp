@@ -93,6 +93,7 @@ struct region_plane {
     auto* declared = api.load(std::memory_order_acquire);
     return declared && declared->is_singleton;
   }
+  bool has_entities() const { return gateway || layout().base > 0; }
   /// Handler runs on this node. The mailboxes of entities hold whole batches.
   std::uint64_t calls() const {
     return gateway ? meter->entity_handlers : meter->finished;

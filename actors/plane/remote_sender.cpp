@@ -16,9 +16,10 @@ remote_sender::remote_sender(caf::actor_config& cfg, data_plane& plane,
 }
 
 void remote_sender::answer(caf::message_id asked, epoch at,
-                           const caf::type_erased_tuple& content) const {
+                           const caf::type_erased_tuple& content,
+                           std::string_view region) const {
   plane_.receiver().send_response(*this, asked.request_id().integer_value(), at,
-                                  content);
+                                  content, region);
 }
 
 void remote_sender::enqueue(caf::mailbox_element_ptr what,

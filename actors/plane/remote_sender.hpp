@@ -37,7 +37,8 @@ public:
 
   /// An answer that passed its partition's gate already.
   void answer(caf::message_id asked, epoch at,
-              const caf::type_erased_tuple& content) const;
+              const caf::type_erased_tuple& content,
+              std::string_view region = {}) const;
 
   using caf::abstract_actor::enqueue;
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override;

@@ -25,7 +25,8 @@ remote_streams::payload_of(slot_env& here, envelope& msg, std::string& room) {
                               plane_.addresses().handles());
   if (!error
       && room.size() + key_of(element).size() + frame_header_bytes
-             > plane_.cfg().settings.frame_bytes_max)
+             > plane_.cfg().settings.frame_bytes_max
+      && !here.region.has_entities())
     error = payload_error{payload_error_kind::too_large,
                           std::to_string(room.size()) + " bytes"};
   if (!error)

@@ -78,6 +78,12 @@ inline std::string scoped_idempotency_key(std::string_view text,
   return scope.append(text);
 }
 
+/// The one-way message that undoes a call of a transaction.
+struct undo_message {
+  std::string_view type; // has static storage
+  std::string payload;
+};
+
 /// A call without its C++ types. `region` and `type` have static storage.
 struct call {
   item_kind kind = item_kind::call;
@@ -100,6 +106,9 @@ struct call {
   bool is_optional = false;
   /// Of a procedure: it changes nothing, so a repetition needs no records.
   bool is_read_only = false;
+  /// Of a procedure: its transactions hold their entities instead of using an
+  /// undo, because it was first run below map level 16.
+  bool avoids_undo = false;
   receiver to = receiver::entity;
   trace_context trace{};
   rare<tracing::span> span{}; // ends with the call
@@ -138,6 +147,8 @@ public:
   virtual errc start(call&& request) = 0;
   /// Returns after the completion has run.
   virtual void start_and_wait(call&& request) = 0;
+  /// As `call::avoids_undo`.
+  virtual bool avoids_undo() const { return false; }
 };
 
 /// Notices rejections that a procedure never examines.

@@ -13,16 +13,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
+// Adds the copies of erased data that must stay.
 void scrub_replies(const local_node& node, const entities::entity_type& type,
-                   partition_id partition) {
-  std::string page; // a ScrubReplies, which is empty at both ends
+                   partition_id partition, proto::KeptCopies& kept) {
+  proto::ScrubResult page;
   auto scrub_page = [&] {
     auto reply = std::make_shared<std::promise<failure>>();
+    proto::ScrubReplies request;
+    request.set_partition(partition);
+    request.set_from(page.next());
     node.actors.entities()->start_external(
         type, {.kind = entities::item_kind::control,
                .type = entities::scrub_type,
-               .payload = page,
-               .partition = partition,
+               .payload = request.SerializeAsString(),
                .done = [reply](const entities::outcome& result) {
                  reply->set_value({result.code, std::string{result.bytes}, {}});
                }});
@@ -34,10 +37,12 @@ void scrub_replies(const local_node& node, const entities::entity_type& type,
       result = scrub_page();
       return result.detail != entities::is_being_split.bytes;
     });
-    if (result)
+    if (result || !page.ParseFromString(result.detail))
       throw temporary_error{result.detail};
-    page = result.detail;
-  } while (!page.empty());
+    kept.set_jobs(kept.jobs() + page.kept().jobs());
+    kept.set_steps(kept.steps() + page.kept().steps());
+    kept.set_replies(kept.replies() + page.kept().replies());
+  } while (!page.next().empty());
 }
 
 // The log's own compaction also writes snapshots, but they keep the events.
@@ -98,6 +103,7 @@ proto::StorageReply snapshot_owned(const local_node& node) {
   auto view = node.view();
   proto::StorageReply reply;
   std::set<region_id> unsaved;
+  std::map<std::string, proto::KeptCopies> kept;
   for (auto& one : view.owned) {
     auto key = one.first;
     auto* type =
@@ -106,7 +112,7 @@ proto::StorageReply snapshot_owned(const local_node& node) {
     if (unsaved.contains(key.region))
       continue;
     if (type)
-      scrub_replies(node, *type, key.partition);
+      scrub_replies(node, *type, key.partition, kept[std::string{type->name}]);
     auto number = node.log.last(key).index;
     if (!type) {
       node.replication().request_snapshot(key);
@@ -124,6 +130,8 @@ proto::StorageReply snapshot_owned(const local_node& node) {
     mark.set_number(number);
     mark.set_has_entities(type != nullptr);
   }
+  for (auto& [region, copies] : kept)
+    (*reply.add_kept() = copies).set_region(region);
   return reply;
 }
 

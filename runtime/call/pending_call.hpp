@@ -18,6 +18,7 @@ namespace troupe {
 
 namespace entities {
 struct call_group;
+std::string encode(const google::protobuf::Message& message);
 } // namespace entities
 
 namespace calls {
@@ -115,9 +116,19 @@ public:
     return std::move(*this);
   }
 
+  /// For a call in `atomically`: it takes effect at once, and does not hold its
+  /// entity. If the transaction fails, the entity gets this one-way message.
+  template <calls::protobuf_message M>
+  pending_call undo(const M& message)&& {
+    static_assert(IsRetried, "only a call to an entity can have an undo");
+    undo_ = calls::undo_message{calls::name_of<M>(), entities::encode(message)};
+    return std::move(*this);
+  }
+
   /// Blocks until the reply arrives. Throws `std::logic_error` on a thread that
   /// runs actors or callbacks, where it could wait for itself.
   reply<T> get()&& {
+    refuse_undo();
     reply<T> out;
     request_.done = [&out](const calls::outcome& result) {
       out = calls::decode_reply<T>(result);
@@ -135,6 +146,7 @@ public:
         fits || std::is_same_v<T, calls::invalid_reply>,
         "the callback must take a troupe::reply<T> of the declared reply type");
     if constexpr (fits) {
+      refuse_undo();
       request_.done = [f = std::move(f)](const calls::outcome& result) mutable {
         f(calls::decode_reply<T>(result));
       };
@@ -156,8 +168,15 @@ public:
 private:
   friend struct entities::call_group;
 
+  void refuse_undo() const {
+    if (undo_)
+      throw std::logic_error{"a call with an undo must be passed to "
+                             "troupe::atomically"};
+  }
+
   calls::call_port* port_;
   calls::call request_;
+  rare<calls::undo_message> undo_;
 };
 
 /// A request to a partition actor. It runs at most once, and is never retried.

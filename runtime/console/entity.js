@@ -86,6 +86,13 @@ const effectPanel = (region, key, effects) => panel('Unfinished effects', null,
     ['', effect => discard(region, key, effect.id ?? '', effect), 'number'],
   ], effect => ({key: effect.id})))));
 
+/** @param {import('./types.js').EntityHold} step */
+const stepText = ({transaction, age_ms, entities, obstacle, decision}) =>
+  `transaction ${transaction} for ${format.duration(age_ms)}: ` +
+  entities.map(one => `${one.region} ${one.key}`).join(', ') +
+  (obstacle ? `; it waits because ${obstacle}` : '') +
+  (decision ? `; an operator has decided to ${decision}` : '');
+
 /** @param {string} region @param {string} key @param {Entity} entity */
 function statePanel(region, key, entity) {
   const owner = may('read') && data.owner(region, key).data;
@@ -95,9 +102,10 @@ function statePanel(region, key, entity) {
       ['Key', [key, ' ', !entity.stored && badge('not stored', 'warn')]],
       ['Type', entity.state.type],
       ['Partition', owner && [partitionLink({region, ...owner}), ' on ', nodeLink(owner.node)]],
-      ['Held by', entity.hold && [`transaction ${entity.hold.transaction} `,
-        `for ${format.duration(entity.hold.age_ms)}: `,
-        entity.hold.entities.map(one => `${one.region} ${one.key}`).join(', ')]],
+      ['Held by', entity.hold && stepText(entity.hold)],
+      ['Steps with an undo', Boolean(entity.receipt_count) &&
+        [`${format.count(entity.receipt_count ?? 0)} await their outcome`,
+          (entity.receipts ?? []).map(one => h('div', {}, stepText(one)))]],
       ['Pending', [format.plural(entity.timers.length, 'timer'),
         format.plural(entity.effect_count ?? entity.effects.length, 'effect'),
         format.plural(entity.waiting_count ?? 0, 'waiting message'),

@@ -37,6 +37,8 @@ const pauseText = ({kind, type, key, partial}) =>
 function survey(pages) {
   const totals = totalsByKind(pages.flatMap(page => page.groups));
   const largest = pages.flatMap(page => page.largest).sort((a, b) => b.bytes - a.bytes);
+  const contended = pages.flatMap(page => page.contended ?? [])
+    .sort((a, b) => b.waited_ms - a.waited_ms);
   const jobs = pages.flatMap(page => page.jobs ?? [])
     .sort((a, b) => (b.progress?.idle_ms ?? 0) - (a.progress?.idle_ms ?? 0));
   const pauses = format.distinct(pages.flatMap(page => page.pauses).map(pauseText));
@@ -48,6 +50,10 @@ function survey(pages) {
     largest.length > 0 && h('div.cards', {}, table(largest.slice(0, LARGEST_KEYS), [
       ['Largest backlogs', ({key}) => h('a', {href: hrefWith({key})}, key), 'text long'],
       ...COLUMNS,
+    ])),
+    contended.length > 0 && h('div.cards', {}, table(contended.slice(0, LARGEST_KEYS), [
+      ['Contended entities', ({key}) => h('a', {href: hrefWith({key})}, key), 'text long'],
+      ['Waited behind holds in the last minute', one => format.duration(one.waited_ms), 'number'],
     ])),
     jobs.slice(0, IDLE_JOBS).map(job => jobCard(job)));
 }

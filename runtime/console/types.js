@@ -10,14 +10,16 @@
  *   epoch?:number, node?:string, from?:string, to?:string, cause?:string, duration_ms?:number,
  *   move_ms?:number, detail?:string, message_type?:string, history?:string, first?:number,
  *   last?:number, lost?:number}} ClusterEvent
+ * @typedef {{key:string, waited_ms:number}} ContendedEntity
  * @typedef {{region:string, level:string, seconds:number}} Degraded
  * @typedef {{}} Empty
  * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
  *   effects:EntityItem[], parked:EntityItem[], parked_count:number, attempts:number,
  *   last_error:string|null, waiting_count?:number, unsent_count?:number, effect_count?:number,
- *   hold?:EntityHold}} Entity
+ *   hold?:EntityHold, receipts?:EntityHold[], receipt_count?:number}} Entity
  * @typedef {{region:string, key:string}} EntityAddress
- * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[]}} EntityHold
+ * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[], decision?:string,
+ *   obstacle?:string}} EntityHold
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string, job?:Job}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
@@ -75,7 +77,7 @@
  *   not_due?:number, jobs?:number, unjournalled_jobs?:number,
  *   calls_in_transit?:number}} PendingGroup
  * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[], missed?:number,
- *   next:string|null, jobs?:Job[]}} PendingPage
+ *   next:string|null, jobs?:Job[], contended?:ContendedEntity[]}} PendingPage
  * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean,
  *   partial?:boolean}} PendingPause
  * @typedef {{partition:number, node:string, epoch:number|null, hops:number, path:string[]}} Ping
@@ -117,6 +119,7 @@
  *   map_level:number, map_level_newest:number, quorum:boolean, voters:string[], learners:string[],
  *   lease_ms:number, version:string, node:OwnNode, messages:MessageCounts, degraded:Degraded[],
  *   age_ms:number, has_map?:boolean}} Status
+ * @typedef {{obstacle?:string}} StoredDecision
  * @typedef {{region:string, publishes:boolean, subscribers:number, keys:number,
  *   queued_bytes:number, largest:KeySubscribers[], unanswered_partitions:number}} SubscriberCount
  * @typedef {{type:string, welcome:string}} Subscription

@@ -35,6 +35,8 @@ struct call_group {
   template <class T>
   single<T> add(pending_call<T> one) {
     port = one.port_;
+    if (one.undo_)
+      undos.emplace(calls.size(), std::move(*one.undo_));
     calls.push_back(std::move(one.request_));
     return {};
   }
@@ -77,6 +79,7 @@ struct call_group {
 
   call_port* port = nullptr;
   std::vector<call> calls;
+  undo_list undos;
 };
 
 } // namespace entities
@@ -88,6 +91,8 @@ struct call_group {
 ///     auto both = co_await troupe::atomically(cx.call<account>(from, take),
 ///                                             cx.call<account>(to, give));
 ///     co_return std::get<0>(*both); // passes a rejection on
+///
+/// A call with an `undo` is visible before the transaction has ended.
 template <class... Calls>
 auto atomically(Calls... calls) {
   using entities::call_group;
@@ -95,8 +100,9 @@ auto atomically(Calls... calls) {
   std::tuple parts{group.add(std::move(calls))...};
   using result_type = decltype(call_group::decode({}, 0, parts));
   auto count = group.calls.size();
-  auto request =
-      count > 0 ? entities::atomic_call(group.calls) : entities::call{};
+  auto request = count > 0 ? entities::atomic_call(group.calls, group.undos,
+                                                   group.port->avoids_undo())
+                           : entities::call{};
   return calls::await_calls<result_type>(
       1, [=, port = group.port, request = std::move(request)](
              result_type& slot, auto arrive) mutable {

@@ -199,6 +199,7 @@ private:
                   "a handler must return void, a protobuf message or a "
                   "troupe::reply of either");
     method out{name_of<M>(), name_of<value>(), internal, only_reads<E, M>};
+    out.can_reject = result::can_reject;
     if constexpr (has_procedure<E, M>)
       out.procedure = start_procedure<M>;
     else if constexpr (has_handler<E, M> && !result::is_task)

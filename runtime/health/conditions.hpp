@@ -464,6 +464,11 @@ TROUPE_CONDITION(entities_held, urgent,
                  "{region} for over 5 s",
                  "they finish once all their partitions run, unless data was "
                  "lost; list them with: troupectl entities {region} --held");
+TROUPE_CONDITION(receipts_overdue, urgent,
+                 "on {node}, {count} steps with an undo in region {region} "
+                 "have waited over 5 s for their transaction's outcome",
+                 "they finish once all their partitions run, unless data was "
+                 "lost; list them with: troupectl entities {region} --held");
 TROUPE_CONDITION(
     program_mistake, remark,
     "on {node}, entity type {region} probably has a bug: {mistakes}",

@@ -84,11 +84,25 @@ struct entity_address {
   TROUPE_FIELD(std::string, key){};
 };
 
+inline constexpr std::string_view decisions[] = {"abort", "commit"};
+
+/// A hold or a receipt.
 struct entity_hold {
   TROUPE_MESSAGE(entity_hold, "EntityHold");
   TROUPE_FIELD(std::string, transaction){};
   TROUPE_FIELD(std::uint64_t, age_ms){};
   TROUPE_FIELD(std::vector<entity_address>, entities){}; // the last one decides
+  /// That of an operator.
+  TROUPE_FIELD(std::string, decision, .if_default = omit,
+               .values = decisions){};
+  /// Why a later step cannot be reached.
+  TROUPE_FIELD(std::string, obstacle, .if_default = omit){};
+};
+
+struct stored_decision {
+  TROUPE_MESSAGE(stored_decision, "StoredDecision");
+  /// The decision waits until this is gone.
+  TROUPE_FIELD(std::string, obstacle, .if_default = omit){};
 };
 
 struct entity_view {
@@ -106,6 +120,9 @@ struct entity_view {
   TROUPE_FIELD(std::uint64_t, unsent_count, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, effect_count, .if_default = omit){};
   TROUPE_FIELD(std::optional<entity_hold>, hold, .if_default = omit){};
+  /// Some of those that are overdue.
+  TROUPE_FIELD(std::vector<entity_hold>, receipts, .if_default = omit){};
+  TROUPE_FIELD(std::uint64_t, receipt_count, .if_default = omit){};
 };
 
 /// In the order of `proto::PendingKind`, from 1 on.
@@ -138,6 +155,13 @@ struct pending_pause {
   TROUPE_FIELD(bool, partial, .if_default = omit){}; // some partitions lack it
 };
 
+struct contended_entity {
+  TROUPE_MESSAGE(contended_entity, "ContendedEntity");
+  TROUPE_FIELD(std::string, key){};
+  /// By all work behind its holds together, in the last 30 to 60 s.
+  TROUPE_FIELD(std::uint64_t, waited_ms){};
+};
+
 struct pending_page {
   TROUPE_MESSAGE(pending_page, "PendingPage");
   TROUPE_FIELD(std::vector<pending_group>, groups){};
@@ -148,6 +172,7 @@ struct pending_page {
   TROUPE_FIELD(std::string, next, .if_default = null){}; // a cursor
   /// Some that have made no progress for long.
   TROUPE_FIELD(std::vector<job_view>, jobs, .if_default = omit){};
+  TROUPE_FIELD(std::vector<contended_entity>, contended, .if_default = omit){};
 };
 
 /// The first line of an export's page.

@@ -68,7 +68,7 @@ void line(std::string& out, const std::string& name, const std::string& with,
   out += ' ' + value + '\n';
 }
 
-// In the order of `registry::metric`; the last two are computed.
+// In the order of `registry::metric`; the last two are computed, or sums.
 constexpr const char* kind_names[] = {"counter", "gauge", "histogram", "gauge",
                                       "counter"};
 
@@ -100,8 +100,19 @@ counter& registry::count(const std::string& name, const std::string& help,
 
 gauge& registry::level(const std::string& name, const std::string& help,
                        const labels& with) {
+  return gauge_of(name, help, with, 1);
+}
+
+gauge& registry::sum(const std::string& name, const std::string& help,
+                     const labels& with) {
+  return gauge_of(name, help, with, 4);
+}
+
+gauge& registry::gauge_of(const std::string& name, const std::string& help,
+                          const labels& with, std::size_t kind) {
   std::lock_guard guard(*mutex_);
-  auto [i, added] = family_of(name, help, 1).metrics.try_emplace(written(with));
+  auto [i, added] =
+      family_of(name, help, kind).metrics.try_emplace(written(with));
   if (added)
     i->second = std::make_unique<gauge>();
   return *std::get<1>(i->second);

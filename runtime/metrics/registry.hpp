@@ -34,6 +34,10 @@ public:
   gauge& level(const std::string& name, const std::string& help,
                const labels& with = {});
 
+  /// A counter with fractions, such as of seconds. The caller only raises it.
+  gauge& sum(const std::string& name, const std::string& help,
+             const labels& with = {});
+
   /// The first call for a name decides its bounds.
   histogram& distribution(const std::string& name, const std::string& help,
                           std::span<const double> bounds,
@@ -68,6 +72,9 @@ private:
 
   family& family_of(const std::string& name, const std::string& help,
                     std::size_t kind);
+
+  gauge& gauge_of(const std::string& name, const std::string& help,
+                  const labels& with, std::size_t kind);
 
   static void write(std::string& out, const std::string& name,
                     const std::string& with, const metric& x);

@@ -1,6 +1,7 @@
 #include <cerrno>
 #include <random>
 
+#include <troupe/actors/plane/payload_limits.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
@@ -142,7 +143,8 @@ void node::impl::open_inquiries() {
 
 failure node::impl::open_links() {
   reloader_.find_open_ports();
-  auto settings = link::for_frames_of(node_.options.settings.frame_bytes_max);
+  auto settings =
+      link::for_frames_of(link_frame_bytes_max(node_.options.settings));
   settings.seed = node_.boot_id;
   settings.threads = threads_for(node_.options.settings.link_threads, 4);
   while (node_.arrivals.size() <= settings.threads)

@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/plane/payload_limits.hpp>
 #include <troupe/cluster/coordinator/disk_reports_pending.hpp>
 #include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -32,8 +33,8 @@ cluster::impl::impl(std::size_t nodes, cluster_options options)
     : options_(std::move(options)),
       time_(options_.seed),
       net_(time_, {options_.delay_min, options_.delay_max,
-                   options_.settings.frame_bytes_max,
-                   link::for_frames_of(options_.settings.frame_bytes_max)
+                   link_frame_bytes_max(options_.settings),
+                   link::for_frames_of(link_frame_bytes_max(options_.settings))
                        .unacknowledged_bytes_max}) {
   if (nodes == 0)
     throw std::logic_error{"a cluster has at least one node"};

@@ -23,18 +23,23 @@ troupe::task<OrderList> customer::on(troupe::read_context cx, ListOrders m) {
 }
 
 troupe::task<Order> order::on(troupe::context cx, Checkout m) {
-  if (m.items_size() > 14 || std::ranges::any_of(m.items(), [](auto& x) {
+  if (m.items_size() > 50 || std::ranges::any_of(m.items(), [](auto& x) {
         return x.count() > 1000;
       }))
-    co_return troupe::reject{"an order has at most 14 items of 1,000 pieces"};
+    co_return troupe::reject{"an order has at most 50 items of 1,000 pieces"};
   Charge charge; // the shop honours the prices that it reads now
   std::vector<troupe::pending_call<void>> reservations;
-  for (Reserve reserve; auto& item : m.items()) {
+  for (auto& item : m.items()) {
     auto price = co_await cx.call<product>(item.product(), Get{});
     charge.set_cents(charge.cents()
                      + std::int64_t{price->cents()} * item.count());
+    Reserve reserve;
     reserve.set_count(item.count());
-    reservations.push_back(cx.call<stock>(item.product(), reserve));
+    Restock put_back;
+    put_back.set_count(item.count());
+    // With an undo, the buyers of a popular product do not wait for each other.
+    reservations.push_back(
+        cx.call<stock>(item.product(), reserve).undo(put_back));
   }
   if (charge.cents() == 0 || charge.cents() > UINT32_MAX)
     co_return troupe::reject{"the order is empty or too expensive"};

@@ -1,9 +1,9 @@
 // Durable calls, indexes, mirrors and transactions, in alternating slices.
 // Three nodes run in this process, with three replicas.
 //
-//   bench_catalog calls|updates|pages|transfers [--rounds 3] [--seconds 2]
-//                 [--outstanding 1024] [--entities 100000] [--only TEXT]
-//                 [--warm-up 1]
+//   bench_catalog calls|updates|pages|transfers|checkouts [--rounds 3]
+//                 [--seconds 2] [--outstanding 1024] [--entities 100000]
+//                 [--only TEXT] [--warm-up 1]
 #include <cstdio>
 #include <ctime>
 #include <latch>
@@ -53,6 +53,44 @@ struct item : troupe::entity<item<V>, Article> {
   }
 };
 
+struct stock : troupe::entity<stock, Article> {
+  static constexpr auto name = "stock";
+  using api = troupe::messages<Add>;
+  using internal = troupe::messages<Refill>;
+
+  troupe::reply<void> on(const Add& m) {
+    if (state().rank() + m.amount() < 0)
+      return troupe::reject{"out of stock"};
+    edit().set_rank(state().rank() + m.amount());
+    return {};
+  }
+  void on(const Refill&) { edit().set_rank(state().rank() + 1); }
+};
+
+struct order : troupe::entity<order, Article> {
+  static constexpr auto name = "order";
+  using api = troupe::messages<Basket>;
+  using internal = troupe::messages<Look>;
+
+  troupe::reply<void> on(const Look&) {
+    if (state().has_box())
+      return troupe::reject{"the order exists"};
+    edit().mutable_box()->mutable_label()->resize(100, 'x');
+    return {};
+  }
+  static troupe::task<void> on(troupe::context cx, Basket m) {
+    std::vector<troupe::pending_call<void>> items;
+    for (auto& key : m.keys()) {
+      auto one = cx.call<stock>(key, addition(-1));
+      items.push_back(m.holds_all() ? std::move(one)
+                                    : std::move(one).undo(Refill{}));
+    }
+    auto all = co_await troupe::atomically(cx.call<order>(cx.key(), Look{}),
+                                           std::move(items));
+    all.value();
+  }
+};
+
 class comparison {
 public:
   comparison(troupe::node& node, const arguments& args)
@@ -96,6 +134,21 @@ public:
     add("Atomic transfer", 1, std::bind_front(atomic, nullptr));
     add("To one account that sorts first", 64, std::bind_front(atomic, "!"));
     add("To one account that sorts last", 64, std::bind_front(atomic, "~"));
+  }
+
+  void add_checkouts(std::size_t outstanding) {
+    Basket basket;
+    for (const auto* key : {"tea", "cup", "pot"}) {
+      node_.call<stock>(key, addition(INT64_MAX)).get().value();
+      basket.add_keys(key);
+    }
+    auto checkout = [this](const Basket& items, const std::string&, auto&) {
+      return node_.call<order>(std::to_string(++last_order_), items);
+    };
+    for (std::size_t count : {std::size_t{1}, std::size_t{64}, outstanding})
+      add("Checkout with an undo", count, std::bind_front(checkout, basket));
+    basket.set_holds_all(true);
+    add("Checkout with holds", 64, std::bind_front(checkout, basket));
   }
 
   void run() {
@@ -172,9 +225,15 @@ private:
   troupe::node& node_;
   const arguments& args_;
   std::vector<workload> workloads_;
+  std::uint64_t last_order_ = 0;
 };
 
 void set_up(const std::string& role, troupe::node& node) {
+  if (role == "checkouts") {
+    node.host<stock>({16});
+    node.host<order>({16});
+    return;
+  }
   node.host<item<plain>>({role == "calls" ? 64u : 16u});
   if (role == "calls")
     node.host<item<spread>>({1000});
@@ -205,6 +264,8 @@ void measure(const arguments& args, troupe::node& node) {
     all.add_pages<indexed>(entities);
     all.add_pages<large>(10 * entities);
     all.add_pages<wide>(entities, " in 256 partitions");
+  } else if (args.role() == "checkouts") {
+    all.add_checkouts(outstanding);
   } else {
     all.add_transfers(outstanding);
   }

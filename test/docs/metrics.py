@@ -13,7 +13,8 @@ import source
 from pages import GeneratorError, Table, code, require_same, sentence
 from sample import Node
 
-TYPES = {"count": "counter", "level": "gauge", "distribution": "histogram"}
+TYPES = {"count": "counter", "sum": "counter", "level": "gauge",
+         "distribution": "histogram"}
 METHOD = rf"(?:\.|->)({'|'.join(TYPES)}|computed)(?=\()"
 # The first literal is the name, and the second is the help text.
 CALL = re.compile(rf'(?:{METHOD}|\b(\w+))\(\s*"(\w+)",\s*({source.LITERALS})[,)]')

@@ -104,17 +104,17 @@ class Catalog(ClusterCase):
     def test_an_operator_finds_a_hold_and_cannot_overrule_its_outcome(self) -> None:
         self.fill()
         owner = self.get(REGION + "/ping?key=1", {})["partition"]
-        last = next(key for key in "23456789"
-                    if self.get(f"{REGION}/ping?key={key}", {})["partition"] != owner)
-        self.put(last, owner="stalls")
-        (self.folder / "stall").touch()
+        last = self.stall_behind("1")
         transfer = self.client.submit(
             "article", "1", "probe.Shift", {"to": last, "amount": 1}, timeout=120)
         self.eventually(lambda: "[entities_held]" in self.health())
         self.assertEqual(self.metric("troupe_entity_overdue_holds"), 1)
         hold = self.get(REGION + "/entity?key=1")["hold"]["transaction"]
         self.assertIn(hold, self.ctl("entity", "article", "1"))
-        self.ctl("entity", "article", "1", "--abort", hold)
+        self.assertRegex(self.ctl("entity", "article", "1", "--abort", hold),
+                         "is stored, but waits because partition article/. takes no")
+        self.assertIn("has decided to abort", self.ctl("entity", "article", "1"))
+        self.refuses("opposite", "entity", "article", "1", "--commit", hold)
         (self.folder / "stall").unlink()
         self.assertEqual(transfer.result()["rank"], 0)
         self.assertEqual(self.client.call("article", last, "probe.Look")["rank"], 1)
@@ -123,6 +123,57 @@ class Catalog(ClusterCase):
         self.assertRegex(
             self.try_ctl("entities", "article").stdout,
             f"(?ms)^{last}$.*did not answer: {owner} .*suspended")
+
+    def stall_behind(self, key: str) -> str:
+        """Returns a key of another partition, whose handlers now hang."""
+        partitions = {x: self.get(f"{REGION}/ping?key={x}", {})["partition"]
+                      for x in "123456789"}
+        last = next(x for x in partitions if partitions[x] != partitions[key])
+        self.put(last, owner="stalls")
+        (self.folder / "stall").touch()
+        return last
+
+    @quick
+    def test_waits_behind_a_hold_name_its_entity(self) -> None:
+        self.fill()
+        shift = {"to": self.stall_behind("1"), "amount": 1}
+        calls = [self.client.submit("article", "1", "probe.Shift", shift)]
+        self.eventually(lambda: "hold" in self.get(REGION + "/entity?key=1"))
+        calls.append(self.client.submit("article", "1", "probe.Look"))
+        waited = "troupe_entity_hold_wait_seconds_total"
+        self.eventually(lambda: self.metric(waited) > 0)
+        (self.folder / "stall").unlink()
+        self.assertEqual([one.result()["rank"] for one in calls], [0, 0])
+        self.assertRegex(self.ctl("pending", "article"),
+                         r"behind holds.*\nKEY +WAITED\n1 ")
+
+    def test_an_operator_finds_an_overdue_step_with_an_undo(self) -> None:
+        self.fill()
+        last = self.stall_behind("1")
+        order = self.client.submit("article", "1", "probe.Basket",
+                                   {"keys": ["1", last], "amount": 5}, timeout=120)
+        self.eventually(lambda: "[receipts_overdue]" in self.health())
+        self.assertEqual(self.metric("troupe_entity_overdue_receipts"), 1)
+        self.assertIn("with an undo has waited", self.ctl("entity", "article", "1"))
+        self.assertEqual(self.client.call("article", "1", "probe.Look")["rank"], 1)
+        (self.folder / "stall").unlink()
+        with self.assertRaisesRegex(troupe.CallError, "too little"):
+            order.result()
+
+    @quick
+    def test_compaction_reaches_the_replies_that_quote_an_entity(self) -> None:
+        self.fill()
+        self.put("zoe", owner="SECRET")
+        self.put("shop", rank=1)
+        shift: Any = "article", "zoe", "probe.Shift", {"to": "shop"}
+        self.client.call(*shift, idempotency_key="once")
+        self.ctl("entity", "article", "zoe", "--erase")
+        self.assertIn("erased data is gone", self.ctl("compact"))
+        self.eventually(lambda: not any(
+            b"SECRET" in one.read_bytes()
+            for one in self.folder.rglob("*") if one.is_file()))
+        with self.assertRaisesRegex(troupe.CallError, "erased with its entity"):
+            self.client.call(*shift, idempotency_key="once")
 
     def test_a_find_needs_the_role_data(self) -> None:
         self.allow(root='roles = ["admin"]', app='roles = ["send"]')

@@ -26,7 +26,8 @@ class Jobs(ClusterCase):
             r"  started by 'kept', idle for .*, waits for .*\n"
             r"  last error: throw SECRET\n")
         self.eventually(lambda: "last error" in self.ctl("pending", "entity"))
-        self.assertIn("may have erased data: 3 in entity", self.ctl("compact"))
+        # Only "kept" has a state.
+        self.assertIn("unfinished jobs: 2 in entity", self.ctl("compact"))
 
         self.eventually(
             lambda: "a job faults.Composed of region entity" in self.health())

@@ -194,7 +194,7 @@ mutant(pass_does_not_log_its_position sim_entity cluster/entity/views/view_build
   "views_.save(*next);" "" ${views})
 # INV-TX-1
 mutant(steps_descend sim_entity cluster/entity/format/transaction_plan.cpp
-  "plan.steps.push_back(" "plan.steps.insert(plan.steps.begin(), " ${serial})
+  "(x.region, x.key) < std::tie" "(x.region, x.key) > std::tie" ${serial})
 # INV-TX-2
 mutant(hold_loses_its_messages sim_entity cluster/entity/execution/executor.cpp
   "current_.load(output);"
@@ -208,8 +208,9 @@ mutant(call_passes_a_hold sim_entity cluster/entity/host/host.cpp
 mutant(timer_passes_a_hold sim_entity cluster/entity/execution/timer_runner.cpp
   "!data_.holds().has(key)" "true" ${serial})
 # INV-TX-4
-mutant(any_finish_ends_a_hold sim_entity cluster/entity/transactions/transaction_runner.cpp
-  "is_meant ? *stored" "stored ? *stored" ${serial})
+mutant(any_finish_ends_a_hold sim_entity cluster/entity/transactions/open_step.hpp
+  "plan.id == transaction.value_or(plan.id)" "true"
+  cluster/entity/transactions/*.cpp ${serial})
 # INV-TX-5
 mutant(step_waits_in_the_inbox sim_entity cluster/entity/host/host.cpp
   "bypasses_inbox(item.type)"
@@ -226,6 +227,22 @@ mutant(step_sets_out_for_a_stopped_partition actor_entity
 # INV-TX-8
 mutant(decision_overtakes_a_waiting_step sim_entity cluster/entity/transactions/entity_gate.cpp
   "return is_found;" "return false;" ${serial})
+# INV-TX-9
+set(undo "undo: each step stays*")
+mutant(child_overlooks_its_receipts sim_entity cluster/entity/store/store_format.cpp
+  "return paged(in).write(key, value);"
+  "{ if (in == table::receipts) paged(in).on_change = {}; return paged(in).write(key, value); }" ${undo})
+# INV-TX-10
+mutant(undo_follows_a_commit sim_entity cluster/entity/transactions/transaction_runner.cpp
+  "plan.next_has_undo() && !end.commits" "plan.next_has_undo()" ${undo})
+mutant(outcome_names_no_step sim_entity cluster/entity/transactions/entity_gate.cpp
+  "end.id, end.step}" "end.id}" ${undo})
+# INV-TX-11
+mutant(decision_is_not_stored sim_entity cluster/entity/transactions/operator_decisions.cpp
+  "step.save();" ";" "*a decision is repeated*")
+# INV-ENTITY-18
+mutant(entities_obey_small_frames actor_entity actors/plane/remote_streams.cpp
+  "!here.region.has_entities()" "true" "limits: the largest transaction*")
 # INV-JOB-1
 set(jobs "jobs: each call takes effect once*")
 mutant(replay_repeats_open_calls sim_entity cluster/entity/jobs/job_runner.cpp

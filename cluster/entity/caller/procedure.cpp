@@ -7,6 +7,7 @@
 #include <troupe/cluster/entity/format/batch.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/deferral.hpp>
+#include <troupe/cluster/entity/format/transaction_plan.hpp>
 #include <troupe/cluster/map/partitioning.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/user_code.hpp>
@@ -49,7 +50,9 @@ public:
 
   // A key that was used for another request must fail before any call runs.
   void begin() {
-    auto run = [this](const outcome&) {
+    auto run = [this](const outcome& claim) {
+      if (depth_ == 0)
+        request_.avoids_undo = claim.type != undo_allowed_type;
       auto running = as_user_code();
       if (environment_.is_blocked())
         return finish({errc::handler_failed, {}, blocked_message_text});
@@ -59,7 +62,8 @@ public:
     if (is_builtin(request_) || (request_.is_read_only && depth_ == 0))
       request_.idempotency_key.clear();
     if (depth_ > 0 || request_.idempotency_key.empty())
-      return run({});
+      return run(
+          {.type = environment_.supports_undo() ? undo_allowed_type : ""});
     send({.kind = item_kind::control,
           .region = request_.region,
           .key = request_.key,
@@ -81,6 +85,7 @@ public:
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
   wall_time now() const override { return environment_.wall_now(); }
+  bool avoids_undo() const override { return request_.avoids_undo; }
 
   void finish(const outcome& result) override {
     if (result.code == errc::none)
@@ -97,7 +102,13 @@ public:
     if (inner.to == calls::receiver::effect)
       throw impossible_call{"only a job can await an effect, and only from map "
                             "level 16 on"};
+    if (inner.type == saga_type && request_.avoids_undo
+        && !environment_.supports_undo())
+      throw impossible_call{
+          "a transaction of more than 16 entities needs map level 16: upgrade "
+          "all nodes, then run troupectl upgrade finish"};
     adopt(inner);
+    inner.avoids_undo = request_.avoids_undo;
     inner.permit = request_.permit;
     if (!is_builtin(request_) && !is_builtin(inner))
       ++calls_;

@@ -21,6 +21,10 @@ public:
   virtual wall_time wall_now() = 0;
   /// Its count is 0 if the region is unknown.
   virtual key_layout layout_of(std::string_view region) = 0;
+  /// The region is not in the map, or not any more.
+  virtual bool is_deleted(std::string_view region) {
+    return layout_of(region).count == 0;
+  }
   /// Starts a call of a procedure that is nested `depth` deep.
   virtual errc submit(call&& request, unsigned depth) = 0;
   virtual void after(std::chrono::nanoseconds delay,
@@ -33,6 +37,8 @@ public:
                    request_kind kind, std::string bytes, completion done) = 0;
   /// All nodes know `map_level_queues`.
   virtual bool supports_views() { return true; }
+  /// All nodes know `map_level_undo`.
+  virtual bool supports_undo() { return true; }
   /// No request can succeed any more, and `after` does not wait.
   virtual bool has_stopped() { return false; }
   /// As `host_environment::report_mistake`.

@@ -6,7 +6,7 @@ namespace troupe::entities {
 
 void result_waiter::add(std::string_view region, std::string_view key,
                         std::string_view ticket_text, time deadline,
-                        completion done) {
+                        completion done, asker from) {
   ticket named;
   std::ignore = named.read(ticket_text);
   auto id = reply_id_of({.key = key,
@@ -14,39 +14,61 @@ void result_waiter::add(std::string_view region, std::string_view key,
                          .idempotency_key = named.idempotency_key});
   calls_.emplace_hint(
       calls_.end(), ++last_number_,
-      waiting_call{region, std::move(id), deadline, std::move(done)});
+      waiting_call{region, std::move(id), deadline, std::move(done),
+                   from == asker::node
+                       && is_deferral_key(named.idempotency_key)});
   unsent_.push_back(last_number_);
+}
+
+auto result_waiter::target_of(const waiting_call& call) -> target {
+  return {call.region,
+          node_.layout_of(call.region)
+              .partition_for_hash(entity_hash(table::recorded, call.id))};
 }
 
 void result_waiter::flush() {
   constexpr std::size_t poll_calls_max = 256;
   if (calls_.empty())
     return;
-  std::map<std::pair<std::string_view, partition_id>, numbers> polls;
+  std::map<target, numbers> polls;
   for (auto number : std::exchange(unsent_, {}))
     if (auto found = calls_.find(number);
         found != calls_.end() && !node_.has_stopped()) {
-      auto region = found->second.region;
-      auto p = node_.layout_of(region).partition_for_hash(
-          entity_hash(table::recorded, found->second.id));
-      auto& group = polls[{region, p}];
+      auto to = target_of(found->second);
+      auto& group = polls[to];
       if (group.size() == poll_calls_max)
-        poll(region, p, std::exchange(group, {}));
+        poll(to, std::exchange(group, {}));
       group.push_back(number);
     }
   for (auto& [to, group] : polls)
-    poll(to.first, to.second, std::move(group));
+    poll(to, std::move(group));
   if (!std::exchange(is_ticking_, true))
     node_.after(std::chrono::milliseconds{20}, [this] { tick(); });
 }
 
-void result_waiter::poll(std::string_view region, partition_id partition,
-                         numbers calls) {
-  std::string ids;
+void result_waiter::poll(const target& to, numbers calls) {
+  auto confirmed = confirmations_.extract(to);
+  auto ids = confirmed ? std::move(confirmed.mapped()) : std::string{};
   for (auto number : calls)
     put_fields(ids, calls_.at(number).id);
-  node_.ask(region, partition, request_kind::results, std::move(ids),
+  node_.ask(to.first, to.second, request_kind::results, std::move(ids),
             std::bind_front(&result_waiter::answered, this, std::move(calls)));
+}
+
+void result_waiter::confirm(const waiting_call& call) {
+  auto to = target_of(call);
+  auto& ids = confirmations_[to];
+  put_fields(ids, call.id + confirmation_mark);
+  if (ids.size() >= batch_bytes_max && !node_.has_stopped())
+    poll(to, {});
+  else if (!std::exchange(has_confirmation_timer_, true))
+    node_.after(std::chrono::seconds{1}, [this] { send_confirmations(); });
+}
+
+void result_waiter::send_confirmations() {
+  has_confirmation_timer_ = false;
+  while (!confirmations_.empty() && !node_.has_stopped())
+    poll(target{confirmations_.begin()->first}, {});
 }
 
 void result_waiter::answered(const numbers& calls, const outcome& answer) {
@@ -60,10 +82,14 @@ void result_waiter::answered(const numbers& calls, const outcome& answer) {
     auto waiting = calls_.find(number);
     if (waiting == calls_.end())
       continue;
-    if (auto found = results.find(waiting->second.id); found == results.end())
+    auto found = results.find(waiting->second.id);
+    if (found == results.end()) {
       unsent_.push_back(number);
-    else
-      calls_.extract(waiting).mapped().done(found->second);
+      continue;
+    }
+    if (waiting->second.is_confirmed)
+      confirm(waiting->second);
+    calls_.extract(waiting).mapped().done(found->second);
   }
   flush();
 }
@@ -111,7 +137,8 @@ void result_waiter::complete_reply(std::string_view region,
       continue;
     }
     ++all->open;
-    add(region, item.key, one.result.bytes, deadline,
+    add(
+        region, item.key, one.result.bytes, deadline,
         [all, i = all->parts.size() - 1](const outcome& result) {
           all->is_late = all->is_late || result.bytes == no_result_yet;
           // A prefix is no option: the client would take the rest for not run.
@@ -125,7 +152,8 @@ void result_waiter::complete_reply(std::string_view region,
           all->bytes += fits ? result.bytes.size() : 0;
           item_result{.result = fits ? result : dropped}.write(all->parts[i]);
           all->arrive();
-        });
+        },
+        asker::client);
   }
   all->arrive();
   flush();

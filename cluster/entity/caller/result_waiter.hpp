@@ -17,12 +17,17 @@ class result_waiter {
 public:
   using time = std::chrono::nanoseconds;
 
+  /// A client may lose the result, and ask for it again. That of the node's own
+  /// call is confirmed, and then erased unless it has an idempotency key.
+  enum class asker { node, client };
+
   explicit result_waiter(procedure_environment& node) : node_(node) {}
 
   /// `region` has static storage. `done` gets the result, or `outcome_unknown`.
   /// Nothing is sent before `flush`.
   void add(std::string_view region, std::string_view key,
-           std::string_view ticket_text, time deadline, completion done);
+           std::string_view ticket_text, time deadline, completion done,
+           asker from);
   void flush();
 
   /// For clients that know no deferred results: replaces those in the reply to
@@ -37,10 +42,15 @@ private:
     std::string id;
     time deadline;
     completion done;
+    bool is_confirmed;
   };
+  using target = std::pair<std::string_view, partition_id>;
   using numbers = std::vector<std::uint64_t>;
 
-  void poll(std::string_view region, partition_id partition, numbers calls);
+  target target_of(const waiting_call& call);
+  void poll(const target& to, numbers calls);
+  void confirm(const waiting_call& call);
+  void send_confirmations();
   void answered(const numbers& calls, const outcome& answer);
   void tick();
 
@@ -49,7 +59,10 @@ private:
   numbers unsent_;
   numbers failed_; // they are sent again with the next tick
   std::uint64_t last_number_ = 0;
+  /// They leave with the next poll, or after a second.
+  std::map<target, std::string> confirmations_;
   bool is_ticking_ = false;
+  bool has_confirmation_timer_ = false;
 };
 
 } // namespace troupe::entities

@@ -62,20 +62,35 @@ void list_jobs(host_parts& host, queue& from, item_list& to) {
   });
 }
 
-void inspect_hold(host_parts& host, std::string_view key,
-                  proto::EntityDetails& to) {
-  if (!host.data.holds().has(key))
-    return;
-  auto held = hold::from(host.data.holds().records.find(key).value());
-  auto plan = transaction_plan::from(held.plan);
-  auto& shown = *to.mutable_hold();
-  shown.mutable_transaction()->assign(plan.id);
-  shown.set_age_ms(
-      std::max(host.context.now.wall - held.since, uptime{}).count());
-  for (auto& step : plan.steps) {
-    auto& party = *shown.add_entities();
-    party.mutable_region()->assign(step.region);
-    party.mutable_key()->assign(step.key);
+void describe_step(host_parts& host, const open_step& step,
+                   proto::EntityDetails::Hold& to) {
+  to.mutable_transaction()->assign(step.plan.id);
+  to.set_age_ms(
+      std::max(host.context.now.wall - step.record.since, uptime{}).count());
+  for (auto& one : step.plan.steps)
+    if (!one.region.empty()) {
+      auto& party = *to.add_entities();
+      party.mutable_region()->assign(one.region);
+      party.mutable_key()->assign(one.key);
+    }
+  if (step.record.decided != decision::none)
+    to.set_commits(step.record.decided == decision::commit);
+  to.set_obstacle(host.steps.check_later_steps(step.plan).detail);
+}
+
+void inspect_steps(host_parts& host, std::string_view key,
+                   proto::EntityDetails& to) {
+  if (auto& holds = host.data.holds(); holds.has(key))
+    describe_step(host, {holds, std::string{key}}, *to.mutable_hold());
+  auto& receipts = host.data.receipts();
+  auto prefix = joined_fields(key);
+  for (auto next = receipts.keys().lower_bound(prefix);
+       next != receipts.keys().end() && next->first.starts_with(prefix);
+       ++next) {
+    to.set_receipt_count(to.receipt_count() + 1);
+    if (receipts.is_overdue(next->second)
+        && std::cmp_less(to.receipts_size(), listed_receipts_max))
+      describe_step(host, {receipts, next->first}, *to.add_receipts());
   }
 }
 
@@ -89,7 +104,7 @@ control_reply inspect_entity(host_parts& host, const batch_item& call) {
     details.set_stored(true);
     details.mutable_state()->set_payload(std::string{*state});
   }
-  inspect_hold(host, key, details);
+  inspect_steps(host, key, details);
   item_list timers{details.mutable_timers()};
   for (auto& [name, fires_at] : host.data.timers().of(key)) {
     auto one = host.data.timers().get(key, name, fires_at);

@@ -1,6 +1,7 @@
 #include <troupe/cluster/entity/control/pages.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <troupe/cluster/entity/host/control_call.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
@@ -30,7 +31,7 @@ public:
       return true;
     };
     if (request_.held())
-      return data_.holds().records.scan(from, {}, add);
+      return list_held(from, add);
     if (!request_.parked())
       return data_.states().scan(from, prefix_end(request_.prefix()), add);
     list_parked();
@@ -45,13 +46,24 @@ public:
     });
     export_table("2", table::map_entries,
                  [&](auto key, auto value) { add_map_entry(key, value); });
-    export_table("3", table::timer_names,
-                 [&](auto key, auto names) { add_timers(key, names); });
+    export_timers();
   }
 
   proto::EntityPage page;
 
 private:
+  // A busy entity always has some young receipts.
+  void list_held(std::string_view from, const record_visitor& add) {
+    std::set<std::string_view> keys;
+    for (auto* steps : data_.holds_and_receipts())
+      for (auto& [key, one] : steps->keys())
+        if (steps == &data_.holds() || steps->is_overdue(one))
+          keys.insert(steps->entity_of(key));
+    for (auto next = keys.lower_bound(from);
+         next != keys.end() && add(*next, {});)
+      ++next;
+  }
+
   // The keys are ordered by length first.
   void list_parked() {
     auto& queues = data_.queues();
@@ -134,8 +146,34 @@ private:
     entry.mutable_key()->assign(key);
   }
 
-  void add_timers(std::string_view key, std::string_view names) {
+  // The section "4" continues within the timers of one entity.
+  void export_timers() {
+    std::string_view from = request_.from(), first_key, first_name;
+    if (!page.next().empty())
+      return;
+    if (from.starts_with('3'))
+      first_key = from.substr(1);
+    else if (char section = 0;
+             from.starts_with('4')
+             && !take_fields(from, section, first_key, first_name))
+      return;
+    data_.timers().names.scan(first_key, {}, [&](auto key, auto names) {
+      return has_room("3", key)
+             && (!own_.has(key)
+                 || add_timers(key, names, key == first_key ? first_name : ""));
+    });
+  }
+
+  // Returns false if the page has ended.
+  bool add_timers(std::string_view key, std::string_view names,
+                  std::string_view first_name) {
     for (auto& [name, fires_at] : timer_table::decode_names(names)) {
+      if (name < first_name)
+        continue;
+      if (bytes_ >= value_bytes_max && data_.has(capability::timer_pages)) {
+        page.set_next(joined_fields('4', key, name));
+        return false;
+      }
       auto stored = data_.timers().get(key, name, fires_at);
       auto& added =
           *add_record(key, stored.type, stored.payload).mutable_timer();
@@ -144,6 +182,7 @@ private:
           std::min(stored.due, fires_at).time_since_epoch().count());
       added.set_period_ms(stored.period.count());
     }
+    return true;
   }
 
   store& data_;

@@ -39,9 +39,12 @@ control_reply import_record(host_parts& host, const batch_item& call) {
   return host.handlers.call(call, &import);
 }
 
-// The host records the call's idempotency key, which is its only purpose.
-control_reply claim_key(host_parts&, const batch_item&) {
-  return {};
+// The host records the reply under the call's idempotency key.
+control_reply claim_key(host_parts& host, const batch_item&) {
+  control_reply reply;
+  if (host.data.has(capability::undo))
+    reply.type = undo_allowed_type;
+  return reply;
 }
 
 // A probe runs only after its call, whose reply would have left by now.
@@ -53,24 +56,6 @@ control_reply erase_entity(host_parts& host, const batch_item& call) {
   interrupt_subscribers(host, call.key);
   host.handlers.erase(call.key);
   return {};
-}
-
-control_reply scrub_replies(host_parts& host, const batch_item& call) {
-  auto scrub = request_of<proto::ScrubReplies>(call);
-  if (!scrub)
-    return unknown_command;
-  // Both may have copies of erased entities, and both end soon.
-  if (!host.splits.is_settled() || host.data.jobs().is_erasing())
-    return is_being_split;
-  auto& data = host.data;
-  // The cursors come first, and all their pages have the least key.
-  const std::string least(1, '\0');
-  scrub->set_from(
-      scrub->from() <= least
-              && data.clients().scrub(host.context.now.wall, data.running)
-          ? least
-          : data.recorded().scrub(scrub->from(), data.states()));
-  return *scrub;
 }
 
 } // namespace troupe::entities

@@ -60,8 +60,21 @@ control_reply retry_or_skip(host_parts& host, const batch_item& call) {
 }
 
 control_reply resolve_hold(host_parts& host, const batch_item& call) {
-  auto decision = request_of<proto::ResolveHold>(call);
-  return decision ? host.gate.resolve(call.key, *decision) : unknown_command;
+  auto request = request_of<proto::ResolveHold>(call);
+  if (!request)
+    return unknown_command;
+  open_step step{host.data, call.key, request->transaction()};
+  if (!step)
+    return {errc::conflict, "this transaction does not hold the entity"};
+  auto what = request->commits() ? decision::commit : decision::abort;
+  if (auto earlier = step.record.decided;
+      earlier != decision::none && earlier != what)
+    return {errc::conflict,
+            "the opposite was decided before, and may be taking effect"};
+  proto::DecisionStored reply;
+  if (!host.decisions.decide(step, what))
+    reply.set_obstacle(host.steps.check_later_steps(step.plan).detail);
+  return reply;
 }
 
 } // namespace troupe::entities

@@ -17,6 +17,20 @@ duty expire_replies(host_parts& host) {
           }};
 }
 
+// Usually they share the log entry of other work, and none is left for this.
+duty erase_confirmed_results(host_parts& host) {
+  auto due = std::make_shared<duty::time>();
+  auto& now = host.context.now.steady;
+  return {[&, due] {
+            return host.results.has_confirmed() ? *due - now : duty::never;
+          },
+          [&, due] {
+            *due = now + 200ms;
+            host.results.erase_confirmed();
+            return host.results.has_confirmed();
+          }};
+}
+
 duty expire_cursors(host_parts& host) {
   auto& data = host.data;
   return {[&]() -> duty::time {

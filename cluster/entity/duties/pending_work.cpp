@@ -24,8 +24,12 @@ duty survey_pending_work(host_parts& host) {
 
 duty sweep_overdue_holds(host_parts& host) {
   auto sweep = duty_of(host.gate);
-  sweep.is_idle = [&] { return host.data.holds().keys().empty(); };
+  sweep.is_idle = [&] { return !host.data.has_open_steps(); };
   return sweep;
+}
+
+duty repeat_decisions(host_parts& host) {
+  return duty_of(host.decisions);
 }
 
 } // namespace troupe::entities

@@ -200,6 +200,12 @@ void change_set::send(target_kind kind, std::string_view target,
                       std::string payload) {
   check_limit(errc::key_too_long, "the receiver's key", to_key.size(),
               key_bytes_max);
+  if (kind == target_kind::actor
+      && to_key.size() > environment_.actor_key_bytes_max
+      && !environment_.is_outlet(target))
+    throw handler_refusal{limit_exceeded(errc::key_too_long,
+                                         "the receiver's key", to_key.size(),
+                                         environment_.actor_key_bytes_max)};
   auto partition = environment_.locate(kind, target, to_key);
   if (!partition)
     throw std::logic_error{"cannot send to '" + std::string{target}

@@ -59,6 +59,8 @@ public:
   /// Null unless the entity type has subscriptions.
   topics::topic_table* topic_table = nullptr;
   std::size_t publication_bytes_max = value_bytes_max;
+  /// Of a message to a partition actor.
+  std::size_t actor_key_bytes_max = key_bytes_max;
   /// Null if the load is not measured.
   load_probe* probe = nullptr;
   /// Null unless spans are exported.

@@ -16,7 +16,8 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait) {
   bool is_bulk = others_wait && budget.has_used_share(message.flow);
   executor::verdict result;
   if (!inbox && !is_bulk && !data_.holds().has(message.key)
-      && !(others_wait && budget.has_used_share(message.key))
+      && !(others_wait
+           && (budget.is_spent() || budget.has_used_share(message.key)))
       && !data_.pauses().stops(queue_kind::inbox, message.key, message.type)) {
     executor_.begin(message.key);
     result = executor_.run_message(message, 0);
@@ -71,6 +72,10 @@ void inbox_runner::set_aside(queue& inbox,
 bool inbox_runner::run_first(queue& inbox, queue_item& item) {
   auto& pauses = data_.pauses();
   auto& key = inbox.id.key;
+  if (context_.budget.is_full()) {
+    inbox.wait_in(line_name(line_kind::ready), context_.clock);
+    return false;
+  }
   if (data_.holds().has(key)) { // [INV-TX-3]
     inbox.wait_in(line_name(line_kind::held), {});
     return false;

@@ -19,6 +19,8 @@ public:
 
   void begin(time now);
   bool is_spent() const { return is_spent_; }
+  /// Not even the first handler of a kind of work may run. [INV-ENTITY-18]
+  bool is_full() const { return data_.writes().size() >= full_step_bytes; }
 
   /// Follows each unit of work. The clock is read after 1, 4, 16, 32, 48, ...
   void count() {
@@ -30,7 +32,7 @@ public:
       check_time();
   }
 
-  /// Precedes each handler. Each kind of work may run one in a full step.
+  /// Precedes each handler. Each kind of work may run one in a spent step.
   void check_size() {
     constexpr std::size_t excess_max = 32;
     excess_ += data_.writes().size() >= data_.limits.step_bytes;

@@ -16,6 +16,10 @@ inline constexpr std::string_view claim_type = "troupe.proto.ClaimKey";
 inline constexpr std::string_view retry_type = "troupe.proto.RetryParked";
 inline constexpr std::string_view import_type = "troupe.proto.EntityRecord";
 inline constexpr std::string_view scrub_type = "troupe.proto.ScrubReplies";
+/// Takes a ScrubReplies, and yields QuotedEntities.
+inline constexpr std::string_view list_quoted_type = "troupe.ListQuoted";
+/// Has no payload. The reply is empty if the entity has no state.
+inline constexpr std::string_view has_state_type = "troupe.HasState";
 /// These two take a ScanEntities with a PendingCommand. Earlier releases refuse
 /// them, instead of listing keys.
 inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
@@ -53,6 +57,10 @@ std::shared_ptr<void> start_find(const entity_type& type, procedure_port& port,
 /// Takes a ScanEntities, and fills one page from as many partitions as
 /// necessary.
 procedure_function start_scan;
+
+/// Takes a ScrubReplies with `partition` and `from`, scrubs that page, and
+/// yields a ScrubResult.
+procedure_function start_scrub;
 
 /// A scan with states. `cursor` is empty or the `next` of the previous page.
 call scan_call(std::string_view region, std::string_view prefix,

@@ -31,6 +31,10 @@ struct ticket {
   }
 };
 
+/// In a poll, this follows the id of a result that the node has received, and
+/// will not ask for again. Earlier releases take it for an unknown id.
+inline constexpr char confirmation_mark = '!';
+
 /// A deferred call without an idempotency key gets one with this prefix.
 inline std::string deferral_scope(std::string_view client) {
   return joined_fields('d', client);

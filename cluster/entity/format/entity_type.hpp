@@ -142,6 +142,7 @@ struct method {
   /// Returns `none` or `rejected`. Null for a procedure.
   errc (*handler)(turn& current, std::string_view request) = nullptr;
   procedure_function* procedure = nullptr;
+  bool can_reject = false;
 };
 
 /// Takes the serialized request and returns the serialized result.

@@ -53,5 +53,6 @@ struct batch_item;
 /// deduplicated after its key has been erased, and begins with the key's own
 /// hash, which determines its partition.
 std::string reply_id_of(const batch_item& call);
+inline constexpr std::size_t reply_id_bytes = 24;
 
 } // namespace troupe::entities

@@ -68,13 +68,16 @@ inline bool is_from_job(const batch_item& call) {
 struct job_reply {
   std::string_view address;
   outcome result{};
+  std::string_view quoted{}; // an `entity_list`, without the receiver
 
   std::string text() const {
-    return joined_fields(address, result.code, result.type, result.bytes);
+    return joined_fields(address, result.code, result.type, result.bytes,
+                         quoted);
   }
   static job_reply from(std::string_view text) {
     job_reply x;
-    read_fields(text, x.address, x.result.code, x.result.type, x.result.bytes);
+    read_fields(text, x.address, x.result.code, x.result.type, x.result.bytes,
+                x.quoted);
     return x;
   }
 };

@@ -21,6 +21,11 @@ inline constexpr std::size_t maps_max = 64; // per entity
 /// The keys in all maps of one entity, whose erasure must fit one log entry.
 inline constexpr std::size_t map_key_bytes_max = 64u << 20;
 inline constexpr std::size_t batch_bytes_max = 256u << 10;
+/// Nodes may send this much in one frame to or from a partition of entities,
+/// whatever their settings are. See derived_limits.hpp.
+inline constexpr std::size_t frame_bytes_min = 16u << 20;
+/// No kind of work begins in a step that has written this much.
+inline constexpr std::size_t full_step_bytes = 16u << 20;
 /// Calls that wait on one node: for one partition, and for all.
 inline constexpr std::size_t channel_bytes_max = 32u << 20;
 inline constexpr std::size_t queued_bytes_max = 256u << 20;
@@ -43,12 +48,17 @@ inline constexpr std::chrono::seconds scrub_age{3};
 /// A poll for watched states is answered after this time at the latest.
 inline constexpr std::chrono::seconds watch_poll_time{5};
 
-inline constexpr std::size_t transaction_entities_max = 16;
+inline constexpr std::size_t transaction_entities_max = 100;
+/// Of these, the entities that have a call without an undo.
+inline constexpr std::size_t held_entities_max = 16;
 /// All output of one entity in a transaction. A hold is a single record.
 inline constexpr std::size_t hold_output_bytes_max = 4u << 20;
+/// The overdue receipts in the details of one entity.
+inline constexpr std::size_t listed_receipts_max = 10;
 /// Calls do not wait behind a hold that is older.
 inline constexpr std::chrono::seconds hold_patience{5};
-/// Of the result of a deferred call without an idempotency key.
+/// Of the result of a deferred call without an idempotency key, unless its
+/// caller confirms it.
 inline constexpr auto result_lifetime = timeout_max;
 /// The same if the call only reads, and so may be repeated.
 inline constexpr auto read_result_lifetime = 2 * timeout_default;
@@ -56,6 +66,8 @@ inline constexpr auto read_result_lifetime = 2 * timeout_default;
 /// expired.
 inline constexpr auto job_lifetime =
     idempotency_lifetime - std::chrono::hours{1};
+/// One result in a journal. That of an ask could otherwise be of any size.
+inline constexpr std::size_t job_result_bytes_max = 8u << 20;
 /// The calls that one job has on their way.
 inline constexpr std::size_t job_calls_max = 256;
 /// A job that has no news for this long asks whether its calls were lost.
@@ -85,7 +97,8 @@ struct size_limits {
   std::size_t page_records = 64;
   /// The congested receivers that it remembers, and the keys that feed them.
   std::size_t pressure_marks = 1024;
-  /// All holds, with their output and their messages to the next entity.
+  /// All holds, with their output and their messages to the next entity. All
+  /// receipts may have as much again.
   std::size_t hold_bytes = 16u << 20;
   /// A transaction does not wait behind more calls at one entity.
   std::size_t waiting_transactions = 256;

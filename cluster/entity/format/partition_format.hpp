@@ -52,6 +52,10 @@ inline constexpr auto level_16 = partition_format::level_16;
 inline constexpr auto journals = level_16;
 /// A write says that it creates its record.
 inline constexpr auto creation_marks = level_16;
+/// A step with an undo leaves a receipt. Otherwise all steps are held.
+inline constexpr auto undo = level_16;
+/// A page of an export may end within the timers of one entity.
+inline constexpr auto timer_pages = level_16;
 
 } // namespace capability
 } // namespace troupe::entities

@@ -50,6 +50,12 @@ void add_job(proto::PendingReport& to, const proto::EntityDetails::Item& job) {
                [](auto& x) { return x.progress().idle_ms(); });
 }
 
+void add_contention(proto::PendingReport& to, const proto::Contention& part) {
+  *to.add_contended() = part;
+  keep_largest(*to.mutable_contended(), 10,
+               [](auto& x) { return x.waited_ms(); });
+}
+
 static bool has_pause(const proto::PendingReport& in,
                       const proto::PendingFilter& pause) {
   return std::ranges::any_of(in.pauses(),
@@ -70,6 +76,8 @@ void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
     add_backlog(to, one);
   for (auto& one : part.jobs())
     add_job(to, one);
+  for (auto& one : part.contended())
+    add_contention(to, one);
   for (auto& one : part.pauses())
     if (!has_pause(to, one))
       *to.add_pauses() = one;

@@ -24,6 +24,8 @@ void add_backlog(proto::PendingReport& to, const proto::PendingGroup& part);
 inline constexpr int reported_jobs_max = 3;
 /// Keeps those that have made no progress for the longest time.
 void add_job(proto::PendingReport& to, const proto::EntityDetails::Item& job);
+/// Keeps the ten with the longest waits.
+void add_contention(proto::PendingReport& to, const proto::Contention& part);
 /// Precedes `add_report` for each partition but the first.
 void mark_partial_pauses(proto::PendingReport& x, proto::PendingReport& y);
 void add_report(proto::PendingReport& to, const proto::PendingReport& part);

@@ -202,6 +202,9 @@ struct recorded_reply {
   std::string key{}; // of the entity
   /// It outlasts `expires` until then, because a client may be retrying.
   uptime held_until{};
+  /// The other entities that it may quote, as an `entity_list`. None: an
+  /// earlier release has recorded it.
+  std::optional<std::string> quoted{};
 
   bool is_valid(wall_time now, uptime running) const {
     return expires > now || held_until > running;

@@ -24,7 +24,8 @@
   ROW(clients, 'C', no_entity, level_14)                                       \
   ROW(views, 'V', suffix, level_15)                                            \
   ROW(holds, 'G', entity, level_15)                                            \
-  ROW(journals, 'J', field, level_16)
+  ROW(journals, 'J', field, level_16)                                          \
+  ROW(receipts, 'D', field, level_16)
 
 namespace troupe::entities {
 

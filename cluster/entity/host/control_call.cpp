@@ -14,6 +14,8 @@ static std::vector<control_call> list_control_calls() {
   CALL(erase_type, changes_entity, erase_entity);
   CALL(probe_type, changes_entity, answer_probe);
   CALL(scrub_type, changes_partition, scrub_replies);
+  CALL(list_quoted_type, reads, list_quoted);
+  CALL(has_state_type, reads, has_state);
   CALL(import_type, changes_entity, import_record);
   CALL(inspect_type, reads, inspect_entity);
   CALL(scan_type, reads, scan_entities);

@@ -17,7 +17,9 @@ duty_list::duty_list(host_parts& host) : host_(host) {
   DUTY(build_views);
   DUTY(send_to_mirrors);
   DUTY(sweep_overdue_holds);
+  DUTY(repeat_decisions);
   DUTY(expire_replies);
+  DUTY(erase_confirmed_results);
   DUTY(expire_cursors);
 #undef DUTY
 }
@@ -31,6 +33,8 @@ void duty_list::run(bool is_writable) {
   for (auto& [one, rules] : all_) {
     if ((rules.needs_keys && !has_keys) || one.time_to_work() > duty::time{})
       continue;
+    if (host_.context.budget.is_full())
+      return;
     while ((is_writable || !rules.writes) && one.work() && has_room())
       continue;
     if (rules.is_exclusive)

@@ -80,9 +80,10 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
   parts_.sender.start(owner_epoch);
   parts_.limiter.forget_marks();
   data_.queues().start();
-  data_.holds().now =
-      std::chrono::floor<uptime>(context_.environment.read_clock());
-  data_.holds().start();
+  for (auto* steps : data_.holds_and_receipts()) {
+    steps->now = std::chrono::floor<uptime>(context_.environment.read_clock());
+    steps->start();
+  }
   parts_.splits.start(growth);
 }
 
@@ -104,7 +105,9 @@ void host::begin_step(moment now) {
   counted_until_ = since + elapsed;
   context_.clock = data_.running + data_.retry_lead
                    + std::chrono::floor<uptime>(now.steady - *counted_until_);
-  data_.holds().now = std::chrono::floor<uptime>(now.steady);
+  data_.holds().now = data_.receipts().now =
+      std::chrono::floor<uptime>(now.steady);
+  data_.contention().now = now.steady;
   data_.views().now = now.wall;
   data_.jobs().clock = context_.clock;
   if (takes_results())
@@ -119,6 +122,8 @@ void host::end_step() {
   while (!data_.jobs().woken.empty() && takes_results()
          && !context_.budget.is_spent())
     parts_.jobs.run_woken();
+  if (data_.writes().is_urgent() && takes_results()) // saves a log entry
+    parts_.results.erase_confirmed();
   parts_.splits.flush();
 }
 
@@ -249,6 +254,8 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
     source_cursor_ = item.number;
     if (item.type == job_reply_type)
       parts_.jobs.receive(item.payload);
+    else if (item.type == resolve_type)
+      parts_.decisions.receive(item);
     else if (bypasses_inbox(item.type))
       parts_.gate.deliver(item, others_wait);
     else
@@ -291,7 +298,7 @@ bool host::needs_gate(const batch_item& item) {
   if (item.kind == item_kind::control) {
     auto* control = control_call::of(item);
     if (!control || control->access != control_access::changes_entity)
-      return item.type == atomic_type;
+      return starts_transaction(item.type);
   }
   return parts_.gate.must_wait(item.key); // [INV-TX-3]
 }
@@ -325,7 +332,7 @@ outcome host::run(const batch_item& item, const method* to) {
     return parts_.handlers.call(item, to);
   auto* control = control_call::of(item);
   auto reply = control ? control->run(parts_, item) : unknown_command;
-  return {reply.code, {}, control_reply_ = std::move(reply.bytes)};
+  return {reply.code, reply.type, control_reply_ = std::move(reply.bytes)};
 }
 
 outcome host::run_single(std::string_view key, std::string_view type,

@@ -5,7 +5,7 @@
 #include <troupe/cluster/entity/jobs/job_runner.hpp>
 #include <troupe/cluster/entity/splits/split_pacer.hpp>
 #include <troupe/cluster/entity/splits/splitter.hpp>
-#include <troupe/cluster/entity/transactions/entity_gate.hpp>
+#include <troupe/cluster/entity/transactions/operator_decisions.hpp>
 #include <troupe/cluster/entity/views/mirror_sender.hpp>
 #include <troupe/cluster/entity/views/view_builder.hpp>
 
@@ -25,7 +25,8 @@ struct host_parts {
              host_environment& environment, entity_gate::call_runner run_call)
       : config(where),
         context{type, environment, data, where.partition},
-        gate{context, transactions, inboxes, results, std::move(run_call)} {}
+        gate{context, transactions, steps,
+             inboxes, results,      std::move(run_call)} {}
 
   const host_config config;
   store data{config.records};
@@ -36,9 +37,12 @@ struct host_parts {
   inbox_runner inboxes{context, handlers, limiter};
   timer_runner timers{context, handlers, inboxes};
   call_results results{context, sender};
-  transaction_runner transactions{context, handlers, sender, results};
+  step_sender steps{context, sender};
+  transaction_runner transactions{context, handlers, inboxes,
+                                  sender,  steps,    results};
   entity_gate gate;
-  call_sender job_calls{context, sender, transactions};
+  operator_decisions decisions{context, steps, gate};
+  call_sender job_calls{context, sender, steps};
   job_runner jobs{context, job_calls, inboxes};
   view_builder views{context, handlers};
   mirror_sender mirrors{context, sender};

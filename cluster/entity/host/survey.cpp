@@ -10,8 +10,8 @@ namespace troupe::entities {
 bool survey::has_subject() {
   auto next_timer = data_.timers().schedule.earliest();
   return !data_.queues().empty() || !data_.window().empty()
-         || !data_.pauses().empty() || !data_.holds().keys().empty()
-         || has_view_news(data_)
+         || !data_.pauses().empty() || data_.has_open_steps()
+         || !data_.contention().empty() || has_view_news(data_)
          || (next_timer && *next_timer < context_.now.wall - timer_late_after)
          || data_.recorded().keys_over_quota(context_.own(),
                                              data_.reply_quota())
@@ -55,16 +55,31 @@ void survey::add_resident() {
           data_.pauses().stops(queue_kind::external, x->sender,
                                x->to.shown_type(x->type)));
   }
-  for (auto& [key, one] : data_.holds().keys())
-    if (data_.holds().is_overdue(one) && context_.own().has(key)
-        && current_.overdue_holds++ == 0)
-      current_.held_key = key;
   for (auto& one : data_.timers().schedule.due(
            context_.now.wall - timer_late_after, data_.limits.page_records)) {
     queue_id id{{}, queue_kind::timers};
     std::string_view rest = one.id;
     read_fields(rest, id.key);
     add(id, 1, one.value.size(), one.at, false);
+  }
+}
+
+void survey::add_transactions() {
+  auto count = [this](const hold_table& steps, auto& overdue) {
+    for (auto& [key, one] : steps.keys())
+      if (steps.is_overdue(one) && context_.own().has(steps.entity_of(key))
+          && overdue.count++ == 0)
+        overdue.key = steps.entity_of(key);
+  };
+  count(data_.holds(), current_.holds);
+  count(data_.receipts(), current_.receipts);
+  data_.contention().advance(context_.own());
+  proto::Contention shown;
+  for (auto& [key, waited] : data_.contention().recent_waits()) {
+    shown.set_key(key);
+    shown.set_waited_ms(std::chrono::ceil<uptime>(waited).count());
+    if (context_.own().has(key))
+      add_contention(current_.report, shown);
   }
 }
 
@@ -111,6 +126,7 @@ void survey::work() {
     queues_ = 0;
     idle_jobs_ = {};
     add_resident();
+    add_transactions();
   }
   auto& queues = data_.queues();
   auto page = queues.list({}, next_, page_queues);

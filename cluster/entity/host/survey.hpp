@@ -18,8 +18,11 @@ struct survey_result {
   std::string longest_key; // that has the longest single queue
   std::size_t longest_bytes = 0;
   std::size_t backlog_bytes_max = 0;
-  std::size_t overdue_holds = 0;
-  std::string held_key; // of one of them
+  struct overdue_steps {
+    std::size_t count = 0;
+    std::string key; // of one of their entities
+  };
+  overdue_steps holds, receipts;
   bool is_congested = false;
   std::size_t keys_over_quota = 0;
 };
@@ -45,6 +48,7 @@ private:
   void add(const queue_id& id, std::uint64_t count, std::uint64_t bytes,
            wall_time since, bool is_stopped);
   void add_resident();
+  void add_transactions();
   void add_jobs(queue& one);
   void describe_jobs();
   void publish(bool is_complete);

@@ -20,7 +20,7 @@ auto call_sender::check_receiver(const destination& to) const
     return obstacle{.error = {errc::unknown_region,
                               "no node hosts the region '" + to.name + "'",
                               {}}};
-  if (state == receiver_state::stopped || transactions_.is_silent(to))
+  if (state == receiver_state::stopped || steps_.is_silent(to))
     return obstacle{.waits_for = to, .is_outage = true};
   return std::nullopt;
 }
@@ -68,7 +68,7 @@ auto call_sender::send(job_state& job, call_id id, const call& request,
                        const destination* turn) -> std::optional<obstacle> {
   if (request.to != calls::receiver::entity || is_builtin(request))
     return send_to_node(job, id, request, turn);
-  if (request.type == atomic_type)
+  if (starts_transaction(request.type))
     for (auto& step : transaction_plan::from(request.payload).steps)
       if (auto found = check_entity(step.region, step.key))
         return found;

@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include <troupe/cluster/entity/transactions/transaction_runner.hpp>
+#include <troupe/cluster/entity/transactions/step_sender.hpp>
 
 namespace troupe::entities {
 
@@ -26,12 +26,11 @@ public:
     bool is_outage = false; // the wait may be long
   };
 
-  call_sender(host_context& context, outbox& sender,
-              transaction_runner& transactions)
+  call_sender(host_context& context, outbox& sender, step_sender& steps)
       : context_(context),
         data_(context.data),
         outbox_(sender),
-        transactions_(transactions) {}
+        steps_(steps) {}
 
   /// The job has waited in the line for `turn`, if that is not null.
   std::optional<obstacle> send(job_state& job, call_id id, const call& request,
@@ -79,7 +78,7 @@ private:
   host_context& context_;
   store& data_;
   outbox& outbox_;
-  transaction_runner& transactions_;
+  step_sender& steps_;
   std::map<job_name, request_list> requests_;
 };
 

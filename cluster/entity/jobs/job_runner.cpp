@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/jobs/job_runner.hpp>
 
+#include <troupe/cluster/entity/format/entity_list.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {
@@ -12,8 +13,19 @@ call_name name_of_call(const call& request) {
 
 // It omits the key, which is data of another region.
 std::string text_of(const call_name& call) {
-  return (call.type == atomic_type ? "a transaction" : call.type) + " to '"
+  return (starts_transaction(call.type) ? "a transaction" : call.type) + " to '"
          + call.region + "'";
+}
+
+// The entities in the result of a find or scan.
+std::string quoted_by(const call& request, const outcome& result) {
+  std::string list;
+  if (proto::EntityPage page;
+      is_builtin(request) && request.type != change_views_type
+      && page.ParseFromString(std::string{result.bytes}))
+    for (auto& key : page.keys())
+      add_to_list(list, request.region, key);
+  return list;
 }
 
 proto::Job job_in(const queue_item& item) {
@@ -293,7 +305,7 @@ void job_runner::meet(job_state& job, const call_sender::obstacle& found,
 // -- replies ------------------------------------------------------------------
 
 void job_runner::receive(std::string_view bytes) {
-  auto [address, result] = job_reply::from(bytes);
+  auto [address, result, others] = job_reply::from(bytes);
   auto to = reply_address::from(address);
   auto job = jobs_.find({std::string{to.key}, std::string{to.job}});
   auto call = job ? jobs_.find_open(*job, to.call) : std::nullopt;
@@ -306,10 +318,12 @@ void job_runner::receive(std::string_view bytes) {
     job->retries = std::min(job->retries, 4u);
   // Other entities may have committed a transaction whose first one has lost
   // it.
-  bool is_lost =
-      result.code == errc::outcome_unknown
-      || (result.code == call_is_lost.code && call->to.type == atomic_type);
-  settle(*job, call->id, call->to, result,
+  bool is_lost = result.code == errc::outcome_unknown
+                 || (result.code == call_is_lost.code
+                     && starts_transaction(call->to.type));
+  std::string quoted{others};
+  add_to_list(quoted, call->to.region, call->to.key);
+  settle(*job, call->id, call->to, result, std::move(quoted),
          is_lost || is_limit(result.code) ? severity::hopeless
          : is_temporary(result.code)      ? severity::temporary
                                           : severity::curable);
@@ -329,6 +343,7 @@ bool job_runner::request_ended(sequence number,
     return true;
   }
   settle(job, request.id, name_of_call(request.request), *result,
+         quoted_by(request.request, *result),
          request.function || is_temporary(result->code) ? severity::temporary
          : is_limit(result->code)                       ? severity::hopeless
                                                         : severity::curable);
@@ -336,18 +351,25 @@ bool job_runner::request_ended(sequence number,
 }
 
 void job_runner::settle(job_state& job, call_id id, const call_name& call,
-                        const outcome& result, severity of_failure) {
+                        const outcome& result, std::string quoted,
+                        severity of_failure) {
   job.probe_at = context_.clock + probe_period;
   if (result.code != errc::none && result.code != errc::rejected) {
     if (auto* run = runs_.find(job.name))
       run->mark_unsent(id);
     fail(job, of_failure, call.region,
          text_of(call) + " failed: " + std::string{result.bytes});
+  } else if (result.bytes.size() > job_result_bytes_max) {
+    fail(job, severity::hopeless, {},
+         limit_exceeded(errc::message_too_large,
+                        "the result of " + text_of(call), result.bytes.size(),
+                        job_result_bytes_max)
+             .detail);
   } else if (!job.is_given_up) {
     job.progressed_at = context_.now.wall;
-    jobs_.add_finished(job,
-                       {id, job.progressed_at, call, result.code,
-                        std::string{result.type}, std::string{result.bytes}});
+    jobs_.add_finished(job, {id, job.progressed_at, call, result.code,
+                             std::string{result.type},
+                             std::string{result.bytes}, std::move(quoted)});
     job.retries = job.failures = 0;
     if (job.retry_at <= context_.clock)
       job.error = job.error_region = {};

@@ -62,7 +62,7 @@ private:
   next_step send_calls(job_state& job, job_run& run, const destination* turn);
   void meet(job_state& job, const call_sender::obstacle& found, call_name call);
   void settle(job_state& job, call_id id, const call_name& call,
-              const outcome& result, severity of_failure);
+              const outcome& result, std::string quoted, severity of_failure);
   void fail(job_state& job, severity how, std::string_view region,
             std::string_view error);
   void wake(job_state& job);

@@ -1,6 +1,7 @@
 #include <troupe/cluster/entity/store/job_table.hpp>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/entity/format/entity_list.hpp>
 
 namespace troupe::entities {
 
@@ -27,6 +28,13 @@ std::string finished_key(const job_name& job, std::uint64_t index) {
 open_call decode_open(std::string_view value) {
   open_call x;
   read_fields(value, x.id, x.attempt, x.to.region, x.to.key, x.to.type);
+  return x;
+}
+
+finished_job_call decode_finished(std::string_view value) {
+  finished_job_call x;
+  read_fields(value, x.id, x.at, x.to.region, x.to.key, x.to.type, x.code,
+              x.type, x.bytes, x.quoted);
   return x;
 }
 
@@ -260,18 +268,38 @@ std::vector<open_call> job_table::open_calls(const job_state& job) {
 void job_table::add_finished(job_state& job, const finished_job_call& x) {
   auto key = finished_key(job.name, job.finished++);
   auto value = joined_fields(x.id, x.at, x.to.region, x.to.key, x.to.type,
-                             x.code, x.type, x.bytes);
+                             x.code, x.type, x.bytes, x.quoted);
   job.bytes += paged_table::bytes_of(key, value);
   journals_.replace(key, std::nullopt, value);
 }
 
 finished_job_call job_table::finished_call(const job_state& job,
                                            std::uint64_t index) {
-  auto value = journals_.find(finished_key(job.name, index)).value_or("");
-  finished_job_call x;
-  read_fields(value, x.id, x.at, x.to.region, x.to.key, x.to.type, x.code,
-              x.type, x.bytes);
-  return x;
+  return decode_finished(
+      journals_.find(finished_key(job.name, index)).value_or(""));
+}
+
+std::string_view job_table::journal_of(std::string_view key) {
+  auto rest = key;
+  std::string_view entity, id;
+  read_fields(rest, entity, id);
+  return key.substr(0, key.size() - rest.size());
+}
+
+// The reply to an open call may be on its way.
+std::string job_table::quoted_in(std::string_view key, std::string_view value) {
+  auto kind = key.at(journal_of(key).size());
+  if (kind == finished_call_record)
+    return decode_finished(value).quoted;
+  job_state job;
+  if (kind == job_state_record)
+    with_fields(job, [&](auto&... xs) { read_fields(value, xs...); });
+  std::string list;
+  if (auto call =
+          kind == open_call_record ? decode_open(value) : job.first_open;
+      call.attempt != 0)
+    add_to_list(list, call.to.region, call.to.key);
+  return list;
 }
 
 // -- the journals of jobs that have ended -------------------------------------

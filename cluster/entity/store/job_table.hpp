@@ -27,7 +27,7 @@ struct call_name {
 struct open_call {
   call_id id{};
   std::uint64_t attempt = 0;
-  call_name to{};
+  call_name to{}; // an entity
 };
 
 /// A call with its reply or rejection.
@@ -38,6 +38,7 @@ struct finished_job_call {
   errc code = errc::none;
   std::string type{};
   std::string bytes{};
+  std::string quoted{}; // an `entity_list`
 };
 
 /// A copy of the first record of a job's journal.
@@ -142,6 +143,11 @@ public:
   std::vector<open_call> open_calls(const job_state& job);
   void add_finished(job_state& job, const finished_job_call& call);
   finished_job_call finished_call(const job_state& job, std::uint64_t index);
+
+  /// The `entity_list` of a record in a journal, without the job's own entity.
+  static std::string quoted_in(std::string_view key, std::string_view value);
+  /// The start of the keys of the journal that has this record.
+  static std::string_view journal_of(std::string_view key);
 
   // -- the journals of jobs that have ended -----------------------------------
 

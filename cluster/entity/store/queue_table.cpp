@@ -117,6 +117,8 @@ void queue_table::save(const queue& changed) {
   if (value && from != to)
     turns_.replace(to, std::nullopt, "");
   heads_.replace(key, before, value);
+  if (on_save)
+    on_save(changed);
 }
 
 std::vector<queue> queue_table::list(std::string_view prefix,

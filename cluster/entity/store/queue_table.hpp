@@ -27,6 +27,9 @@ public:
   queue_table(paged_table& queues, paged_table& queue_items, paged_table& lines,
               write_list* parked_log = nullptr);
 
+  /// If set, follows each `save` that changes a queue.
+  std::function<void(const queue&)> on_save;
+
   // -- queues -----------------------------------------------------------------
 
   bool empty() const { return totals_.empty(); }

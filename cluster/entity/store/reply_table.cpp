@@ -4,10 +4,12 @@
 
 namespace troupe::entities {
 
-static recorded_reply decode_recorded(std::string_view bytes) {
+recorded_reply reply_table::decode(std::string_view bytes) {
   recorded_reply x;
   read_fields(bytes, x.expires, x.fingerprint, x.code, x.type, x.bytes, x.key);
   read_added_fields(bytes, x.held_until);
+  if (!bytes.empty())
+    read_fields(bytes, x.quoted.emplace());
   return x;
 }
 
@@ -32,17 +34,24 @@ reply_summary summary_in(const time_index::item& expiry) {
 
 std::optional<recorded_reply> reply_table::find(std::string_view id) {
   auto bytes = replies.find(id);
-  return bytes ? std::optional{decode_recorded(*bytes)} : std::nullopt;
+  return bytes ? std::optional{decode(*bytes)} : std::nullopt;
 }
 
-void reply_table::put(std::string_view id, const recorded_reply& reply) {
-  if (auto before = find(id)) {
-    auto key = time_index::key_of(before->expires, id);
+void reply_table::erase(std::string_view id) {
+  if (auto before = replies.find(id)) {
+    wall_time expires;
+    read_fields(*before, expires);
+    auto key = time_index::key_of(expires, id);
     erase(time_index::item_of(key, expiries.records.find(key).value_or("")));
   }
+}
+
+void reply_table::add(std::string_view id, const recorded_reply& reply) {
   auto bytes =
       joined_fields(reply.expires, reply.fingerprint, reply.code, reply.type,
                     reply.bytes, reply.key, reply.held_until);
+  if (reply.quoted)
+    put_fields(bytes, *reply.quoted);
   auto size = bytes.size() + (context_.source ? 70 : 320); // with both keys
   auto grain = limits_.partition_bytes / 16384 + 1;
   auto counted = static_cast<std::int64_t>(
@@ -111,27 +120,12 @@ std::size_t reply_table::keys_over_quota(key_range own,
   });
 }
 
-std::string reply_table::scrub(std::string_view from, paged_table& states) {
-  text_map<recorded_reply> changed;
-  std::string next;
-  auto left = page_keys_max;
-  replies.scan(from, {}, [&](auto id, auto bytes) {
-    if (left-- == 0) {
-      next = id;
-      return false;
-    }
-    auto x = decode_recorded(bytes);
-    if ((x.key.empty() && x.bytes.empty()) || states.find(x.key))
-      return true;
-    if (x.code == errc::none && !x.bytes.empty())
-      x.code = errc::outcome_unknown;
-    x.bytes = x.key = {};
-    changed.emplace(id, std::move(x));
-    return true;
-  });
-  for (auto& [id, reply] : changed)
-    put(id, reply);
-  return next;
+void reply_table::blank(std::string_view id) {
+  auto reply = find(id).value();
+  if (reply.code == errc::none && !reply.bytes.empty())
+    reply.code = errc::outcome_unknown;
+  reply.bytes = reply.key = reply.quoted.emplace();
+  put(id, reply);
 }
 
 } // namespace troupe::entities

@@ -21,12 +21,18 @@ public:
         limits_(limits) {}
 
   std::optional<recorded_reply> find(std::string_view id);
-  void put(std::string_view id, const recorded_reply& reply);
+  static recorded_reply decode(std::string_view bytes);
+  void put(std::string_view id, const recorded_reply& reply) {
+    erase(id);
+    add(id, reply);
+  }
+  /// The same without a read, for an id that is certainly new.
+  void add(std::string_view id, const recorded_reply& reply);
+  void erase(std::string_view id);
   /// Erases some expired replies. Returns whether more may be due.
   bool expire(wall_time now, uptime running, key_range own);
-  /// Removes the keys and contents of replies from entities without a state.
-  /// Works on one page, and returns the start of the next; empty at the end.
-  std::string scrub(std::string_view from, paged_table& states);
+  /// Removes the keys and the content. The call stays deduplicated.
+  void blank(std::string_view id);
 
   bool is_over_quota(std::string_view key, std::size_t quota) const;
   std::size_t keys_over_quota(key_range own, std::size_t quota) const;

@@ -10,6 +10,7 @@
 
 #include <troupe/cluster/entity/format/pause_list.hpp>
 #include <troupe/cluster/entity/store/client_table.hpp>
+#include <troupe/cluster/entity/store/contention_meter.hpp>
 #include <troupe/cluster/entity/store/hold_table.hpp>
 #include <troupe/cluster/entity/store/job_table.hpp>
 #include <troupe/cluster/entity/store/outbox_window.hpp>
@@ -29,7 +30,9 @@ class store {
 public:
   /// Without a source, all data stays in memory and no writes are collected.
   explicit store(record_source* source)
-      : limits(source ? size_limits{} : limits_in_memory), tables_(source) {}
+      : limits(source ? size_limits{} : limits_in_memory), tables_(source) {
+    queues_.on_save = [this](const queue& one) { contention_.changed(one); };
+  }
 
   size_limits limits;
 
@@ -117,6 +120,14 @@ public:
   }
   view_table& views() { return views_; }
   hold_table& holds() { return holds_; }
+  hold_table& receipts() { return receipts_; }
+  std::array<hold_table*, 2> holds_and_receipts() {
+    return {&holds_, &receipts_};
+  }
+  bool has_open_steps() const {
+    return !holds_.keys().empty() || !receipts_.keys().empty();
+  }
+  contention_meter& contention() { return contention_; }
   timer_table& timers() { return timers_; }
   const timer_table& timers() const { return timers_; }
   paged_table& maps() { return paged(table::maps); }
@@ -190,7 +201,9 @@ private:
   resident_inboxes resident_{tables_.writes};
   client_table clients_{tables_};
   view_table views_{tables_};
-  hold_table holds_{tables_};
+  hold_table holds_{tables_, table::holds};
+  hold_table receipts_{tables_, table::receipts};
+  contention_meter contention_{tables_.counts};
   std::string logged_meta_;
   std::uint64_t last_item_ = 0;
   pause_list pauses_;

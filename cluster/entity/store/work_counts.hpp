@@ -15,6 +15,7 @@ struct work_counts {
   std::uint32_t cache_misses = 0;
   std::uint32_t timers = 0;
   std::uint32_t late_timers = 0;
+  std::chrono::nanoseconds hold_wait{}; // see `contention_meter`
 };
 
 } // namespace troupe::entities

@@ -61,20 +61,23 @@ std::optional<outcome> call_results::check_quota(const batch_item& call) const {
 }
 
 // The refusal of a probe says nothing about its call. [INV-JOB-2]
-void call_results::reply_to_job(const batch_item& call, const outcome& result) {
+void call_results::reply_to_job(const batch_item& call, const outcome& result,
+                                std::string_view quoted) {
   if (call.type == probe_type && result.code != call_is_lost.code)
     return;
   auto to = reply_address::from(call.idempotency_key);
-  outbox_.enqueue({.to = outbox_.destination_of(to.region, to.key),
-                   .key = std::string{to.key},
-                   .type = std::string{job_reply_type},
-                   .payload = job_reply{call.idempotency_key, result}.text(),
-                   .since = context_.now.wall});
+  outbox_.enqueue(
+      {.to = outbox_.destination_of(to.region, to.key),
+       .key = std::string{to.key},
+       .type = std::string{job_reply_type},
+       .payload = job_reply{call.idempotency_key, result, quoted}.text(),
+       .since = context_.now.wall});
 }
 
-void call_results::record(const batch_item& call, const outcome& result) {
+void call_results::record(const batch_item& call, const outcome& result,
+                          std::string_view quoted) {
   if (is_from_job(call))
-    return reply_to_job(call, result);
+    return reply_to_job(call, result, quoted);
   auto key = call.idempotency_key;
   uptime lifetime =
       is_temporary_key(key) ? cursor_lifetime : idempotency_lifetime;
@@ -86,10 +89,12 @@ void call_results::record(const batch_item& call, const outcome& result) {
     held_until = data_.running + lifetime / 2;
   }
   auto id = reply_id_of(call);
-  data_.recorded().put(id, {context_.now.wall + lifetime, call.fingerprint,
+  if (!is_deferral_key(key) || is_deferred_read(key)) // others run only once
+    data_.recorded().erase(id);
+  data_.recorded().add(id, {context_.now.wall + lifetime, call.fingerprint,
                             result.code, std::string{result.type},
                             std::string{result.bytes}, std::string{call.key},
-                            held_until});
+                            held_until, std::string{quoted}});
   if (awaited_.empty())
     return;
   for (auto next = awaited_.lower_bound({id, 0});
@@ -114,8 +119,24 @@ void call_results::poll(std::uint64_t number, std::string_view ids) {
   auto& added =
       polls_[number] = {context_.now.steady + std::chrono::seconds{1}};
   for (std::string_view id; take_fields(ids, id);)
-    awaited_.emplace(added.ids.emplace_back(id), number);
+    if (id.size() == reply_id_bytes)
+      awaited_.emplace(added.ids.emplace_back(id), number);
+    else if (id.size() == reply_id_bytes + 1 && id.ends_with(confirmation_mark)
+             && confirmed_.size() < value_bytes_max)
+      confirmed_.append(id.substr(0, reply_id_bytes));
   unchecked_.insert(number);
+}
+
+void call_results::erase_confirmed() {
+  auto count = std::min(confirmed_.size() / reply_id_bytes,
+                        16 * data_.limits.page_records);
+  for (; count > 0; --count) {
+    auto rest = confirmed_.size() - reply_id_bytes;
+    if (auto id = std::string_view{confirmed_}.substr(rest);
+        context_.own().has_hash(entity_hash(table::recorded, id)))
+      data_.recorded().erase(id);
+    confirmed_.resize(rest);
+  }
 }
 
 watch_table::answer call_results::answer_to(std::uint64_t number,
@@ -142,7 +163,8 @@ void call_results::close(std::uint64_t number) {
 
 std::vector<watch_table::answer> call_results::take_answers(key_range own) {
   auto is_over = [&](const open_poll& one) {
-    return own.modulus == 0 || one.deadline <= context_.now.steady;
+    return own.modulus == 0 || one.ids.empty()
+           || one.deadline <= context_.now.steady;
   };
   for (auto next = polls_.begin();
        next != polls_.end() && is_over(next->second); ++next)

@@ -28,17 +28,23 @@ public:
   std::optional<outcome> find(batch_item call);
   /// The refusal, if the entity may record no further result.
   std::optional<outcome> check_quota(const batch_item& call) const;
-  void record(const batch_item& call, const outcome& result);
+  /// `quoted` is an `entity_list`, without the call's own entity.
+  void record(const batch_item& call, const outcome& result,
+              std::string_view quoted = {});
   /// The reply to a call whose result will be recorded later.
   outcome defer(const batch_item& call);
   void trim() { std::string{}.swap(found_.bytes); }
 
   /// A poll lists ids of the `reply_table`. It is answered when one has a
   /// result, or after a second, with (id, code, type, bytes) for each result.
+  /// An id with the `confirmation_mark` is not awaited.
   void poll(std::uint64_t number, std::string_view ids);
   /// With a modulus of 0, all polls are refused.
   std::vector<watch_table::answer> take_answers(key_range own);
   bool has_polls() const { return !polls_.empty(); }
+  bool has_confirmed() const { return !confirmed_.empty(); }
+  /// Erases some of the results that polls have confirmed.
+  void erase_confirmed();
 
 private:
   struct open_poll {
@@ -46,7 +52,8 @@ private:
     std::vector<std::string> ids{};
   };
 
-  void reply_to_job(const batch_item& call, const outcome& result);
+  void reply_to_job(const batch_item& call, const outcome& result,
+                    std::string_view quoted);
   outcome ticket_for(const batch_item& call);
   watch_table::answer answer_to(std::uint64_t number, key_range own);
   void close(std::uint64_t number);
@@ -58,6 +65,7 @@ private:
   std::map<std::uint64_t, open_poll> polls_; // their deadlines ascend too
   std::set<std::pair<std::string, std::uint64_t>> awaited_; // ids and polls
   std::set<std::uint64_t> unchecked_;
+  std::string confirmed_; // ids; if they are lost, their results expire
 };
 
 } // namespace troupe::entities

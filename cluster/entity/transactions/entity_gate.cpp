@@ -118,7 +118,7 @@ void entity_gate::take_turn(queue waiting) {
   auto is_blocked = [&] { return data_.holds().has(key) && !check_hold(key); };
   // Often the first call takes a hold again, so the pages begin small.
   auto must_stop = [&](std::size_t count) {
-    return is_blocked()
+    return is_blocked() || context_.budget.is_full()
            || (count > 1
                && (context_.budget.is_spent()
                    || (has_jobs && context_.budget.was_slow())));
@@ -154,12 +154,16 @@ void entity_gate::take_turn(queue waiting) {
 
 // Messages go first, so that a series of transactions cannot starve them. The
 // two queues of calls have equal chances.
-void entity_gate::released(std::string_view key, std::string_view end) {
+void entity_gate::finish(open_step& step, const transaction_end& end) {
+  transactions_.finish(step, end);
+  if (step.plan.next_has_undo() || data_.queues().empty())
+    return;
+  auto key = step.entity();
   if (auto inbox = data_.queues().inbox_of(key);
       inbox && kind_of(inbox->line) == line_kind::held)
     inboxes_.take_turn(std::move(*inbox));
   std::array order{origin::callers, origin::jobs};
-  if (hash_of(transaction_end::from(end).id) % 2 == 0)
+  if (hash_of(end.id) % 2 == 0)
     std::swap(order[0], order[1]);
   for (auto from : order)
     if (auto waiting = queue_of(key, from))
@@ -177,47 +181,29 @@ void entity_gate::deliver(const batch_item& message, bool others_wait) {
   } else if (message.type == prepare_type) {
     if (auto result = enter(message))
       transactions_.conclude(message, *result);
-  } else if (message.type == finish_type) {
-    if (transactions_.finish(message.key, message.payload))
-      released(message.key, message.payload);
   } else {
-    // The decision returns behind any real outcome, which wins. [INV-TX-8]
-    transaction_plan::step sender;
-    std::string_view rest = message.payload, end;
-    read_fields(rest, sender.region, sender.key, end);
-    if (!transactions_.pass_decision_on(message.key, end)
-        && !has_waiting_step(message.key, transaction_end::from(end).id))
-      transactions_.send(sender, finish_type, std::string{end});
+    auto end = transaction_end::from(message.payload);
+    if (open_step step{data_, message.key, end.id, end.step})
+      finish(step, end);
   }
 }
 
-bool entity_gate::has_waiting_step(std::string_view key, std::string_view id) {
+bool entity_gate::has_waiting_step(std::string_view key,
+                                   std::string_view transaction) {
   bool is_found = false;
   if (auto waiting = queue_of(key))
     data_.queues().each(*waiting, [&](const queue_item& stored) {
       auto item = call_in(stored.payload);
-      is_found = is_step(item) && transaction_plan::from(item.payload).id == id;
+      is_found = is_step(item)
+                 && transaction_plan::from(item.payload).id == transaction;
       return !is_found;
     });
   return is_found;
 }
 
-outcome entity_gate::resolve(std::string_view key,
-                             const proto::ResolveHold& command) {
-  transaction_end end{
-      command.transaction(),
-      command.commits(),
-      {errc::outcome_unknown,
-       {},
-       "an operator has ended the transaction after a loss of data"}};
-  if (transactions_.pass_decision_on(key, end.text()))
-    return {};
-  return {errc::conflict, {}, "this transaction does not hold the entity"};
-}
-
 auto entity_gate::time_to_work() const -> time {
-  return transactions_.watches_receivers() ? sweep_at_ - context_.now.steady
-                                           : time::max();
+  return steps_.watches_receivers() ? sweep_at_ - context_.now.steady
+                                    : time::max();
 }
 
 void entity_gate::work() {
@@ -232,7 +218,7 @@ void entity_gate::work() {
         data_.queues().save(*waiting);
       }
   }
-  transactions_.check_receivers();
+  steps_.find_silent_receivers();
 }
 
 } // namespace troupe::entities

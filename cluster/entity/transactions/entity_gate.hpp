@@ -12,7 +12,7 @@ namespace troupe::entities {
 /// key. The calls of jobs have a second queue, so that callers neither wait
 /// behind them nor share its limits.
 ///
-/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7..8], [INV-JOB-2] in
+/// Invariants: [INV-TX-3], [INV-TX-5], [INV-TX-7], [INV-JOB-2] in
 /// ../README.md.
 class entity_gate {
 public:
@@ -20,11 +20,12 @@ public:
   using call_runner = std::function<outcome(const batch_item&)>;
 
   entity_gate(host_context& context, transaction_runner& transactions,
-              inbox_runner& inboxes, call_results& results,
+              step_sender& steps, inbox_runner& inboxes, call_results& results,
               call_runner run_call)
       : context_(context),
         data_(context.data),
         transactions_(transactions),
+        steps_(steps),
         inboxes_(inboxes),
         results_(results),
         run_call_(std::move(run_call)) {}
@@ -36,10 +37,12 @@ public:
   /// Takes a call that `must_wait`, or a transaction. It needs an idempotency
   /// key, because the result may be deferred.
   outcome admit(const batch_item& call);
-  /// Takes a message of a transaction, or the call of a job. `others_wait` for
+  /// Takes a `prepare`, a `finish`, or the call of a job. `others_wait` for
   /// it in its channel.
   void deliver(const batch_item& message, bool others_wait);
-  outcome resolve(std::string_view key, const proto::ResolveHold& command);
+  /// Ends the step, and gives a turn to what has waited behind it.
+  void finish(open_step& step, const transaction_end& end);
+  bool has_waiting_step(std::string_view key, std::string_view transaction);
 
   /// Runs the first calls of a queue of the kind `calls`.
   void take_turn(queue waiting);
@@ -53,7 +56,6 @@ private:
   static queue_id id_of(std::string_view key, origin from);
   std::optional<queue> queue_of(std::string_view key,
                                 origin from = origin::callers);
-  bool has_waiting_step(std::string_view key, std::string_view id);
   std::optional<outcome> check_hold(std::string_view key);
   /// Each returns the result, unless that comes later.
   std::optional<outcome> enter(const batch_item& item);
@@ -61,11 +63,11 @@ private:
                                         bool others_wait);
   std::optional<outcome> enqueue(const batch_item& item, origin from);
   std::optional<outcome> run(const batch_item& item);
-  void released(std::string_view key, std::string_view end);
 
   host_context& context_;
   store& data_;
   transaction_runner& transactions_;
+  step_sender& steps_;
   inbox_runner& inboxes_;
   call_results& results_;
   call_runner run_call_;

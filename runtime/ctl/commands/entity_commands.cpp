@@ -69,19 +69,46 @@ std::string backlog_line(const json& entity) {
   return parts.empty() ? "" : "pending: " + list_of(parts) + '\n';
 }
 
-std::string hold_lines(const json& entity) {
-  if (!entity.contains("hold"))
-    return "";
-  auto& hold = entity["hold"];
-  auto out = printable("held for "
+std::string step_lines(const json& step, const char* before,
+                       const char* after) {
+  auto out = printable(before
                        + seconds_of(
-                           std::chrono::milliseconds(number_of(hold, "age_ms")))
-                       + " by transaction " + text_of(hold, "transaction"))
+                           std::chrono::milliseconds(number_of(step, "age_ms")))
+                       + after + text_of(step, "transaction"))
              + ", whose last entity decides:\n";
-  for (auto& one : rows_of(hold, "entities"))
+  for (auto& one : rows_of(step, "entities"))
     out += printable("  " + text_of(one, "region") + ' ' + text_of(one, "key"))
            + '\n';
+  if (step.contains("obstacle"))
+    out += printable("  it waits because " + text_of(step, "obstacle")) + '\n';
+  if (step.contains("decision"))
+    out +=
+        printable("  an operator has decided to " + text_of(step, "decision"))
+        + '\n';
   return out;
+}
+
+std::string hold_lines(const json& entity) {
+  auto out = entity.contains("hold")
+                 ? step_lines(entity["hold"], "held for ", " by transaction ")
+                 : "";
+  if (auto count = number_of(entity, "receipt_count"))
+    out +=
+        std::to_string(count) + " step(s) with an undo await their outcome\n";
+  for (auto& one : rows_of(entity, "receipts"))
+    out +=
+        step_lines(one, "a step with an undo has waited ", " for transaction ");
+  return out;
+}
+
+std::string show_decision(const json& stored) {
+  if (!stored.contains("obstacle"))
+    return "the decision is stored; if its outcome is lost, the transaction "
+           "ends that way\n";
+  return printable("the decision is stored, but waits because "
+                   + text_of(stored, "obstacle"))
+         + "\nthat entity may have committed: start its partition, or, if no "
+           "node will host its region again, run troupectl delete-region\n";
 }
 
 std::string show_entity(const json& entity) {
@@ -137,11 +164,11 @@ void run_entity_command(session& with, const entity_arguments& args) {
     post(args.path("/entity/retry?key="),
          "the parked messages are retried, and so are failed jobs\n");
   else if (auto id = args.commit ? args.commit : args.abort)
-    post(args.path("/entity/resolve?key=")
-             + "&transaction=" + http::percent_encode(*id)
-             + (args.commit ? "&outcome=commit" : "&outcome=abort"),
-         "if its outcome is lost, the transaction ends that way once its "
-         "partitions run\n");
+    with.record(
+        with.post_text(args.path("/entity/resolve?key=")
+                       + "&transaction=" + http::percent_encode(*id)
+                       + (args.commit ? "&outcome=commit" : "&outcome=abort")),
+        show_decision);
   else if (args.skip)
     post(args.path("/entity/skip?key=")
              + "&id=" + http::percent_encode(*args.skip),
@@ -160,7 +187,9 @@ void add_entity_commands(CLI::App& app, session& with) {
   list->add_option("REGION", args->region, "The region's name")->required();
   list->add_option("--prefix", args->key, "Only keys that start with this");
   list->add_flag("--parked", args->parked, "Only keys with parked messages");
-  list->add_flag("--held", args->held, "Only keys that a transaction holds")
+  list->add_flag(
+          "--held", args->held,
+          "Only keys with a hold, or with an overdue step that has an undo")
       ->excludes("--parked");
   list->callback([&with, args] { list_entities(with, *args); });
 

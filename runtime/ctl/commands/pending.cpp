@@ -93,6 +93,10 @@ void add_page(json& report, const json& page, bool is_first) {
                  [](const json& x) {
                    return number_of(x.value("progress", json{}), "idle_ms");
                  });
+  if (page.contains("contended"))
+    keep_largest(*report.emplace("contended", json::array()).first,
+                 page["contended"], 10,
+                 [](const json& x) { return number_of(x, "waited_ms"); });
   add_pauses(report["pauses"], page.value("pauses", json::array()), is_first);
   if (page.contains("missed"))
     report["missed"].push_back(page["missed"]);
@@ -171,6 +175,15 @@ std::string show_groups(const json& groups, bool colours) {
   return out.text(colours);
 }
 
+std::string show_contended(const json& entities, bool colours) {
+  table out{{"KEY", "WAITED"}};
+  for (auto& x : entities)
+    out.add({printable(text_of(x, "key")),
+             seconds_of(std::chrono::milliseconds(number_of(x, "waited_ms")))});
+  return "\nlongest waits behind holds, in the last minute:\n"
+         + out.text(colours);
+}
+
 std::string show_pause(const json& pause) {
   auto line = "paused: " + pause.value("kind", "all work");
   if (pause.contains("type"))
@@ -191,6 +204,8 @@ void write_report(session& with, const json& report, const std::string& title) {
   if (!report["largest"].empty())
     with.write("\nlargest backlogs:\n"
                + show_groups(report["largest"], with.colours()));
+  if (report.contains("contended"))
+    with.write(show_contended(report["contended"], with.colours()));
   if (report.contains("jobs"))
     with.write("\nlongest idle jobs:\n");
   for (auto& job : rows_of(report, "jobs"))

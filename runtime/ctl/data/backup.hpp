@@ -42,10 +42,16 @@ struct restore_options {
 std::vector<std::string> restore_backup(session& with, const saved_cut& files,
                                         restore_options options);
 
-using job_counts = std::map<std::string, std::uint64_t>; // by region
-std::string describe_jobs(const job_counts& jobs);
+using region_counts = std::map<std::string, std::uint64_t>;
+std::string describe_counts(const region_counts& counts);
 
-/// Returns the unfinished jobs, whose journals it has left as they are.
-job_counts compact_cluster(session& with, bool is_forced);
+/// What a compaction has left as it is, although it may have erased data.
+struct kept_copies {
+  region_counts jobs;
+  region_counts steps; // of transactions
+  region_counts replies;
+};
+
+kept_copies compact_cluster(session& with, bool is_forced);
 
 } // namespace troupe::ctl

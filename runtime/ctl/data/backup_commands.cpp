@@ -261,6 +261,29 @@ CLI::Option* add_span(CLI::App* to, const char* name, auto& span,
       ->type_name("DURATION");
 }
 
+void report_compaction(session& with, const kept_copies& kept) {
+  auto result = json::object();
+  std::string lines;
+  auto add = [&](const region_counts& counts, const char* field,
+                 const char* text) {
+    if (counts.empty())
+      return;
+    result[field] = counts;
+    lines += std::string{"  "} + text + ": " + describe_counts(counts) + '\n';
+  };
+  add(kept.jobs, "unfinished_jobs", "the journals of unfinished jobs");
+  add(kept.steps, "unfinished_steps", "the steps of unfinished transactions");
+  add(kept.replies, "unchecked_replies",
+      "replies of transactions whose entities could not be checked");
+  with.record(result.dump(), [&](const json&) -> std::string {
+    if (lines.empty())
+      return "erased data is gone from all running nodes\n";
+    return "the files are compacted, but these were kept, and may have erased "
+           "data:\n"
+           + lines + "compact again when they have ended or expired\n";
+  });
+}
+
 } // namespace
 
 void add_backup_commands(CLI::App& app, session& with) {
@@ -339,16 +362,7 @@ void add_backup_commands(CLI::App& app, session& with) {
   x->add_flag("--force", *is_forced,
               "Also if jobs without a journal may be unfinished");
   x->callback([&with, is_forced] {
-    auto jobs = compact_cluster(with, *is_forced);
-    auto result =
-        jobs.empty() ? json::object() : json{{"unfinished_jobs", jobs}};
-    with.record(result.dump(), [&](const json&) -> std::string {
-      if (jobs.empty())
-        return "erased data is gone from all running nodes\n";
-      return "the files are compacted, but unfinished jobs keep their replies, "
-             "which may have erased data: "
-             + describe_jobs(jobs) + "\ncompact again when they have ended\n";
-    });
+    report_compaction(with, compact_cluster(with, *is_forced));
   });
 }
 

@@ -27,9 +27,9 @@ run_everywhere(storage_client& cluster, proto::StorageRequest::Step step,
   return all;
 }
 
-// Returns false if a partition did not answer.
+// Counts those without a journal. Returns false if a partition did not answer.
 static bool count_jobs(session& with, const std::string& region,
-                       job_counts& journalled, job_counts& others) {
+                       region_counts& jobs) {
   auto target = "/v1/regions/" + http::percent_encode(region)
                 + "/pending/count?kind=effects&cursor=";
   std::string cursor;
@@ -37,35 +37,29 @@ static bool count_jobs(session& with, const std::string& region,
   do {
     auto page = with.get(target + http::percent_encode(cursor));
     is_complete = is_complete && !page.contains("missed");
-    for (auto& group : rows_of(page, "groups")) {
-      auto without = number_of(group, "unjournalled_jobs");
-      if (without > 0)
-        others[region] += without;
-      if (auto count = number_of(group, "jobs") - without)
-        journalled[region] += count;
-    }
+    for (auto& group : rows_of(page, "groups"))
+      if (auto count = number_of(group, "unjournalled_jobs"))
+        jobs[region] += count;
     cursor = text_of(page, "next");
   } while (!cursor.empty());
   return is_complete;
 }
 
-std::string describe_jobs(const job_counts& jobs) {
+std::string describe_counts(const region_counts& counts) {
   std::vector<std::string> parts;
-  for (auto& [region, count] : jobs)
+  for (auto& [region, count] : counts)
     parts.push_back(std::to_string(count) + " in " + printable(region));
   return list_of(parts);
 }
 
-// A job that starts later cannot get data that was erased before the command.
-static job_counts check_jobs(session& with, storage_client& cluster,
-                             bool is_forced) {
-  job_counts journalled, others;
+static void check_jobs(session& with, storage_client& cluster, bool is_forced) {
+  region_counts others;
   cluster.ask(proto::StorageRequest::DESCRIBE);
   std::vector<std::string> unknown;
   for (auto& [id, region] : cluster.map().regions())
     try {
       if (region.growth.layout.base > 0
-          && !count_jobs(with, region.settings.name, journalled, others))
+          && !count_jobs(with, region.settings.name, others))
         unknown.push_back(region.settings.name);
     } catch (const failure& error) { // releases before level 15 cannot count
       if (is_denied(error))
@@ -83,18 +77,28 @@ static job_counts check_jobs(session& with, storage_client& cluster,
     throw failure{exit_code::refused,
                   "unfinished jobs without a journal may need the replies of "
                   "erased entities: "
-                      + describe_jobs(others),
+                      + describe_counts(others),
                   "wait until they have ended; with --force, those that need "
                   "such a reply fail"};
-  return journalled;
 }
 
-job_counts compact_cluster(session& with, bool is_forced) {
+static kept_copies kept_in(const proto::StorageReply& reply) {
+  kept_copies sum;
+  for (auto& one : reply.kept())
+    for (auto [counts, more] : {std::pair{&sum.jobs, one.jobs()},
+                                {&sum.steps, one.steps()},
+                                {&sum.replies, one.replies()}})
+      if (more > 0)
+        (*counts)[one.region()] += more;
+  return sum;
+}
+
+kept_copies compact_cluster(session& with, bool is_forced) {
   using step = proto::StorageRequest;
   storage_client cluster{
       with,
       "erased data may remain; check troupectl health, then compact again"};
-  auto jobs = check_jobs(with, cluster, is_forced);
+  check_jobs(with, cluster, is_forced);
   auto count_partitions = [&] {
     cluster.ask(step::DESCRIBE);
     std::size_t count = 0;
@@ -103,12 +107,14 @@ job_counts compact_cluster(session& with, bool is_forced) {
     return count;
   };
   step purge;
+  kept_copies kept;
   // A split may have copied erased data into a partition that the step missed.
   for (std::size_t count = count_partitions(), covered = 0; covered != count;
        covered = std::exchange(count, count_partitions())) {
     with.progress("taking snapshots");
-    *purge.mutable_marks() =
-        run_everywhere(cluster, step::SNAPSHOT, {}).marks();
+    auto all = run_everywhere(cluster, step::SNAPSHOT, {});
+    *purge.mutable_marks() = all.marks();
+    kept = kept_in(all);
   }
   with.progress("rewriting files");
   run_everywhere(cluster, step::PURGE, purge);
@@ -131,7 +137,7 @@ job_counts compact_cluster(session& with, bool is_forced) {
                       + ", because some partitions took no snapshot",
                   "all partitions must be running, and partition actors need a "
                   "working on_save"};
-  return jobs;
+  return kept;
 }
 
 } // namespace troupe::ctl

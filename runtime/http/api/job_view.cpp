@@ -21,7 +21,7 @@ job_call job_call_of(const caller& who, const proto::JobProgress::Call& call) {
   redact(who, call.region(), out.key);
   // Any region may have rejected a transaction, so that needs the role for all.
   if (call.is_rejected())
-    redact(who, call.type() == entities::atomic_type ? "" : call.region(),
+    redact(who, entities::starts_transaction(call.type()) ? "" : call.region(),
            out.rejection.emplace(call.reply()));
   if (call.is_cut())
     out.detail = too_large;

@@ -33,6 +33,25 @@ entity_item item_of(const proto::EntityDetails::Item& item, entity_item out) {
   return out;
 }
 
+entity_hold hold_view(const caller& who,
+                      const proto::EntityDetails::Hold& hold) {
+  entity_hold out{hold.transaction(), hold.age_ms()};
+  for (auto& x : hold.entities()) {
+    out.entities.push_back({x.region(), x.key()});
+    redact(who, x.region(), out.entities.back().key);
+  }
+  if (hold.has_commits())
+    out.decision = decisions[hold.commits()];
+  out.obstacle = hold.obstacle();
+  return out;
+}
+
+stored_decision decision_view(const send_reply& reply) {
+  proto::DecisionStored stored;
+  std::ignore = stored.ParseFromString(reply.payload);
+  return {stored.obstacle()};
+}
+
 entity_view details_view(const caller& who, const send_reply& reply) {
   proto::EntityDetails details;
   std::ignore = details.ParseFromString(reply.payload);
@@ -43,14 +62,12 @@ entity_view details_view(const caller& who, const send_reply& reply) {
                   .last_error = details.error(),
                   .waiting_count = details.waiting_count(),
                   .unsent_count = details.unsent_count(),
-                  .effect_count = details.effect_count()};
-  if (auto& hold = details.hold(); details.has_hold()) {
-    out.hold = {hold.transaction(), hold.age_ms()};
-    for (auto& x : hold.entities()) {
-      out.hold->entities.push_back({x.region(), x.key()});
-      redact(who, x.region(), out.hold->entities.back().key);
-    }
-  }
+                  .effect_count = details.effect_count(),
+                  .receipt_count = details.receipt_count()};
+  if (details.has_hold())
+    out.hold = hold_view(who, details.hold());
+  for (auto& x : details.receipts())
+    out.receipts.push_back(hold_view(who, x));
   for (auto& x : details.maps())
     out.maps.push_back({x.name(), x.type(), x.number()});
   for (auto& x : details.timers())
@@ -111,14 +128,14 @@ pending post_entity_skip(api_call& call, callback<empty_body> done) {
   return control_entities(call, parse_key(call), request, done, empty_view);
 }
 
-pending post_entity_resolve(api_call& call, callback<empty_body> done) {
+pending post_entity_resolve(api_call& call, callback<stored_decision> done) {
   auto outcome = call.param("outcome", "");
   if (outcome != "commit" && outcome != "abort")
     return api_error{api_errc::malformed, "'outcome' must be commit or abort"};
   proto::ResolveHold request;
   request.set_transaction(call.query["transaction"]);
   request.set_commits(outcome == "commit");
-  return control_entities(call, parse_key(call), request, done, empty_view);
+  return control_entities(call, parse_key(call), request, done, decision_view);
 }
 
 } // namespace
@@ -141,8 +158,8 @@ std::vector<route> entity_routes() {
             "Discards one parked message or unfinished effect."),
       route("POST /v1/regions/{region}/entity/resolve?key!&transaction&outcome",
             role::admin, "resolveTransaction", post_entity_resolve,
-            "Ends the transaction that holds an entity, but only if its "
-            "outcome was lost with a partition's data."),
+            "Stores a decision about an entity's unfinished transaction, which "
+            "ends it only if its outcome was lost."),
       route("POST /v1/regions/{region}/entity/erase?key!", role::admin,
             "eraseEntity", post_entity<proto::EraseEntity>,
             "Deletes an entity's state, maps and timers."),

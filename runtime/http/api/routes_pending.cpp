@@ -83,6 +83,8 @@ pending_page pending_view(const caller& who, const send_reply& reply) {
     out.missed = partition;
   for (auto& x : page.pending().jobs())
     out.jobs.push_back(job_view_of(who, x));
+  for (auto& x : page.pending().contended())
+    out.contended.push_back({x.key(), x.waited_ms()});
   return out;
 }
 
@@ -123,7 +125,7 @@ std::vector<route> pending_routes() {
       route("GET /v1/regions/{region}/pending?cursor&timeout_ms", role::data,
             "surveyPending", run_pending<PendingCommand::ACTION_UNSPECIFIED>,
             "One page of the survey of pending work: totals by kind, the "
-            "largest backlogs and the pauses."),
+            "largest backlogs, the most contended entities and the pauses."),
       route(
           "GET /v1/regions/{region}/pending/count"
           "?kind&type&key&cursor&timeout_ms",

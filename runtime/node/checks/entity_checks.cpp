@@ -21,6 +21,11 @@ static void check_totals(const std::string& node, const std::string& region,
     quoting(add<entities_held>(found, node, sum.overdue_holds, region), quote,
             region)
         .what += ", such as " + quote;
+  if (auto quote = "key '" + for_people(sum.receipt_key, 200) + "'";
+      sum.overdue_receipts > 0)
+    quoting(add<receipts_overdue>(found, node, sum.overdue_receipts, region),
+            quote, region)
+        .what += ", such as at " + quote;
   if (sum.views_await_level)
     add<views_await_upgrade>(found, node, region);
   if (sum.parked_entities > 0)

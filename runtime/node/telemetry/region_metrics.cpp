@@ -78,6 +78,15 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
   gauge("troupe_entity_overdue_holds",
         "Local entities that a transaction has held for over 5 s.",
         backlog.overdue_holds);
+  gauge("troupe_entity_overdue_receipts",
+        "Steps with an undo at local entities that have waited over 5 s for "
+        "their transaction's outcome.",
+        backlog.overdue_receipts);
+  to.sum("troupe_entity_hold_wait_seconds_total",
+         "Time that calls, transactions and messages have waited behind the "
+         "holds of local entities.",
+         {{"region", region.name}})
+      .set(std::chrono::nanoseconds(meter.hold_wait_ns.load()) / second);
   gauge("troupe_entity_paused_partitions",
         "Local partitions that have a pause of pending work.",
         backlog.paused_partitions);

@@ -1,6 +1,6 @@
 """Durable entities and one PostgreSQL server, in alternating rounds.
 
-Usage: python3 entities.py BUILD_DIR calls|transfers [ROUNDS]"""
+Usage: python3 entities.py BUILD_DIR calls|transfers|checkouts [ROUNDS]"""
 
 import re
 import subprocess
@@ -20,16 +20,27 @@ insert into accounts select n, 0, repeat('x', 100) from generate_series(1, 65536
 create function transfer(a int, b int) returns void language plpgsql as $$ begin
   update accounts set cents = cents + sign(a - b) where id = least(a, b);
   update accounts set cents = cents + sign(b - a) where id = greatest(a, b);
+end $$;
+create table stock (id int primary key, units bigint check (units >= 0))
+  with (fillfactor = 10);
+insert into stock select n, 1000000000000 from generate_series(1, 3) n;
+create table orders (id bigserial primary key, note text);
+create function checkout() returns void language plpgsql as $$ begin
+  insert into orders (note) values (repeat('x', 100));
+  update stock set units = units - 1 where id = 1;
+  update stock set units = units - 1 where id = 2;
+  update stock set units = units - 1 where id = 3;
 end $$"""
 KEYS = "\\set a random(1, 65536)\n\\set b random(1, 65536)\n"
 STATEMENTS = {"calls": "update accounts set cents = cents + 1 where id = :a;",
-              "transfers": "select transfer(:a, :b);"}
+              "transfers": "select transfer(:a, :b);",
+              "checkouts": "select checkout();"}
 
 Row = tuple[str, list[float]]  # the workload and its concurrency; figures
 
 
 def postgresql(server: Any, script: Path) -> Iterator[Row]:
-    for clients in 1, 16, 64:
+    for clients in 1, 4, 16, 64:
         report = subprocess.check_output(
             [f"{server.programs}/pgbench", *server.to, "-n", "-Mprepared", "-j2", "-T3",
              f"-c{clients}", f"-f{script}", "postgres"], text=True)

@@ -54,7 +54,8 @@ private:
                         steady_now() + request.timeout](const outcome& result) {
       if (result.type != troupe::entities::deferred_type)
         return made.done(result);
-      results_.add(made.region, made.key, result.bytes, deadline, made.done);
+      results_.add(made.region, made.key, result.bytes, deadline, made.done,
+                   troupe::entities::result_waiter::asker::node);
       after({}, [this] { results_.flush(); });
     };
     world_.calling_node = node_;

@@ -3,38 +3,12 @@
 #include <test/sim/seeds.hpp>
 
 #include "backups.hpp"
-#include "caller.hpp"
 #include "random_faults.hpp"
+#include "transaction_calls.hpp"
 
 namespace probe {
 
 namespace {
-
-using raw_call = troupe::entities::call;
-
-template <class M>
-raw_call call_to(const std::string& key, const M& message) {
-  return {.region = recorder::name,
-          .key = key,
-          .type = troupe::entities::name_of<M>(),
-          .payload = message.SerializeAsString()};
-}
-
-void resolve_hold(world& w, const std::string& key, bool commits) {
-  auto stored = w.host_of(key).data().holds().records.find(key);
-  if (!stored)
-    return;
-  troupe::proto::ResolveHold command;
-  command.mutable_transaction()->assign(
-      troupe::entities::transaction_plan::from(
-          troupe::entities::hold::from(*stored).plan)
-          .id);
-  command.set_commits(commits);
-  auto request = call_to(key, command);
-  request.kind = troupe::entities::item_kind::control;
-  request.done = [](auto&) {};
-  w.entity_port().start(std::move(request));
-}
 
 /// Transactions and single calls that append to the entities' lists of steps,
 /// or read their lengths. The final lists give the order at each entity.
@@ -180,37 +154,6 @@ private:
   std::uint64_t clock_ = 0;
 };
 
-std::map<std::string, Record> final_records(world& w) {
-  run_until_quiet(w, 600);
-  std::map<std::string, Record> records;
-  for (unsigned i = 0; i < ledger::keys; ++i)
-    records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
-  return records;
-}
-
-/// Three keys that ascend, each in a partition of its own.
-struct three_parties {
-  three_parties() { std::ranges::sort(keys); }
-
-  unsigned partition(int i) { return w.growth().layout.partition_for(keys[i]); }
-  bool is_held(int i) { return w.host_of(keys[i]).data().holds().has(keys[i]); }
-  troupe::pending_call<void>
-  transaction(const std::vector<std::string>& parties) {
-    std::vector<raw_call> parts(parties.size());
-    std::ranges::transform(parties, parts.begin(),
-                           [](auto& key) { return call_to(key, step(1)); });
-    return {caller, troupe::entities::atomic_call(parts)};
-  }
-  void run_for(int seconds) {
-    for (int i = 0; i < 10 * seconds; ++i, caller.run())
-      w.run_for(100ms);
-  }
-
-  world w{1};
-  sim_caller caller{w, 0};
-  std::vector<std::string> keys{key_in(0), key_in(1), key_in(2)};
-};
-
 } // namespace
 
 TEST_CASE("transactions: they are strictly serializable through faults, splits "
@@ -232,8 +175,8 @@ TEST_CASE("transactions: they are strictly serializable through faults, splits "
       if (auto choice = w.random.below(100); choice < 6)
         history.issue(w, callers[choice % 2]);
       else if (choice < 10)
-        resolve_hold(w, ledger::key_of(w.random.below(ledger::keys)),
-                     choice % 2 == 0);
+        decide(w, ledger::key_of(w.random.below(ledger::keys)),
+               choice % 2 == 0);
       else
         step_at_random(w, broken);
       callers[i % 2].run();
@@ -314,7 +257,7 @@ TEST_CASE_METHOD(three_parties,
     neighbour += 'a';
   CHECK_THAT(transaction({neighbour, keys[2]}).get().why(),
              troupe::test::has_text("takes no messages"));
-  resolve_hold(w, keys[1], false);
+  decide(w, keys[1], false);
   run_for(120);
   CHECK(is_held(1));
   w.set_writable(partition(2), true);
@@ -338,11 +281,79 @@ TEST_CASE_METHOD(
   w.set_writable(partition(1), true);
   run_for(10);
   REQUIRE((is_held(0) && is_held(1)));
-  resolve_hold(w, keys[0], commits);
+  decide(w, keys[0], commits);
   run_for(2);
   CHECK(result == troupe::errc::outcome_unknown);
   for (int i = 0; i < 2; ++i)
     CHECK(w.record_of(keys[i]).steps_size() == commits);
+}
+
+TEST_CASE_METHOD(
+    three_parties,
+    "transactions: a decision is repeated if it is lost too [INV-TX-11]",
+    "[sim][entity]") {
+  transaction({keys[0], keys[1]}).then([](auto) {});
+  while (!is_held(0))
+    w.run_round(1ms);
+  // The second partition gets each message, and loses its answer.
+  auto lose_answer = [&] {
+    auto& second = w.host_of(keys[1]).data();
+    while (second.window().empty())
+      w.run_round(1ms);
+    w.set_writable(partition(0), false);
+    run_for(1);
+    w.lose_data(partition(1));
+    w.set_writable(partition(0), true);
+  };
+  lose_answer();
+  decide(w, keys[0], false);
+  lose_answer();
+  REQUIRE(is_held(0));
+  w.restart(partition(0));
+  run_for(5);
+  CHECK_FALSE(is_held(0));
+}
+
+TEST_CASE_METHOD(three_parties,
+                 "transactions: a result without an idempotency key goes once "
+                 "it is confirmed",
+                 "[sim][entity]") {
+  auto recorded = [&] {
+    return w.host_of(keys[0]).data().recorded().expiries.count;
+  };
+  for (int i = 0; i < 10; ++i) {
+    REQUIRE(transaction(keys).get());
+    CHECK(recorded() <= 2); // its poll confirms the one before
+  }
+  REQUIRE(transaction(keys).idempotency_key("kept").get());
+  REQUIRE(transaction(keys).get());
+  run_for(2);
+  CHECK(recorded() == 1);
+}
+
+TEST_CASE_METHOD(
+    three_parties,
+    "transactions: the time behind a hold is measured, and its entity is named",
+    "[sim][entity]") {
+  w.set_writable(partition(1), false);
+  transaction({keys[0], keys[1]}).then([](auto) {});
+  run_for(1);
+  for (int i = 0; i < 3; ++i)
+    caller.call<recorder>(keys[0], step(2)).then([](auto) {});
+  run_for(2);
+  w.set_writable(partition(1), true);
+  run_for(3);
+  auto& first = w.host_of(keys[0]);
+  CHECK(first.data().counts().hold_wait >= 3 * 1900ms);
+  CHECK(first.data().counts().hold_wait <= 3 * 2700ms);
+  auto named = first.findings().result()->report.contended();
+  REQUIRE(named.size() == 1);
+  CHECK(named[0].key() == keys[0]);
+  CHECK(named[0].waited_ms() * 1ms
+        == std::chrono::ceil<std::chrono::milliseconds>(
+            first.data().counts().hold_wait));
+  run_for(62);
+  CHECK(first.findings().result() == nullptr);
 }
 
 } // namespace probe

@@ -65,9 +65,11 @@ void bad_day::resume_work() {
     site_->pending(region, proto::PendingCommand::ACTION_RESUME);
 }
 
-// Removes the first parked message or unfinished effect of each entity.
+// Removes the first parked message or unfinished effect of each entity. No
+// decision may overrule a transaction's outcome.
 void bad_day::skip() {
   using namespace troupe::entities;
+  abort_transactions([](auto&) { return true; });
   for (auto& one : work_.pieces) {
     if (one.kind > work_kind::job || one.waits_for == obstacle::account_stops
         || (one.kind == work_kind::message
@@ -99,6 +101,8 @@ bool bad_day::compact() {
     if (one.order.form() == Order::SETTLES
         && !site_->cluster.inspect<ledger>(one.order.purse()).stored())
       secrets.push_back(workload::secret_of(one));
+  if (auto secret = work_.empty_purse(*site_))
+    secrets.push_back(*secret);
   if (!site_->scrub(plan_.forces_compaction || plan_.map_level >= 16))
     return false;
   for (auto& region : site_->region_names())
@@ -117,23 +121,32 @@ void bad_day::delete_coupons() {
     return;
   if (site_->running_release() == release::current)
     site_->deploy(release::old);
+  if (seed_ % 3 > 0) // the decision then waits for the deletion
+    abort_transactions([](auto& one) { return one.order.is_for_coupon(); });
   site_->delete_region("coupon");
   for (auto& one : work_.pieces)
     one.is_excused = one.is_excused || one.order.is_for_coupon();
 }
 
-// Only those whose outcome went with a deleted region.
-void bad_day::abort_lost_transactions() {
-  for (auto* one : unfinished()) {
-    if (one->kind != work_kind::transaction || !one->is_excused)
+void bad_day::abort_transactions(
+    const std::function<bool(const piece&)>& which) {
+  using namespace troupe::entities;
+  for (auto& one : work_.pieces) {
+    if (one.kind != work_kind::transaction || one.is_decided || !which(one))
       continue;
-    auto hold = site_->cluster.inspect<new_account>(one->key).hold();
+    call request{
+        .region = new_account::name, .key = one.key, .type = inspect_type};
+    proto::EntityDetails details;
+    std::ignore = details.ParseFromString(site_->control(request).value_or(""));
+    if (!details.has_hold() && details.receipts().empty())
+      continue;
     proto::ResolveHold decision;
-    decision.set_transaction(hold.transaction());
-    site_->control({.region = new_account::name,
-                    .key = one->key,
-                    .type = troupe::entities::resolve_hold_type,
-                    .payload = decision.SerializeAsString()});
+    decision.set_transaction(
+        (details.has_hold() ? details.hold() : details.receipts(0))
+            .transaction());
+    request.type = resolve_hold_type;
+    request.payload = decision.SerializeAsString();
+    one.is_decided = site_->control(request).has_value();
   }
 }
 

@@ -73,8 +73,10 @@ void bad_day::stall_work() {
   // Some of these pieces meet the suspension halfway.
   auto race = [&](work_kind kind, obstacle which, Order::Form form) {
     for (int i = 0; i < 12; ++i)
-      site.after(700us * i,
-                 [=, this] { work_.start(*site_, kind, which, form); });
+      site.after(700us * i, [=, this] {
+        bool undoes = kind == transaction && i % 2 == 1;
+        work_.start(*site_, kind, which, undoes ? Order::UNDOES : form);
+      });
     site.cluster.run_for(5ms);
     suspend(which);
     site.cluster.run_for(100ms);
@@ -162,6 +164,8 @@ static std::vector<std::string> conditions_for(const piece& one,
   case work_kind::effect:
     return {"effect_unfinished", "effects_overdue"};
   case work_kind::transaction:
+    if (has_journal && one.order.form() == Order::UNDOES)
+      return {"receipts_overdue"};
     return {"entities_held"};
   case work_kind::mirror:
     return {"mirror_lagging"};
@@ -218,8 +222,8 @@ void bad_day::remedy(const std::string& condition) {
                     && !one->is_dropped;
            }))
       site_->deploy(release::current); // its error says that it needs this
-  } else if (condition == "entities_held") {
-    abort_lost_transactions();
+  } else if (condition == "entities_held" || condition == "receipts_overdue") {
+    abort_transactions(&piece::is_excused); // their outcome went with a region
   } else if (condition == "mirror_lagging") {
     repair(mirror);
   } else if (condition == "migration_stalled") {

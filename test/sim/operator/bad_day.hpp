@@ -74,7 +74,7 @@ private:
   void back_up();
   void restore(std::chrono::milliseconds downtime);
   void jump_clocks();
-  void abort_lost_transactions();
+  void abort_transactions(const std::function<bool(const piece&)>& which);
 
   template <class T>
   T any_of(std::initializer_list<T> all) {

@@ -206,26 +206,28 @@ bool deployment::scrub(bool is_forced) {
   for (auto& name : region_names()) {
     auto report = pending(name, proto::PendingCommand::ACTION_COUNT);
     bool is_refused = !report.missed().empty();
-    for (auto& group : report.groups()) {
+    for (auto& group : report.groups())
       is_refused = is_refused || group.unjournalled_jobs() > 0;
-      is_complete = is_complete && group.jobs() == group.unjournalled_jobs();
-    }
     if (is_refused && !is_forced)
       return false;
   }
   cluster.run_for(entities::scrub_age + 1s);
   for (auto& name : region_names())
     for (partition_id p = 0; p < growth(name).partitions(); ++p) {
-      std::optional<std::string> page = "";
+      proto::ScrubResult page;
       do {
-        page = is_running(name, p)
-                   ? control({.region = regions_.find(name)->first,
-                              .type = entities::scrub_type,
-                              .payload = *page,
-                              .partition = p})
-                   : std::nullopt;
-      } while (page && !page->empty());
-      is_complete = is_complete && page;
+        proto::ScrubReplies request;
+        request.set_partition(p);
+        request.set_from(page.next());
+        auto reply = is_running(name, p)
+                         ? control({.region = regions_.find(name)->first,
+                                    .type = entities::scrub_type,
+                                    .payload = request.SerializeAsString(),
+                                    .procedure = entities::start_scrub})
+                         : std::nullopt;
+        is_complete &= page.ParseFromString(reply.value_or("")) && reply
+                       && page.kept().ByteSizeLong() == 0;
+      } while (!page.next().empty());
     }
   return is_complete;
 }

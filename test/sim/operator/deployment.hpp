@@ -74,7 +74,7 @@ public:
                                const proto::PendingFilter& filter = {});
   void finish_upgrade();
   /// The steps of `compact` that erase copies. False: it reports a failure, or
-  /// unfinished jobs.
+  /// copies that it has kept.
   bool scrub(bool is_forced);
   backup back_up();
   /// The values of a partition's records, as a backup would have them.

@@ -171,8 +171,20 @@ struct account : troupe::publishing_entity<account<State>, State> {
     auto credit = m.order().book(), debit = credit;
     debit.set_cents(-credit.cents());
     debit.set_is_fragile(false);
-    *co_await troupe::atomically(cx.call<account>(cx.key(), debit),
-                                 booking(cx, m.order(), credit));
+    auto first = cx.call<account>(cx.key(), debit);
+    if (auto refund = debit; m.order().form() == Order::UNDOES) {
+      refund.set_cents(credit.cents());
+      first = std::move(first).undo(refund);
+    }
+    if (m.order().form() == Order::EMPTIES)
+      *co_await troupe::atomically(std::move(first),
+                                   cx.call<ledger>(m.order().purse(), Take{}));
+    else if (m.order().form() == Order::BEGINS_AT_RECEIVER)
+      *co_await troupe::atomically(booking(cx, m.order(), credit).undo(debit),
+                                   std::move(first));
+    else
+      *co_await troupe::atomically(std::move(first),
+                                   booking(cx, m.order(), credit));
   }
 
 private:

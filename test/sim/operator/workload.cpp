@@ -78,6 +78,22 @@ piece& workload::start(deployment& on, work_kind kind, obstacle waits_for,
   return pieces.emplace_back(std::move(one));
 }
 
+std::optional<std::string> workload::empty_purse(deployment& on) {
+  Books contents;
+  contents.set_secret("secret " + std::to_string(++last_id_) + '.');
+  Transfer transfer;
+  transfer.mutable_order()->set_form(Order::EMPTIES);
+  transfer.mutable_order()->set_purse(key_in(1));
+  auto& c = on.cluster;
+  if (!c.call<ledger>(transfer.order().purse(), contents).timeout(2s).get()
+      || !c.call<new_account>(key_in(1), transfer)
+              .idempotency_key("once")
+              .timeout(2s)
+              .get())
+    return std::nullopt;
+  return contents.secret();
+}
+
 // -- the ledger ---------------------------------------------------------------
 
 // An entity that a transaction holds cannot be called, but it can be inspected.
@@ -126,7 +142,8 @@ std::optional<bool> workload::has_finished(deployment& on,
     return found->effect_count() + found->waiting_count() == 0
            && !found->has_hold();
   case work_kind::transaction:
-    return !found->has_hold();
+    return !found->has_hold()
+           && found->receipt_count() + found->waiting_count() == 0;
   case work_kind::mirror:
     return outside.rows[one.key].second == books.booked_size();
   case work_kind::migration:

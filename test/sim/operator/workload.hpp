@@ -36,6 +36,8 @@ struct piece {
   /// It must not take effect while this is so.
   bool is_paused = false;
   bool is_dropped = false;
+  /// Of a transaction: it must end without a further decision.
+  bool is_decided = false;
 
   std::uint64_t id() const { return order.book().id(); }
   std::string name() const;
@@ -61,6 +63,9 @@ public:
   bool has_booked(deployment& on, const piece& one) const;
   /// Throws unless the piece took effect once, or is excused and did not twice.
   void audit(deployment& on, const piece& one) const;
+  /// Erases a purse in a transaction whose result is recorded at an account.
+  /// Returns the text that only this purse had, unless that has failed.
+  std::optional<std::string> empty_purse(deployment& on);
   /// The text that only the purse of this job contains.
   static std::string secret_of(const piece& job);
 
