@@ -74,19 +74,24 @@ void result_waiter::send_confirmations() {
 void result_waiter::answered(const numbers& calls, const outcome& answer) {
   if (answer.code != errc::none)
     return void(failed_.insert(failed_.end(), calls.begin(), calls.end()));
-  std::map<std::string_view, outcome> results;
+  std::vector<std::pair<std::string_view, outcome>> results;
+  results.reserve(calls.size());
   std::string_view rest = answer.bytes, id;
   for (outcome one; take_fields(rest, id, one.code, one.type, one.bytes);)
-    results[id] = one;
+    results.emplace_back(id, one);
+  auto next = results.begin(); // they have the order of the poll
   for (auto number : calls) {
     auto waiting = calls_.find(number);
     if (waiting == calls_.end())
       continue;
-    auto found = results.find(waiting->second.id);
+    auto found = std::find_if(next, results.end(), [&](auto& one) {
+      return one.first == waiting->second.id;
+    });
     if (found == results.end()) {
       unsent_.push_back(number);
       continue;
     }
+    next = found;
     if (waiting->second.is_confirmed)
       confirm(waiting->second);
     calls_.extract(waiting).mapped().done(found->second);

@@ -80,6 +80,7 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
   parts_.sender.start(owner_epoch);
   parts_.limiter.forget_marks();
   data_.queues().start();
+  data_.recorded().start();
   for (auto* steps : data_.holds_and_receipts()) {
     steps->now = std::chrono::floor<uptime>(context_.environment.read_clock());
     steps->start();

@@ -80,6 +80,8 @@ public:
       remember(key, value);
       return true;
     });
+    if (keys_.empty())
+      records.check_if_empty();
   }
 
   bool has(std::string_view key) const {

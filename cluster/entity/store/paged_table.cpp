@@ -116,6 +116,12 @@ bool paged_table::scan_range(std::string_view from, std::string_view until,
   throw;
 }
 
+void paged_table::check_if_empty() {
+  bool is_empty = true;
+  scan({}, {}, [&](auto, auto) { return is_empty = false; });
+  is_complete_ = is_complete_ || is_empty;
+}
+
 void paged_table::replace_sized(std::string_view key,
                                 std::optional<std::size_t> before,
                                 record_value value) {
@@ -144,10 +150,12 @@ void paged_table::replace_sized(std::string_view key,
 void paged_table::replay(std::string_view key, record_value value) {
   if (value)
     gaps_.fill(key);
-  if (!value && !context_.source)
-    uncache(key);
-  else
+  if (value || !is_complete_ || needs_markers_) {
     remember(key, value).changed_in = context_.next_entry;
+  } else if (auto* cached = cache_.find(key); cached && !cached->is_absent) {
+    uncache(key);
+    unmarked_until_ = context_.next_entry;
+  }
 }
 
 auto paged_table::remember(std::string_view key, record_value value)
@@ -181,6 +189,9 @@ void paged_table::uncache(std::string_view key) {
 }
 
 void paged_table::evict(std::size_t bytes) {
+  needs_markers_ = needs_markers_ || (bytes > 0 && context_.source);
+  if (unmarked_until_ > context_.applied_entry)
+    return;
   if (cache_bytes() <= unevictable_bytes_ + unevictable_bytes_ / 4)
     return; // another pass would cost more than it frees
   auto target = cache_bytes() - std::min(bytes, cache_bytes());

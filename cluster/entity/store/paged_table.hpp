@@ -95,6 +95,9 @@ public:
 
   /// The source has records that the cache lacks.
   void set_partial() { is_complete_ = false; }
+  /// For a table of short-lived records. If it is empty now, it needs no reads
+  /// until a record is evicted.
+  void check_if_empty();
   const state_table& cache() const { return cache_; }
   std::size_t cache_bytes() const;
   /// Frees up to this many bytes, sparing recently used records.
@@ -127,6 +130,10 @@ private:
   table_context& context_;
   state_table cache_;
   std::size_t absent_ = 0;
+  /// A complete cache needs no marker for an erased record, but must then stay
+  /// complete until the source has the entry that has erased it.
+  std::uint64_t unmarked_until_ = 0;
+  bool needs_markers_ = false; // eviction is waiting for that
   empty_ranges gaps_;
   std::size_t unevictable_bytes_ = 0; // at the current `applied_entry`
   std::optional<std::string> drop_from_;

@@ -20,6 +20,13 @@ public:
         context_(tables),
         limits_(limits) {}
 
+  /// After the tables were loaded.
+  void start() {
+    if (expiries.count == 0)
+      for (auto* one : {&replies, &expiries.records})
+        one->check_if_empty();
+  }
+
   std::optional<recorded_reply> find(std::string_view id);
   static recorded_reply decode(std::string_view bytes);
   void put(std::string_view id, const recorded_reply& reply) {

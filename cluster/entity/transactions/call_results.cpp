@@ -116,8 +116,9 @@ outcome call_results::defer(const batch_item& call) {
 // -- polls --------------------------------------------------------------------
 
 void call_results::poll(std::uint64_t number, std::string_view ids) {
-  auto& added =
-      polls_[number] = {context_.now.steady + std::chrono::seconds{1}};
+  auto& added = polls_[number] = {context_.now.steady + std::chrono::seconds{1},
+                                  std::string{ids}};
+  ids = added.request;
   for (std::string_view id; take_fields(ids, id);)
     if (id.size() == reply_id_bytes)
       awaited_.emplace(added.ids.emplace_back(id), number);
@@ -158,7 +159,7 @@ watch_table::answer call_results::answer_to(std::uint64_t number,
 void call_results::close(std::uint64_t number) {
   auto closed = polls_.extract(number);
   for (auto& id : closed.mapped().ids)
-    awaited_.erase({std::move(id), number});
+    awaited_.erase({id, number});
 }
 
 std::vector<watch_table::answer> call_results::take_answers(key_range own) {

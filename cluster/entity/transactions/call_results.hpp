@@ -49,7 +49,8 @@ public:
 private:
   struct open_poll {
     time deadline;
-    std::vector<std::string> ids{};
+    std::string request{};
+    std::vector<std::string_view> ids{}; // point into the request
   };
 
   void reply_to_job(const batch_item& call, const outcome& result,
@@ -63,7 +64,8 @@ private:
   outbox& outbox_;
   recorded_reply found_;
   std::map<std::uint64_t, open_poll> polls_; // their deadlines ascend too
-  std::set<std::pair<std::string, std::uint64_t>> awaited_; // ids and polls
+  std::set<std::pair<std::string_view, std::uint64_t>>
+      awaited_; // ids and polls
   std::set<std::uint64_t> unchecked_;
   std::string confirmed_; // ids; if they are lost, their results expire
 };
