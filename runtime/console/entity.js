@@ -87,9 +87,10 @@ const effectPanel = (region, key, effects) => panel('Unfinished effects', null,
   ], effect => ({key: effect.id})))));
 
 /** @param {import('./types.js').EntityHold} step */
-const stepText = ({transaction, age_ms, entities, obstacle, decision}) =>
+const stepText = ({transaction, age_ms, entities, partial, obstacle, decision}) =>
   `transaction ${transaction} for ${format.duration(age_ms)}: ` +
   entities.map(one => `${one.region} ${one.key}`).join(', ') +
+  (partial ? ' and others, which the first shows' : '') +
   (obstacle ? `; it waits because ${obstacle}` : '') +
   (decision ? `; an operator has decided to ${decision}` : '');
 

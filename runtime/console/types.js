@@ -19,7 +19,7 @@
  *   hold?:EntityHold, receipts?:EntityHold[], receipt_count?:number}} Entity
  * @typedef {{region:string, key:string}} EntityAddress
  * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[], decision?:string,
- *   obstacle?:string}} EntityHold
+ *   obstacle?:string, partial?:boolean}} EntityHold
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string, job?:Job}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap

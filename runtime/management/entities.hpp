@@ -97,6 +97,8 @@ struct entity_hold {
                .values = decisions){};
   /// Why a later step cannot be reached.
   TROUPE_FIELD(std::string, obstacle, .if_default = omit){};
+  /// Only the first entity knows all entities, and so all obstacles.
+  TROUPE_FIELD(bool, partial, .if_default = omit){};
 };
 
 struct stored_decision {

@@ -35,7 +35,7 @@ troupe::task<Order> order::on(troupe::context cx, Checkout m) {
                      + std::int64_t{price->cents()} * item.count());
     Reserve reserve;
     reserve.set_count(item.count());
-    Restock put_back;
+    Release put_back;
     put_back.set_count(item.count());
     // With an undo, the buyers of a popular product do not wait for each other.
     reservations.push_back(

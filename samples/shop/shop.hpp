@@ -58,10 +58,11 @@ struct product : troupe::entity<product, Product> {
 struct stock : troupe::entity<stock, Stock> {
   static constexpr auto name = "stock";
   using api = troupe::messages<Restock, Get>;
-  using internal = troupe::messages<Reserve>;
+  using internal = troupe::messages<Reserve, Release>;
 
   Stock on(const Get&) const { return state(); }
   void on(const Restock& m) { edit().set_count(state().count() + m.count()); }
+  void on(const Release& m) { edit().set_count(state().count() + m.count()); }
   troupe::reply<void> on(const Reserve& m) {
     if (state().count() < m.count())
       return troupe::reject{key() + " is out of stock"};

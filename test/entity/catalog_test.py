@@ -145,7 +145,7 @@ class Catalog(ClusterCase):
         (self.folder / "stall").unlink()
         self.assertEqual([one.result()["rank"] for one in calls], [0, 0])
         self.assertRegex(self.ctl("pending", "article"),
-                         r"behind holds.*\nKEY +WAITED\n1 ")
+                         r"behind holds.*\nKEY +WAITED\n +1 ")
 
     def test_an_operator_finds_an_overdue_step_with_an_undo(self) -> None:
         self.fill()

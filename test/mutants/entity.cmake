@@ -248,6 +248,8 @@ set(jobs "jobs: each call takes effect once*")
 mutant(replay_repeats_open_calls sim_entity cluster/entity/jobs/job_runner.cpp
   "run.mark_sent(call.id);" "" ${jobs})
 # INV-JOB-2
+mutant(probe_overlooks_a_receipt sim_operator cluster/entity/control/records.cpp
+  "caller.idempotency_key == probe.payload" "false" "*a transaction that holds nothing*")
 mutant(refused_probe_is_answered sim_entity cluster/entity/transactions/call_results.cpp
   "call.type == probe_type &&" "false &&" "*a transaction that is held up*")
 mutant(reply_to_any_attempt_counts sim_entity cluster/entity/jobs/job_runner.cpp

@@ -14,7 +14,7 @@ mutant(store_behind_its_checkpoint_is_used sim_store cluster/replication/checkpo
 mutant(store_cache_evicts_changes sim_store cluster/entity/store/paged_table.cpp
   "false) && is_clean(candidate))" "false))" "*store lags*")
 mutant(store_cache_forgets_erasures sim_store cluster/entity/store/paged_table.cpp
-  "!value && !context_.source" "!value" "*store lags*")
+  "value || !is_complete_ || needs_markers_" "value" "*store lags*")
 # INV-STORE-4
 mutant(backup_holds_no_output actor_entity actors/replication/replication_driver.cpp
   "++holds_;" "" "*its cut and its release*")

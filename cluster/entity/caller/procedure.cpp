@@ -180,8 +180,10 @@ private:
     finish({is_only_call || request_.is_read_only ? result.code
                                                   : code_after(result.code),
             {},
-            for_people(std::string{inner->type} + " to '"
-                       + std::string{inner->region} + "' failed: " + cause)});
+            for_people(std::string{inner->type == saga_type ? "a transaction"
+                                                            : inner->type}
+                       + " to '" + std::string{inner->region}
+                       + "' failed: " + cause)});
   }
 
   // Most codes promise that nothing has happened. That is not true for a

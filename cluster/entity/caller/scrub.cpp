@@ -33,16 +33,23 @@ public:
   }
 
 private:
+  // The calls bypass the port, which would repeat them during a split, and end
+  // the procedure after any other error.
   void ask(std::string_view type, completion done) {
-    port_.start({.kind = item_kind::control,
-                 .region = port_.region(),
-                 .type = type,
-                 .payload = request_.SerializeAsString(),
-                 .partition = request_.partition(),
-                 .done = std::move(done)});
+    auto node = port_.environment();
+    node->submit(
+        {.kind = item_kind::control,
+         .region = port_.region(),
+         .type = type,
+         .payload = request_.SerializeAsString(),
+         .partition = request_.partition(),
+         .done =
+             [this, node, done = std::move(done)](const outcome& result) {
+               result.code == errc::none ? done(result) : port_.finish(result);
+             }},
+        1);
   }
 
-  // It bypasses the port, where any error would end the procedure.
   void check(std::string_view region, std::string_view key) {
     auto node = port_.environment();
     auto digest = entity_digest(region, key);

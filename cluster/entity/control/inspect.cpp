@@ -68,7 +68,9 @@ void describe_step(host_parts& host, const open_step& step,
   to.set_age_ms(
       std::max(host.context.now.wall - step.record.since, uptime{}).count());
   for (auto& one : step.plan.steps)
-    if (!one.region.empty()) {
+    if (one.region.empty()) {
+      to.set_lacks_entities(true);
+    } else {
       auto& party = *to.add_entities();
       party.mutable_region()->assign(one.region);
       party.mutable_key()->assign(one.key);

@@ -47,8 +47,19 @@ control_reply claim_key(host_parts& host, const batch_item&) {
   return reply;
 }
 
-// A probe runs only after its call, whose reply would have left by now.
-control_reply answer_probe(host_parts&, const batch_item&) {
+// A probe runs only after its call, whose reply would have left by now, unless
+// it has started a transaction that does not hold the entity. [INV-JOB-2]
+control_reply answer_probe(host_parts& host, const batch_item& probe) {
+  auto& receipts = host.data.receipts();
+  auto prefix = joined_fields(probe.key);
+  for (auto next = receipts.keys().lower_bound(prefix);
+       next != receipts.keys().end() && next->first.starts_with(prefix);
+       ++next) {
+    open_step step{receipts, next->first};
+    if (batch_item caller; caller.read(step.record.caller)
+                           && caller.idempotency_key == probe.payload)
+      return {};
+  }
   return call_is_lost;
 }
 

@@ -76,7 +76,9 @@ private:
   void read_journal(std::string_view value, quoting_record& to) const {
     std::string_view rest = to.key, entity;
     read_fields(rest, entity);
-    to.quoted = job_table::quoted_in(to.key, value);
+    auto named = job_table::quoted_in(to.key, value);
+    to.quoted = named.value_or("");
+    to.has_unnamed = !named;
     add_to_list(to.quoted, context_.type.name, entity);
   }
 

@@ -17,7 +17,7 @@ struct hold {
   wall_time since{};
   std::size_t message_bytes = 0; // of a hold's `prepare`
   /// Without calls and replies; `next` is its own step. A later receipt names
-  /// only its own entity, its neighbours and the last one.
+  /// only its own entity, its neighbours, the first and the last one.
   std::string_view plan{};
   std::string_view
       caller{}; // of the first step: its `batch_item`, without the payload

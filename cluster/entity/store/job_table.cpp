@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/format/entity_list.hpp>
+#include <troupe/cluster/entity/format/transaction_plan.hpp>
 
 namespace troupe::entities {
 
@@ -287,17 +288,19 @@ std::string_view job_table::journal_of(std::string_view key) {
 }
 
 // The reply to an open call may be on its way.
-std::string job_table::quoted_in(std::string_view key, std::string_view value) {
+std::optional<std::string> job_table::quoted_in(std::string_view key,
+                                                std::string_view value) {
   auto kind = key.at(journal_of(key).size());
   if (kind == finished_call_record)
     return decode_finished(value).quoted;
   job_state job;
   if (kind == job_state_record)
     with_fields(job, [&](auto&... xs) { read_fields(value, xs...); });
+  auto call = kind == open_call_record ? decode_open(value) : job.first_open;
+  if (starts_transaction(call.to.type))
+    return std::nullopt;
   std::string list;
-  if (auto call =
-          kind == open_call_record ? decode_open(value) : job.first_open;
-      call.attempt != 0)
+  if (call.attempt != 0)
     add_to_list(list, call.to.region, call.to.key);
   return list;
 }

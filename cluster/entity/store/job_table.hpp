@@ -145,7 +145,9 @@ public:
   finished_job_call finished_call(const job_state& job, std::uint64_t index);
 
   /// The `entity_list` of a record in a journal, without the job's own entity.
-  static std::string quoted_in(std::string_view key, std::string_view value);
+  /// None: it awaits a transaction, whose result may quote further ones.
+  static std::optional<std::string> quoted_in(std::string_view key,
+                                              std::string_view value);
   /// The start of the keys of the journal that has this record.
   static std::string_view journal_of(std::string_view key);
 

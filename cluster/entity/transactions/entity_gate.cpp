@@ -45,6 +45,8 @@ std::optional<outcome> entity_gate::run(const batch_item& item) {
     return is_reserved;
   auto call = item;
   call.idempotency_key = {}; // nothing is recorded
+  if (call.type == probe_type)
+    call.payload = item.idempotency_key;
   context_.budget.begin_handler();
   auto result = is_step(item) ? transactions_.run(item) : run_call_(call);
   context_.budget.end_handler(item.key, 0);

@@ -11,7 +11,7 @@ namespace {
 
 // All receipts together then grow no faster than the plan.
 void keep_neighbours(transaction_plan& plan) {
-  for (std::size_t i = 0; i + 1 < plan.steps.size(); ++i)
+  for (std::size_t i = 1; i + 1 < plan.steps.size(); ++i)
     if (i + 1 < plan.next || i > plan.next + 1)
       plan.steps[i] = {};
 }

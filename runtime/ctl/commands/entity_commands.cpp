@@ -79,6 +79,9 @@ std::string step_lines(const json& step, const char* before,
   for (auto& one : rows_of(step, "entities"))
     out += printable("  " + text_of(one, "region") + ' ' + text_of(one, "key"))
            + '\n';
+  if (step.contains("partial"))
+    out +=
+        "  these are only some; the first shows all, and what they wait for\n";
   if (step.contains("obstacle"))
     out += printable("  it waits because " + text_of(step, "obstacle")) + '\n';
   if (step.contains("decision"))
@@ -104,11 +107,12 @@ std::string hold_lines(const json& entity) {
 std::string show_decision(const json& stored) {
   if (!stored.contains("obstacle"))
     return "the decision is stored; if its outcome is lost, the transaction "
-           "ends that way\n";
+           "ends that way once all its partitions run\n";
   return printable("the decision is stored, but waits because "
                    + text_of(stored, "obstacle"))
          + "\nthat entity may have committed: start its partition, or, if no "
-           "node will host its region again, run troupectl delete-region\n";
+           "node will host its region again, run troupectl delete-region "
+           "REGION\n";
 }
 
 std::string show_entity(const json& entity) {

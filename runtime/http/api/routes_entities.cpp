@@ -43,6 +43,7 @@ entity_hold hold_view(const caller& who,
   if (hold.has_commits())
     out.decision = decisions[hold.commits()];
   out.obstacle = hold.obstacle();
+  out.partial = hold.lacks_entities();
   return out;
 }
 

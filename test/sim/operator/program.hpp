@@ -158,7 +158,8 @@ struct account : troupe::publishing_entity<account<State>, State> {
         *co_await cx.call<account>(key, Take{});
     } else if (order.form() == Order::NOTIFIES) {
       book = *co_await cx.perform<account>(wrapped<Notify>(book));
-    } else if (Transfer transfer; order.form() == Order::TRANSFERS) {
+    } else if (Transfer transfer; order.form() == Order::TRANSFERS
+                                  || order.form() == Order::UNDOES) {
       *transfer.mutable_order() = order;
       *co_await cx.call<account>(cx.key(), transfer);
       co_return Done{};

@@ -30,6 +30,26 @@ TEST_CASE("operator: a transaction with an undo runs once, although it is "
   CHECK(pay("after") == 2);
 }
 
+TEST_CASE(
+    "operator: a job waits for a transaction that holds nothing [INV-JOB-2]",
+    "[sim][operator]") {
+  outside = {};
+  deployment site{1, troupe::map_level_newest};
+  workload work;
+  for (int i = 0; i < 12; ++i) // some meet the suspension halfway
+    site.after(700us * i, [&] {
+      work.start(site, work_kind::job, obstacle::ledger_stops, Order::UNDOES);
+    });
+  site.cluster.run_for(5ms);
+  site.region("ledger").suspend(workload::stopped);
+  site.cluster.run_for(70s);
+  REQUIRE(site.health().contains("receipts_overdue"));
+  site.region("ledger").resume(workload::stopped);
+  site.cluster.run_until_idle();
+  for (auto& one : work.pieces)
+    CHECK_NOTHROW(work.audit(site, one));
+}
+
 TEST_CASE("operator: a compaction keeps only unfinished work that quotes an "
           "erased entity",
           "[sim][operator]") {

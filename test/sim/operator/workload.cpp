@@ -34,6 +34,7 @@ piece& workload::start(deployment& on, work_kind kind, obstacle waits_for,
             {},
             key_in(waits_for == obstacle::account_stops ? stopped : 1),
             waits_for};
+  one.order.set_form(form);
   one.began_behind_obstacle = !one.races();
   auto& book = *one.order.mutable_book();
   book.set_id(++last_id_);
@@ -42,7 +43,6 @@ piece& workload::start(deployment& on, work_kind kind, obstacle waits_for,
   book.set_cents(kind == work_kind::transaction || form == Order::TRANSFERS);
   one.order.set_receiver(key_in(receiver_stops ? stopped : 1));
   one.order.set_is_for_coupon(waits_for == obstacle::coupon_stops);
-  one.order.set_form(form);
   one.order.mutable_ballast()->resize(ballast_bytes);
 
   Books state;

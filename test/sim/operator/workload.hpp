@@ -43,7 +43,7 @@ struct piece {
   std::string name() const;
   /// It starts while its obstacle arises, and nobody waits for the call.
   bool races() const {
-    return kind == work_kind::transaction
+    return kind == work_kind::transaction || order.form() == Order::UNDOES
            || waits_for == obstacle::account_stops;
   }
 };
