@@ -92,7 +92,8 @@ set(TROUPE_INCLUDE ${PROJECT_BINARY_DIR}/include)
 set_property(GLOBAL PROPERTY TROUPE_SCHEMA_ROOT ${TROUPE_INCLUDE})
 file(MAKE_DIRECTORY ${TROUPE_INCLUDE}/troupe)
 foreach(path proto cluster actors runtime runtime/nats runtime/entity.hpp runtime/client.hpp
-        runtime/troupe.hpp runtime/testing.hpp runtime/nats/nats.hpp)
+        runtime/troupe.hpp runtime/testing.hpp runtime/nats/nats.hpp
+        runtime/postgres/postgres.hpp)
   cmake_path(GET path FILENAME name)
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${path}
        ${TROUPE_INCLUDE}/troupe/${name} SYMBOLIC)

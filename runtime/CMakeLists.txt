@@ -20,5 +20,6 @@ target_link_libraries(troupe_runtime PUBLIC troupe_backup_cut troupe_replies)
 set_source_files_properties(support/version.cpp PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}")
 add_subdirectory(nats)
+add_subdirectory(postgres)
 add_subdirectory(entity)
 add_subdirectory(client)

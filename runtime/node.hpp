@@ -150,10 +150,17 @@ public:
   /// In one of its partitions this is `request_stop`.
   void stop(stop_kind how = stop_kind::drain);
 
+  /// After `stop`: waits up to `stop_deadline` for the threads of effects,
+  /// mirrors and reads, as the destructor does. False: some thread has hung.
+  /// The node's memory then stays, and `std::_Exit` is the safe way to end the
+  /// process.
+  [[nodiscard]] bool finish();
+
   /// After a drain, while other nodes go on: whether it has left partitions
   /// on its disk that none of these has. Then keep the data directory.
   /// After any stop: whether the disk has failed, perhaps while it saved, or
-  /// has damage with which the node will not start again.
+  /// has damage with which the node will not start again. After `finish`, also
+  /// the threads that have hung.
   failure left_behind() const;
 
   struct end {

@@ -3,6 +3,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include <caf/detail/scope_guard.hpp>
+
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/error.hpp>
@@ -312,7 +314,16 @@ void effect_runner::run_effect(const item& next, const outgoing& entry) {
   if (stopped_)
     return;
   auto function = functions_.at(declared->identity);
+  auto listed = running_.emplace(running_.end(), source.type.name, entry.type);
   guard.unlock();
+  auto unlist = caf::detail::make_scope_guard([&] {
+    guard.lock();
+    running_.erase(listed);
+  });
+  // After one crash, the rows of a batch run alone. The next one then blocks
+  // its row, before a third would suspend the partition. [INV-VIEW-8]
+  bool is_mirror = is_mirror_type(entry.type);
+  auto round = is_mirror && !entry.id.empty() ? std::stoull(entry.id) : 0;
   attempt current{id_of(source.id(), entry), entry.key, next.failures + 1,
                   entry.trace};
   std::optional<tracing::span> span;
@@ -327,9 +338,11 @@ void effect_runner::run_effect(const item& next, const outgoing& entry) {
               .activity = "the effect",
               .key = entry.key,
               .type = entry.type,
+              .number = round,
               .is_blockable = true};
     }};
-    if (plane_.blocklist().blocks_current())
+    if (is_mirror ? plane_.blocklist().has_current_crashed()
+                  : plane_.blocklist().blocks_current())
       throw std::runtime_error{blocked_message_text};
     source.add_result({entry.number, outbox_link::effect_result::succeeded,
                        declared->result_type,
@@ -415,6 +428,15 @@ void effect_runner::stop() {
   queue_.clear();
   auto outlets = std::exchange(outlets_, {});
   guard.unlock();
+}
+
+std::set<std::string> effect_runner::running() {
+  std::set<std::string> texts;
+  std::lock_guard guard{mutex_};
+  for (auto [region, type] : running_)
+    texts.insert((is_mirror_type(type) ? "the " : "the effect ")
+                 + std::string{type} + " of region " + std::string{region});
+  return texts;
 }
 
 void effect_runner::join() {

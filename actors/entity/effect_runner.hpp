@@ -48,6 +48,8 @@ public:
   std::set<destination> stalled_since(boot_time before);
   void stop();
   void join();
+  /// The effects and mirrors whose functions are running.
+  std::set<std::string> running();
 
 private:
   using item = effect_queue<outbox_link>::item;
@@ -93,6 +95,8 @@ private:
   effect_queue<outbox_link> queue_;
   text_map<caf::actor> outlets_;
   std::list<mirror> mirrors_;
+  std::list<std::pair<std::string_view, std::string_view>>
+      running_; // region and type
   // Both by `effect::identity`.
   std::map<const void*, std::shared_ptr<const effect_function>> functions_;
   std::map<const void*, effect_pool> pools_;

@@ -229,6 +229,22 @@ bool entity_runtime::is_idle() {
   });
 }
 
+view_service::local_views entity_runtime::local_views() {
+  view_service::local_views all;
+  std::lock_guard guard{mutex_};
+  for (auto& [id, weak] : links_)
+    if (auto link = weak.lock();
+        link && link->is_open() && link->view_count > 0) {
+      auto& own = all[link->type.name];
+      own.partitions.insert(link->partition);
+      own.count += link->view_count;
+      if (auto found = link->findings())
+        for (auto& one : found->views.views())
+          own.is_reloading = own.is_reloading || one.reloading() > 0;
+    }
+  return all;
+}
+
 void entity_runtime::add_unhosted(entity_backlog& to) {
   std::lock_guard guard{mutex_};
   for (auto& [region, sum] : to.regions)
@@ -264,6 +280,7 @@ entity_backlog entity_runtime::backlog() {
   }
   for (auto& [region, sum] : out.regions) {
     sum.mirrors = effects_.mirrors_of(region);
+    sum.missing_views = views_.missing_in(region);
     sum.views_await_level =
         plane_.level() < map_level_queues
         && !(sum.mirrors.empty() && find_type(region)->indexes.empty());

@@ -10,6 +10,7 @@
 #include <troupe/actors/entity/entity_client.hpp>
 #include <troupe/actors/entity/find_service.hpp>
 #include <troupe/actors/entity/read_ahead.hpp>
+#include <troupe/actors/entity/view_service.hpp>
 #include <troupe/actors/entity/watch_service.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
@@ -57,6 +58,7 @@ public:
   cache_budget& budget() { return budget_.value(); }
   read_ahead& reader() { return reader_; }
   find_service& finds() { return finds_; }
+  view_service& views() { return views_; }
   entity_client& client() { return client_; }
   void add_link(const outbox_link_ptr& link);
   /// Sends committed outbox entries.
@@ -83,9 +85,13 @@ public:
     effects_.join();
     reader_.stop();
   }
+  std::set<std::string> running_functions() override {
+    return effects_.running();
+  }
 
 private:
   void add_unhosted(entity_backlog& to);
+  view_service::local_views local_views();
   errc submit(call&& request);
 
   caf::actor_system& system_;
@@ -94,6 +100,7 @@ private:
   entity_client client_;
   find_service finds_{requester_};
   watch_service watches_;
+  view_service views_{client_, [this] { return local_views(); }};
   effect_runner effects_;
   std::shared_ptr<record_provider> records_;
   std::optional<cache_budget> budget_;

@@ -69,6 +69,11 @@ void outbox_driver::publish() {
   link_->stored_bytes.store(data.bytes(), relaxed);
   link_->stored_bytes_max.store(data.bytes_max(), relaxed);
   link_->parked_entities.store(data.queues().total_of().parked_queues, relaxed);
+  if (auto count = data.views().all().size();
+      count != link_->view_count.load(relaxed)) {
+    link_->view_count = count;
+    runtime_.views().start();
+  }
   if (auto version = data.pauses_version();
       std::exchange(pauses_version_, version) != version)
     link_->set_pauses(data.pauses());

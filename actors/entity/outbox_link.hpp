@@ -133,6 +133,7 @@ public:
   const epoch owner_epoch;
   // Published by the partition, for `health`.
   std::atomic<std::size_t> parked_entities{0};
+  std::atomic<std::size_t> view_count{0};
   std::atomic<std::size_t> stored_bytes{0};
   std::atomic<std::size_t> stored_bytes_max{SIZE_MAX};
   std::atomic<bool> is_idle{false}; // only in simulations

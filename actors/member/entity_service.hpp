@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/caller/key_watch.hpp>
+#include <troupe/cluster/entity/caller/view_watch.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/proto/view.pb.h>
 
@@ -49,7 +50,8 @@ struct entity_backlog {
     std::string receipt_key; // likewise
     /// Lacks the partitions whose views are all up to date.
     proto::ViewReport views;
-    std::vector<std::string> mirrors; // that the program declares
+    std::vector<missing_view> missing_views; // in any partition of the region
+    std::vector<std::string> mirrors;        // that the program declares
   };
   std::map<std::string, totals> regions;
   // Unfinished for over 30 s: by region with the last error, and by target.
@@ -89,6 +91,8 @@ public:
   virtual void stop() = 0;
   /// After `stop`: waits for the effect functions that are running.
   virtual void join() = 0;
+  /// Describes these, without users' data.
+  virtual std::set<std::string> running_functions() = 0;
 };
 
 } // namespace troupe::entities

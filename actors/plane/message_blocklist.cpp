@@ -1,5 +1,7 @@
 #include <troupe/actors/plane/message_blocklist.hpp>
 
+#include <set>
+
 #include <troupe/cluster/map/partitioning.hpp>
 
 namespace troupe {
@@ -22,16 +24,20 @@ void message_blocklist::update(partition_key key, const assignment* now) {
   fingerprints_.erase(key);
   if (has_crashes)
     for (auto& crash : now->containment->crashes)
-      if (now->containment->blocks(crash.message))
+      if (crash.message != 0)
         fingerprints_.emplace(key, crash.message);
   is_empty_ = fingerprints_.empty();
+  std::set<std::uint64_t> seen;
+  blocks_any_ = std::ranges::any_of(fingerprints_, [&](auto& entry) {
+    return !seen.insert(entry.second).second;
+  });
 }
 
-[[gnu::cold]] bool message_blocklist::look_up() const {
+[[gnu::cold]] std::size_t message_blocklist::count_crashes() const {
   auto wanted =
       fingerprint_of(user_code_level::current().value_or(user_call{}));
   std::lock_guard guard{mutex_};
-  return std::ranges::any_of(
+  return std::ranges::count_if(
       fingerprints_, [&](auto& entry) { return entry.second == wanted; });
 }
 

@@ -23,15 +23,19 @@ public:
 
   /// Checks the message that this thread's `user_code` scopes describe.
   bool blocks_current() const {
-    return !is_empty_.load(std::memory_order_acquire) && look_up();
+    return blocks_any_.load(std::memory_order_acquire) && count_crashes() > 1;
+  }
+  bool has_current_crashed() const {
+    return !is_empty_.load(std::memory_order_acquire) && count_crashes() > 0;
   }
 
 private:
-  bool look_up() const;
+  std::size_t count_crashes() const;
 
   std::atomic<bool> is_empty_{true};
+  std::atomic<bool> blocks_any_{false};
   mutable std::mutex mutex_;
-  std::multimap<partition_key, std::uint64_t> fingerprints_;
+  std::multimap<partition_key, std::uint64_t> fingerprints_; // one per crash
 };
 
 } // namespace troupe

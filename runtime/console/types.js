@@ -84,6 +84,7 @@
  * @typedef {{map_version:number, waiting_for:string|null, moves:Move[]}} Plan
  * @typedef {{urgent:boolean, what:string, step:string, remark:boolean, id?:string,
  *   subject?:string}} Problem
+ * @typedef {{key:string, error:string}} RefusedRow
  * @typedef {{region:string, version:number, settings:RegionSettings, hosts:string[],
  *   partitions:Partition[], other_keys?:string[], growing?:Growth, quorum:boolean, age_ms:number,
  *   has_map?:boolean}} Region
@@ -129,7 +130,9 @@
  * @typedef {{map_version:number}} UpgradeFinished
  * @typedef {{entries:KeyedValue[], next:string|null}} ValuePage
  * @typedef {{name:string, kind:string, state:string, complete_partitions:number, visited:number,
- *   entries?:number, unsent?:number, lag_ms?:number, rejected?:number, error?:string}} View
+ *   entries?:number, unsent?:number, lag_ms?:number, rejected?:number, error?:string,
+ *   refused?:number, refused_rows?:RefusedRow[], skipped?:number, stale?:boolean,
+ *   obsolete_below?:number}} View
  * @typedef {{views:View[], partitions:number, missed:number[]}} ViewList
  */
 

@@ -8,8 +8,11 @@ import {badge, failure, loaded, panel, table} from './widgets.js';
 const TONES = {complete: 'good', in_progress: 'info', failing: 'bad'};
 
 /** @param {import('./types.js').View} view */
-function detail({entries, unsent, lag_ms: lag, rejected}) {
-  if (lag != null) return `${format.count(unsent)} unsent, lag ${format.duration(lag)}`;
+function detail({entries, unsent, lag_ms: lag, rejected, refused, stale}) {
+  if (lag != null) {
+    return `${format.count(unsent)} unsent, lag ${format.duration(lag)}` +
+      (refused ? `, ${format.count(refused)} refused` : '') + (stale ? ', stale' : '');
+  }
   return entries == null
     ? `${format.count(rejected)} rejected` : `${format.count(entries)} entries`;
 }
@@ -21,6 +24,8 @@ export const viewPanel = region => Boolean(data.views(region).data?.views.length
       missed.length > 0 &&
         h('p.notice.warn', {}, `${format.plural(missed.length, 'partition')} did not answer.`),
       views.map(({name, error}) => error && failure({message: `${name}: ${error}`})),
+      views.map(({name, refused_rows: rows}) => (rows ?? []).slice(0, 3).map(({key, error}) =>
+        h('p.notice.warn', {}, `${name}: refused key '${key}': ${error}`))),
       h('div.cards', {}, table(views, [
         ['Name', view => view.name, 'text'],
         ['Kind', view => view.kind],

@@ -41,6 +41,36 @@ std::string encode(const google::protobuf::Message& message) {
   return bytes;
 }
 
+static bool is_unknown(const google::protobuf::Message& in,
+                       const google::protobuf::FieldDescriptor& field,
+                       int index) {
+  auto& reader = *in.GetReflection();
+  bool is_list = field.is_repeated();
+  if (auto* values = field.enum_type())
+    return !values->FindValueByNumber(
+        is_list ? reader.GetRepeatedEnumValue(in, &field, index)
+                : reader.GetEnumValue(in, &field));
+  return has_unknown_fields(is_list
+                                ? reader.GetRepeatedMessage(in, &field, index)
+                                : reader.GetMessage(in, &field));
+}
+
+bool has_unknown_fields(const google::protobuf::Message& message) {
+  auto& reader = *message.GetReflection();
+  auto& type = *message.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    auto& field = *type.field(i);
+    if (!field.message_type() && !field.enum_type())
+      continue;
+    int count = field.is_repeated() ? reader.FieldSize(message, &field)
+                                    : reader.HasField(message, &field);
+    for (int index = 0; index < count; ++index)
+      if (is_unknown(message, field, index))
+        return true;
+  }
+  return !reader.GetUnknownFields(message).empty();
+}
+
 migration_progress decode_progress(std::string_view bytes) {
   proto::ViewReport report;
   decode(bytes, report);

@@ -46,6 +46,8 @@ void encode_unchecked(const google::protobuf::Message& message,
 /// Throws `handler_refusal` if the message is too large or too deeply nested.
 void encode(const google::protobuf::Message& message, std::string& to);
 std::string encode(const google::protobuf::Message& message);
+/// Also in nested messages, and also values that an enum lacks.
+bool has_unknown_fields(const google::protobuf::Message& message);
 scan_page<std::string> decode_page(std::string_view bytes);
 migration_progress decode_progress(std::string_view bytes);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,33 @@ struct mirror_batch {
   std::int64_t version = 0;
 };
 
+/// A mirror throws this if its destination is up, but will not take some row of
+/// the batch. troupe finds that row, and sets it apart.
+struct row_refused : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+
 namespace entities {
+
+/// A mirror with this member can remove the rows that a cluster no longer has.
+/// It erases one page of the rows whose version is lower, and returns the
+/// cursor of the next page. The cursor is empty at both ends.
+template <class F>
+concept erasing_mirror = requires(const F& f, std::int64_t version,
+                                  const std::string& cursor) {
+  { f.erase_older(version, cursor) } -> std::convertible_to<std::string>;
+};
+
+template <class F>
+std::string erase_obsolete_rows(const F& f, std::string_view request) {
+  std::int64_t version = 0;
+  std::string cursor;
+  read_fields(request, version, cursor);
+  if constexpr (erasing_mirror<F>)
+    return result_text(mirror_result::erased, f.erase_older(version, cursor));
+  else
+    return result_text(mirror_result::cannot_erase);
+}
 
 template <class State, class F>
 effect_function mirror_function(F f) {
@@ -35,13 +62,23 @@ effect_function mirror_function(F f) {
   return [f = std::move(f)](const attempt&, std::string_view bytes) {
     mirror_batch<State> batch;
     read_fields(bytes, batch.version);
+    if (batch.version == 0)
+      return erase_obsolete_rows(f, bytes);
+    auto result = result_text(mirror_result::stored);
     for (mirror_row row; row.read(bytes);) {
-      batch.rows.push_back({std::string{row.key}, {}});
+      auto& added = batch.rows.emplace_back();
+      added.key = row.key;
       if (row.is_stored)
-        decode(row.state, batch.rows.back().state.emplace());
+        decode(row.state, added.state.emplace());
+      if (row.is_stored && has_unknown_fields(*added.state))
+        put_fields(result, row.key);
     }
-    f(std::as_const(batch));
-    return std::string{};
+    try {
+      f(std::as_const(batch));
+    } catch (const row_refused& error) {
+      return result_text(mirror_result::refused, error.what());
+    }
+    return result;
   };
 }
 

@@ -448,7 +448,25 @@ TROUPE_CONDITION(
     "behind, with {count} keys unsent",
     "check its destination; if troupectl views {region} shows no error, the "
     "mirror's function hangs or is slow; calls are not affected, and it "
-    "catches up by itself");
+    "catches up once the destination takes its rows");
+TROUPE_CONDITION(
+    mirror_rows_refused, warning,
+    "on {node}, the destination of mirror {target} of region {region} refuses "
+    "{count} rows",
+    "correct the entities or the destination; troupectl views {region} lists "
+    "them, and its options --retry {target} and --skip {target} end the wait");
+TROUPE_CONDITION(
+    mirror_stale, warning,
+    "on {node}, mirror {target} of region {region} is stale: after the "
+    "restore, its destination may have other data than the cluster",
+    "troupectl views {region} --rebuild {target} --wait");
+TROUPE_CONDITION(
+    view_missing, urgent,
+    "{count} partitions of region {region} have lacked the {kind} {target} for "
+    "{time}",
+    "continue the rollout until every host of the region declares it, or "
+    "repeat the command that began a migration; or remove it from the program, "
+    "then: troupectl views {region} --drop {target}");
 TROUPE_CONDITION(
     migration_stalled, warning,
     "on {node}, migration {target} of region {region} cannot continue",

@@ -30,6 +30,12 @@ inline constexpr std::string_view view_states[] = {
     "dropping",    "undeclared", "paused",  "failing",
     "in_progress", "partial",    "complete"};
 
+struct refused_row {
+  TROUPE_MESSAGE(refused_row, "RefusedRow");
+  TROUPE_FIELD(std::string, key){};
+  TROUPE_FIELD(std::string, error){};
+};
+
 struct view_row {
   TROUPE_MESSAGE(view_row, "View");
   TROUPE_FIELD(std::string, name){};
@@ -43,6 +49,14 @@ struct view_row {
   TROUPE_FIELD(std::optional<std::uint64_t>, lag_ms, .if_default = omit){};
   TROUPE_FIELD(std::optional<std::uint64_t>, rejected, .if_default = omit){};
   TROUPE_FIELD(std::string, error, .if_default = omit){};
+  // The rest is of mirrors.
+  TROUPE_FIELD(std::uint64_t, refused, .if_default = omit){};
+  TROUPE_FIELD(std::vector<refused_row>, refused_rows,
+               .if_default = omit){};                         // some
+  TROUPE_FIELD(std::uint64_t, skipped, .if_default = omit){}; // by this command
+  TROUPE_FIELD(bool, stale, .if_default = omit){};
+  /// The latest rebuild has left rows with a lower version to the operator.
+  TROUPE_FIELD(std::uint64_t, obsolete_below, .if_default = omit){};
 };
 
 struct view_list {

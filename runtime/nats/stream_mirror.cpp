@@ -11,8 +11,9 @@ void stream_mirror::publish(const std::string& key, std::int64_t version,
   auto why = writer_->address(key, {}, row);
   if (!why && state)
     why = write_payload(*state, writer_->options().json, row.content);
-  auto error = why ? why.detail : connection_->wait(std::chrono::seconds{1});
-  if (!error.empty())
+  if (why)
+    throw row_refused{why.detail};
+  if (auto error = connection_->wait(std::chrono::seconds{1}); !error.empty())
     throw std::runtime_error{error};
   std::unique_ptr<natsMsg, void (*)(natsMsg*)> made{
       make_message(row.subject, row.content), natsMsg_Destroy};

@@ -133,6 +133,11 @@ failure graceful_shutdown::left_behind() const {
   std::lock_guard guard{node_.mutex};
   if (node_.broken && node_.broken->code == errc::data_directory)
     return *node_.broken;
+  if (!hung_.empty())
+    return {errc::overrun,
+            "it has stopped without waiting any longer for " + list_of(hung_),
+            "their work is repeated after a restart, as after a crash; give "
+            "each call to another system a timeout, and check the disk"};
   if (node_.temporary)
     return {};
   if (auto why = node_.health.damage.unrepaired(); !why.empty())
@@ -170,31 +175,91 @@ void graceful_shutdown::say_goodbye() {
                   node_.name(), unknown - before);
 }
 
+// -- threads that may hang ----------------------------------------------------
+
+// The future of `std::async` would wait for its thread.
+static std::future<void> run_detached(std::function<void()> work) {
+  std::packaged_task task{std::move(work)};
+  auto result = task.get_future();
+  std::thread{std::move(task)}.detach();
+  return result;
+}
+
+bool graceful_shutdown::has_hung_threads() const {
+  std::lock_guard guard{node_.mutex};
+  return !hung_.empty();
+}
+
+// One cause often stops several threads.
+boot_time graceful_shutdown::deadline(boot_time least) const {
+  return has_hung_threads() ? std::chrono::seconds{2}
+                            : std::max<boot_time>(
+                                node_.live.now().settings.stop_deadline, least);
+}
+
+void graceful_shutdown::abandon(const std::string& what) {
+  logger().error("{}: shutdown leaves behind {}, which has not returned",
+                 node_.name(), what);
+  std::lock_guard guard{node_.mutex};
+  hung_.push_back(what);
+}
+
+void graceful_shutdown::await_disk(const char* what,
+                                   std::function<void()> wait) {
+  auto ended = run_detached(std::move(wait));
+  if (ended.wait_for(deadline(std::chrono::seconds{30}))
+      == std::future_status::timeout)
+    return abandon(what);
+  ended.get();
+}
+
+void graceful_shutdown::await_functions() {
+  constexpr std::chrono::seconds quiet{2};
+  auto* service = node_.actors->entities();
+  if (!service)
+    return;
+  service->stop(); // the node may never have started
+  auto joined = run_detached([service] { service->join(); });
+  if (joined.wait_for(quiet) == std::future_status::ready)
+    return;
+  logger().warn("{}: waits for the function of an effect or mirror to "
+                "return, or for a read from its disk",
+                node_.name());
+  if (joined.wait_for(deadline(quiet) - quiet) == std::future_status::ready)
+    return;
+  auto running = service->running_functions();
+  for (auto& one : running)
+    abandon(one);
+  if (running.empty())
+    abandon("a read from the entity store");
+}
+
 void graceful_shutdown::stop_core() {
   auto coordinator = node_.actors->end();
   if (!coordinator)
     return;
   caf::scoped_actor self{*node_.system};
-  caf::anon_send(coordinator, coordinator_task{[&](coordinator_actor& c) {
+  caf::anon_send(coordinator, coordinator_task{[this](coordinator_actor& c) {
                    node_.killed = c.shut_down();
                  }});
-  auto patience = std::max<boot_time>(node_.live.now().settings.stop_deadline,
-                                      std::chrono::seconds{1});
+  auto patience = deadline(std::chrono::seconds{10});
   auto await_end = [&](const caf::actor& who, auto what_it_runs) {
     self->monitor(who);
-    bool ended = false;
-    while (!ended)
-      self->receive(
-          [&](const caf::down_msg&) { ended = true; },
-          caf::after(patience) >>
-              [&] {
-                logger().error(
-                    "{}: shutdown is waiting for {}, which has not returned",
-                    node_.name(), what_it_runs());
-              });
+    bool has_ended = false;
+    self->receive([&](const caf::down_msg&) { has_ended = true; },
+                  caf::after(patience) >>
+                      [&] {
+                        self->demonitor(who);
+                        abandon(what_it_runs());
+                        // The others have had the same time.
+                        patience = std::chrono::milliseconds{1};
+                      });
+    return has_ended;
   };
-  await_end(coordinator,
-            [] { return "the coordinator, or a constructor of a partition"; });
+  if (!await_end(coordinator, [] {
+        return "the coordinator, or a constructor of a partition";
+      }))
+    return;
   for (auto& one : std::exchange(node_.killed, {}))
     await_end(one, [&] {
       auto& is = *caf::actor_cast<partition*>(one);

@@ -15,6 +15,13 @@ public:
   bool leave(node::stop_kind how);
   void say_goodbye();
   void stop_core();
+  /// Runs a part of the stop that waits for threads which may hang on a disk.
+  void await_disk(const char* what, std::function<void()> wait);
+  /// Waits for the functions of effects and mirrors, and for reads ahead.
+  void await_functions();
+  /// A thread has missed its deadline and may still use the node, whose parts
+  /// must therefore never be destroyed.
+  bool has_hung_threads() const;
   void await_actors();
   failure left_behind() const;
 
@@ -26,11 +33,14 @@ private:
   }
   void stop_serving_clients() override;
 
+  boot_time deadline(boot_time least) const;
+  void abandon(const std::string& what);
   void warn_of_broken_quorum() const;
   void tell_of_saved(const departing& end) const;
   void tell_of_unsaved(const departing& end) const;
 
   node_parts& node_;
+  std::vector<std::string> hung_; // guarded by the node's mutex
 };
 
 } // namespace troupe

@@ -19,7 +19,8 @@ node::node(caf::actor_system& system, node_options options)
 }
 
 node::~node() {
-  if (impl_->is_forked()) // it would wait for threads that are not there
+  // After a fork, it would wait for threads that are not there.
+  if (impl_->is_forked() || !impl_->finish())
     std::ignore = impl_.release();
 }
 
@@ -39,6 +40,10 @@ void node::stop(stop_kind how) {
   logger().warn(
       "node::stop in a partition would deadlock: treating it as request_stop");
   request_stop(how);
+}
+
+bool node::finish() {
+  return impl_->is_forked() || impl_->finish();
 }
 
 failure node::left_behind() const {

@@ -29,16 +29,16 @@ node::impl::impl(caf::actor_system* borrowed, node_options options)
   node_.actors.emplace(*node_.system, observer_);
 }
 
+bool node::impl::finish() {
+  std::call_once(finished_, [this] {
+    stop(stop_kind::now);
+    shutdown_.await_functions();
+    logger().flush();
+  });
+  return !shutdown_.has_hung_threads();
+}
+
 node::impl::~impl() {
-  stop(stop_kind::now);
-  if (auto* service = node_.actors->entities()) {
-    service->stop(); // the node may never have started
-    auto joined = std::async(std::launch::async, [=] { service->join(); });
-    if (joined.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
-      logger().warn("{}: waits for the function of an effect or mirror to "
-                    "return, or for a read from its disk",
-                    node_.name());
-  }
   // Waits for the user's actors; they may still send to routers meanwhile. What
   // makes partitions may hold handles of theirs.
   std::unique_lock guard{regions_mutex_};
@@ -117,8 +117,10 @@ void node::impl::stop(stop_kind how) {
     return;
   }
   if (before == node_phase::started)
-    node_.check_directory();
-  node_.storage.stop();
+    shutdown_.await_disk("a check of its data directory",
+                         [this] { node_.check_directory(); });
+  shutdown_.await_disk("a backup or compaction",
+                       [this] { node_.storage.stop(); });
   bool wished =
       before == node_phase::started && !node_.broken && how != stop_kind::now;
   bool in_order = wished && shutdown_.leave(how);
@@ -139,16 +141,20 @@ void node::impl::stop(stop_kind how) {
       node_.events.take_lines(boot_now(), true)); // such as last dead letters
   if (node_.spans)
     node_.spans->stop();
-  node_.saved_time.reset();
-  node_.store.stop();
-  if (node_.disk)
-    node_.disk->stop();
-  node_.health.damage.stop();
+  shutdown_.await_disk("its disk", [this] {
+    node_.saved_time.reset();
+    node_.store.stop();
+    if (node_.disk)
+      node_.disk->stop();
+    node_.health.damage.stop();
+  });
   if (auto why = shutdown_.left_behind(); why && !node_.broken)
     logger().error("{}: {}; {}", node_.name(), why.detail, why.hint);
-  node_.disk.reset();
-  node_.directory.reset();
-  if (node_.temporary) {
+  if (!shutdown_.has_hung_threads()) {
+    node_.disk.reset();
+    node_.directory.reset();
+  }
+  if (node_.temporary && !node_.directory) {
     std::error_code ignored;
     std::filesystem::remove_all(node_.data, ignored);
   }

@@ -21,6 +21,9 @@ public:
   bool is_forked() const { return ::getpid() != process_; }
   failure start();
   void stop(stop_kind how);
+  /// Stops, and waits for all threads that run users' code. Returns false if
+  /// one hangs; then this object must not be destroyed.
+  bool finish();
   end wait();
   service_state state_for_systemd() const;
 
@@ -51,6 +54,7 @@ private:
   // The destructor first ends the threads that call these two.
   node_observer observer_{node_};
   link_handler link_handler_{node_};
+  std::once_flag finished_;
   const ::pid_t process_ = ::getpid();
   metrics::histogram& log_writes_ = node_.metrics.distribution(
       "troupe_log_write_seconds", "Time to write and sync the Raft log.",

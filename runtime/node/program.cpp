@@ -181,6 +181,12 @@ int detail::run_program(int argc, char** argv, const node_options* defaults,
     setup(parts.handle);
     parts.settings.check_all_read();
     auto why = serve_until_stopped(parts);
+    if (!parts.node.finish()) { // `exit` would destroy what that thread uses
+      auto status =
+          exit_with(exit_failed, name, why ? why : parts.node.left_behind());
+      std::fflush(nullptr);
+      std::_Exit(status);
+    }
     if (!why)
       return 0;
     return exit_with(why.code == errc::invalid_setting ? exit_usage

@@ -46,3 +46,6 @@ troupe_dependency(troupe::rocksdb LIBS ${rocksdb_flags}
 if(TARGET troupe_nats)
   troupe_dependency(${NATS_LIBRARY} LIBS ${NATS_LIBRARY} DEBIAN libnats-dev)
 endif()
+if(TARGET troupe_postgres)
+  troupe_dependency(${TROUPE_LIBPQ} LIBS ${TROUPE_LIBPQ} DEBIAN "libpq-dev (>= 14)")
+endif()

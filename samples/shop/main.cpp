@@ -1,7 +1,7 @@
 #include "shop.hpp"
 
 #ifdef SHOP_HAS_POSTGRESQL
-#include "postgres_mirror.hpp"
+#include <troupe/postgres.hpp>
 #endif
 
 using namespace shop;
@@ -9,7 +9,8 @@ using namespace shop;
 static void add_mirror([[maybe_unused]] troupe::program& app) {
 #ifdef SHOP_HAS_POSTGRESQL
   if (auto database = app.setting("postgres", ""); !database.empty())
-    app.mirror<order>("reports", postgres_mirror{database});
+    app.mirror<order>("reports",
+                      troupe::postgres::table_mirror{database, "order_rows"});
 #endif
 }
 

@@ -128,5 +128,9 @@ class Shop(ShopLoad):
                 "export", "order", stderr=None).stdout.splitlines())})
 
 
+class ReleasedMirror(Shop):
+    program = [str(BUILD / "test/clients/shop_with_released_mirror")]
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -47,6 +47,17 @@ class Effects(ClusterCase):
         self.fix_the_code()
         self.assertEqual(self.nodes[1].wait(90), 0)
 
+    def test_a_hung_effect_is_left_behind(self) -> None:
+        self.found(1)
+        self.perform("k", "hang")
+        self.eventually(lambda: self.lines("hanging"))
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(90), 1)
+        self.assertRegex(self.log(), r"leaves behind the effect \S+ of region entity")
+        self.fix_the_code()
+        self.start(1)
+        self.eventually(lambda: self.orders("k", "entity") == 1)
+
 
 if __name__ == "__main__":
     unittest.main()

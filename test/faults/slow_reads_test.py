@@ -52,6 +52,16 @@ class SlowReads(LedgerCase):
         state = json.loads(self.send("77", "Get")[1])["message"]
         self.assertEqual((state["cents"], state["changes"]), ("77", "1"))
 
+    def test_a_shutdown_leaves_a_hung_read_behind(self) -> None:
+        self.fill_and_stop()
+        self.found(3, partitions=1)
+        self.delay_reads(600_000)
+        self.assertNotEqual(self.request("/v1/regions/account/send?key=77", {
+            "type": "ledger.Get", "message": {}, "timeout_ms": 2000})[0], 200)
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(240), 1)
+        self.assertIn("shutdown leaves behind", self.log("n1"))
+
     @quick
     def test_a_hung_read_is_reported_and_holds_up_no_other_node(self) -> None:
         self.fill_and_stop()

@@ -174,21 +174,33 @@ mutant(index_page_has_gaps sim_entity cluster/entity/caller/index_pages.cpp
   "!precedes(query, row.first, out.page.next())" "false" ${views})
 # INV-VIEW-4
 mutant(mirror_misses_a_change_in_flight sim_entity cluster/entity/store/view_table.cpp
-  "mirror.unchanged.erase(found);" ";" ${views})
-mutant(mirror_sends_foreign_keys sim_entity cluster/entity/views/mirror_sender.cpp
-  "context_.own().has(key)) { //" "true) { //" ${views})
+  "forget(mirror.unchanged)" "" ${views})
+mutant(mirror_sends_foreign_keys sim_entity cluster/entity/views/mark_sweep.cpp
+  "context.own().has(key)) { //" "true) { //" ${views})
 # INV-VIEW-5
-mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/views/mirror_sender.cpp
-  "current.from = at.next;" "" "*hot and refused keys*")
-mutant(mirror_sweeps_without_end sim_entity cluster/entity/views/mirror_sender.cpp
-  "!at.next.empty() && current.until.empty()" "false" "*new keys that ascend*")
-mutant(mirror_has_two_batches sim_entity cluster/entity/views/mirror_sender.cpp
-  "data_.window().entries().contains(at.number)" "false" ${views})
+mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/views/mark_sweep.cpp
+  "from_ = next_;" "" "*hot and refused keys*")
+mutant(mirror_sweeps_without_end sim_entity cluster/entity/views/mark_sweep.cpp
+  "!next_.empty() && until_.empty()" "false" "*new keys that ascend*")
+mutant(mirror_has_two_batches sim_entity cluster/entity/views/mirror_run.cpp
+  "data_.window().entries().contains(number_)" "false" ${views})
 # INV-VIEW-6
-mutant(mirror_forgets_its_version sim_entity cluster/entity/views/mirror_sender.cpp
-  "mirror.stored.set_version(version);" "" ${views})
-mutant(mirror_versions_ignore_the_time sim_entity cluster/entity/views/mirror_sender.cpp
+mutant(mirror_forgets_its_version sim_entity cluster/entity/views/mirror_run.cpp
+  "mirror_.stored.set_version(version);" "" ${views})
+mutant(mirror_versions_ignore_the_time sim_entity cluster/entity/store/view_table.cpp
   "1000 * now.time_since_epoch().count()" "0" ${views})
+# INV-VIEW-8
+mutant(mirror_refuses_rows_in_an_outage sim_entity cluster/entity/views/mirror_run.cpp
+  "is_current && is_refusal && sets_apart()" "is_current" "*many refused rows*")
+# INV-VIEW-9
+mutant(mirror_forgets_unknown_fields sim_operator cluster/entity/views/mirror_sender.cpp
+  "added.resend_from.emplace();" ";" "*knows all its fields*")
+# INV-VIEW-10
+mutant(mirror_erases_before_all_have_sent sim_operator cluster/entity/caller/view_watch.cpp
+  "mirror.reloaded() == partitions" "mirror.reloading() > 0" "*erases only obsolete rows*")
+# INV-VIEW-11
+mutant(missing_view_is_not_reported sim_operator cluster/entity/caller/view_watch.cpp
+  "lacking == 0 ||" "true ||" "*some partitions lack*")
 # INV-VIEW-7
 mutant(pass_does_not_log_its_position sim_entity cluster/entity/views/view_builder.cpp
   "views_.save(*next);" "" ${views})

@@ -31,6 +31,20 @@ private:
     return command_.action() != command_.ACTION_UNSPECIFIED;
   }
 
+  bool is_for_mirror() const {
+    return command_.action() >= command_.ACTION_SKIP;
+  }
+
+  // Its reload could never end.
+  bool rebuilds_partial_mirror() const {
+    return command_.action() == command_.ACTION_REBUILD
+           && std::ranges::any_of(sum_.views(), [this](auto& one) {
+                return one.kind() == proto::ViewDefinition::KIND_MIRROR
+                       && one.complete() + one.building() + sum_.missed_size()
+                              < sum_.partitions();
+              });
+  }
+
   void ask_all() {
     auto layout = port_.layout();
     open_ = layout.count;
@@ -43,7 +57,9 @@ private:
     command_.set_modulus(modulus);
     port_.start({.kind = item_kind::control,
                  .region = port_.region(),
-                 .type = changes() ? change_views_type : read_views_type,
+                 .type = is_for_mirror() ? change_mirror_type
+                         : changes()     ? change_views_type
+                                         : read_views_type,
                  .payload = command_.SerializeAsString(),
                  .partition = partition,
                  .done = std::bind_front(&view_procedure::add, this, partition,
@@ -66,15 +82,25 @@ private:
     add_report(sum_, part);
     if (--open_ > 0)
       return;
+    if (command_.is_trial() && rebuilds_partial_mirror())
+      return port_.finish(
+          {errc::conflict,
+           {},
+           "some partitions lack this mirror: declare it on every host first"});
     if (command_.is_trial()) {
       command_.clear_is_trial();
       return ask_all();
     }
-    if (changes() && sum_.views().empty() && sum_.missed().empty())
-      return port_.finish(
-          {errc::conflict,
-           {},
-           "the region has no view named '" + command_.view().name() + "'"});
+    bool is_known = std::ranges::any_of(sum_.views(), [this](auto& one) {
+      return !is_for_mirror()
+             || one.kind() == proto::ViewDefinition::KIND_MIRROR;
+    });
+    if (changes() && !is_known && sum_.missed().empty())
+      return port_.finish({errc::conflict,
+                           {},
+                           std::string{"the region has no "}
+                               + (is_for_mirror() ? "mirror" : "view")
+                               + " named '" + command_.view().name() + "'"});
     port_.finish({errc::none, {}, sum_.SerializeAsString()});
   }
 

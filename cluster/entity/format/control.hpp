@@ -31,6 +31,9 @@ inline constexpr std::string_view read_map_type = "troupe.proto.ReadMap";
 inline constexpr std::string_view read_views_type = "troupe.ReadViews";
 inline constexpr std::string_view change_views_type =
     "troupe.proto.ViewCommand";
+/// Takes a ViewCommand for a mirror, which earlier releases would take for a
+/// drop.
+inline constexpr std::string_view change_mirror_type = "troupe.ChangeMirror";
 /// Only for `start_find`.
 inline constexpr std::string_view find_type = "troupe.v1.Find";
 /// Not a call, but the type of a job in the output of a handler.

@@ -116,6 +116,7 @@ inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,
 inline constexpr std::size_t indexes_max = 16; // per entity type
 inline constexpr std::size_t index_fields_max = 8;
 inline constexpr std::size_t mirrors_max = 16;     // per entity type
+inline constexpr int listed_refusals_max = 20;     // in the status of a mirror
 inline constexpr std::size_t migrations_max = 256; // that a region remembers
 inline constexpr std::size_t migration_bytes_max = 4096; // of its message
 inline constexpr std::uint32_t migration_rate_default = 10'000;

@@ -28,4 +28,24 @@ struct mirror_row {
   }
 };
 
+/// Instead of a version and rows: zero, the version below which all rows are
+/// obsolete, and the cursor of the previous result.
+inline std::string erasure_payload(std::uint64_t below,
+                                   std::string_view cursor) {
+  return joined_fields(0, below, cursor);
+}
+
+/// The result of a mirror's effect is one of these letters and a detail.
+enum class mirror_result : char {
+  stored = 's',  // the keys whose states have unknown fields, as fields
+  refused = 'r', // the error
+  erased = 'e',  // the next cursor; empty at the end
+  cannot_erase = 'c',
+};
+
+inline std::string result_text(mirror_result kind,
+                               std::string_view detail = {}) {
+  return std::string(1, static_cast<char>(kind)).append(detail);
+}
+
 } // namespace troupe::entities

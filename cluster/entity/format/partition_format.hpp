@@ -54,6 +54,9 @@ inline constexpr auto journals = level_16;
 inline constexpr auto creation_marks = level_16;
 /// A step with an undo leaves a receipt. Otherwise all steps are held.
 inline constexpr auto undo = level_16;
+/// A mirror sets refused rows apart, remembers rows with unknown fields, and
+/// removes obsolete rows after a rebuild.
+inline constexpr auto mirror_repairs = level_16;
 /// A page of an export may end within the timers of one entity.
 inline constexpr auto timer_pages = level_16;
 

@@ -83,6 +83,24 @@ void add_report(proto::PendingReport& to, const proto::PendingReport& part) {
       *to.add_pauses() = one;
 }
 
+static void add_mirror_status(proto::ViewStatus& sum,
+                              const proto::ViewStatus& one) {
+  sum.set_refused(sum.refused() + one.refused());
+  for (auto& row : one.refused_rows())
+    if (sum.refused_rows_size() < listed_refusals_max)
+      *sum.add_refused_rows() = row;
+  sum.set_skipped(sum.skipped() + one.skipped());
+  sum.set_stale(sum.stale() + one.stale());
+  if (one.reloading() > 0
+      && (sum.reloading() == 0 || one.reload_min() < sum.reload_min()))
+    sum.set_reload_min(one.reload_min());
+  sum.set_reload_max(std::max(sum.reload_max(), one.reload_max()));
+  sum.set_reloading(sum.reloading() + one.reloading());
+  sum.set_reloaded(sum.reloaded() + one.reloaded());
+  if (one.has_erasure())
+    *sum.mutable_erasure() = one.erasure();
+}
+
 void add_report(proto::ViewReport& to, const proto::ViewReport& part) {
   to.set_partitions(to.partitions() + part.partitions());
   auto& all = *to.mutable_views();
@@ -103,6 +121,11 @@ void add_report(proto::ViewReport& to, const proto::ViewReport& part) {
     sum->set_records(sum->records() + one.records());
     sum->set_lag_ms(std::max(sum->lag_ms(), one.lag_ms()));
     sum->set_error(std::max(sum->error(), one.error()));
+    if (one.has_first_partition()
+        && (!sum->has_first_partition()
+            || one.first_partition() < sum->first_partition()))
+      sum->set_first_partition(one.first_partition());
+    add_mirror_status(*sum, one);
   }
 }
 

@@ -1,5 +1,7 @@
 #include <troupe/cluster/entity/format/view_definitions.hpp>
 
+#include <set>
+
 #include <google/protobuf/descriptor.h>
 
 #include <troupe/cluster/entity/format/index_values.hpp>
@@ -242,6 +244,34 @@ std::vector<proto::ViewDefinition> define_indexes(const entity_type& type) {
     all.push_back(resolve_index(type, one).definition);
   }
   return all;
+}
+
+std::vector<std::uint32_t> fields_of_state(const entity_type& type) {
+  using google::protobuf::Descriptor;
+  std::set<std::uint32_t> hashes;
+  auto add = [&](auto& owner, int number) {
+    hashes.insert(static_cast<std::uint32_t>(
+        hash_of(joined_fields(std::string_view{owner.full_name()}, number))));
+  };
+  std::set<const Descriptor*> seen{nullptr};
+  std::vector open{
+      google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
+          std::string{type.state_type})};
+  while (!open.empty()) {
+    auto* next = open.back();
+    open.pop_back();
+    if (!seen.insert(next).second)
+      continue;
+    for (int i = 0; i < next->field_count(); ++i) {
+      auto& field = *next->field(i);
+      add(*next, field.number());
+      open.push_back(field.message_type());
+      for (int j = 0; field.enum_type() && j < field.enum_type()->value_count();
+           ++j)
+        add(*field.enum_type(), field.enum_type()->value(j)->number());
+    }
+  }
+  return {hashes.begin(), hashes.end()};
 }
 
 proto::IndexQuery query_for(const entity_type& type, const v1::Find& request) {

@@ -24,6 +24,9 @@ void check_view_name(std::string_view name);
 /// Checks the indexes against the descriptor of the state.
 std::vector<proto::ViewDefinition> define_indexes(const entity_type& type);
 
+/// A sorted hash for each field and enum value that a state can contain.
+std::vector<std::uint32_t> fields_of_state(const entity_type& type);
+
 /// Has the range, the order and the limit of the page.
 proto::IndexQuery query_for(const entity_type& type, const v1::Find& request);
 

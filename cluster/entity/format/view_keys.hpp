@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -8,7 +9,7 @@
 
 namespace troupe::entities {
 
-/// A key of `table::views` has these parts, and its value is empty:
+/// A key of `table::views` has these parts. Only some marks have a value.
 ///
 ///     the id of the view
 ///     the ordered values of an index, or the `mark_lane` of a mirror
@@ -18,8 +19,23 @@ inline constexpr std::size_t view_id_bytes = 6;
 /// The numbers are stored.
 enum mark_lane : char {
   changed_keys = 0,
-  failed_keys = 1, // the destination has refused each of them alone
+  failed_keys = 1, // each was in a batch that has failed
+  // The following are no lag, and have a value.
+  refused_keys = 2, // each fails alone while others succeed; the error
+  partial_keys = 3, // each was sent by a program that lacked some of its fields
 };
+
+/// Begins the error of a refused row that has crashed the process.
+inline constexpr std::string_view crashed_row_text =
+    "the mirror's function has crashed on it; after a fix, run troupectl "
+    "resume ";
+
+inline bool has_crashed(std::optional<std::string_view> error) {
+  return error && error->starts_with(crashed_row_text);
+}
+
+/// The record of `table::meta` that a restore adds to each partition.
+inline constexpr std::string_view restored_key = "views/restored";
 
 inline void append_entity(std::string& to, std::string_view entity) {
   to += entity;

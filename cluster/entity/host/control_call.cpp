@@ -26,6 +26,7 @@ static std::vector<control_call> list_control_calls() {
   CALL(resolve_hold_type, changes_partition, resolve_hold);
   CALL(read_views_type, reads, read_views);
   CALL(change_views_type, changes_partition, change_views);
+  CALL(change_mirror_type, changes_partition, change_views);
 #undef CALL
   return all;
 }

@@ -449,13 +449,13 @@ void host::effect_returned(sequence number,
   if (!parts_.mirrors.has_batch(number))
     parts_.sender.put_back(number, error.has_value());
   else if (parts_.sender.withdraw(number) && error)
-    parts_.mirrors.finished(number, error);
+    parts_.mirrors.failed(number, *error);
 }
 
 void host::effect_finished(sequence number, std::string_view type,
                            std::string_view result) {
   if (parts_.mirrors.has_batch(number) && parts_.sender.withdraw(number))
-    return parts_.mirrors.finished(number, std::nullopt);
+    return parts_.mirrors.finished(number, result);
   if (auto entry = parts_.sender.finish(number); entry && !type.empty())
     parts_.inboxes.deliver({.key = entry->key,
                             .type = type,

@@ -157,7 +157,7 @@ void survey::publish(bool is_complete) {
   *current_.report.mutable_pauses() = data_.pauses().stored.filters();
   describe_jobs();
   auto& queues = data_.queues();
-  current_.views = report_views(data_, context_.now.wall);
+  current_.views = report_views(context_);
   current_.backlog_bytes_max = data_.backlog_bytes_max();
   current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
   current_.keys_over_quota =

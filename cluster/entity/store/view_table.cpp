@@ -25,8 +25,11 @@ static void make_entry(std::string& to, const view& index, std::string_view key,
 view_table::view_table(table_set& tables)
     : records(tables[table::views]), context_(tables) {
   records.on_change = [this](auto key, auto before, auto value) {
+    bool has_text = !(value ? *value : before.value_or("")).empty();
     auto found =
-        counts_.try_emplace(std::string{key.substr(0, view_id_bytes)}).first;
+        counts_
+            .try_emplace(std::string{key.substr(0, view_id_bytes + has_text)})
+            .first;
     TROUPE_ASSERT(!before || found->second > 0,
                   "[INV-VIEW-1] a record of an empty view is erased");
     found->second += value.has_value() - before.has_value();
@@ -50,6 +53,9 @@ void view_table::enter(view& one, proto::StoredView::Phase phase) {
   one.stored.clear_end();
   if (one.is_building())
     one.stored.clear_visited();
+  if (one.stored.has_reload())
+    one.stored.mutable_reload()->set_marked_at_ms(
+        now.time_since_epoch().count());
   save(one);
   list_maintained();
 }
@@ -79,7 +85,7 @@ void view_table::update(std::string_view key, record_value before,
                         record_value after) {
   for (auto* one : maintained_)
     if (one->is_mirror())
-      set_mark(*one, changed_keys, key, true);
+      mark_changed(*one, key);
     else if (one->is_complete() || one->is_outside_pass(key)) // [INV-VIEW-1]
       update_index(*one, key, before, after);
 }
@@ -101,25 +107,83 @@ void view_table::add_entry(const view& index, std::string_view key,
   update_index(index, key, std::nullopt, state);
 }
 
-void view_table::set_mark(view& mirror, mark_lane lane, std::string_view key,
-                          bool is_set) {
+std::uint64_t next_version(const view& mirror, wall_time now) {
+  return std::max<std::uint64_t>(mirror.stored.version() + 1,
+                                 1000 * now.time_since_epoch().count());
+}
+
+// A key that has failed stays apart, so that it fails no batch of fresh
+// changes. One that crashes the process must go on running alone. [INV-VIEW-8]
+void view_table::mark_changed(view& mirror, std::string_view key) {
+  auto forget = [&](auto& keys) {
+    if (auto found = keys.find(key); found != keys.end())
+      keys.erase(found);
+  };
+  forget(mirror.unchanged); // [INV-VIEW-4]
+  forget(mirror.doubtful);
+  if (count_of(mirror, partial_keys) > 0)
+    set_mark(mirror, partial_keys, key, std::nullopt);
+  auto refusal = count_of(mirror, refused_keys) > 0
+                     ? find_mark(mirror, refused_keys, key)
+                     : std::nullopt;
+  if (has_crashed(refusal))
+    return;
+  if (refusal) {
+    set_mark(mirror, refused_keys, key, std::nullopt);
+    set_mark(mirror, failed_keys, key, "");
+  } else if (!mirror.may_have_keys[failed_keys]
+             || !find_mark(mirror, failed_keys, key)) {
+    set_mark(mirror, changed_keys, key, "");
+  }
+}
+
+record_value view_table::find_mark(const view& mirror, mark_lane lane,
+                                   std::string_view key) {
   new_key_.assign(mirror.id).push_back(lane);
   append_entity(new_key_, key);
-  if (auto found = mirror.unchanged.find(key); found != mirror.unchanged.end())
-    mirror.unchanged.erase(found); // [INV-VIEW-4]
-  auto before = records.find(new_key_);
-  if (before.has_value() == is_set)
-    return;
-  if (count_of(mirror) == 0) {
+  return records.find(new_key_);
+}
+
+bool view_table::set_mark(view& mirror, mark_lane lane, std::string_view key,
+                          record_value value) {
+  TROUPE_ASSERT(!value || value->empty() == (lane < refused_keys),
+                "a mark would be counted in the wrong lane");
+  auto before = find_mark(mirror, lane, key);
+  if (before == value)
+    return before.has_value();
+  if (value && lane < refused_keys && count_of(mirror) == 0) {
     mirror.stored.set_behind_since_ms(now.time_since_epoch().count());
     save(mirror);
   }
-  records.replace(new_key_, before, is_set ? record_value{""} : std::nullopt);
+  if (value && lane < refused_keys)
+    mirror.may_have_keys.at(lane) = true;
+  records.replace(new_key_, before, value);
+  return before.has_value();
 }
 
-std::uint64_t view_table::count_of(const view& one) const {
-  auto found = counts_.find(one.id);
+void view_table::each_mark(const view& mirror, mark_lane lane,
+                           std::string_view from, const record_visitor& visit) {
+  auto prefix = mirror.id + static_cast<char>(lane);
+  records.scan(std::max<std::string_view>(prefix, from), prefix_end(prefix),
+               visit);
+}
+
+std::uint64_t view_table::count_at(std::string_view prefix) const {
+  auto found = counts_.find(prefix);
   return found == counts_.end() ? 0 : found->second;
+}
+
+// A reload that the backup has caught knows nothing of later rows.
+void view_table::mark_mirrors_stale() {
+  is_restored_ = false;
+  context_.writes.erase(table::meta, restored_key);
+  for (auto& [id, one] : views_)
+    if (one.is_mirror()) {
+      one.stored.set_is_stale(true);
+      one.stored.clear_reload();
+      one.stored.clear_erasure();
+      save(one);
+    }
 }
 
 // -- the records in `table::meta` ---------------------------------------------
@@ -137,6 +201,10 @@ void view_table::apply(std::string_view key, record_value value) {
     counts_.clear();
     for (std::string id; take_fields(rest, id);)
       read_fields(rest, counts_[id]);
+    return;
+  }
+  if (key == restored_key) {
+    is_restored_ = value.has_value();
     return;
   }
   std::string id{key.substr(meta_key_of({}).size())};
@@ -173,6 +241,8 @@ void view_table::write_changes() {
 void view_table::write_all(write_list& to) const {
   for (auto& [id, one] : views_)
     to.put_record(table::meta, meta_key_of(id), one.stored.SerializeAsString());
+  if (is_restored_)
+    to.put_record(table::meta, restored_key, {});
   if (!counts_.empty())
     to.put_record(table::meta, view_counts_key, encode_counts());
 }
@@ -182,6 +252,7 @@ void view_table::write_for_child(write_list& to) const {
     auto copy = one.stored;
     copy.clear_visited();
     copy.clear_rejected();
+    copy.clear_erasure();
     to.put_record(table::meta, meta_key_of(id), copy.SerializeAsString());
   }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,11 @@ struct view {
   std::uint64_t sent_version = 0; // of this owner's latest batch
   /// The keys in a mirror's batch that have not changed since it was made.
   std::set<std::string, std::less<>> unchanged;
+  /// The errors of the keys that have just failed alone, and not changed since.
+  /// One is empty if an outage or an accident may have caused it.
+  text_map<std::string> doubtful;
+  /// For the first two lanes. False: a sweep has found it empty.
+  std::array<bool, 2> may_have_keys{true, true};
 
   const std::string& name() const { return stored.definition().name(); }
   auto kind() const { return stored.definition().kind(); }
@@ -37,6 +43,9 @@ struct view {
   }
   bool is_dropping() const { return stored.phase() == stored.PHASE_DROPPING; }
 };
+
+/// The time keeps a mirror's versions rising after a restore, too. [INV-VIEW-6]
+std::uint64_t next_version(const view& mirror, wall_time now);
 
 /// The views of one partition, with their entries and marks. Definitions and
 /// counts are records of `table::meta`. Without views, nothing is stored.
@@ -62,9 +71,26 @@ public:
   }
   void add_entry(const view& index, std::string_view key,
                  std::string_view state);
-  void set_mark(view& mirror, mark_lane lane, std::string_view key,
-                bool is_set);
-  std::uint64_t count_of(const view& one) const;
+  /// The key is to be sent again.
+  void mark_changed(view& mirror, std::string_view key);
+  record_value find_mark(const view& mirror, mark_lane lane,
+                         std::string_view key);
+  /// Without a value, erases the mark. Returns whether there was one.
+  bool set_mark(view& mirror, mark_lane lane, std::string_view key,
+                record_value value);
+  /// Visits keys and values, from this record on, while `visit` returns true.
+  void each_mark(const view& mirror, mark_lane lane, std::string_view from,
+                 const record_visitor& visit);
+  /// The entries of an index, or the marks that count as a mirror's lag.
+  std::uint64_t count_of(const view& one) const { return count_at(one.id); }
+  /// For the other two lanes.
+  std::uint64_t count_of(const view& mirror, mark_lane lane) const {
+    return count_at(mirror.id + static_cast<char>(lane));
+  }
+
+  /// A restore has loaded the partition, and its mirrors do not know that yet.
+  bool is_restored() const { return is_restored_; }
+  void mark_mirrors_stale();
 
   // -- the records in `table::meta` -------------------------------------------
 
@@ -85,13 +111,15 @@ private:
   void update_index(const view& index, std::string_view key,
                     record_value before, record_value after);
   void list_maintained();
+  std::uint64_t count_at(std::string_view prefix) const;
   std::string encode_counts() const;
 
   table_context& context_;
   text_map<view> views_;
   std::vector<view*> maintained_;
   std::set<std::string> unsaved_;  // ids
-  text_map<std::uint64_t> counts_; // by id
+  text_map<std::uint64_t> counts_; // by id, and by lane if they have a value
+  bool is_restored_ = false;
   std::string logged_counts_;
   std::string old_key_, new_key_; // reused buffers
 };

@@ -1,20 +1,13 @@
 #pragma once
 
-#include <array>
-#include <chrono>
-#include <string>
-
-#include <troupe/cluster/entity/execution/outbox.hpp>
+#include <troupe/cluster/entity/views/mirror_run.hpp>
 
 namespace troupe::entities {
 
-/// Turns the marks of a partition's mirrors into batches. A batch is an effect
-/// that exists only in memory; its marks stay until it has succeeded.
+/// Runs the mirrors of a partition, obeys the commands for them, and sends rows
+/// again once the program knows more of their fields.
 ///
-/// A batch that fails is halved, until one key fails alone. That key moves to a
-/// lane of its own, so a row that the destination refuses holds up no other.
-///
-/// Invariants: [INV-VIEW-4..6] in ../README.md.
+/// Invariants: [INV-VIEW-9..10] in ../README.md.
 class mirror_sender {
 public:
   using time = std::chrono::nanoseconds;
@@ -30,43 +23,38 @@ public:
   void work();
   bool has_batch(sequence number) const {
     return std::ranges::any_of(
-        mirrors_, [&](auto& one) { return one.second.number == number; });
+        mirrors_, [&](auto& one) { return one.second.run.number() == number; });
   }
-  /// Takes the result of a batch that has left the window.
-  void finished(sequence number, std::optional<std::string_view> error);
+  /// Each takes the end of a batch that has left the window.
+  void finished(sequence number, std::string_view result);
+  void failed(sequence number, std::string_view error) {
+    with_batch(number).run.failed(error);
+  }
+  /// Returns the number of rows that it has skipped.
+  std::uint64_t obey(view& mirror, const proto::ViewCommand& command);
 
 private:
-  /// Sweeps over the marks of one `mark_lane`, again and again.
-  struct lane {
-    std::string from;  // empty between sweeps
-    std::string until; // the end of a sweep that needs several batches
-    wall_time sweep_began{};
-    std::size_t rows_max = page_keys_max;
-    unsigned failures = 0; // in a row
-    time rests_until{};
-  };
+  /// A declared mirror is never removed.
   struct progress {
-    std::array<lane, 2> lanes;
-    bool may_have_failed_keys = true;
-    // Of the latest batch.
-    sequence number;
-    mark_lane in = changed_keys;
-    std::size_t rows = 0;
-    std::string first_key;
-    std::string next; // the `from` after it
+    view& mirror;
+    mirror_run run;
+    /// The next partial mark to send again; none: all are as good as can be.
+    std::optional<std::string> resend_from{};
   };
 
-  time time_to_send(const view& mirror);
-  void send_batch(view& mirror, progress& at);
-  std::string read_rows(view& mirror, progress& at);
-  void failed(view& mirror, progress& at, std::string_view error);
-  void advance(view& mirror, progress& at);
+  /// Null unless it may send now.
+  progress* active(view& mirror);
+  progress& with_batch(sequence number);
+  const std::vector<std::uint32_t>& known_fields();
+  void resend_page(progress& at);
+  std::uint64_t skip(view& mirror, const proto::ViewCommand& command);
 
   host_context& context_;
   store& data_;
   view_table& views_;
   outbox& outbox_;
   text_map<progress> mirrors_; // by id
+  std::optional<std::vector<std::uint32_t>> known_fields_;
 };
 
 } // namespace troupe::entities

@@ -53,6 +53,8 @@ failure view_builder::obey(const proto::ViewCommand& command) {
     if (command.is_trial())
       continue;
     rests_until_.erase(id);
+    if (rebuilds && one.is_mirror() && data_.has(capability::mirror_repairs))
+      begin_reload(one);
     views_.enter(one, rebuilds && one.is_mirror() ? one.stored.PHASE_BUILDING
                                                   : one.stored.PHASE_DROPPING);
   }
@@ -64,6 +66,14 @@ failure view_builder::obey(const proto::ViewCommand& command) {
           ? "only an index or mirror that the program declares can be rebuilt"
           : "the program still declares this view: remove it there first",
       {}};
+}
+
+// A batch on its way has an earlier version, so it settles no mark.
+// [INV-VIEW-10]
+void view_builder::begin_reload(view& mirror) {
+  mirror.stored.set_version(next_version(mirror, context_.now.wall));
+  mirror.stored.mutable_reload()->set_version(mirror.stored.version());
+  mirror.unchanged.clear();
 }
 
 failure view_builder::begin_migration(const proto::ViewCommand& command) {
@@ -168,7 +178,7 @@ void view_builder::build_page(view& one) {
     if (one.is_index())
       views_.add_entry(one, key, state);
     else
-      views_.set_mark(one, changed_keys, key, true);
+      views_.mark_changed(one, key);
     one.stored.set_visited(one.stored.visited() + 1);
   }
   one.stored.set_position(page.back().first + '\0');
@@ -217,16 +227,16 @@ auto view_builder::migrate_page(view& one) -> time {
 }
 
 void view_builder::drop_page(view& one) {
-  std::vector<std::string> page;
+  state_page page;
   views_.records.scan(std::max(one.id, one.stored.position()),
-                      prefix_end(one.id), [&](auto key, auto) {
-                        page.emplace_back(key);
+                      prefix_end(one.id), [&](auto key, auto value) {
+                        page.emplace_back(key, value);
                         return page.size() < 4 * data_.limits.page_records;
                       });
-  for (auto& key : page)
-    views_.records.replace(key, "", std::nullopt);
+  for (auto& [key, value] : page)
+    views_.records.replace(key, value, std::nullopt);
   if (!page.empty())
-    return one.stored.set_position(page.back());
+    return one.stored.set_position(page.back().first);
   views_.remove(one);
   add_declared();
 }

@@ -25,10 +25,12 @@ public:
 
   // The partition must serve its keys and be able to write.
 
-  /// Stores the declared views that are missing.
+  /// Stores the declared views that are missing, and notices a restore.
   void adopt() {
     if (needs_adoption())
       add_declared();
+    if (views_.is_restored())
+      views_.mark_mirrors_stale();
   }
   failure obey(const proto::ViewCommand& command);
   /// The maximum: there is no work.
@@ -43,6 +45,7 @@ private:
     return !has_adopted_ && data_.has(capability::views);
   }
   void add_declared();
+  void begin_reload(view& mirror);
   failure begin_migration(const proto::ViewCommand& command);
   view* next_pass();
   state_page read_states(view& one, std::size_t count_max);

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include <troupe/cluster/entity/store/store.hpp>
+#include <troupe/cluster/entity/execution/host_context.hpp>
 
 namespace troupe::entities {
 
@@ -13,7 +13,7 @@ bool is_paused(const store& data, const view& one);
 /// An operator may want to know more than that the views exist.
 bool has_view_news(store& data);
 /// Without a name, of all views.
-proto::ViewReport report_views(store& data, wall_time now,
+proto::ViewReport report_views(host_context& context,
                                std::string_view name = {});
 
 } // namespace troupe::entities

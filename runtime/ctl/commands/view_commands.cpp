@@ -16,6 +16,7 @@ struct view_arguments {
   std::string type;
   std::string message = "{}";
   std::optional<std::uint32_t> rate;
+  std::optional<std::string> key;
   bool waits = false;
 
   std::string path() const {
@@ -29,9 +30,39 @@ struct view_arguments {
 std::string view_detail(const json& view) {
   if (view.contains("unsent"))
     return text_of(view, "unsent") + " unsent, lag "
-           + seconds_of(std::chrono::milliseconds(number_of(view, "lag_ms")));
+           + seconds_of(std::chrono::milliseconds(number_of(view, "lag_ms")))
+           + (view.contains("refused")
+                  ? ", " + text_of(view, "refused") + " refused"
+                  : "")
+           + (view.contains("stale") ? ", stale" : "");
   return view.contains("entries") ? text_of(view, "entries") + " entries"
                                   : text_of(view, "rejected") + " rejected";
+}
+
+bool awaits_refused_rows(const json& view) {
+  return view.contains("refused") && text_of(view, "state") == "in_progress"
+         && number_of(view, "unsent") == 0;
+}
+
+constexpr auto refusal_advice =
+    "a rebuild ends only after its refused rows: use --retry or --skip";
+
+std::string view_remarks(const json& view) {
+  std::string lines;
+  auto add = [&](const std::string& text) {
+    lines += printable(text_of(view, "name") + ": " + text) + '\n';
+  };
+  if (view.contains("error"))
+    add(text_of(view, "error"));
+  for (auto& row : rows_of(view, "refused_rows"))
+    add("refused key '" + text_of(row, "key") + "': " + text_of(row, "error"));
+  if (awaits_refused_rows(view))
+    add(refusal_advice);
+  if (view.contains("obsolete_below"))
+    add("its function cannot erase rows; since its last rebuild, the "
+        "destination's rows with a version below "
+        + text_of(view, "obsolete_below") + " are obsolete");
+  return lines;
 }
 
 std::string show_views(bool colours, const json& report) {
@@ -44,9 +75,7 @@ std::string show_views(bool colours, const json& report) {
               text_of(x, "complete_partitions") + '/'
                   + text_of(report, "partitions"),
               text_of(x, "visited"), view_detail(x)});
-    if (x.contains("error"))
-      errors +=
-          printable(text_of(x, "name") + ": " + text_of(x, "error")) + '\n';
+    errors += view_remarks(x);
   }
   return rows.text(colours) + errors;
 }
@@ -60,9 +89,11 @@ std::string unfinished_views(const json& report, const std::string& name) {
     if (auto state = text_of(x, "state");
         (name.empty() || text_of(x, "name") == name) && state != "undeclared"
         && (state != "complete" || number_of(x, "lag_ms") > 1000))
-      text += (text.empty() ? "" : "; ") + text_of(x, "name") + ": " + state
-              + ", " + text_of(x, "visited") + " visited, " + view_detail(x)
-              + (x.contains("error") ? ", " + text_of(x, "error") : "");
+      text +=
+          (text.empty() ? "" : "; ") + text_of(x, "name") + ": " + state + ", "
+          + text_of(x, "visited") + " visited, " + view_detail(x)
+          + (x.contains("error") ? ", " + text_of(x, "error") : "")
+          + (awaits_refused_rows(x) ? std::string{"; "} + refusal_advice : "");
   return printable(text);
 }
 
@@ -92,6 +123,26 @@ void report_views(session& with, const view_arguments& args, std::string text) {
         "remove the cause (see troupectl health), then repeat the command"};
 }
 
+// Each request skips one page of each partition.
+void skip_rows(session& with, const view_arguments& args) {
+  auto target = args.path("skip")
+                + (args.key ? "?key=" + http::percent_encode(*args.key) : "");
+  std::uint64_t count = 0;
+  std::string text;
+  for (std::uint64_t more = 1; more > 0 && !(args.key && count > 0);
+       count += more) {
+    text = with.post_text(target);
+    more = 0;
+    auto report = with.parse(text);
+    for (auto& one : rows_of(report, "views"))
+      more += number_of(one, "skipped");
+  }
+  with.progress(
+      std::to_string(count)
+      + " row(s) skipped; the destination keeps what it had for them");
+  report_views(with, args, text);
+}
+
 } // namespace
 
 void add_view_commands(CLI::App& app, session& with) {
@@ -114,10 +165,23 @@ void add_view_commands(CLI::App& app, session& with) {
           ->add_option("--drop", args->name,
                        "Remove this migration, or undeclared index or mirror")
           ->excludes(rebuild);
-  views->callback([&with, args, rebuild, drop] {
+  auto* retry = views
+                    ->add_option("--retry", args->name,
+                                 "Send the refused rows of this mirror again")
+                    ->excludes(rebuild, drop);
+  auto* skip = views
+                   ->add_option("--skip", args->name,
+                                "Give up the refused rows of this mirror")
+                   ->excludes(rebuild, drop, retry);
+  views->add_option("--key", args->key, "Skip only this key's row")
+      ->needs(skip);
+  views->callback([&with, args, rebuild, drop, retry, skip] {
+    if (*skip)
+      return skip_rows(with, *args);
+    const auto* action = *drop ? "drop" : *retry ? "retry" : "rebuild";
     report_views(with, *args,
-                 *rebuild || *drop
-                     ? with.post_text(args->path(*drop ? "drop" : "rebuild"))
+                 *rebuild || *drop || *retry
+                     ? with.post_text(args->path(action))
                      : with.get_text(args->path()));
   });
 

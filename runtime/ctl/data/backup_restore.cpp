@@ -1,6 +1,7 @@
 #include <thread>
 
 #include <troupe/cluster/coordinator/replica_placement.hpp>
+#include <troupe/cluster/entity/format/view_keys.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/held_work.hpp>
@@ -8,6 +9,7 @@
 #include <troupe/runtime/ctl/data/storage_client.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/http/uri.hpp>
+#include <troupe/runtime/store/state_format.hpp>
 
 namespace troupe::ctl {
 
@@ -96,18 +98,19 @@ private:
     for (auto& one : rows_of(report, "views"))
       if (auto name = text_of(one, "name"); text_of(one, "kind") == "mirror")
         notices_.push_back("the destination of mirror " + name
-                           + " may have newer data than the backup: empty it, "
-                             "then run: troupectl views "
-                           + region + " --rebuild " + name);
+                           + " may have newer data than the backup: "
+                           + (cluster_.map().level() < map_level_stale_mirrors
+                                  ? "empty it, then "
+                                  : "")
+                           + "run: troupectl views " + region + " --rebuild "
+                           + name);
       else if (text_of(one, "kind") == "migration"
                && text_of(one, "state") != "complete")
         notices_.push_back(
             "the migration " + name + " continues with the timers of " + region
             + "; to end it: troupectl views " + region + " --drop " + name);
   } catch (const failure&) { // this node does not know the entity type
-    notices_.push_back(
-        "if region " + region
-        + " has mirrors, empty their destinations and rebuild them");
+    notices_.push_back("if region " + region + " has mirrors, rebuild them");
   }
 
   const region_record& region_at(int index) const {
@@ -381,6 +384,12 @@ private:
     });
     if (hold)
       unsent += hold->entry();
+    if (saved.has_growth() && cluster_.map().level() >= map_level_stale_mirrors)
+      storage::put_entry(unsent,
+                         std::string{entities::list_header}
+                             + entities::joined_fields(entities::table::meta,
+                                                       entities::restored_key,
+                                                       std::string_view{}));
     if (std::lock_guard guard{feeds_mutex_}; reader) {
       restored_feed paused{*reader, unsent};
       if (is_hosted(saved.name()))

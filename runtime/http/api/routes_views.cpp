@@ -19,7 +19,7 @@ std::string_view state_of(const proto::ViewStatus& x,
                      x.undeclared() > 0,
                      x.paused() > 0,
                      !x.error().empty(),
-                     x.building() > 0,
+                     x.building() + x.reloading() > 0,
                      x.complete() < partitions,
                      true};
   return view_states[std::ranges::find(applies, true) - applies.begin()];
@@ -41,6 +41,15 @@ view_list view_list_of(bool sees_data, const send_reply& reply) {
     } else if (x.kind() == proto::ViewDefinition::KIND_MIRROR) {
       row.unsent = x.records();
       row.lag_ms = x.lag_ms();
+      row.refused = x.refused();
+      for (auto& one : x.refused_rows())
+        if (sees_data)
+          row.refused_rows.push_back({one.key(), one.error()});
+      row.skipped = x.skipped();
+      row.stale = x.stale() > 0;
+      row.obsolete_below = x.erasure().is_unsupported() && x.reloading() == 0
+                               ? x.erasure().below()
+                               : 0;
     } else {
       row.rejected = x.rejected();
     }
@@ -65,6 +74,8 @@ template <ViewCommand::Action Action>
 pending command_views(api_call& call, callback<view_list> done) {
   ViewCommand command;
   command.set_action(Action);
+  if (call.query.contains("key"))
+    command.set_key(call.query.at("key"));
   return send_view_command(call, command, std::move(done));
 }
 
@@ -97,6 +108,15 @@ std::vector<route> view_routes() {
             role::operate, "rebuildView",
             command_views<ViewCommand::ACTION_REBUILD>,
             "Builds an index again, or sends all states to a mirror again."),
+      route("POST /v1/regions/{region}/views/{name}/retry?timeout_ms",
+            role::operate, "retryMirrorRows",
+            command_views<ViewCommand::ACTION_RETRY>,
+            "Sends the rows that a mirror's destination has refused again."),
+      route("POST /v1/regions/{region}/views/{name}/skip?key&timeout_ms",
+            role::admin, "skipMirrorRows",
+            command_views<ViewCommand::ACTION_SKIP>,
+            "Gives up a mirror's unsent row, or up to 1,000 refused rows of "
+            "each partition, until their entities change."),
       route("POST /v1/regions/{region}/views/{name}/drop?timeout_ms",
             role::admin, "dropView", command_views<ViewCommand::ACTION_DROP>,
             "Removes a migration, or an index or mirror that the program no "

@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/conditions.hpp>
+#include <troupe/runtime/management/views.hpp>
 
 namespace troupe::health {
 
@@ -72,6 +73,16 @@ static void check_view(const std::string& node, const std::string& region,
   bool is_loading = view.building() > 0 && view.error().empty();
   if (view.undeclared() > 0)
     add<view_undeclared>(found, node, region, view.name());
+  if (view.stale() > 0)
+    add<mirror_stale>(found, node, view.name(), region);
+  if (view.refused() > 0) {
+    auto& row = view.refused_rows(0);
+    auto quote = "key '" + for_people(row.key(), 200) + "': " + row.error();
+    quoting(add<mirror_rows_refused>(found, node, view.name(), region,
+                                     view.refused()),
+            quote, region)
+        .what += ", such as " + quote;
+  }
   if (view.paused() > 0)
     return;
   if (lag > std::chrono::seconds{30} && !is_loading)
@@ -88,6 +99,13 @@ void check_backlog(const std::string& node,
     check_totals(node, region, backlog, found);
     for (auto& view : sum.views.views())
       check_view(node, region, view, found);
+    for (auto& view : sum.missing_views)
+      if (view.is_overdue)
+        add<view_missing>(
+            found, view.partitions, region,
+            std::string{view_kinds[view.kind - 1]}, view.name,
+            seconds_of(
+                std::chrono::floor<std::chrono::milliseconds>(view.lag)));
   }
   std::map<std::string, std::string> mistakes;
   for (auto& [region, text] : backlog.mistakes)

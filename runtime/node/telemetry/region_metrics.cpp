@@ -87,23 +87,41 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
          "holds of local entities.",
          {{"region", region.name}})
       .set(std::chrono::nanoseconds(meter.hold_wait_ns.load()) / second);
+  std::size_t missing = 0;
+  for (auto& one : backlog.missing_views)
+    missing += one.partitions;
+  gauge("troupe_entity_missing_views",
+        "Indexes, mirrors and migrations that a partition lacks although "
+        "another has them. One node counts each view for the whole region.",
+        missing);
   gauge("troupe_entity_paused_partitions",
         "Local partitions that have a pause of pending work.",
         backlog.paused_partitions);
 }
 
-static void add_mirror_metrics(metrics::registry& to, const std::string& region,
-                               const std::string& mirror,
-                               const proto::ViewReport& report) {
+static void
+add_mirror_metrics(metrics::registry& to, const std::string& region,
+                   const std::string& mirror,
+                   const entities::entity_backlog::totals& backlog) {
   proto::ViewStatus status;
-  for (auto& one : report.views())
+  for (auto& one : backlog.views.views())
     if (one.name() == mirror
         && one.kind() == proto::ViewDefinition::KIND_MIRROR)
       status = one;
+  std::chrono::duration<double> lag =
+      std::chrono::milliseconds(status.lag_ms());
+  for (auto& one : backlog.missing_views)
+    if (one.name == mirror && one.kind == proto::ViewDefinition::KIND_MIRROR)
+      lag = std::max<decltype(lag)>(lag, one.lag);
   to.level("troupe_mirror_lag_seconds",
-           "No change of a local entity that the mirror lacks is older.",
+           "No change of a local entity that the mirror lacks is older. On one "
+           "node, also the time for which any partition has lacked the mirror.",
            {{"region", region}, {"mirror", mirror}})
-      .set(static_cast<double>(status.lag_ms()) / 1000);
+      .set(lag.count());
+  to.level("troupe_mirror_refused_keys",
+           "Local entities whose state the mirror's destination refuses.",
+           {{"region", region}, {"mirror", mirror}})
+      .set(static_cast<double>(status.refused()));
   to.level("troupe_mirror_unsent_keys",
            "Local entities whose latest state the mirror lacks.",
            {{"region", region}, {"mirror", mirror}})
@@ -197,7 +215,7 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
   add_backlog_metrics(to, region, backlog);
   for (auto& mirror : backlog.mirrors)
     if (!backlog.views_await_level) // zeros would mean that it is up to date
-      add_mirror_metrics(to, region.name, mirror, backlog.views);
+      add_mirror_metrics(to, region.name, mirror, backlog);
   gauge("troupe_entity_outbox_messages",
         "Unacknowledged messages and unfinished effects of local entities.",
         meter.outbox_messages);

@@ -80,6 +80,30 @@ struct catalog_world {
       REQUIRE(all.emplace(key, state.SerializeAsString()).second);
     return all;
   }
+  troupe::proto::ViewStatus first_mirror() {
+    auto& views = w.host_of(key_in(0)).data().views();
+    auto& mirror = std::ranges::find_if(views.all(), [](auto& one) {
+                     return one.second.is_mirror();
+                   })->second;
+    troupe::proto::ViewStatus status;
+    status.set_records(views.count_of(mirror));
+    status.set_refused(views.count_of(mirror, troupe::entities::refused_keys));
+    status.set_lag_ms(mirror.stored.version() / 1000
+                      - mirror.stored.behind_since_ms());
+    return status;
+  }
+  std::pair<std::uint64_t, std::uint64_t> unsent_and_refused() {
+    return {first_mirror().records(), first_mirror().refused()};
+  }
+  std::vector<std::string> keys_of_first_partition(std::size_t count) {
+    std::vector<std::string> keys;
+    for (int i = 0; keys.size() < count; ++i)
+      if (auto key = std::to_string(i);
+          w.growth().layout.partition_for(key) == 0)
+        keys.push_back(key);
+    std::ranges::sort(keys);
+    return keys;
+  }
   void audit() {
     settle();
     auto states = rows_of(*caller.scan<article>().get());
@@ -285,6 +309,90 @@ TEST_CASE("mirrors: hot and refused keys hold up no other [INV-VIEW-5]",
   c.fate = [](auto&) { return effect_fate::succeeds; };
   c.late.clear();
   c.audit();
+}
+
+TEST_CASE("mirrors: many refused rows are set apart, and delay no change "
+          "[INV-VIEW-8]",
+          "[sim][entity]") {
+  catalog_world c{1, {}, with_views()};
+  c.w.hurry = 1000;
+  bool is_down = true;
+  c.fate = [&](auto& batch) {
+    return !is_down && batch.find("poison") == batch.npos
+               ? effect_fate::succeeds
+               : effect_fate::fails;
+  };
+  auto status = [&] { return c.unsent_and_refused(); };
+  auto keys = c.keys_of_first_partition(400);
+  for (std::size_t i = 0; i < keys.size(); ++i) // the healthy ones come last
+    c.w.call<article>(keys[i], article_of(i < 300 ? "poison" : "", 0))
+        .then([](auto) {});
+  c.run_for(100);
+  CHECK(status()
+        == std::pair<std::uint64_t, std::uint64_t>{
+            400, 0}); // an outage refuses nothing
+  is_down = false;
+  for (int round = 0; status().first > 0; ++round) {
+    REQUIRE(round < 2000);
+    c.w.run_round(5ms);
+  }
+  CHECK(status().second == 300);
+  CHECK(c.copy.size() == 100);
+  for (int i = 1; i < 50; ++i) {
+    c.w.call<article>(keys[i], article_of("poison", i)).then([](auto) {});
+    auto healthy = article_of("", i);
+    REQUIRE(c.w.call<article>(keys.back(), healthy).get());
+    for (int round = 0; c.copy[keys.back()] != healthy.SerializeAsString();
+         ++round) {
+      REQUIRE(round < 130); // the pause between sweeps is 50 ms
+      c.w.run_round(i == 1 ? 5ms : 1ms);
+    }
+  }
+  c.fate = [](auto&) { return effect_fate::succeeds; };
+  for (int round = 0; status().second > 0; ++round, c.run_for(10))
+    REQUIRE(round < 100); // they are retried without a command
+  CHECK(c.copy.size() == keys.size());
+}
+
+TEST_CASE("mirrors: an accident or an outage refuses no row [INV-VIEW-8]",
+          "[sim][entity]") {
+  catalog_world c{1, {}, with_views()};
+  auto keys = c.keys_of_first_partition(5);
+  for (auto& key : keys)
+    REQUIRE(c.w.call<article>(key, article_of("", 0)).get());
+  c.settle();
+  int failures = GENERATE(1, 2, 3, 5, 8, 13, 30);
+  c.fate = [&](auto&) {
+    return failures-- > 0 ? effect_fate::fails : effect_fate::succeeds;
+  };
+  auto next = article_of("", 1);
+  c.w.call<article>(keys[2], next).then([](auto) {});
+  for (int round = 0; c.copy[keys[2]] != next.SerializeAsString(); ++round) {
+    REQUIRE(round < 50'000);
+    c.w.run_round(1ms);
+    REQUIRE(c.first_mirror().refused() == 0);
+  }
+}
+
+TEST_CASE("mirrors: a stream of new refused rows is no lag [INV-VIEW-8]",
+          "[sim][entity]") {
+  using troupe::entities::mirror_result;
+  catalog_world c{1, {}, with_views()};
+  c.w.hurry = 1000;
+  c.w.mirror_result = [](std::string_view batch) {
+    return result_text(batch.find("poison") == batch.npos
+                           ? mirror_result::stored
+                           : mirror_result::refused);
+  };
+  int count = 0;
+  for (auto& key : c.keys_of_first_partition(600)) {
+    c.w.call<article>(key, article_of(++count % 2 ? "poison" : "", 0))
+        .then([](auto) {});
+    for (int round = 0; round < 10; ++round)
+      c.w.run_round(1ms);
+  }
+  CHECK(c.first_mirror().refused() > 250);
+  CHECK(c.first_mirror().lag_ms() < 1000);
 }
 
 TEST_CASE("mirrors: new keys that ascend hold up no older key [INV-VIEW-5]",

@@ -179,6 +179,9 @@ private:
         end_request(entry, fate);
       else if (fate == effect_fate::fails)
         owner->effect_returned(entry.number, "injected");
+      else if (is_mirror_type(entry.type))
+        owner->effect_finished(entry.number, {},
+                               world_.mirror_result(entry.payload));
       else
         for (int i = 0; i < 2; ++i) // at least once
           owner->effect_finished(

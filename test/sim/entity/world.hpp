@@ -12,6 +12,7 @@
 #include <test/entity_ledger.hpp>
 #include <troupe/cluster/backup/cut_participant.hpp>
 #include <troupe/cluster/entity/caller/dispatcher.hpp>
+#include <troupe/cluster/entity/format/mirror_batch.hpp>
 #include <troupe/cluster/entity/host/host.hpp>
 
 namespace probe {
@@ -62,6 +63,10 @@ public:
   /// Decides on each running attempt, whenever time passes.
   std::function<effect_fate(const troupe::entities::outgoing&)> service =
       [](auto&) { return effect_fate::succeeds; };
+  /// Of a mirror's batch that succeeds.
+  std::function<std::string(std::string_view)> mirror_result = [](auto) {
+    return result_text(troupe::entities::mirror_result::stored);
+  };
   /// What jobs learn about the partitions, which keep running anyway.
   std::map<troupe::partition_id, troupe::entities::receiver_state> states;
   /// Sees the store after each step, and its log entry, which may be empty.

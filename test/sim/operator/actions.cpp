@@ -158,7 +158,6 @@ void bad_day::back_up() {
     throw violation{"reports", "backup", "health calls it impossible"};
 }
 
-// The mirror is loaded again, as the report of a restore demands.
 void bad_day::restore(std::chrono::milliseconds downtime) {
   std::exchange(follower_, {}).audit(*site_);
   auto [files, work] = *std::exchange(saved_, std::nullopt);
@@ -176,17 +175,17 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
   for (auto& one : work_.pieces)
     if (one.waits_for != obstacle::broken_code)
       one.began_behind_obstacle = false;
-  outside.rows.clear();
-  auto rebuild =
-      troupe::entities::migration_call(new_account::name, {}, {}, {});
-  proto::ViewCommand command;
-  command.set_action(command.ACTION_REBUILD);
-  command.mutable_view()->set_name("rows");
-  rebuild.payload = command.SerializeAsString();
   if (resumes)
     resume_work();
   site_->cluster.run_until([&] { return site_->has_running("account"); });
-  site_->control(rebuild).value();
+  // A rebuild cannot overwrite the rows of a time that has not come yet.
+  std::erase_if(outside.rows, [&](auto& one) {
+    return plan_.map_level < 16
+           || std::cmp_greater(one.second.version,
+                               1000 * site_->cluster_time_ms());
+  });
+  if (plan_.map_level < 16) // nothing reports a stale mirror
+    site_->command_mirror(proto::ViewCommand::ACTION_REBUILD);
 }
 
 void bad_day::jump_clocks() {

@@ -32,6 +32,8 @@ void bad_day::run(pair_set& met) {
   apply_remedies();
   for (auto& one : work_.pieces)
     work_.audit(*site_, one);
+  if (plan_.map_level >= 16)
+    check_mirror();
   if (audience_)
     audience_->audit(plan_.map_level >= 16);
   // Nothing is suspended or unfinished now, so this one has no excuse.
@@ -124,6 +126,18 @@ void bad_day::check_commands() {
                                      : "it ran during its pause"};
 }
 
+// Whatever is still unsent must arrive, or be reported.
+void bad_day::check_mirror() {
+  for (int round = 0; !site_->wrong_row().empty(); ++round) {
+    if (round == 20)
+      throw violation{"ledger", "mirror",
+                      "the destination differs (" + site_->wrong_row() + ")"};
+    for (auto& [condition, text] : site_->health())
+      remedy(condition);
+    site_->cluster.run_for(2s);
+  }
+}
+
 void bad_day::check_isolation() {
   using enum work_kind;
   auto healthy = work_;
@@ -168,7 +182,7 @@ static std::vector<std::string> conditions_for(const piece& one,
       return {"receipts_overdue"};
     return {"entities_held"};
   case work_kind::mirror:
-    return {"mirror_lagging"};
+    return {"mirror_lagging", "mirror_rows_refused", "mirror_stale"};
   case work_kind::migration:
     return {"migration_stalled"};
   default:
@@ -226,6 +240,12 @@ void bad_day::remedy(const std::string& condition) {
     abort_transactions(&piece::is_excused); // their outcome went with a region
   } else if (condition == "mirror_lagging") {
     repair(mirror);
+  } else if (condition == "mirror_rows_refused") {
+    repair(mirror);
+    site_->command_mirror(proto::ViewCommand::ACTION_RETRY);
+  } else if (condition == "mirror_stale") {
+    if (site_->command_mirror({}).reloading() < site_->layout("account").count)
+      site_->command_mirror(proto::ViewCommand::ACTION_REBUILD);
   } else if (condition == "migration_stalled") {
     repair(migration);
   }

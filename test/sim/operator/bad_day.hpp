@@ -58,6 +58,7 @@ private:
   void crash_an_owner();
   void check_commands();
   void check_isolation();
+  void check_mirror();
   void check_reports();
   void apply_remedies();
   void remedy(const std::string& condition);

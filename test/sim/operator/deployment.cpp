@@ -1,6 +1,7 @@
 #include "deployment.hpp"
 
 #include <test/expose.hpp>
+#include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/cluster/backup/cut_plan.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
@@ -60,7 +61,7 @@ deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
   auto declare = [&]<class... Es>(release which, auto state, const Es*...) {
     using state_type = decltype(state);
     (regions_.emplace(Es::name, cluster.host<Es>({partitions})), ...);
-    cluster.mirror<account<state_type>>("rows", mirror_rows<state_type>);
+    cluster.mirror<account<state_type>>("rows", mirror_rows<state_type>{});
     installers_[which] = [&all, steps = std::exchange(all.preparations_, {}),
                           hosted = std::exchange(all.regions_, {})] {
       all.preparations_ = steps;
@@ -193,6 +194,48 @@ proto::PendingReport deployment::pending(const std::string& name,
     request.set_from(page.next());
   } while (!request.from().empty());
   return sum;
+}
+
+proto::ViewStatus
+deployment::command_mirror(proto::ViewCommand::Action action) {
+  auto request = entities::migration_call(new_account::name, {}, {}, {});
+  proto::ViewCommand command;
+  command.set_action(action);
+  command.mutable_view()->set_name("rows");
+  request.payload = command.SerializeAsString();
+  proto::ViewReport report;
+  std::ignore = report.ParseFromString(control(request).value_or(""));
+  return report.views().empty() ? proto::ViewStatus{} : report.views(0);
+}
+
+void deployment::add_mirror(std::size_t node, const std::string& name) {
+  using entities::entity_runtime;
+  entity_runtime::of(machines().live(node).actors(),
+                     entity_runtime::threads::simulated)
+      .add_mirror(new_account::name, name,
+                  entities::mirror_function<Books>([](auto&) {}));
+}
+
+std::string deployment::wrong_row() {
+  auto rows = outside.rows;
+  std::erase_if(rows, [](auto& one) { return !one.second.state; });
+  std::string cursor;
+  do {
+    auto page = cluster.scan<new_account>({}, cursor).get().value();
+    for (auto& [key, state] : page.entries) {
+      if (release_ == release::old)
+        state.clear_new_field();
+      auto found = rows.extract(key);
+      if (found && release_ == release::old)
+        found.mapped().state->clear_new_field();
+      if (!found
+          || found.mapped().state->SerializeAsString()
+                 != state.SerializeAsString())
+        return key;
+    }
+    cursor = page.next;
+  } while (!cursor.empty());
+  return rows.empty() ? "" : rows.begin()->first;
 }
 
 void deployment::finish_upgrade() {
@@ -354,6 +397,12 @@ deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
       auto state = one.states[p];
       if (holds_work)
         hold_work(state);
+      if (saved.map_level >= map_level_stale_mirrors)
+        storage::put_entry(state,
+                           std::string{entities::list_header}
+                               + entities::joined_fields(entities::table::meta,
+                                                         entities::restored_key,
+                                                         std::string_view{}));
       put_last_entry(state, last);
       target.add_nodes(machines().at(p % nodes).id.value);
       machines().live(p % nodes).plane().replication()->install(

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <troupe/cluster/map/growth.hpp>
+#include <troupe/proto/view.pb.h>
 #include <troupe/testing.hpp>
 
 #include "program.hpp"
@@ -72,6 +73,12 @@ public:
   proto::PendingReport pending(const std::string& name,
                                proto::PendingCommand::Action action,
                                const proto::PendingFilter& filter = {});
+  /// For the mirror of the accounts.
+  proto::ViewStatus command_mirror(proto::ViewCommand::Action action);
+  /// Until the node's next start, only it declares this further mirror.
+  void add_mirror(std::size_t node, const std::string& name);
+  /// The key of a row that differs from its account; empty: there is none.
+  std::string wrong_row();
   void finish_upgrade();
   /// The steps of `compact` that erase copies. False: it reports a failure, or
   /// copies that it has kept.

@@ -29,8 +29,12 @@ inline constexpr std::array work_names{
 struct outside_world {
   std::set<work_kind> broken;
   std::set<std::uint64_t> notified;
-  /// The mirror's destination: a version and a number of bookings, by key.
-  std::map<std::string, std::pair<std::int64_t, int>> rows;
+  /// The mirror's destination.
+  struct row {
+    std::int64_t version = 0;
+    std::optional<Books> state{}; // with the fields that its sender knew
+  };
+  std::map<std::string, row> rows;
 
   void check(work_kind kind, bool is_fragile) const {
     if (is_fragile && broken.contains(kind))
@@ -219,12 +223,31 @@ using old_account = account<OldBooks>;
 
 /// The destination refuses fragile rows while it is broken.
 template <class State>
-void mirror_rows(const troupe::mirror_batch<State>& batch) {
-  for (auto& row : batch.rows)
-    outside.check(work_kind::mirror, row.state && row.state->is_fragile());
-  for (auto& row : batch.rows)
-    if (auto& stored = outside.rows[row.key]; stored.first < batch.version)
-      stored = {batch.version, row.state ? row.state->booked_size() : 0};
-}
+struct mirror_rows {
+  void operator()(const troupe::mirror_batch<State>& batch) const {
+    for (auto& row : batch.rows)
+      outside.check(work_kind::mirror, row.state && row.state->is_fragile());
+    for (auto [key, state] : batch.rows) {
+      auto& stored = outside.rows[key];
+      if (stored.version >= batch.version)
+        continue;
+      stored = {batch.version};
+      if (!state)
+        continue;
+      state->DiscardUnknownFields();
+      std::ignore =
+          stored.state.emplace().ParseFromString(state->SerializeAsString());
+    }
+  }
+
+  std::string erase_older(std::int64_t version,
+                          const std::string& cursor) const {
+    auto next = outside.rows.lower_bound(cursor);
+    for (int left = 8; left > 0 && next != outside.rows.end(); --left, ++next)
+      if (next->second.version < version)
+        next->second = {version - 1};
+    return next == outside.rows.end() ? "" : next->first;
+  }
+};
 
 } // namespace firm

@@ -145,7 +145,8 @@ std::optional<bool> workload::has_finished(deployment& on,
     return !found->has_hold()
            && found->receipt_count() + found->waiting_count() == 0;
   case work_kind::mirror:
-    return outside.rows[one.key].second == books.booked_size();
+    return outside.rows[one.key].state.value_or(Books{}).booked_size()
+           == books.booked_size();
   case work_kind::migration:
     return books.migrations() > 0;
   default:

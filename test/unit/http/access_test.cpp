@@ -101,6 +101,8 @@ const std::map<std::string, std::string> needed = {
     {"GET /v1/regions/{region}/entity/map", "data"},
     {"GET /v1/regions/{region}/views", "read"},
     {"POST /v1/regions/{region}/views/{name}/rebuild", "operate"},
+    {"POST /v1/regions/{region}/views/{name}/retry", "operate"},
+    {"POST /v1/regions/{region}/views/{name}/skip", "admin"},
     {"POST /v1/regions/{region}/views/{name}/drop", "admin"},
     {"POST /v1/regions/{region}/views/{name}/migrate/{type}", "admin"},
     {"POST /v1/regions/{region}/entity/resolve", "admin"},

@@ -1,10 +1,11 @@
-// Keeps the table of schema.sql equal to the orders.
+// The mirror function that version 0.2 shipped with the shop, and that users
+// have copied. It must keep working.
 #pragma once
 
 #include <google/protobuf/util/json_util.h>
 #include <libpq-fe.h>
 
-#include "shop.hpp"
+#include <samples/shop/shop.hpp>
 
 namespace shop {
 

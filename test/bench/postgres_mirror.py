@@ -1,0 +1,102 @@
+"""Measures the PostgreSQL mirror of three real nodes.
+
+    ninja -C BUILD_DIR postgres_node
+    test/python test/bench/postgres_mirror.py BUILD_DIR [Measure.test_PART]
+
+load      rows per second of a load, in alternating rounds with COPY
+failover  the time until rows arrive again
+refused   the lag of a healthy row, without and with 10,000 refused ones
+"""
+
+import time
+import unittest
+from collections.abc import Callable
+from statistics import median
+
+from postgresql import MirrorCase
+
+ROWS, ROUNDS = 500_000, 3
+TEXT = "x" * 100
+
+
+def seconds_of(work: Callable[[], object]) -> float:
+    began = time.monotonic()
+    work()
+    return time.monotonic() - began
+
+
+class Measure(MirrorCase):
+    def await_load(self) -> None:
+        while (view := self.status())["unsent"] > 0 or view["visited"] < ROWS:
+            time.sleep(0.05)
+
+    def test_load(self) -> None:
+        self.found(3, postgres=self.where, partitions=16)
+        self.load(map(str, range(ROWS)), text=TEXT, count=7, cents=12345)
+        self.eventually(lambda: len(self.rows()) == ROWS)
+        dump = f"{self.server.folder}/dump"
+        self.sql(f"COPY copy TO '{dump}'")
+
+        def mirror() -> None:
+            self.ctl("views", "row", "--rebuild", "copy")
+            self.await_load()
+
+        works = {"mirror": mirror, "COPY": lambda: self.sql(f"COPY copy FROM '{dump}'")}
+        rates: dict[str, list[float]] = {name: [] for name in works}
+        for name in [*works] * ROUNDS:
+            self.ctl("views", "row", "--wait")
+            self.sql("TRUNCATE copy; CHECKPOINT")
+            rates[name].append(ROWS / seconds_of(works[name]))
+            self.assertEqual(self.sql("SELECT count(state) FROM copy"), [str(ROWS)])
+        for name, values in rates.items():
+            print(f"{name}: {median(values):,.0f} rows per second")
+
+    def fail_over(self, fault: str) -> None:
+        standby = self.add_standby()
+        self.found(3, postgres=self.where, partitions=16)
+        keys = [str(n) for n in range(1000)]
+        self.load(keys, text="before")
+        self.eventually(lambda: len(self.rows()) == len(keys))
+        if fault == "frozen":
+            self.enterContext(self.frozen())
+        else:
+            self.make_read_only()
+        self.load(keys, text="after")
+        self.promote(standby)
+        print(f"{fault}: all rows after", round(seconds_of(lambda: self.eventually(
+            lambda: self.rows() == dict.fromkeys(keys, {"text": "after"}))), 1), "s")
+
+    def test_failover_planned(self) -> None:
+        self.fail_over("switchover")
+
+    def test_failover_frozen(self) -> None:
+        self.fail_over("frozen")
+
+    def lag_ms(self, name: str) -> str:
+        """From the start of a call until the server inserts its row."""
+        for _ in range(200):
+            self.put(f"{name} {time.time()}", text=name)
+            time.sleep(0.005)
+        self.eventually(lambda: len(self.rows()) == 201)
+        lags = sorted(map(float, self.sql(
+            "DELETE FROM copy WHERE key <> 'first' RETURNING 1000 * "
+            "(extract(epoch FROM arrived) - split_part(key, ' ', 2)::numeric)")))
+        return f"{name}: p50 {median(lags):.1f} ms, p90 {lags[180]:.1f} ms"
+
+    def test_refused(self) -> None:
+        self.found(3, postgres=self.where, partitions=16)
+        self.put("first", text="")
+        self.eventually(self.rows)
+        self.sql("ALTER TABLE copy ADD CHECK (key NOT LIKE 'bad%'), "
+                 "ADD arrived timestamptz DEFAULT clock_timestamp()")
+        for number in range(ROUNDS):
+            print(self.lag_ms("without"))
+            self.load((f"bad{n}" for n in range(10_000)), text=TEXT, count=number)
+            print(self.lag_ms("finding"))
+            self.eventually(lambda: self.status().get("refused") == 10_000)
+            print(self.lag_ms("beside"))
+            self.ctl("views", "row", "--skip", "copy")
+
+
+if __name__ == "__main__":
+    unittest.main()
