@@ -1,13 +1,12 @@
 #include <troupe/actors/plane/message_blocklist.hpp>
 
-#include <set>
-
 #include <troupe/cluster/map/partitioning.hpp>
 
 namespace troupe {
 
+static constexpr std::uint64_t odd_factor = 0x9e3779b97f4a7c15;
+
 std::uint64_t fingerprint_of(const user_call& call) {
-  constexpr std::uint64_t odd_factor = 0x9e3779b97f4a7c15;
   if (!call.is_blockable)
     return 0;
   auto sum = call.number * odd_factor + call.partition.value_or(0);
@@ -27,18 +26,30 @@ void message_blocklist::update(partition_key key, const assignment* now) {
       if (crash.message != 0)
         fingerprints_.emplace(key, crash.message);
   is_empty_ = fingerprints_.empty();
-  std::set<std::uint64_t> seen;
-  blocks_any_ = std::ranges::any_of(fingerprints_, [&](auto& entry) {
-    return !seen.insert(entry.second).second;
+  blocks_any_ = std::ranges::any_of(fingerprints_, [this](auto& entry) {
+    return fingerprints_.count(entry.first) > 1;
   });
 }
 
+// A split's child inherits crashes, whose fingerprints have the lower number of
+// an ancestor. The formula is linear in that number, so it can be recovered.
+static bool is_same_message(std::uint64_t crashed, std::uint64_t current,
+                            partition_id partition) {
+  constexpr std::uint64_t inverse = 0xf1de83e19937733d;
+  static_assert(inverse * odd_factor == 1);
+  return (current - crashed) * inverse * inverse * inverse * inverse
+         <= partition;
+}
+
 [[gnu::cold]] std::size_t message_blocklist::count_crashes() const {
-  auto wanted =
-      fingerprint_of(user_code_level::current().value_or(user_call{}));
+  auto call = user_code_level::current().value_or(user_call{});
+  auto wanted = fingerprint_of(call);
+  auto partition = call.partition.value_or(0);
   std::lock_guard guard{mutex_};
-  return std::ranges::count_if(
-      fingerprints_, [&](auto& entry) { return entry.second == wanted; });
+  return std::ranges::count_if(fingerprints_, [&](auto& entry) {
+    return entry.first.partition == partition
+           && is_same_message(entry.second, wanted, partition);
+  });
 }
 
 } // namespace troupe

@@ -104,5 +104,5 @@ class MirrorCase(ClusterCase):
         self.ctl("import", "row", "rows.jsonl")
 
     def status(self) -> dict[str, Any]:
-        views = self.get("/v1/regions/row/views")["views"]
+        views: list[dict[str, Any]] = self.get("/v1/regions/row/views")["views"]
         return views[0] if views else {}

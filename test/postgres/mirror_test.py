@@ -100,8 +100,9 @@ class Mirror(MirrorCase):
         self.eventually(lambda: self.status().get("refused") == 2600)
         self.eventually(lambda: "violates check constraint" in self.health())
         self.assertEqual(self.status()["unsent"], 0)
-        self.assertEqual(sum(count for i in self.nodes for count in self.series(
-            "troupe_mirror_refused_keys", i).values()), 2600)
+        self.eventually(lambda: 2600 == sum(  # each node samples its own gauge
+            sum(self.series("troupe_mirror_refused_keys", i).values())
+            for i in self.nodes))
         self.sql("ALTER TABLE copy DROP CONSTRAINT a")
         self.ctl("views", "row", "--retry", "copy")
         self.eventually(lambda: self.status().get("refused") == 2500)
@@ -121,12 +122,21 @@ class Mirror(MirrorCase):
         for i in 1, 2, 3:
             self.start(i)
         self.eventually(lambda: len(self.rows()) == len(KEYS))
-        self.eventually(lambda: "refused key 'k30x'" in self.try_ctl("views", "row").stdout)
+        self.eventually(
+            lambda: "refused key 'k30x'" in self.try_ctl("views", "row").stdout)
         self.await_text("again")
         self.assertEqual(len(self.exit_codes), 2)
         self.assertIn("run troupectl resume row 0", self.ctl("views", "row"))
+        self.get("/v1/regions/row", {"partitions": 8})
+        self.eventually(lambda: self.status()["complete_partitions"] == 8)
+        partition = self.get("/v1/regions/row/send?key=k30x", {
+            "type": "rows.Row", "message": {"text": "crash"}})["partition"]
+        self.assertNotEqual(partition, 0)
+        self.eventually(lambda: self.ctl("views", "row", "--retry", "copy").endswith(
+            f"resume row {partition}\n"))
+        self.assertEqual(len(self.exit_codes), 2)
         self.fix_the_code()
-        self.ctl("resume", "row", 0)
+        self.ctl("resume", "row", partition)
         self.eventually(lambda: "k30x" in self.rows())
 
     def test_one_command_repairs_the_table_after_a_restore(self) -> None:
@@ -137,7 +147,8 @@ class Mirror(MirrorCase):
         self.eventually(lambda: len(self.rows()) == len(KEYS) + 12000)
         self.assertIn("--rebuild copy", self.restore("backup", 3, postgres=self.where))
         self.eventually(lambda: "is stale" in self.health())
-        rebuild = self.spawn_ctl("rebuild", "views", "row", "--rebuild", "copy", "--wait")
+        rebuild = self.spawn_ctl(
+            "rebuild", "views", "row", "--rebuild", "copy", "--wait")
         self.eventually(lambda: self.assertLessEqual(set(KEYS), set(self.rows()))
                         or rebuild.poll() is not None)
         self.assertEqual(rebuild.returncode, 0)

@@ -84,23 +84,29 @@ void mirror_run::send_rows() {
 }
 
 // Sends a row again to learn whether the destination is up. One without a mark
-// was stored before.
+// was stored before, so it is the best probe, but a duplicate. An owner that
+// has never had an answer assumes an outage, and sends none in its first
+// minute.
 void mirror_run::send_probe() {
   std::string row;
   std::size_t left = data_.limits.page_records;
   keys_.clear();
+  first_probe_at_ = std::min(first_probe_at_, context_.now.steady);
+  bool may_duplicate =
+      answered_at_ || context_.now.steady - first_probe_at_ > 1min;
   data_.states().scan(probe_from_, {}, [&](auto key, auto state) {
-    if (!context_.own().has(key) || mirror_.doubtful.contains(key))
+    bool is_marked = std::ranges::any_of(
+        std::array{changed_keys, failed_keys, refused_keys},
+        [&](mark_lane lane) {
+          return views_.find_mark(mirror_, lane, key).has_value();
+        });
+    if (!context_.own().has(key) || mirror_.doubtful.contains(key)
+        || !(is_marked || may_duplicate))
       return left > 0 && --left > 0;
     keys_ = {std::string{key}};
     row.clear();
     mirror_row{key, true, state}.write(row);
-    auto is_marked = [&](mark_lane lane) {
-      return views_.find_mark(mirror_, lane, key).has_value();
-    };
-    return --left > 0
-           && (is_marked(changed_keys) || is_marked(failed_keys)
-               || is_marked(refused_keys));
+    return --left > 0 && is_marked;
   });
   if (!keys_.empty()
       && !has_crashed(views_.find_mark(mirror_, refused_keys, keys_[0])))

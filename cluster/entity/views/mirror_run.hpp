@@ -85,6 +85,7 @@ private:
   bool suspects_outage_ = false;    // until the next success
   std::string probe_from_;          // the key of the row for the next probe
   time probe_at_{};
+  time first_probe_at_ = time::max();
   unsigned refused_sweeps_ = 0; // since a row was set apart
   bool hurries_ = false;        // in this sweep over the refused rows
   std::string erasure_cursor_;

@@ -137,9 +137,8 @@ void skip_rows(session& with, const view_arguments& args) {
     for (auto& one : rows_of(report, "views"))
       more += number_of(one, "skipped");
   }
-  with.progress(
-      std::to_string(count)
-      + " row(s) skipped; the destination keeps what it had for them");
+  with.progress(std::to_string(count)
+                + " row(s) skipped; the destination lacks their latest states");
   report_views(with, args, text);
 }
 

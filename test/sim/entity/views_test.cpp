@@ -354,6 +354,26 @@ TEST_CASE("mirrors: many refused rows are set apart, and delay no change "
   CHECK(c.copy.size() == keys.size());
 }
 
+TEST_CASE("mirrors: a new owner sends no stored row again in a short outage",
+          "[sim][entity]") {
+  catalog_world c{1, {}, with_views()};
+  auto keys = c.keys_of_first_partition(2);
+  REQUIRE(c.w.call<article>(keys[0], article_of("stored", 0)).get());
+  c.settle();
+  int duplicates = 0;
+  c.fate = [&](auto& batch) {
+    bool is_stored = batch.find("stored") != batch.npos;
+    duplicates += is_stored;
+    return is_stored ? effect_fate::succeeds : effect_fate::fails;
+  };
+  c.w.restart(0);
+  REQUIRE(c.w.call<article>(keys[1], article_of("poison", 0)).get());
+  c.run_for(500); // of 100 ms
+  CHECK(duplicates == 0);
+  c.run_for(300);
+  CHECK(c.unsent_and_refused().second == 1);
+}
+
 TEST_CASE("mirrors: an accident or an outage refuses no row [INV-VIEW-8]",
           "[sim][entity]") {
   catalog_world c{1, {}, with_views()};
