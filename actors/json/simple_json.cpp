@@ -180,7 +180,8 @@ private:
 
 class simple_writer {
 public:
-  explicit simple_writer(std::string& out) : out_(out) {}
+  simple_writer(std::string& out, json_defaults defaults)
+      : out_(out), defaults_(defaults) {}
 
   bool write_message(const Message& from, int depth) {
     auto& type = *from.GetDescriptor();
@@ -190,12 +191,17 @@ public:
     out_ += '{';
     for (int i = 0; i < type.field_count(); ++i) {
       auto& field = *type.field(i);
-      if (field.is_map() || field.type() == FieldDescriptor::TYPE_GROUP
-          || (field.has_presence()
-              && (field.is_required() || !field.message_type())))
+      bool writes_defaults = defaults_ == json_defaults::written;
+      if (field.is_required()
+          || (writes_defaults && field.has_presence() && !field.message_type()))
         return false;
-      if (field.has_presence() && !fields.HasField(from, &field))
+      if ((!writes_defaults || field.has_presence())
+          && field.type() != FieldDescriptor::TYPE_GROUP
+          && (field.is_repeated() ? fields.FieldSize(from, &field) == 0
+                                  : !fields.HasField(from, &field)))
         continue;
+      if (field.is_map() || field.type() == FieldDescriptor::TYPE_GROUP)
+        return false;
       separate();
       if (!write_text(field.json_name()) || !write_field(from, field, depth))
         return false;
@@ -278,6 +284,7 @@ private:
   }
 
   std::string& out_;
+  json_defaults defaults_;
 };
 
 } // namespace
@@ -299,8 +306,9 @@ std::optional<simple_envelope> read_simple_envelope(std::string_view text) {
   return simple_reader{text}.read_envelope();
 }
 
-bool write_simple_json(const Message& message, std::string& to) {
-  return simple_writer{to}.write_message(message, 0);
+bool write_simple_json(const Message& message, std::string& to,
+                       json_defaults defaults) {
+  return simple_writer{to, defaults}.write_message(message, 0);
 }
 
 } // namespace troupe

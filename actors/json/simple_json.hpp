@@ -25,9 +25,12 @@ struct simple_envelope {
 /// `read_simple_json` then accepts the message.
 std::optional<simple_envelope> read_simple_envelope(std::string_view text);
 
-/// Appends the message, with the fields that have their default values.
+enum class json_defaults { written, omitted };
+
+/// Appends the message.
 bool write_simple_json(const google::protobuf::Message& message,
-                       std::string& to);
+                       std::string& to,
+                       json_defaults defaults = json_defaults::written);
 
 /// The text needs no escapes in JSON.
 bool is_plain_text(std::string_view text);

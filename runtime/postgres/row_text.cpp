@@ -4,6 +4,7 @@
 
 #include <google/protobuf/util/json_util.h>
 
+#include <troupe/actors/json/simple_json.hpp>
 #include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/entity/mirrors.hpp>
@@ -95,6 +96,8 @@ std::string stored_text(std::string_view bytes) {
 }
 
 std::string stored_json(const Message& state) {
+  if (std::string json; write_simple_json(state, json, json_defaults::omitted))
+    return json;
   std::unique_ptr<Message> copy;
   if (!has_only_plain_strings(state)) {
     copy.reset(state.New());

@@ -10,8 +10,9 @@ refused   the lag of a healthy row, without and with 10,000 refused ones
 
 import time
 import unittest
+from collections import defaultdict
 from collections.abc import Callable
-from statistics import median
+from statistics import median, quantiles
 
 from postgresql import MirrorCase
 
@@ -41,7 +42,8 @@ class Measure(MirrorCase):
             self.ctl("views", "row", "--rebuild", "copy")
             self.await_load()
 
-        works = {"mirror": mirror, "COPY": lambda: self.sql(f"COPY copy FROM '{dump}'")}
+        works = {"the mirror": mirror,
+                 "`COPY`": lambda: self.sql(f"COPY copy FROM '{dump}'")}
         rates: dict[str, list[float]] = {name: [] for name in works}
         for name in [*works] * ROUNDS:
             self.ctl("views", "row", "--wait")
@@ -49,7 +51,7 @@ class Measure(MirrorCase):
             rates[name].append(ROWS / seconds_of(works[name]))
             self.assertEqual(self.sql("SELECT count(state) FROM copy"), [str(ROWS)])
         for name, values in rates.items():
-            print(f"{name}: {median(values):,.0f} rows per second")
+            print(f"First load by {name}: {median(values):,.0f} rows/s")
 
     def fail_over(self, fault: str) -> None:
         standby = self.add_standby()
@@ -57,31 +59,30 @@ class Measure(MirrorCase):
         keys = [str(n) for n in range(1000)]
         self.load(keys, text="before")
         self.eventually(lambda: len(self.rows()) == len(keys))
-        if fault == "frozen":
+        if fault == "freeze":
             self.enterContext(self.frozen())
         else:
             self.make_read_only()
         self.load(keys, text="after")
         self.promote(standby)
-        print(f"{fault}: all rows after", round(seconds_of(lambda: self.eventually(
+        print(f"Until all rows arrive after a {fault}:", round(seconds_of(lambda: self.eventually(
             lambda: self.rows() == dict.fromkeys(keys, {"text": "after"}))), 1), "s")
 
     def test_failover_planned(self) -> None:
         self.fail_over("switchover")
 
     def test_failover_frozen(self) -> None:
-        self.fail_over("frozen")
+        self.fail_over("freeze")
 
-    def lag_ms(self, name: str) -> str:
+    def lags_ms(self) -> list[float]:
         """From the start of a call until the server inserts its row."""
         for _ in range(200):
-            self.put(f"{name} {time.time()}", text=name)
+            self.put(f"at {time.time()}", text=TEXT)
             time.sleep(0.005)
         self.eventually(lambda: len(self.rows()) == 201)
-        lags = sorted(map(float, self.sql(
+        return list(map(float, self.sql(
             "DELETE FROM copy WHERE key <> 'first' RETURNING 1000 * "
             "(extract(epoch FROM arrived) - split_part(key, ' ', 2)::numeric)")))
-        return f"{name}: p50 {median(lags):.1f} ms, p90 {lags[180]:.1f} ms"
 
     def test_refused(self) -> None:
         self.found(3, postgres=self.where, partitions=16)
@@ -89,13 +90,17 @@ class Measure(MirrorCase):
         self.eventually(self.rows)
         self.sql("ALTER TABLE copy ADD CHECK (key NOT LIKE 'bad%'), "
                  "ADD arrived timestamptz DEFAULT clock_timestamp()")
+        lags: dict[str, list[float]] = defaultdict(list)
         for number in range(ROUNDS):
-            print(self.lag_ms("without"))
+            lags["without refused rows"] += self.lags_ms()
             self.load((f"bad{n}" for n in range(10_000)), text=TEXT, count=number)
-            print(self.lag_ms("finding"))
+            lags["while 10,000 refused rows are being found"] += self.lags_ms()
             self.eventually(lambda: self.status().get("refused") == 10_000)
-            print(self.lag_ms("beside"))
+            lags["beside 10,000 refused rows"] += self.lags_ms()
             self.ctl("views", "row", "--skip", "copy")
+        for name, values in lags.items():
+            print(f"Lag {name}: p50 {median(values):.1f} ms, "
+                  f"p90 {quantiles(values, n=10)[-1]:.0f} ms")
 
 
 if __name__ == "__main__":

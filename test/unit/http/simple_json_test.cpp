@@ -98,7 +98,7 @@ nlohmann::json printed_by_protobuf(const pb::Message& message) {
 
 TEST_CASE("json: the fast path agrees with protobuf", "[unit][http]") {
   troupe::test::quiet_protobuf quiet;
-  int read = 0, written = 0;
+  int read = 0, written = 0, written_briefly = 0;
   for (unsigned seed = 1; seed <= 6000; ++seed) {
     auto& file = *(seed % 2 ? probe::Step::descriptor()
                             : troupe::proto::Event::descriptor())
@@ -121,9 +121,18 @@ TEST_CASE("json: the fast path agrees with protobuf", "[unit][http]") {
       ++written;
       REQUIRE(nlohmann::json::parse(out) == printed_by_protobuf(*theirs));
     }
+    if (std::string out, expected;
+        is_valid
+        && troupe::write_simple_json(*theirs, out,
+                                     troupe::json_defaults::omitted)) {
+      ++written_briefly;
+      REQUIRE(pb::util::MessageToJsonString(*theirs, &expected).ok());
+      REQUIRE(nlohmann::json::parse(out) == nlohmann::json::parse(expected));
+    }
   }
   CHECK(read > 2000);
   CHECK(written > 2000);
+  CHECK(written_briefly >= written);
 }
 
 TEST_CASE("json: the fast path accepts only valid text", "[unit][http]") {
