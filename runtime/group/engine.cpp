@@ -84,9 +84,13 @@ void engine::wish(proto::GroupMemberCommand what, wish_done done) {
   if (what.has_add() && !flaw_of_address(what.add().address()).empty())
     return done(group_code::invalid, {});
   auto why = put([&](inbox& in) {
-    in.calls.push_back([this, what, done](group_core& core, boot_time now) {
-      wishes_[core.wish(now, what, true)] = done;
-    });
+    in.calls.push_back(
+        [this, what, done](group_core& core, boot_time now) mutable {
+          if (what.has_add())
+            what.mutable_add()->set_address(
+                addresses_.listed_as(core.members(), what.add().address()));
+          wishes_[core.wish(now, what, true)] = done;
+        });
   });
   if (why)
     done(why->why, {});
@@ -104,7 +108,7 @@ void engine::transfer(member_id to, wish_done done) {
 
 member_id engine::find(const std::string& address) const {
   std::lock_guard guard{view_mutex_};
-  auto* row = roster_.find(address);
+  auto* row = roster_.find(shown_addresses_.listed_as(roster_, address));
   return row ? row->id : member_id{};
 }
 
@@ -188,6 +192,7 @@ void engine::tick() {
   if (!at_work_)
     return;
   core_->tick(boot_now());
+  ask_for_missing_members();
   work();
 }
 
@@ -216,7 +221,7 @@ void engine::publish() {
   next.applied = core_->applied_index();
   for (auto& x : core_->members().rows()) {
     bool voter = in(conf.voters, x.id);
-    next.members.push_back({x.id, x.address, voter,
+    next.members.push_back({x.id, addresses_.address_of(x), voter,
                             x.leaving || voter != x.votes
                                 || (!voter && !in(conf.learners, x.id))});
   }
@@ -225,7 +230,7 @@ void engine::publish() {
                  leads.term,
                  leads.role == role::leader && leads.caught_up};
   if (auto* row = core_->members().find(leads.leader))
-    next.leader.address = row->address;
+    next.leader.address = addresses_.address_of(*row);
   show(next);
 }
 
@@ -234,6 +239,7 @@ void engine::show(const group_view& next) {
   {
     std::lock_guard guard{view_mutex_};
     roster_ = core_->members();
+    shown_addresses_ = addresses_;
     if (std::exchange(view_, next).leader == next.leader)
       return;
   }

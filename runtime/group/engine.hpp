@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include <troupe/cluster/group/address_book.hpp>
 #include <troupe/cluster/group/group_core.hpp>
 #include <troupe/runtime/group/group_options.hpp>
 #include <troupe/runtime/group/group_writer.hpp>
@@ -160,9 +161,10 @@ private:
   void on(left_group& x);
   void on(contradicted& x);
   void set_peers();
-  void dial_members();
 
   // engine_link.cpp
+  void ask_for_missing_members();
+  void on_members_reported(const std::string& answer);
   void on_frame(node_id peer, link::lane way, std::uint8_t kind,
                 std::string_view payload) override;
   link::deferred_work* on_pause() override {
@@ -201,6 +203,7 @@ private:
   std::unique_ptr<machine_port> machine_; // on its own thread, if it has one
   bool too_old_ = false; // for a command, and none counts behind that
   std::unique_ptr<work_queue> machine_thread_;
+  address_book addresses_;
   complaints warned_;
   bool commit_held_ = false;
   bool at_work_ = false; // from `begin` until `finish`
@@ -219,6 +222,7 @@ private:
   mutable std::mutex view_mutex_; // for what follows
   group_view view_;
   roster roster_;
+  address_book shown_addresses_;
 
   file_watch files_; // last: it looks at the others
 };

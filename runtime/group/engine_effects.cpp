@@ -230,21 +230,10 @@ void engine::set_peers() {
     links_->set_peers(first_peers_); // what this member knows is history
     return;
   }
-  // With a wildcard or a name to listen at, it does not know where it is.
-  if (auto& known = members.find(self_)->address;
-      known != address_ && members.rows().size() > 1
-      && (!options_.address.empty() || link::source_of(options_.listen)))
-    warn("the others dial this member at " + known + ", not at " + address_
-         + ": give it that address, or remove it, and let a new one join");
-  dial_members();
-}
-
-void engine::dial_members() {
-  auto& members = core_->members();
   std::vector<link::peer_address> peers;
   for (auto& x : members.rows())
     if (x.id != self_)
-      peers.push_back({x.id, next_starts_[x.id], x.address});
+      peers.push_back({x.id, next_starts_[x.id], addresses_.address_of(x)});
   // Who is no member any more is to dial again, and to be told.
   for (auto id : peers_)
     if (members.is_removed(id))

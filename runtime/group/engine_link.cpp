@@ -20,6 +20,40 @@ link::refusal no(hello_refusal why, std::string text) {
 
 } // namespace
 
+static void add_member(proto::GroupJoined& to, const member_row& row,
+                       const std::string& address) {
+  auto& out = *to.add_members();
+  out.set_id(row.id.value);
+  out.set_address(address);
+  out.set_uuid(row.uuid);
+}
+
+void engine::ask_for_missing_members() {
+  for (auto& address : addresses_.to_ask(core_->members(), boot_now())) {
+    if (address == address_)
+      continue;
+    proto::GroupJoin question;
+    question.set_asks(true);
+    question.set_group(group_bytes());
+    links_->introduce(address, question.SerializeAsString(),
+                      std::chrono::seconds{5}, [this](const auto& result) {
+                        if (auto* answer = std::get_if<std::string>(&result))
+                          on_members_reported(*answer);
+                      });
+  }
+}
+
+void engine::on_members_reported(const std::string& answer) {
+  proto::GroupJoined said;
+  if (!at_work_ || !said.ParseFromString(answer))
+    return;
+  for (auto& x : said.members())
+    addresses_.reported(core_->members(),
+                        {member_id{x.id()}, x.address(), x.uuid()});
+  publish();
+  set_peers();
+}
+
 void engine::on_frame(node_id peer, link::lane, std::uint8_t kind,
                       std::string_view payload) {
   if (!at_work_)
@@ -28,12 +62,19 @@ void engine::on_frame(node_id peer, link::lane, std::uint8_t kind,
 }
 
 void engine::on_connected(const link::identity& peer) {
-  post([id = peer.node, uuid = to_bytes(peer.uuid)](
-           group_core& core, boot_time) { core.met(id, uuid); });
+  post([this, peer](group_core& core, boot_time) {
+    core.met(peer.node, to_bytes(peer.uuid));
+    addresses_.linked(peer.node, peer.address);
+    publish();
+    set_peers();
+  });
 }
 
 void engine::on_disconnected(node_id peer, link::close_reason) {
-  post([peer](group_core& core, boot_time) { core.unreachable(peer); });
+  post([this, peer](group_core& core, boot_time) {
+    core.unreachable(peer);
+    addresses_.unlinked(peer);
+  });
 }
 
 void engine::on_session_ended(const link::session_end& end) {
@@ -42,11 +83,10 @@ void engine::on_session_ended(const link::session_end& end) {
   });
   // Its next start may not know of this member, and so not dial it.
   if (end.reason == link::end_reason::goodbye)
-    post([this, peer = end.peer, gone = end.incarnation](group_core& core,
+    post([this, peer = end.peer, gone = end.incarnation](group_core&,
                                                          boot_time) {
       next_starts_[peer] = incarnation{gone.value + 1};
-      if (core.members().find(self_) != nullptr)
-        dial_members();
+      set_peers();
     });
 }
 
@@ -125,6 +165,9 @@ void engine::on_introduction(std::string request, std::string,
   if (read && in.asks()) {
     if (at_work_ && core_->leadership().term > term{1})
       out.set_group(group_bytes());
+    if (at_work_ && in.group() == group_bytes())
+      for (auto& row : addresses_.linked_rows(core_->members()))
+        add_member(out, row, row.address);
     return answer(out);
   }
   if (!read || !flaw_of_address(in.address()).empty() || in.uuid().empty()) {
@@ -143,7 +186,8 @@ void engine::on_introduction(std::string request, std::string,
     return answer(out);
   }
   proto::GroupMemberCommand what;
-  what.mutable_add()->set_address(in.address());
+  what.mutable_add()->set_address(
+      addresses_.listed_as(core_->members(), in.address()));
   what.mutable_add()->set_uuid(in.uuid());
   what.mutable_add()->set_votes(in.votes());
   post([this, what, answer](group_core& core, boot_time now) {
@@ -156,9 +200,8 @@ void engine::on_introduction(std::string request, std::string,
       }
       out.set_group(group_bytes());
       out.set_id(id.value);
-      proto::GroupRoster members;
-      core_->members().save(members);
-      *out.mutable_members() = members.members();
+      for (auto& row : core_->members().rows())
+        add_member(out, row, addresses_.address_of(row));
       answer(out);
     };
   });

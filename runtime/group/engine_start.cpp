@@ -56,6 +56,7 @@ std::optional<refusal> engine::start() {
   for (auto& x : addresses)
     if (auto flaw = flaw_of_address(x); !flaw.empty())
       return refusal{group_code::invalid, flaw};
+  addresses_ = address_book{{addresses.begin(), addresses.end()}};
   auto links = options_.links;
   links.seed = random_number();
   if (auto flaw = link::check(links))
@@ -252,6 +253,7 @@ std::optional<refusal> engine::open_core() {
   core_ = std::make_unique<group_core>(config, std::move(opened->log), members,
                                        boot_now());
   core_->met(self_, to_bytes(who.node_uuid));
+  addresses_.linked(self_, address_);
   writer_ = std::make_unique<group_writer>(
       std::move(opened->store),
       group_writer::callbacks{[this](std::uint64_t batch) {

@@ -18,8 +18,8 @@ namespace troupe::raft {
 /// asks those addresses to be let in; with `members` (the same list on each, in
 /// any order, with its own address in it) it is one of the founders; with
 /// neither it founds a group of its own. A directory that has been a member
-/// comes back as the same one, whatever is said here. Others dial the address
-/// that it began with: to move one, remove it, and let a new one join. A group
+/// comes back as the same one, whatever is said here. Its address may
+/// change: it looks for the others at `members` and `join` too. A group
 /// grows by `join` alone: a new directory is refused if one of its `members`
 /// answers that it belongs to a group with other founders.
 struct group_options {

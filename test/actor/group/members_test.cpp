@@ -140,6 +140,8 @@ public:
     addresses_[i] = all_[i]->address();
   }
   void stop(int i) { all_.erase(i); }
+  /// For the member's next start.
+  std::string& address(int i) { return addresses_[i]; }
   one& operator[](int i) { return *all_.at(i); }
   std::map<int, std::unique_ptr<one>>& all() { return all_; }
   gate& saves() { return *gate_; }
@@ -731,4 +733,32 @@ TEST_CASE(
     REQUIRE(why.wait_for(60s) == std::future_status::ready);
     CHECK_THAT(why.get(), troupe::test::has_text("lacks entries"));
   }
+}
+
+TEST_CASE("group: members that all return at other addresses find each other",
+          "[actor][group]") {
+  members m;
+  for (int i : {1, 2, 3})
+    m.start(i);
+  REQUIRE(m.all_list("1v 2v 3v"));
+  REQUIRE(m[1].propose(number(5)).get());
+  m.all().clear();
+  auto first = m.address(1);
+  m.address(1) = "127.0.0.1:0";
+  m.address(3) = std::exchange(m.address(2), m.address(3));
+  m.change = [](group_options& x) { x.settings.leader_wait = 500ms; };
+  for (int i : {1, 2, 3}) // each is told only where the first is
+    m.start(i);
+  REQUIRE(m.until(2, [&] { return bool(m[2].read(sum_of).get()); }));
+  CHECK(*m[2].read(sum_of, read_mode::local).get() == 5);
+  for (int i : {1, 2, 3})
+    for (int other : {1, 2, 3})
+      CHECK(m.until(i, [&] {
+        return m[i].find(m.address(other)) == m[other].view().self
+               && m[i].members().at(other - 1).address == m.address(other);
+      }));
+  m.address(4) = first;
+  m.start(4);
+  CHECK(m.all_list("1v 2v 3v 4v"));
+  CHECK(m.until(1, [&] { return m[1].find(first) == member_id{4}; }));
 }

@@ -1,0 +1,81 @@
+#include <troupe/cluster/group/address_book.hpp>
+
+#include <algorithm>
+
+namespace troupe::raft {
+
+void address_book::remember(member_id id, const std::string& address) {
+  if (address.starts_with("0.0.0.0:") || address.starts_with("[::]:")
+      || !flaw_of_address(address).empty())
+    return;
+  std::erase_if(known_, [&](auto& entry) { return entry.second == address; });
+  known_[id] = address;
+}
+
+void address_book::linked(member_id id, const std::string& address) {
+  linked_.insert(id);
+  remember(id, address);
+}
+
+void address_book::reported(const roster& members, const member_row& found) {
+  auto* row = members.find(found.id);
+  bool is_taken = std::ranges::any_of(known_, [&](auto& entry) {
+    return entry.second == found.address && linked_.contains(entry.first);
+  });
+  if (row && !linked_.contains(found.id) && !is_taken
+      && (row->uuid.empty() || found.uuid.empty() || row->uuid == found.uuid))
+    remember(found.id, found.address);
+}
+
+const std::string& address_book::address_of(const member_row& member) const {
+  auto known = known_.find(member.id);
+  return known == known_.end() ? member.address : known->second;
+}
+
+std::vector<member_row> address_book::linked_rows(const roster& members) const {
+  std::vector<member_row> out;
+  for (auto& row : members.rows())
+    if (linked_.contains(row.id))
+      out.emplace_back(row).address = address_of(row);
+  return out;
+}
+
+std::string address_book::listed_as(const roster& members,
+                                    std::string address) const {
+  for (auto& row : members.rows())
+    if (!row.leaving && known_.contains(row.id) && address_of(row) == address)
+      return row.address;
+  // Every release's roster refuses an address that it lists, even if that
+  // member has moved. A leading zero in the port makes a new name for the same
+  // address.
+  for (auto* row = members.find(address); row && known_.contains(row->id);
+       row = members.find(address))
+    address.insert(address.rfind(':') + 1, "0");
+  return address;
+}
+
+std::set<std::string> address_book::to_ask(const roster& members,
+                                           boot_time now) {
+  constexpr boot_time pause_min = std::chrono::milliseconds{250};
+  constexpr boot_time pause_max = std::chrono::seconds{8};
+  auto is_linked = [&](auto& row) { return linked_.contains(row.id); };
+  if (std::ranges::all_of(members.rows(), is_linked)) {
+    pause_ = {};
+    return {};
+  }
+  if (pause_ > boot_time{0} && now < ask_at_)
+    return {};
+  bool is_first = pause_ == boot_time{0}; // the dials get their chance first
+  pause_ = std::clamp(2 * pause_, pause_min, pause_max);
+  ask_at_ = now + pause_;
+  if (is_first)
+    return {};
+  std::erase_if(known_,
+                [&](auto& entry) { return members.is_removed(entry.first); });
+  auto out = seeds_;
+  for (auto& row : members.rows())
+    out.insert(is_linked(row) ? address_of(row) : row.address);
+  return out;
+}
+
+} // namespace troupe::raft
