@@ -91,11 +91,13 @@ public:
   }
 
   /// No lease of the node can run any more.
+  bool is_lease_over(node_id node, boot_time now, boot_time its_lease) const {
+    return is_silent(node, now, its_lease, boot_time{0});
+  }
+  /// The same, and it has not restarted within `crash_grace`.
   bool expired(node_id node, boot_time now,
                boot_time its_lease = boot_time{0}) const {
-    return is_released(node)
-           || (is_over(last_heard(node), now, its_lease)
-               && now - woke_at_ > suspicion(its_lease));
+    return is_silent(node, now, its_lease, crash_grace_);
   }
   /// The same, and it has had the time that it gets if it is only slow.
   bool lost(node_id node, boot_time now, boot_time its_lease) const {
@@ -103,7 +105,7 @@ public:
     auto since = i == heard_.end() ? base_ : i->second.but_for_pauses;
     return expired(node, now, its_lease)
            && (is_released(node) || !only_slow(node, now)
-               || is_over(since, now - slow_grace_, its_lease));
+               || is_over(since + crash_grace_, now - slow_grace_, its_lease));
   }
 
   /// Who has a long lease has long pauses between its heartbeats too.
@@ -117,8 +119,14 @@ private:
     boot_time but_for_pauses{0}; // later by those of this node since
   };
 
+  bool is_silent(node_id node, boot_time now, boot_time its_lease,
+                 boot_time grace) const {
+    return is_released(node)
+           || (is_over(last_heard(node) + grace, now, its_lease)
+               && now - woke_at_ > suspicion(its_lease));
+  }
   bool is_over(boot_time heard, boot_time now, boot_time its_lease) const {
-    return now - heard > std::max(lease_, its_lease) + crash_grace_
+    return now - heard > std::max(lease_, its_lease)
            && now - led_since_ > suspicion(its_lease);
   }
 

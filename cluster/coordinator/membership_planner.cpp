@@ -47,7 +47,7 @@ void membership_planner::add_nodes(entry_builder& b) {
       auto& cmd = up->second.command.node_up();
       bool anew = cmd.incarnation() > node.incarnation.value;
       bool old_runs = anew && node.liveness == liveness::up;
-      if (old_runs && !view_.detector.expired(id, b.now, lease))
+      if (old_runs && !view_.detector.is_lease_over(id, b.now, lease))
         continue;
       if (old_runs)
         gone(node, stored_text(cause_kind::restarted));

@@ -11,8 +11,8 @@ set(networks "*whatever the network does*")
 
 # Leases.
 mutant(margin_is_zero sim_cluster cluster/coordinator/failure_detector.hpp
-  "> std::max(lease_, its_lease) + crash_grace_"
-  "> std::max(lease_, its_lease) * 10 / 11 + crash_grace_"
+  "> std::max(lease_, its_lease)"
+  "> std::max(lease_, its_lease) * 10 / 11"
   cluster/coordinator/*.cpp ${slow_clock})
 mutant(echo_index_ignored sim_cluster cluster/coordinator/lease.hpp
   "index > applied" "false"
@@ -46,11 +46,11 @@ mutant(lease_runs_twice_as_long sim_cluster cluster/coordinator/lease.hpp
   cluster/node/*.cpp ${faulty})
 mutant(silence_counts_from_suspicion sim_cluster
   cluster/coordinator/failure_detector.hpp
-  "> std::max(lease_, its_lease) + crash_grace_" "> suspicion_"
+  "> std::max(lease_, its_lease)" "> suspicion_"
   cluster/coordinator/*.cpp ${faulty})
 mutant(only_the_leaders_lease_counts sim_cluster
   cluster/coordinator/failure_detector.hpp
-  "> std::max(lease_, its_lease) + crash_grace_" "> lease_ + crash_grace_"
+  "> std::max(lease_, its_lease)" "> lease_"
   cluster/coordinator/*.cpp "*a longer lease than the leader's*")
 mutant(a_voters_ticks_are_the_leaders sim_cluster
   cluster/node/node_core_inputs.cpp
@@ -531,7 +531,7 @@ mutant(state_without_an_owner_goes_as_planned sim_cluster
 # Starts, restarts, and what is said of them.
 mutant(new_start_waits_for_no_old_lease unit_coordinator
   cluster/coordinator/membership_planner.cpp
-  "if (old_runs && !view_.detector.expired(id, b.now, lease))" "if (false)"
+  "if (old_runs && !view_.detector.is_lease_over(id, b.now, lease))" "if (false)"
   "*a node that starts anew is up when*")
 mutant(new_start_waits_for_who_begins_nothing_more unit_coordinator
   cluster/coordinator/failure_detector.hpp

@@ -284,6 +284,26 @@ TEST_CASE("coordinator: a silent node is down after lease and margin, and its "
   CHECK(l.row(l.owned_by(1)).epoch == others);
 }
 
+TEST_CASE("coordinator: a restarted node waits for its old lease, and not for "
+          "crash_grace",
+          "[unit][coordinator]") {
+  cluster_settings settings;
+  settings.crash_grace = 40s;
+  lab l{3, 6, settings};
+  l.run();
+  l.silent = node_id{3};
+  proto::MapEntry up;
+  lab::add_up(up, 3, 2);
+  proto::CommandRequest what;
+  *what.mutable_map() = up.commands(0);
+  what.set_level(map_level_newest);
+  l.leader.request(l.now, {node_id{3}, 9}, what, l.map);
+  l.pass(settings.lease + settings.margin);
+  CHECK(l.idle());
+  l.pass(1ms);
+  CHECK(lab::count(l.step(), command::kNodeUp) == 1);
+}
+
 TEST_CASE("coordinator: [AR-6] joins within the window make one plan, and a "
           "crash does not wait for it",
           "[unit][coordinator]") {
