@@ -14,6 +14,7 @@
 #include <troupe/runtime/link/name_lookup.hpp>
 #include <troupe/runtime/socket/stream.hpp>
 #include <troupe/runtime/tls/trust.hpp>
+#include <troupe/runtime/trace/retry_after.hpp>
 
 namespace troupe::tracing {
 
@@ -134,11 +135,14 @@ auto collector_client::post(const std::string& body) -> response try {
   auto status = answer.result_int();
   if (status / 100 == 2)
     return {.body = std::move(answer.body())};
-  std::string after{answer[beast::http::field::retry_after]};
-  return {explain(impl_->url_, "status " + std::to_string(status)),
-          status == 429 || (status >= 502 && status <= 504),
-          std::chrono::seconds{
-              std::clamp(std::strtol(after.c_str(), nullptr, 10), 0L, 3600L)}};
+  response out{explain(impl_->url_, "status " + std::to_string(status)),
+               status == 429 || (status >= 502 && status <= 504)};
+  if (out.is_retryable)
+    out.retry_after =
+        retry_delay(std::string{answer[beast::http::field::retry_after]},
+                    std::string{answer[beast::http::field::date]},
+                    std::chrono::system_clock::now());
+  return out;
 } catch (const std::exception& error) {
   return {explain(impl_->url_, error.what()), true};
 }

@@ -54,26 +54,45 @@ void span_exporter::record(span_record finished) {
     changed_.notify_one();
 }
 
+void span_exporter::report_overflow() {
+  std::unique_lock guard{mutex_};
+  auto count = std::exchange(overflow_, 0);
+  guard.unlock();
+  if (count > 0)
+    config_.on_dropped(count,
+                       "they arrive faster than the collector takes them");
+}
+
+collector_client::response span_exporter::post(const std::string& body,
+                                               clock::time_point earliest,
+                                               const std::stop_token& stop) {
+  earliest = std::max(earliest, retry_at_);
+  while (clock::now() < earliest && !stop.stop_requested()) {
+    report_overflow();
+    std::unique_lock guard{mutex_};
+    changed_.wait_until(guard, stop,
+                        std::min(earliest, clock::now() + export_period),
+                        [] { return false; });
+  }
+  if (clock::now() < retry_at_)
+    return {"the node stops, and the collector has asked it to wait"};
+  auto response = collector_.post(body);
+  retry_at_ = clock::now() + response.retry_after;
+  return response;
+}
+
 bool span_exporter::send(const std::vector<span_record>& batch,
                          const std::stop_token& stop) {
   using namespace std::chrono_literals;
   auto body = to_otlp_json({config_.settings.resource, config_.version}, batch);
-  auto deadline = std::chrono::steady_clock::now() + 30s;
-  auto response = collector_.post(body);
-  for (auto backoff = 250ms; response.is_retryable && !stop.stop_requested();
+  auto deadline = std::max(clock::now(), retry_at_) + 30s;
+  auto response = post(body, {}, stop);
+  for (auto backoff = 250ms; response.is_retryable && !stop.stop_requested()
+                             && clock::now() < deadline;
        backoff *= 2) {
     auto jitter = backoff * static_cast<int>(random() % 100) / 100;
-    auto now = std::chrono::steady_clock::now();
-    auto next = now
-                + std::max<std::chrono::milliseconds>(response.retry_after,
-                                                      backoff + jitter);
-    if (now >= deadline)
-      break;
-    std::unique_lock guard{mutex_};
-    changed_.wait_until(guard, stop, std::min(next, deadline),
-                        [] { return false; });
-    guard.unlock();
-    response = collector_.post(body);
+    response =
+        post(body, std::min(clock::now() + backoff + jitter, deadline), stop);
   }
   if (!response.error.empty()) {
     config_.on_dropped(batch.size(), response.error);
@@ -102,12 +121,9 @@ void span_exporter::run(const std::stop_token& stop) {
     std::vector batch(std::move_iterator{queue_.begin()},
                       std::move_iterator{end});
     queue_.erase(queue_.begin(), end);
-    auto overflow = std::exchange(overflow_, 0);
     guard.unlock();
     is_working = send(batch, stop);
-    if (overflow > 0)
-      config_.on_dropped(overflow,
-                         "they arrive faster than the collector takes them");
+    report_overflow();
     if (!is_working && stop.stop_requested())
       return;
     guard.lock();

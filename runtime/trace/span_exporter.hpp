@@ -36,14 +36,22 @@ public:
   void record(span_record finished) override;
 
 private:
+  using clock = std::chrono::steady_clock;
+
   void run(const std::stop_token& stop);
+  void report_overflow();
+  /// Waits for `earliest`, and for the time that the collector has asked for.
+  collector_client::response post(const std::string& body,
+                                  clock::time_point earliest,
+                                  const std::stop_token& stop);
   /// Returns false if the collector has not taken the request.
   bool send(const std::vector<span_record>& batch, const std::stop_token& stop);
 
   const config config_;
   const std::uint64_t sampled_below_;
   collector_client collector_;
-  std::mutex mutex_; // guards the next three
+  clock::time_point retry_at_; // of the last Retry-After
+  std::mutex mutex_;           // guards the next three
   std::condition_variable_any changed_;
   std::deque<span_record> queue_;
   std::size_t overflow_ = 0;

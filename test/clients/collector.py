@@ -5,6 +5,7 @@ import http.server
 import json
 import ssl
 import threading
+import time
 
 
 def attributes_of(owner):
@@ -18,6 +19,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status = collector.script.pop(0) if collector.script else collector.status
         collector.headers = self.headers
         collector.requests.append((self.path, self.headers["Content-Type"]))
+        collector.arrivals.append(time.monotonic())
         if status is None:
             with contextlib.suppress(ConnectionError):
                 self.rfile.read()  # until the node gives up
@@ -25,6 +27,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if status == 200:
             collector.exports.append(json.loads(body))
         self.send_response(status)
+        if status != 200 and collector.retry_after:
+            self.send_header("Retry-After", collector.retry_after())
         reply = json.dumps(collector.reply).encode()
         self.send_header("Content-Length", str(len(reply)))
         self.end_headers()
@@ -46,7 +50,8 @@ class Collector(http.server.ThreadingHTTPServer):
         self.status = 200  # None: it never responds
         self.script = []  # statuses that come first
         self.reply = {}
-        self.requests, self.exports = [], []
+        self.retry_after = None  # returns that header of a failure
+        self.requests, self.arrivals, self.exports = [], [], []
 
     def use_tls(self, certificate, key):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

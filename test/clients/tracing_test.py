@@ -4,7 +4,9 @@ import asyncio
 import json
 import os
 import secrets
+import time
 import unittest
+from email.utils import formatdate
 from unittest import mock
 
 from client_case import ClientCase, tally
@@ -282,6 +284,23 @@ class Export(TracingCase):
         self.eventually(lambda: "spans are being dropped" in self.log())
         self.expect_tree(self.post(new_trace()), ADD)
         self.await_counts(4, 2)
+
+    def test_nothing_is_sent_before_retry_after(self):
+        self.found_with_tracing(1)
+        self.collector.listen()
+        for seconds, header in [
+                (3, lambda: formatdate(time.time() + 4, usegmt=True)),
+                (33, lambda: "33")]:  # longer than a node otherwise retries
+            self.collector.script, self.collector.retry_after = [429], header
+            self.collector.arrivals.clear()
+            first = self.post(new_trace())
+            self.eventually(lambda: self.collector.arrivals)
+            second = self.post(new_trace())
+            self.eventually(lambda: len(self.collector.arrivals) > 1)
+            refused, retried = self.collector.arrivals[:2]
+            self.assertGreaterEqual(retried - refused, seconds)
+            self.expect_tree(first, ADD)
+            self.expect_tree(second, ADD)
 
     def test_an_absent_collector_costs_only_spans(self):
         self.found_with_tracing(1)
