@@ -116,9 +116,12 @@ struct node_record {
   bool stopped = false;        // down, in order after a drain; decides nothing
   bool decommissioned = false; // it leaves, or has left, for good
 
-  /// Nodes of one may be lost together. Those that name none share one.
+  /// Nodes of one may be lost together. A node that names none has its machine
+  /// as its zone, and those that name neither share one.
   std::string_view zone() const {
     auto label = labels.find("zone");
+    if (label == labels.end())
+      label = labels.find("machine");
     return label == labels.end() ? std::string_view{} : label->second;
   }
   /// The map also remembers those that have left, or were removed.

@@ -73,6 +73,22 @@ static void check_voters(const std::vector<node_row>& nodes, problems& found) {
     add<no_spare_voter>(found, list_of(running, "none"), list_of(missing));
 }
 
+static void check_machines(const std::vector<node_row>& nodes,
+                           problems& found) {
+  by_name<names> voters_on;
+  std::size_t total = 0;
+  for (auto& node : nodes)
+    if (node.member == member_kind::voter) {
+      ++total;
+      if (auto machine = node.labels.find("machine");
+          machine != node.labels.end() && !machine->second.empty())
+        voters_on[machine->second].push_back(node.name);
+    }
+  for (auto& [machine, here] : voters_on)
+    if (total > 1 && 2 * here.size() > total)
+      add<quorum_on_one_machine>(found, for_people(machine), list_of(here));
+}
+
 static bool needs_check(const region_row& row) {
   return row.unassigned > 0 || row.pausing > 0 || row.unmet > 0
          || row.other_keys || row.has_crashes || row.settings.is_durable()
@@ -89,8 +105,10 @@ problems check_cluster(status_source& view) {
   auto nodes = view.nodes();
   for (auto& node : nodes)
     check_node(node, found);
-  if (now.quorum)
+  if (now.quorum) {
     check_voters(nodes, found);
+    check_machines(nodes, found);
+  }
   // A node that has left knows the regions as they were at that time.
   auto own = std::ranges::find(nodes, self, &node_row::name);
   bool has_left =

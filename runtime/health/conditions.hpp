@@ -29,6 +29,12 @@ TROUPE_CONDITION(
     "the only running voters are {running}: one more failure loses the quorum",
     "start again: {missing}");
 TROUPE_CONDITION(
+    quorum_on_one_machine, warning,
+    "machine {machine} has a majority of the voters ({voters}): its loss stops "
+    "the cluster",
+    "restart one of these nodes on another machine; on Kubernetes, delete its "
+    "pod");
+TROUPE_CONDITION(
     node_down, warning, "{node} is down",
     "start it again; if it is running, check that it can reach the leader; if "
     "it is permanently lost: troupectl remove {node}");

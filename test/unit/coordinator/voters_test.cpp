@@ -341,6 +341,7 @@ TEST_CASE("voters: between two zones one of the weight 0 in a third decides",
 }
 
 TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {
+  auto* kind = GENERATE("zone", "machine");
   auto seed = GENERATE(range(0, 40));
   CAPTURE(seed);
   std::mt19937 luck{static_cast<unsigned>(seed)};
@@ -355,7 +356,7 @@ TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {
     up.set_node(id);
     up.set_incarnation(1);
     auto& label = *up.add_labels();
-    label.set_name("zone");
+    label.set_name(kind);
     label.set_value(zone);
   }
   g.map.apply(log_index{++g.at}, entry);

@@ -16,6 +16,8 @@ struct sick_backend : fake_backend {
       out.at(i).state = state;
     for (auto i : weightless)
       out.at(i).weight = 0;
+    for (std::size_t i = 0; i < machines.size(); ++i)
+      out.at(i).labels["machine"] = machines[i];
     out.at(1).is_full = second_is_full;
     if (fourth_is_east) {
       out.at(3) = out.at(0);
@@ -88,6 +90,7 @@ struct sick_backend : fake_backend {
   bool elsewhere = false; // they run in other processes
   bool fourth_is_east = false;
   bool third_is_to_vote = false;
+  std::vector<std::string> machines;
   std::vector<std::string> replicas;
   std::vector<std::string> replicas_left;
   std::string learner;
@@ -370,6 +373,19 @@ TEST_CASE("problems: a node that replaces another, until it has its vote and "
   x.third_is_to_vote = false;
   x.states[2] = node_state::joining;
   CHECK(x.problems().at(0).step.ends_with("reach it at 127.0.0.1:7103"));
+}
+
+TEST_CASE("problems: one machine has most of the voters", "[unit][http]") {
+  sick_backend x;
+  x.machines = {"a", "b", "c"};
+  CHECK(x.problems().empty());
+  x.machines = {"", "", "c"};
+  CHECK(x.problems().empty());
+  x.machines = {"a", "b", "a"};
+  REQUIRE(x.problems().size() == 1);
+  CHECK(x.problems()[0].what
+        == "machine a has a majority of the voters (n1, n3): its loss stops "
+           "the cluster");
 }
 
 TEST_CASE("problems: roles that no host has", "[unit][http]") {
