@@ -5,11 +5,13 @@
 #include <caf/message.hpp>
 
 #include <caf/sec.hpp>
+#include <troupe/actors/caf_version.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
 
 void add_error_category(caf::actor_system_config& config) {
+  refuse_later_caf();
   config.error_renderers.emplace(
       error_category,
       [](std::uint8_t code, caf::atom_value, const caf::message& context) {

@@ -2,6 +2,7 @@
 
 /// A cluster to test partition actors in: `troupe::testing::cluster`.
 
+#include <troupe/actors/caf_version.hpp>
 #include <troupe/runtime/testing/cluster.hpp>
 #include <troupe/runtime/testing/region.hpp>
 #include <troupe/runtime/testing/stream.hpp>

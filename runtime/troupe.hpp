@@ -3,6 +3,8 @@
 /// All that a program needs: a node, its regions, partition actors, and
 /// protobuf messages as messages of actors.
 
+#include <troupe/actors/caf_version.hpp> // first, for its error message
+
 // Programs that were written earlier found these here too.
 #include <array>
 #include <mutex>
