@@ -27,9 +27,12 @@ void address_book::reported(const roster& members, const member_row& found) {
     remember(found.id, found.address);
 }
 
-const std::string& address_book::address_of(const member_row& member) const {
-  auto known = known_.find(member.id);
-  return known == known_.end() ? member.address : known->second;
+std::string address_book::address_of(const member_row& member) const {
+  if (auto known = known_.find(member.id); known != known_.end())
+    return known->second;
+  auto address = member.address; // without the zeros of `listed_as`
+  auto port = address.rfind(':') + 1;
+  return address.erase(port, address.find_first_not_of('0', port) - port);
 }
 
 std::vector<member_row> address_book::linked_rows(const roster& members) const {

@@ -28,7 +28,7 @@ public:
   /// Another member has a link to `found`. A link of our own takes precedence.
   void reported(const roster& members, const member_row& found);
 
-  const std::string& address_of(const member_row& member) const;
+  std::string address_of(const member_row& member) const;
   /// The linked members, with their current addresses.
   std::vector<member_row> linked_rows(const roster& members) const;
   /// The address under which the roster lists, or is to list, the member that

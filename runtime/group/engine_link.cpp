@@ -65,6 +65,9 @@ void engine::on_connected(const link::identity& peer) {
   post([this, peer](group_core& core, boot_time) {
     core.met(peer.node, to_bytes(peer.uuid));
     addresses_.linked(peer.node, peer.address);
+    if (auto next = next_starts_.find(peer.node); next != next_starts_.end())
+      next->second =
+          std::max(next->second, peer.incarnation); // or its address is ignored
     publish();
     set_peers();
   });

@@ -49,6 +49,7 @@ TEST_CASE_METHOD(moved_group, "addresses: one that a member has left is free",
   CHECK(book.listed_as(members, "x:1") == "a:1");
   CHECK(book.listed_as(members, "b:1") == "b:1");
   CHECK(book.listed_as(members, "a:1") == "a:01");
+  CHECK(book.address_of({member_id{4}, "a:01", {}}) == "a:1");
 }
 
 TEST_CASE_METHOD(moved_group,
