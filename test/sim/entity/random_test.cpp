@@ -11,6 +11,7 @@ using namespace std::chrono_literals;
 static void run_until_done(world& w, const ledger& calls,
                            const auto& run_a_second) {
   w.service = [](auto&) { return effect_fate::succeeds; };
+  run_a_second(); // a call that has timed out may still be on its way
   for (int rounds = 0; !calls.is_answered() || !w.is_quiet(); ++rounds) {
     REQUIRE(rounds < 400);
     run_a_second();
