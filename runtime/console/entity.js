@@ -106,7 +106,7 @@ function statePanel(region, key, entity) {
       ['Held by', entity.hold && stepText(entity.hold)],
       ['Steps with an undo', Boolean(entity.receipt_count) &&
         [`${format.count(entity.receipt_count ?? 0)} await their outcome`,
-          (entity.receipts ?? []).map(one => h('div', {}, stepText(one)))]],
+          ...(entity.receipts ?? []).map(one => h('div', {}, stepText(one)))]],
       ['Pending', [format.plural(entity.timers.length, 'timer'),
         format.plural(entity.effect_count ?? entity.effects.length, 'effect'),
         format.plural(entity.waiting_count ?? 0, 'waiting message'),

@@ -24,8 +24,8 @@ export const viewPanel = region => Boolean(data.views(region).data?.views.length
       missed.length > 0 &&
         h('p.notice.warn', {}, `${format.plural(missed.length, 'partition')} did not answer.`),
       views.map(({name, error}) => error && failure({message: `${name}: ${error}`})),
-      views.map(({name, refused_rows: rows}) => (rows ?? []).slice(0, 3).map(({key, error}) =>
-        h('p.notice.warn', {}, `${name}: refused key '${key}': ${error}`))),
+      views.flatMap(({name, refused_rows: rows}) => (rows ?? []).slice(0, 3).map(
+        ({key, error}) => h('p.notice.warn', {}, `${name}: refused key '${key}': ${error}`))),
       h('div.cards', {}, table(views, [
         ['Name', view => view.name, 'text'],
         ['Kind', view => view.kind],
