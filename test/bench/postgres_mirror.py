@@ -65,8 +65,9 @@ class Measure(MirrorCase):
             self.make_read_only()
         self.load(keys, text="after")
         self.promote(standby)
-        print(f"Until all rows arrive after a {fault}:", round(seconds_of(lambda: self.eventually(
-            lambda: self.rows() == dict.fromkeys(keys, {"text": "after"}))), 1), "s")
+        expected = dict.fromkeys(keys, {"text": "after"})
+        seconds = seconds_of(lambda: self.eventually(lambda: self.rows() == expected))
+        print(f"Until all rows arrive after a {fault}: {seconds:.1f} s")
 
     def test_failover_planned(self) -> None:
         self.fail_over("switchover")
