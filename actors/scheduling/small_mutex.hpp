@@ -21,7 +21,8 @@ public:
   }
 
   void unlock() {
-    if (state_.exchange(unlocked, std::memory_order_release) == awaited)
+    // A release store could pass `notify_one`'s look at the waiters.
+    if (state_.exchange(unlocked) == awaited)
       state_.notify_one();
   }
 

@@ -3,6 +3,10 @@
 #include <array>
 #include <cstring>
 
+#ifdef __aarch64__
+#include <sys/auxv.h>
+#endif
+
 namespace troupe::disk {
 
 namespace {
@@ -26,13 +30,39 @@ constexpr table make_tables() {
 
 constexpr table tables = make_tables();
 
+// TROUPE_CRC32C_INSTRUCTION marks the functions that may use the instructions.
 #if defined(__x86_64__)
-#define TROUPE_CRC32C_INSTRUCTION
+#define TROUPE_CRC32C_INSTRUCTION __attribute__((target("sse4.2")))
 
 bool has_instruction() {
   return __builtin_cpu_supports("sse4.2") != 0;
 }
+TROUPE_CRC32C_INSTRUCTION std::uint64_t add_word(std::uint64_t crc,
+                                                 std::uint64_t word) {
+  return __builtin_ia32_crc32di(crc, word);
+}
+TROUPE_CRC32C_INSTRUCTION std::uint32_t add_byte(std::uint32_t crc,
+                                                 unsigned char byte) {
+  return __builtin_ia32_crc32qi(crc, byte);
+}
+#elif defined(__AARCH64EL__)
+#define TROUPE_CRC32C_INSTRUCTION
 
+bool has_instruction() {
+  return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+}
+// g++ and clang have different names for the builtins and their target.
+std::uint64_t add_word(std::uint64_t crc, std::uint64_t word) {
+  asm(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+  return crc;
+}
+std::uint32_t add_byte(std::uint32_t crc, std::uint32_t byte) {
+  asm(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+  return crc;
+}
+#endif
+
+#ifdef TROUPE_CRC32C_INSTRUCTION
 constexpr std::size_t lane_bytes = 128;
 
 // lane_shifts[k][b]: the remainder of b << 8 * k followed by a lane of zeros.
@@ -60,7 +90,7 @@ std::uint64_t word_at(const char* at) {
   return word;
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t
+TROUPE_CRC32C_INSTRUCTION std::uint32_t
 with_instruction(std::uint32_t crc, std::string_view bytes) {
   std::uint64_t x = ~crc;
   auto* at = bytes.data();
@@ -69,17 +99,17 @@ with_instruction(std::uint32_t crc, std::string_view bytes) {
   for (; left >= 3 * lane_bytes; at += 3 * lane_bytes, left -= 3 * lane_bytes) {
     std::uint64_t second = 0, third = 0;
     for (auto* i = at; i != at + lane_bytes; i += 8) {
-      x = __builtin_ia32_crc32di(x, word_at(i));
-      second = __builtin_ia32_crc32di(second, word_at(i + lane_bytes));
-      third = __builtin_ia32_crc32di(third, word_at(i + 2 * lane_bytes));
+      x = add_word(x, word_at(i));
+      second = add_word(second, word_at(i + lane_bytes));
+      third = add_word(third, word_at(i + 2 * lane_bytes));
     }
     x = skip_lane(skip_lane(x) ^ second) ^ third;
   }
   for (; left >= 8; at += 8, left -= 8)
-    x = __builtin_ia32_crc32di(x, word_at(at));
+    x = add_word(x, word_at(at));
   auto y = static_cast<std::uint32_t>(x);
   for (; left > 0; ++at, --left)
-    y = __builtin_ia32_crc32qi(y, static_cast<unsigned char>(*at));
+    y = add_byte(y, static_cast<unsigned char>(*at));
   return ~y;
 }
 #endif
