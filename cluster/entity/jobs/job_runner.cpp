@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/jobs/job_runner.hpp>
 
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/entity_list.hpp>
 #include <troupe/cluster/text.hpp>
 
