@@ -92,10 +92,10 @@ class Show:
         return out
 
     def show_moves(self, moves, rows):
-        begin = moves[0]["paused"] if moves else 0
+        begin = min((move["paused"] for move in moves), default=0)
         self.say("partition  from  to       pause    confirm      start")
         for move in moves[:rows]:
-            at = {stage: f"+{move[stage] - begin} ms"
+            at = {stage: f"{move[stage] - begin:+} ms"
                   for stage in ("paused", "confirmed", "started")}
             self.say(f"{move['partition']:>9}  {move['from']:<4}  "
                      f"{move['to']:<4}  {at['paused']:>8}  "

@@ -102,7 +102,9 @@ class Node:
 
     def __init__(self, name: str, link_port: int, http_port: int) -> None:
         self.name = name
+        self.link_port = link_port
         self.link = f"127.0.0.1:{link_port}"
+        self.http_host = "127.0.0.1"
         self.http_port = http_port
         self.process: subprocess.Popen[bytes] | None = None
         self.ending = False  # somebody asked it to
@@ -112,7 +114,7 @@ class Node:
               flags: Sequence[str] = (), verb: Sequence[str] = ("node",)) -> None:
         self.log = os.path.join(folder, self.name + ".log")
         command = [program, *verb, "--name", self.name, "--listen", self.link,
-                   "--http", f"127.0.0.1:{self.http_port}",
+                   "--http", f"{self.http_host}:{self.http_port}",
                    "--data", os.path.join(folder, self.name),
                    "--join", ",".join(join), "--expect", str(expect), *flags]
         with open(self.log, "w") as log:
@@ -180,9 +182,9 @@ class Cluster:
         self.nodes: dict[str, Node] = {}
 
     def add(self, names: Sequence[str], expect: int = 0) -> list[Node]:
-        ports = free_ports(2 * len(names))
-        made = [Node(name, ports[2 * i], ports[2 * i + 1])
-                for i, name in enumerate(names)]
+        return self.start(make_nodes(names), expect)
+
+    def start(self, made: list[Node], expect: int) -> list[Node]:
         self.nodes.update({node.name: node for node in made})
         join = [node.link for node in self.nodes.values()]
         for node in made:
@@ -235,6 +237,11 @@ class Cluster:
                                  f"{os.getloadavg()[0]:.0f}\n"
                                  + self.condition())
             time.sleep(pause)
+
+
+def make_nodes(names: Sequence[str]) -> list[Node]:
+    ports = free_ports(2 * len(names))
+    return [Node(name, ports[2 * i], ports[2 * i + 1]) for i, name in enumerate(names)]
 
 
 def free_ports(count: int) -> list[int]:

@@ -1,7 +1,6 @@
 # test/<kind>/<folder>/*.cpp is one executable <kind>_<folder>, one CTest test
 # of the same name, labelled with its kind. A folder may hold a depends.txt with
 # the targets it links.
-find_package(Catch2 REQUIRED)
 add_compile_options(${TROUPE_COLD_CODE})
 add_library(test_main STATIC main.cpp)
 target_include_directories(test_main PUBLIC ${PROJECT_SOURCE_DIR})
@@ -162,8 +161,10 @@ if(NOT TROUPE_SANITIZE)
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py ${PROJECT_BINARY_DIR})
   add_test(NAME install_system_update
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/system_update ${CMAKE_CURRENT_BINARY_DIR})
-  set_tests_properties(install_find_package install_system_update tutorial PROPERTIES
-    LABELS unit TIMEOUT 900)
+  add_test(NAME install_other_systems
+    COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/install/other_systems_test.py -v)
+  set_tests_properties(install_find_package install_system_update install_other_systems
+    tutorial PROPERTIES LABELS unit TIMEOUT 900)
   long_only(tutorial)
 else()
   left_out("tests that install troupe, preload libraries or measure"
@@ -245,14 +246,17 @@ if(NOT TROUPE_SANITIZE)
     LABELS unit TIMEOUT ${time_limit} SKIP_RETURN_CODE 77)
   long_only(unit_rocks_current)
 endif()
-# Both are skipped without root.
+# These are skipped without root.
 if(TROUPE_BUILD_SAMPLES AND NOT TROUPE_SANITIZE)
   add_test(NAME install_packages
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/packages ${PROJECT_BINARY_DIR})
   add_test(NAME kubernetes
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes/run ${PROJECT_BINARY_DIR})
-  set_tests_properties(install_packages kubernetes PROPERTIES
+  add_test(NAME containers
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/containers/with_podman ${PROJECT_BINARY_DIR}
+            python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/containers/readme_test.py -v)
+  set_tests_properties(install_packages kubernetes containers PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} SKIP_RETURN_CODE 77 COST 1500)
-  set_tests_properties(kubernetes PROPERTIES RUN_SERIAL ON)
-  long_only(install_packages kubernetes)
+  set_tests_properties(kubernetes containers PROPERTIES RUN_SERIAL ON TIMEOUT 5400)
+  long_only(install_packages kubernetes containers)
 endif()
