@@ -5,6 +5,11 @@ resources:
   - services.yaml
   - statefulset.yaml
   - disruption-budget.yaml
+components: # uncomment those that you need
+  # - one-machine
+  # - backup
+  # - restore
+  # - recover
 images:
   - name: wallet
     newName: wallet # the name under which you pushed the image

@@ -27,6 +27,8 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          # While a drain leaves only two machines, its pod waits for a third.
+          minDomains: 3
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
           labelSelector:
@@ -42,6 +44,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            - {name: TROUPE_LABELS, value: "machine=$(MACHINE)"}
             - {name: NODES, value: "wallet-nodes.$(NAMESPACE).svc:7101"}
             - {name: TROUPE_ADVERTISE, value: "$(TROUPE_NAME).$(NODES)"}
             # The first three pods bootstrap the cluster, and all others join it.
@@ -62,6 +67,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 10
           readinessProbe:
             httpGet: {path: /readyz, port: https, scheme: HTTPS}
             periodSeconds: 2
@@ -72,6 +78,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 10 # a hung node cannot drain
           lifecycle:
             # Serve until the Service has dropped this pod. SIGTERM then drains it.
             preStop:

@@ -1,80 +1,110 @@
-"""The real etcd, API server and controller manager, and access to their API."""
+"""Kubernetes' control plane with CoreDNS. This host also routes between machines."""
 
-import http.client
 import json
-import secrets
-import ssl
-import threading
 from typing import Any
 
-from pod_network import GATEWAY, SERVICE_RANGE
 from sandbox import STATE, attempt, run, spawn, wait_until
 
 NAMESPACE = "shop"
-CORE = f"/api/v1/namespaces/{NAMESPACE}"
-CONTROLLERS = ("statefulset,endpointslice,disruption,serviceaccount,pvc-protection,"
-               "garbagecollector")
+GATEWAY = "10.63.0.1"
+SERVICE_RANGE = "10.65.0.0/16"
+VOLUMES = 24
 
 
-def kubectl(*words: Any) -> str:
-    return run("kubectl", "-n", NAMESPACE, *words)
+def kubectl(*words: Any, stdin: str = "") -> str:
+    return run("kubectl", "-n", NAMESPACE, *words, stdin=stdin)
 
 
-class ApiError(Exception):
-    """The API server refused a request."""
+def objects(kind: str, selector: str = "") -> dict[str, Any]:
+    items = json.loads(kubectl("get", kind, "-l", selector, "-o", "json"))["items"]
+    return {item["metadata"]["name"]: item for item in items}
 
 
-class ControlPlane:
-    def __init__(self) -> None:
-        self._token = secrets.token_hex()
-        key, certificate = STATE / "api.key", STATE / "api.pem"
-        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes",
-            "-subj", "/CN=api", "-addext", f"subjectAltName=IP:{GATEWAY}",
-            "-keyout", key, "-out", certificate)
-        (STATE / "tokens.csv").write_text(f"{self._token},test,1,system:masters\n")
-        for words in (
-                f"set-cluster test --server=https://{GATEWAY}:6443 "
-                f"--certificate-authority={certificate}",
-                f"set-credentials test --token={self._token}",
-                "set-context test --cluster=test --user=test", "use-context test"):
-            run("kubectl", "config", *words.split())
+def start() -> None:
+    run("ip", "-batch", "-", stdin=f"""
+        link add lan address 02:00:00:00:00:01 up type bridge
+        address add {GATEWAY}/24 dev lan
+        route add {SERVICE_RANGE} dev lan\n""")
+    run("sysctl", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.send_redirects=0",
+        "net.ipv4.conf.lan.send_redirects=0")
+    _start_api_server()
+    options = "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0"
+    spawn("kube-scheduler", *options)
+    spawn("kube-controller-manager", *options,
+          "--service-account-private-key-file=api.key",
+          "--flex-volume-plugin-dir=/run/volume-plugins")
+    _start_dns()
+    _add_volumes()
+    (STATE / "proxy.yaml").write_text(json.dumps({
+        "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
+        "kind": "KubeProxyConfiguration", "mode": "nftables", "oomScoreAdj": 0,
+        "clusterCIDR": "10.64.0.0/16", "conntrack": {"maxPerCore": 0},
+        "clientConnection": {"kubeconfig": str(STATE / "kubeconfig")}}))
+    # It lets this host reach Services, and needs the name of any machine.
+    spawn("kube-proxy", "--config=proxy.yaml", "--hostname-override=machine1")
 
-        self._processes = [spawn("etcd", f"--data-dir={STATE}/etcd"), spawn(
-            "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
-            f"--advertise-address={GATEWAY}", "--authorization-mode=RBAC",
-            f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
-            f"--token-auth-file={STATE}/tokens.csv", "--service-account-issuer=test",
-            f"--service-account-key-file={key}",
-            f"--service-account-signing-key-file={key}",
-            f"--service-cluster-ip-range={SERVICE_RANGE}")]
-        wait_until("the API server is ready", self._is_ready)
-        self._processes.append(spawn(
-            "kube-controller-manager", f"--kubeconfig={STATE}/.kube/config",
-            "--leader-elect=false", "--secure-port=0", f"--controllers={CONTROLLERS}"))
 
-        self._lock = threading.Lock()
-        self._connection = http.client.HTTPSConnection(
-            GATEWAY, 6443, context=ssl.create_default_context(cafile=certificate))
+def _start_api_server() -> None:
+    """One certificate serves as the server's, the administrator's and their CA."""
+    run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes",
+        "-subj", "/O=system:masters/CN=test", "-keyout", "api.key", "-out", "api.pem",
+        "-addext", f"subjectAltName=IP:{GATEWAY}")
+    for words in (
+            f"set-cluster test --server=https://{GATEWAY}:6443 "
+            "--certificate-authority=api.pem",
+            "set-credentials test --client-certificate=api.pem --client-key=api.key",
+            "set-context test --cluster=test --user=test", "use-context test"):
+        run("kubectl", "config", *words.split())
+    spawn("etcd", "--data-dir=/run/etcd")
+    spawn("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
+          f"--advertise-address={GATEWAY}", "--authorization-mode=RBAC",
+          "--tls-cert-file=api.pem", "--tls-private-key-file=api.key",
+          "--kubelet-client-certificate=api.pem", "--kubelet-client-key=api.key",
+          "--kubelet-preferred-address-types=InternalIP", "--client-ca-file=api.pem",
+          "--service-account-issuer=test", "--service-account-key-file=api.key",
+          "--service-account-signing-key-file=api.key",
+          f"--service-cluster-ip-range={SERVICE_RANGE}")
+    wait_until("the API server is ready",
+               lambda: attempt("kubectl", "get", "--raw", "/readyz").returncode == 0)
 
-    def request(self, method: str, path: str, body: Any = None) -> Any:
-        kind = "merge-patch+json" if method == "PATCH" else "json"
-        with self._lock:
-            self._connection.request(method, path, body and json.dumps(body), {
-                "Authorization": f"Bearer {self._token}",
-                "Content-Type": f"application/{kind}"})
-            response = self._connection.getresponse()
-            answer = json.load(response)
-        if response.status >= 300:
-            raise ApiError(answer["message"])
-        return answer
 
-    def objects(self, kind: str, group: str = "") -> dict[str, Any]:
-        """The objects of one kind in the test's namespace, by name."""
-        prefix = f"/apis/{group}/v1/namespaces/{NAMESPACE}" if group else CORE
-        return {item["metadata"]["name"]: item
-                for item in self.request("GET", f"{prefix}/{kind}")["items"]}
+def _start_dns() -> None:
+    """With the usual cache of 30 s."""
+    (STATE / "Corefile").write_text("""
+        cluster.local {
+          cache 30
+          kubernetes {
+            kubeconfig kubeconfig test
+            ttl 30
+          }
+        }
+        . {
+          template ANY ANY {
+            rcode NXDOMAIN
+          }
+        }\n""")
+    spawn("coredns")
+    (STATE / "resolv.conf").write_text(
+        f"nameserver {GATEWAY}\nsearch cluster.local\noptions ndots:5\n")
+    run("mount", "--bind", "resolv.conf", "/etc/resolv.conf")
 
-    def _is_ready(self) -> bool:
-        for process in self._processes:
-            assert process.poll() is None, f"{process.args!r} has ended"
-        return attempt("kubectl", "get", "--raw", "/readyz").returncode == 0
+
+def _add_volumes() -> None:
+    """Every machine can mount every volume, as with network disks."""
+    items: list[Any] = [{
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
+        "provisioner": "kubernetes.io/no-provisioner",
+        "metadata": {"name": "disks", "annotations": {
+            "storageclass.kubernetes.io/is-default-class": "true"}}}]
+    anywhere = {"key": "kubernetes.io/hostname", "operator": "Exists"}
+    for number in range(VOLUMES):
+        (path := STATE / f"volumes/{number}").mkdir(parents=True)
+        items.append({
+            "apiVersion": "v1", "kind": "PersistentVolume",
+            "metadata": {"name": f"disk{number}"},
+            "spec": {"storageClassName": "disks", "accessModes": ["ReadWriteOnce"],
+                     "capacity": {"storage": "10Gi"}, "local": {"path": str(path)},
+                     "nodeAffinity": {"required": {
+                         "nodeSelectorTerms": [{"matchExpressions": [anywhere]}]}}}})
+    kubectl("create", "-f", "-",
+            stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))

@@ -14,17 +14,17 @@ from sandbox import STATE, in_background
 
 CERTS = STATE / "certs"
 SERVICE = f"wallet.{NAMESPACE}.svc:8101"
-WALLETS = 32
+WALLETS = 16
 
 
 class HttpCaller:
     """Never repeats a request."""
 
-    def __init__(self, token: str, keeps_alive: bool) -> None:
+    def __init__(self, token: str, keeps_alive: bool, address: str = SERVICE) -> None:
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
         self._keeps_alive = keeps_alive
         self._connection = http.client.HTTPSConnection(
-            SERVICE, timeout=20,
+            address, timeout=20,
             context=ssl.create_default_context(cafile=CERTS / "ca.pem"))
 
     def deposit(self, key: str) -> int:
@@ -71,6 +71,9 @@ class Depositor:
         self._attempts = dict(self._balances)
         #: The wallets without a checked balance since `begin_audit`.
         self.unchecked: set[str] = set()
+        self.start()
+
+    def start(self) -> None:
         self._is_stopped = False
         self._thread = in_background(self._run)
 
@@ -85,7 +88,7 @@ class Depositor:
         keys = itertools.cycle(self._balances)
         while not self._is_stopped:
             self._deposit_and_check(next(keys))
-            time.sleep(0.05)
+            time.sleep(0.1)
 
     def _deposit_and_check(self, key: str) -> None:
         unchecked = self.unchecked

@@ -1,6 +1,6 @@
 """Files, processes and threads inside the namespaces that `run` creates.
 
-Nothing here cleans up: all of it ends with the test, which is process 1."""
+Nothing here cleans up: all of it ends with those namespaces."""
 
 import os
 import shutil
@@ -14,18 +14,19 @@ from pathlib import Path
 from typing import Any
 
 BUILD = Path(sys.argv.pop(1))
-LOGS = BUILD / "kubernetes/logs"
-SAMPLE = Path(__file__).resolve().parents[2] / "samples/kubernetes"
-STATE = Path("/run")
+TREE = Path(__file__).resolve().parents[2]
+STATE = BUILD / "kubernetes/state"
+LOGS = STATE / "logs"
 
 
 def enter() -> None:
-    if os.getpid() != 1:
+    if "--inside" not in Path("/proc/1/cmdline").read_text():
         sys.exit("start this test with test/kubernetes/run")
     os.umask(0o022)
-    run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", STATE)
-    shutil.rmtree(LOGS, ignore_errors=True)
+    shutil.rmtree(STATE, ignore_errors=True)
     LOGS.mkdir(parents=True)
+    os.chdir(STATE)
+    os.environ["KUBECONFIG"] = str(STATE / "kubeconfig")
 
 
 def attempt(*command: Any, stdin: str = "") -> subprocess.CompletedProcess[str]:
@@ -40,10 +41,10 @@ def run(*command: Any, stdin: str = "") -> str:
     return result.stdout
 
 
-def spawn(*command: str) -> subprocess.Popen[bytes]:
-    with (LOGS / f"{command[0]}.log").open("a") as output:
-        return subprocess.Popen(command, stdout=output, stderr=output,
-                                start_new_session=True)
+def spawn(*command: Any) -> subprocess.Popen[bytes]:
+    with (LOGS / f"{Path(command[0]).name}.log").open("a") as output:
+        return subprocess.Popen([str(word) for word in command], stdout=output,
+                                stderr=output, start_new_session=True)
 
 
 def log(text: str) -> None:
@@ -68,4 +69,4 @@ def wait_until(what: str, check: Callable[[], Any]) -> None:
     while not check():
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting until {what}; see {LOGS}")
-        time.sleep(0.25)
+        time.sleep(1)
