@@ -82,7 +82,12 @@ struct node_options {
   std::uint32_t trace_one_in = 1000;
   /// The service name of the spans. Empty: the name of the program.
   std::string trace_service{};
+  /// The machine that this node runs on, where nodes can share one.
+  std::string machine{};
 };
+
+/// `labels`, and `machine` as the label `troupe.machine`.
+std::map<std::string, std::string> labels_of(const node_options& options);
 
 /// Reads options from where their users write them. Later ones win: what the
 /// program has set before, a preset, a TOML file (`--config` or TROUPE_CONFIG),

@@ -91,6 +91,18 @@ enum class intent : std::uint8_t { none = 0, drain, restart };
 std::string_view to_string(liveness x);
 std::string_view to_string(intent x);
 
+inline constexpr auto machine_label = "troupe.machine";
+
+/// Nodes of one zone may be lost together. A node that names none has its
+/// machine as its zone, and those that name neither share one.
+inline std::string_view
+zone_in(const std::map<std::string, std::string>& labels) {
+  auto label = labels.find("zone");
+  if (label == labels.end())
+    label = labels.find(machine_label);
+  return label == labels.end() ? std::string_view{} : label->second;
+}
+
 /// What the cluster remembers of a node.
 struct node_record {
   node_id id;
@@ -116,14 +128,7 @@ struct node_record {
   bool stopped = false;        // down, in order after a drain; decides nothing
   bool decommissioned = false; // it leaves, or has left, for good
 
-  /// Nodes of one may be lost together. A node that names none has its machine
-  /// as its zone, and those that name neither share one.
-  std::string_view zone() const {
-    auto label = labels.find("zone");
-    if (label == labels.end())
-      label = labels.find("machine");
-    return label == labels.end() ? std::string_view{} : label->second;
-  }
+  std::string_view zone() const { return zone_in(labels); }
   /// The map also remembers those that have left, or were removed.
   bool is_member() const {
     return liveness != liveness::left && liveness != liveness::removed;

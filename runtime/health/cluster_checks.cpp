@@ -1,5 +1,6 @@
 #include <troupe/runtime/health/cluster_checks.hpp>
 
+#include <troupe/cluster/map/types.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/region_check.hpp>
 
@@ -80,7 +81,7 @@ static void check_machines(const std::vector<node_row>& nodes,
   for (auto& node : nodes)
     if (node.member == member_kind::voter) {
       ++total;
-      if (auto machine = node.labels.find("machine");
+      if (auto machine = node.labels.find(machine_label);
           machine != node.labels.end() && !machine->second.empty())
         voters_on[machine->second].push_back(node.name);
     }

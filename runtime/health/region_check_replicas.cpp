@@ -1,6 +1,5 @@
 #include <troupe/cluster/map/replicas_min.hpp>
 #include <troupe/cluster/map/types.hpp>
-#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/region_check.hpp>
 
 namespace troupe::health {
@@ -65,8 +64,7 @@ void region_check::check_zones() {
   for (auto& node : nodes_) {
     if (node.state == node_state::left)
       continue;
-    zone_of[node.name] =
-        node.labels.contains("zone") ? node.labels.at("zone") : "";
+    zone_of[node.name] = zone_in(node.labels);
     if (!node.reserved && std::ranges::count(eligible_, node.name) > 0)
       zones.insert(zone_of[node.name]);
   }

@@ -274,7 +274,7 @@ failure node::impl::open_core() {
   config.address = node_.address;
   config.http_address = node_.http ? node_.http->address() : "";
   config.roles = node_.options.roles;
-  config.labels = node_.options.labels;
+  config.labels = labels_of(node_.options);
   config.reserved = node_.options.reserved;
   config.weight = node_.options.weight;
   config.version = version();

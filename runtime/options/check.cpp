@@ -6,6 +6,7 @@
 #include <troupe/cluster/bootstrap/codec.hpp>
 #include <troupe/cluster/bootstrap/seed_names.hpp>
 #include <troupe/cluster/link/settings.hpp>
+#include <troupe/cluster/map/types.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/link/host_port.hpp>
 #include <troupe/runtime/options/collector_url.hpp>
@@ -153,6 +154,13 @@ failure flaw_of(const node_options& options) {
 }
 
 } // namespace
+
+std::map<std::string, std::string> labels_of(const node_options& options) {
+  auto labels = options.labels;
+  if (!options.machine.empty())
+    labels[machine_label] = options.machine;
+  return labels;
+}
 
 failure check(const node_options& options) {
   auto why = flaw_of(options);

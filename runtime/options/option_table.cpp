@@ -102,7 +102,10 @@ const option_row rows[] = {
     text_row<&n::roles>("roles", "role,...",
                         "Roles that regions can require of their hosts"),
     text_row<&n::labels>("labels", "name=value,...",
-                         "Labels for placement, such as zone=a or machine=m1"),
+                         "Labels for placement, such as zone=a"),
+    text_row<&n::machine>(
+        "machine", "",
+        "The machine that this node runs on, where nodes can share one"),
     text_row<&n::reserved>(
         "reserved", "true or false",
         "Reserve this node for partitions that want one of its labels"),

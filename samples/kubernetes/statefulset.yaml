@@ -44,9 +44,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - name: MACHINE
+            - name: TROUPE_MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            - {name: TROUPE_LABELS, value: "machine=$(MACHINE)"}
             - {name: NODES, value: "wallet-nodes.$(NAMESPACE).svc:7101"}
             - {name: TROUPE_ADVERTISE, value: "$(TROUPE_NAME).$(NODES)"}
             # The first three pods bootstrap the cluster, and all others join it.

@@ -60,7 +60,7 @@ failure cluster_entry::enter() {
       config.join.push_back(entry);
   config.expect = options.expect;
   config.roles = options.roles;
-  config.labels = options.labels;
+  config.labels = labels_of(options);
   config.weight = options.weight;
   boot::disk_state disk;
   if (self.node)

@@ -101,7 +101,7 @@ management::node_status node_view::status() {
   if (auto record = node.map.node(id.node))
     out.node.state = state_of(*record, now);
   out.node.roles = node.options.roles;
-  out.node.labels = node.options.labels;
+  out.node.labels = labels_of(node.options);
   out.node.weight = node.options.weight;
   for (auto voter : now.members.voters)
     out.voters.push_back(node.map.name_of(voter));

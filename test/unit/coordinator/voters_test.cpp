@@ -341,7 +341,7 @@ TEST_CASE("voters: between two zones one of the weight 0 in a third decides",
 }
 
 TEST_CASE("voters: they are spread over zones", "[unit][coordinator]") {
-  auto* kind = GENERATE("zone", "machine");
+  auto* kind = GENERATE("zone", "troupe.machine");
   auto seed = GENERATE(range(0, 40));
   CAPTURE(seed);
   std::mt19937 luck{static_cast<unsigned>(seed)};

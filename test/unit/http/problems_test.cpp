@@ -17,7 +17,7 @@ struct sick_backend : fake_backend {
     for (auto i : weightless)
       out.at(i).weight = 0;
     for (std::size_t i = 0; i < machines.size(); ++i)
-      out.at(i).labels["machine"] = machines[i];
+      out.at(i).labels["troupe.machine"] = machines[i];
     out.at(1).is_full = second_is_full;
     if (fourth_is_east) {
       out.at(3) = out.at(0);
