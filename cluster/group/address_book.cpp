@@ -35,14 +35,6 @@ std::string address_book::address_of(const member_row& member) const {
   return address.erase(port, address.find_first_not_of('0', port) - port);
 }
 
-std::vector<member_row> address_book::linked_rows(const roster& members) const {
-  std::vector<member_row> out;
-  for (auto& row : members.rows())
-    if (linked_.contains(row.id))
-      out.emplace_back(row).address = address_of(row);
-  return out;
-}
-
 std::string address_book::listed_as(const roster& members,
                                     std::string address) const {
   for (auto& row : members.rows())
@@ -61,8 +53,8 @@ std::set<std::string> address_book::to_ask(const roster& members,
                                            boot_time now) {
   constexpr boot_time pause_min = std::chrono::milliseconds{250};
   constexpr boot_time pause_max = std::chrono::seconds{8};
-  auto is_linked = [&](auto& row) { return linked_.contains(row.id); };
-  if (std::ranges::all_of(members.rows(), is_linked)) {
+  if (std::ranges::all_of(members.rows(),
+                          [&](auto& row) { return is_linked(row.id); })) {
     pause_ = {};
     return {};
   }
@@ -77,7 +69,7 @@ std::set<std::string> address_book::to_ask(const roster& members,
                 [&](auto& entry) { return members.is_removed(entry.first); });
   auto out = seeds_;
   for (auto& row : members.rows())
-    out.insert(is_linked(row) ? address_of(row) : row.address);
+    out.insert(is_linked(row.id) ? address_of(row) : row.address);
   return out;
 }
 

@@ -3,7 +3,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include <troupe/cluster/group/roster.hpp>
 #include <troupe/cluster/map/settings.hpp>
@@ -28,9 +27,8 @@ public:
   /// Another member has a link to `found`. A link of our own takes precedence.
   void reported(const roster& members, const member_row& found);
 
+  bool is_linked(member_id id) const { return linked_.contains(id); }
   std::string address_of(const member_row& member) const;
-  /// The linked members, with their current addresses.
-  std::vector<member_row> linked_rows(const roster& members) const;
   /// The address under which the roster lists, or is to list, the member that
   /// is now at `address`.
   std::string listed_as(const roster& members, std::string address) const;

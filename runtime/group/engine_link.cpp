@@ -169,8 +169,9 @@ void engine::on_introduction(std::string request, std::string,
     if (at_work_ && core_->leadership().term > term{1})
       out.set_group(group_bytes());
     if (at_work_ && in.group() == group_bytes())
-      for (auto& row : addresses_.linked_rows(core_->members()))
-        add_member(out, row, row.address);
+      for (auto& row : core_->members().rows())
+        if (addresses_.is_linked(row.id))
+          add_member(out, row, addresses_.address_of(row));
     return answer(out);
   }
   if (!read || !flaw_of_address(in.address()).empty() || in.uuid().empty()) {

@@ -1,15 +1,14 @@
 """A SeaweedFS for a test, with authentication. Use it only after namespace.enter."""
 
-import json
 import os
 import shutil
 import subprocess
 from unittest import mock
 
+import weed
 from harness import BUILD, ClusterCase
 
 PROGRAM = BUILD / "seaweedfs/bin/weed"
-KEY_ID, SECRET = "tester", "a/secret+key"
 
 
 def install() -> None:
@@ -33,20 +32,14 @@ class Server:
     def __init__(self, test: ClusterCase) -> None:
         if not PROGRAM.exists():
             test.skipTest("it needs micromamba")
-        self.test, self.url = test, f"http://{test.host}:8333"
-        (test.folder / "weed").mkdir()
-        (test.folder / "s3.json").write_text(json.dumps({"identities": [{
-            "name": KEY_ID, "actions": ["Admin"],
-            "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}]}]}))
-        use_service(test, self.url, AWS_ACCESS_KEY_ID=KEY_ID,
-                    AWS_SECRET_ACCESS_KEY=SECRET)
+        self.test, self.url = test, f"http://{test.host}:{weed.PORT}"
+        self.arguments = weed.prepare(test.folder, test.host)
+        use_service(test, self.url, AWS_ACCESS_KEY_ID=weed.KEY_ID,
+                    AWS_SECRET_ACCESS_KEY=weed.SECRET)
         self.start()
 
     def start(self) -> None:
-        self.process = self.test.spawn(
-            "weed", str(PROGRAM), "server", f"-ip={self.test.host}", "-dir=weed",
-            "-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-volume.max=32",
-            "-volume.minFreeSpace=100MiB", "-master.electionTimeout=1s")
+        self.process = self.test.spawn("weed", str(PROGRAM), *self.arguments)
         self.test.eventually(lambda: self.request("PUT", "") is not None
                              or self.request("GET", "") is not None)
         self.test.eventually(lambda: self.request("PUT", "/ready", "x") is not None)
@@ -58,9 +51,7 @@ class Server:
     def request(self, method: str, path: str, body: str = "") -> str | None:
         """The path may have a range, as in /file[1-9]. None: it has failed."""
         result = subprocess.run(
-            ["curl", "-sf", "-m", "20", "-X", method, "--aws-sigv4",
-             "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}",
-             "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+            [*weed.CURL, "-X", method,
              *(["-H", "Content-Type: text/plain", "-d", body] if body else []),
              f"{self.url}/bucket{path}"], stdout=subprocess.PIPE, text=True)
         return result.stdout if result.returncode == 0 else None
