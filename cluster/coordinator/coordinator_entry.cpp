@@ -161,7 +161,7 @@ void coordinator::add_requests(entry_builder& b) {
       commands_.waiting.push_back(std::move(one));
       continue;
     }
-    if (auto why = membership_.replacement_refusal(one.command, b.map)) {
+    if (auto why = membership_.check_replacement(one.command, b.map)) {
       commands_.answer(one.from, why.code, why.detail, why.hint);
       continue;
     }

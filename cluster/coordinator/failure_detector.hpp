@@ -51,6 +51,7 @@ public:
     heard_.clear();
     slow_.clear();
     released_.clear();
+    unawaited_.clear();
   }
 
   /// This node did not run for so long. Others may not have either, and what
@@ -67,7 +68,11 @@ public:
     if (last.at < now)
       last = {now, now};
     released_.erase(node);
+    unawaited_.erase(node);
   }
+
+  /// The node's present silence gets no `crash_grace`.
+  void stop_awaiting(node_id node) { unawaited_.insert(node); }
 
   /// It is silent, but its machine has acknowledged what it was sent.
   void acknowledges(node_id node, boot_time now) { slow_[node] = now; }
@@ -97,7 +102,7 @@ public:
   /// The same, and it has not restarted within `crash_grace`.
   bool expired(node_id node, boot_time now,
                boot_time its_lease = boot_time{0}) const {
-    return is_silent(node, now, its_lease, crash_grace_);
+    return is_silent(node, now, its_lease, grace_of(node));
   }
   /// The same, and it has had the time that it gets if it is only slow.
   bool lost(node_id node, boot_time now, boot_time its_lease) const {
@@ -105,7 +110,8 @@ public:
     auto since = i == heard_.end() ? base_ : i->second.but_for_pauses;
     return expired(node, now, its_lease)
            && (is_released(node) || !only_slow(node, now)
-               || is_over(since + crash_grace_, now - slow_grace_, its_lease));
+               || is_over(since + grace_of(node), now - slow_grace_,
+                          its_lease));
   }
 
   /// Who has a long lease has long pauses between its heartbeats too.
@@ -119,6 +125,9 @@ private:
     boot_time but_for_pauses{0}; // later by those of this node since
   };
 
+  boot_time grace_of(node_id node) const {
+    return unawaited_.contains(node) ? boot_time{0} : crash_grace_;
+  }
   bool is_silent(node_id node, boot_time now, boot_time its_lease,
                  boot_time grace) const {
     return is_released(node)
@@ -140,6 +149,7 @@ private:
   std::map<node_id, last_word> heard_;
   std::map<node_id, boot_time> slow_; // when they were last seen to be
   std::set<node_id> released_;
+  std::set<node_id> unawaited_;
 };
 
 } // namespace troupe

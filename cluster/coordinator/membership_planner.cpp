@@ -37,6 +37,8 @@ void membership_planner::add_nodes(entry_builder& b) {
     auto up = starting_nodes_.find(id);
     auto lease = node.lease + node.margin;
     if (up == starting_nodes_.end()) {
+      if (node.intent == intent::drain)
+        view_.detector.stop_awaiting(id);
       if (node.liveness == liveness::up
           && view_.detector.expired(id, b.now, lease)
           && (view_.detector.lost(id, b.now, lease) || can_fail_over(id)))
@@ -138,12 +140,13 @@ static std::size_t stranded_at(const node_record& node, const shard_map& map) {
 // A new node that takes a stopped node's name replaces it permanently, which
 // discards its replicas. But an empty data directory may only be a volume that
 // is not mounted.
-failure membership_planner::replacement_refusal(const proto::MapCommand& what,
-                                                const shard_map& map) const {
+failure membership_planner::check_replacement(const proto::MapCommand& what,
+                                              const shard_map& map) {
   auto& admit = what.admit_node();
   auto* old = what.has_admit_node() ? map.node(admit.name()) : nullptr;
   if (!old || old->uuid == admit.uuid())
     return {};
+  view_.detector.stop_awaiting(old->id);
   if (auto given_up = forgotten_.find(old->id);
       old->liveness == liveness::left && given_up != forgotten_.end()
       && given_up->second == old->incarnation)

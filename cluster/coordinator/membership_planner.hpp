@@ -35,7 +35,8 @@ public:
   void on_forget(command_origin from, const proto::ForgetRequest&,
                  const std::string& cause, const shard_map&);
   void forget_refused(node_id, const shard_map&);
-  failure replacement_refusal(const proto::MapCommand&, const shard_map&) const;
+  /// A newcomer with a crashed node's name ends that node's `crash_grace`.
+  failure check_replacement(const proto::MapCommand&, const shard_map&);
 
   void nodes_changed(const shard_map& map);
   void forget_leave(node_id id) {

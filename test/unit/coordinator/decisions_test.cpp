@@ -304,6 +304,34 @@ TEST_CASE("coordinator: a restarted node waits for its old lease, and not for "
   CHECK(lab::count(l.step(), command::kNodeUp) == 1);
 }
 
+TEST_CASE("coordinator: crash_grace ends when the node is drained or replaced",
+          "[unit][coordinator]") {
+  cluster_settings settings;
+  settings.crash_grace = 40s;
+  lab l{3, 6, settings};
+  l.run();
+  l.silent = node_id{3};
+  l.pass(2 * (settings.lease + settings.margin));
+  REQUIRE(l.idle());
+  proto::CommandRequest what;
+  what.set_level(map_level_newest);
+  SECTION("drained") {
+    auto& drain = *what.mutable_map()->mutable_set_intent();
+    drain.set_node(3);
+    drain.set_intent(proto::INTENT_DRAIN);
+  }
+  SECTION("replaced") {
+    auto& admit = *what.mutable_map()->mutable_admit_node();
+    admit.set_name(l.map.name_of(node_id{3}));
+    admit.set_address(l.map.node(node_id{3})->address);
+    admit.set_uuid(std::string(16, 'x'));
+  }
+  l.leader.request(l.now, {node_id{1}, 9}, what, l.map);
+  l.step();
+  l.pass(1ms);
+  CHECK(lab::count(l.step(), command::kNodeDown) == 1);
+}
+
 TEST_CASE("coordinator: [AR-6] joins within the window make one plan, and a "
           "crash does not wait for it",
           "[unit][coordinator]") {
