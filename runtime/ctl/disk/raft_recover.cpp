@@ -217,13 +217,12 @@ std::string warning_without_map(const stock& found, const merged_events& events,
 }
 
 // A disk does not know what happened after its node had ended: also who was
-// away then may have come back. `named`: of those that is said already.
+// away then may have come back.
 std::string warning_of_later(const shard_map& last,
-                             const std::set<node_id>& disks,
-                             const std::set<std::string>& named) {
+                             const std::set<node_id>& disks) {
   std::vector<std::string> names;
   for (auto& [id, node] : last.nodes())
-    if (node.is_member() && !disks.contains(id) && !named.contains(node.name))
+    if (node.is_member() && !disks.contains(id))
       names.push_back(node.name);
   if (names.empty())
     return {};
@@ -337,7 +336,7 @@ recovered_disk recover_node(const disk::directory_lock& lock,
                + warning_of(found, replicas, wish.accept_loss, !damaged.empty())
                + warning_of_unknown(events.log(), newest);
   if (found.whole > 0)
-    out.lacks += warning_of_later(newest, given, replicas);
+    out.lacks += warning_of_later(newest, given);
   if (found.whole > 0 && !others.empty())
     out.lacks +=
         "Each directory is treated as its node's final state. If it is a disk "

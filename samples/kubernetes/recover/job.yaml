@@ -20,8 +20,13 @@ spec:
       containers:
         - name: troupectl
           image: wallet
-          # For another survivor, mount its claim too, and add: --with, /other/node
-          command: [troupectl, raft, recover, /data/node]
+          # For each further survivor, copy the three commented lines of this file.
+          command:
+            - troupectl
+            - raft
+            - recover
+            - /data/node
+            # - --with=/other/node
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -29,8 +34,10 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
             - {name: data, mountPath: /data}
+            # - {name: other, mountPath: /other}
             - {name: scratch, mountPath: /tmp}
       volumes:
         - name: data
           persistentVolumeClaim: {claimName: data-wallet-SURVIVOR}
+        # - {name: other, persistentVolumeClaim: {claimName: data-wallet-OTHER}}
         - {name: scratch, emptyDir: {}}

@@ -174,7 +174,9 @@ TEST_CASE(
   l.stop();
   for (std::size_t i : {1, 3, 4, 0}) // the first one's log is the newest
     c[i].child.kill();
-  CHECK_THAT(recover(c[2].data), has_text("continues as the only member"));
+  CHECK_THAT(recover(c[2].data),
+             has_text("continues as the only member")
+                 && has_text("after its node stopped: n1, n2, n4, n5."));
   CHECK_THAT(recover(c[2].data, {c[0].data}), has_text("has a newer log"));
   CHECK_THAT(recover(c[0].data, {}, "--accept-loss"),
              has_text("continues as the only member"));
