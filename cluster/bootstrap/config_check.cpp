@@ -39,7 +39,8 @@ std::optional<std::string> find_flaw(const bootstrap_config& config) {
     return "a role is empty, longer than 255 bytes or not printable";
   for (auto& [key, value] : config.labels)
     if (!valid_text(key) || (!value.empty() && !valid_text(value)))
-      return "a label is longer than 255 bytes or not printable";
+      return "a label or the setting machine is longer than 255 bytes or not "
+             "printable";
   if (config.roles.size() > 64 || config.labels.size() > 64)
     return "more than 64 roles or labels";
   if (!std::all_of(config.names.begin(), config.names.end(), valid_text))

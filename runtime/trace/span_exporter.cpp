@@ -59,8 +59,10 @@ void span_exporter::report_overflow() {
   auto count = std::exchange(overflow_, 0);
   guard.unlock();
   if (count > 0)
-    config_.on_dropped(count,
-                       "they arrive faster than the collector takes them");
+    config_.on_dropped(
+        count, clock::now() < retry_at_
+                   ? "the collector has asked this node to wait"
+                   : "they arrive faster than the collector takes them");
 }
 
 collector_client::response span_exporter::post(const std::string& body,
