@@ -57,6 +57,10 @@ class Show:
     def settled(self, owners):
         """The map, once every partition runs on one of `owners`, evenly."""
         def check():
+            # Without a quorum, a restarted node shows the map from its disk.
+            if not all(node.client.get("/v1/status")["quorum"]
+                       for node in self.cluster.living() if node.name in owners):
+                return None
             rows = self.cluster.any().partitions()
             counts = {name: 0 for name in owners}
             for row in rows:
