@@ -254,8 +254,7 @@ void entity_client::transmit(dispatcher::batch& batch,
         *region, batch.partition,
         caf::make_mailbox_element(
             sender, caf::make_message_id(batch.id), {}, std::string{},
-            static_cast<std::uint8_t>(request_kind::batch),
-            std::move(batch.bytes)),
+            static_cast<std::uint8_t>(batch.kind), std::move(batch.bytes)),
         context, {}, overload::is_kept);
   if (code != errc::none) {
     lock guard{mutex_};
@@ -296,8 +295,20 @@ void entity_client::on_reply(std::uint64_t id, caf::type_erased_tuple& reply) {
     dispatcher_->failed(now, id, errc::malformed_message,
                         "the region does not consist of entities");
   }
+  auto reads = dispatcher_->take_reads();
   schedule(std::move(guard));
+  for (auto& one : reads)
+    read_ahead(one);
   complete(std::move(calls));
+}
+
+void entity_client::read_ahead(const dispatcher::read& request) {
+  ask(request.region, request.partition, request_kind::read_ahead,
+      request.bytes, [this, request](const outcome& result) {
+        lock guard{mutex_};
+        dispatcher_->read_ended(request, result.code == errc::none);
+        schedule(std::move(guard));
+      });
 }
 
 // -- output -------------------------------------------------------------------

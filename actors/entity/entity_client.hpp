@@ -61,6 +61,9 @@ public:
 
 private:
   bool is_durable(std::string_view region) override;
+  bool takes_impatient_batches() override {
+    return plane_.level() >= map_level_impatient_batches;
+  }
   node_id owner_of(std::string_view region, partition_id partition) override;
   void ask(std::string_view region, partition_id partition, request_kind kind,
            std::string bytes, completion done) override;
@@ -92,6 +95,7 @@ private:
   void discard(std::string_view region);
   void tick();
   void on_reply(std::uint64_t id, caf::type_erased_tuple& reply);
+  void read_ahead(const dispatcher::read& request);
   partition_id partition_of_call(const call& request);
   void report(const call& request, const char* role, std::string error);
   void complete(const call& request, const outcome& result);

@@ -33,6 +33,10 @@ static_assert(largest::log_entry <= replication::events_bytes_max);
 // The answers of the node's other threads to a waiting request.
 using page_gathered_atom = caf::atom_constant<caf::atom("gathered")>;
 using records_read_atom = caf::atom_constant<caf::atom("read_ahead")>;
+using patience_ended_atom = caf::atom_constant<caf::atom("impatient")>;
+
+// Giving up earlier would cost a disk with usual latencies two round trips.
+constexpr std::chrono::milliseconds patience_for_reads{1};
 
 /// Each message is one step of the host, and the step's writes are one event.
 /// `partition` holds the reply until that event is committed. [INV-ENTITY-3]
@@ -106,10 +110,16 @@ public:
                    const caf::message& page) {
               reads_.answer(ticket, [&] { return page; });
             },
-            [this](records_read_atom, std::uint64_t ticket,
+            [this](records_read_atom, std::uint64_t ticket, std::uint8_t kind,
                    const std::string& batch) {
               reads_.answer(
-                  ticket, [&] { return run_request(&host::run_batch, batch); });
+                  ticket, [&] { return run_batch(request_kind{kind}, batch); });
+            },
+            [this](patience_ended_atom, std::uint64_t ticket,
+                   const std::string& batch) {
+              reads_.answer(ticket, [&] {
+                return run_request(&host::run_cached, batch);
+              });
             },
             [this](caf::tick_atom, std::int64_t at) {
               if (at != wake_at_.count())
@@ -156,9 +166,11 @@ private:
   caf::result<caf::message> serve(request_kind kind, const std::string& bytes) {
     switch (kind) {
     case request_kind::batch:
-      if (awaits_records(bytes))
+    case request_kind::impatient_batch:
+    case request_kind::read_ahead:
+      if (awaits_records(kind, bytes))
         return caf::delegated<caf::message>{};
-      return run_request(&host::run_batch, bytes);
+      return run_batch(kind, bytes);
     case request_kind::index:
       return run_request(&host::run_query, bytes);
     case request_kind::gather:
@@ -303,23 +315,33 @@ private:
   }
 
   // Other batches may overtake this one, as they could on the network.
-  bool awaits_records(const std::string& batch) {
-    constexpr std::size_t waiting_max = 256;
-    if (!records_ || !runtime_.records().reads_slowly() || runtime_.is_simulated
-        || !host_ || is_moving() || reads_.size() >= waiting_max)
+  bool awaits_records(request_kind kind, const std::string& batch) {
+    if (!records_ || runtime_.is_simulated || !host_ || is_moving()
+        || (kind != request_kind::read_ahead
+            && !runtime_.records().reads_slowly()))
       return false;
     auto missing = host_->uncached_records(batch);
     if (missing.empty())
       return false;
-    bool has_started = runtime_.reader().start(
-        runtime_.records(), key(), missing,
-        [self = caf::actor_cast<caf::actor>(this),
-         ticket = reads_.next_ticket(), batch] {
-          caf::anon_send(self, records_read_atom::value, ticket, batch);
-        });
-    if (has_started)
-      reads_.add(make_response_promise());
-    return has_started;
+    auto ticket = reads_.next_ticket();
+    auto has_read = [self = caf::actor_cast<caf::actor>(this), ticket, kind,
+                     batch] {
+      caf::anon_send(self, records_read_atom::value, ticket,
+                     static_cast<std::uint8_t>(kind), batch);
+    };
+    if (!runtime_.reader().start(runtime_.records(), key(), missing, has_read))
+      return false;
+    reads_.add(make_response_promise());
+    if (kind == request_kind::impatient_batch)
+      delayed_send(this, patience_for_reads, patience_ended_atom::value, ticket,
+                   batch);
+    return true;
+  }
+
+  caf::message run_batch(request_kind kind, const std::string& batch) {
+    return kind == request_kind::read_ahead
+               ? caf::make_message(std::string{})
+               : run_request(&host::run_batch, batch);
   }
 
   void set_backlogged(bool value) {

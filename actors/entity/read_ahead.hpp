@@ -2,9 +2,11 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
+#include <vector>
 
 #include <troupe/actors/entity/effect_pool.hpp>
 #include <troupe/cluster/entity/store/record_source.hpp>
@@ -13,7 +15,7 @@ namespace troupe::entities {
 
 /// Reads records on threads of its own, and discards them. The partition's own
 /// reads then find them in the caches of the store and the kernel. No result
-/// is kept, so none can be out of date.
+/// is kept, so none can be out of date. Requests for one record share a read.
 ///
 /// Threads: any.
 class read_ahead {
@@ -30,13 +32,17 @@ public:
     if (!pool_ || pending_ + records.size() > pending_max)
       return false;
     pending_ += records.size();
-    for (auto& one : records)
-      pool_->post(one.key, false, [this, &store, partition, one, all] {
-        read(*store.open(partition), one);
-        --pending_;
-        if (--all->left == 0)
-          all->done();
-      });
+    for (auto& one : records) {
+      auto [found, is_new] = running_.try_emplace({partition, one});
+      found->second.push_back(all);
+      if (is_new)
+        pool_->post(one.key, false, [this, &store, found = found] {
+          read(*store.open(found->first.first), found->first.second);
+          for (auto& waiter : finish(found))
+            if (--waiter->left == 0)
+              waiter->done();
+        });
+    }
     return true;
   }
 
@@ -58,6 +64,15 @@ private:
     std::function<void()> done;
   };
 
+  using waiters = std::vector<std::shared_ptr<reads>>;
+  using read_table = std::map<std::pair<partition_key, record_name>, waiters>;
+
+  waiters finish(read_table::iterator ended) {
+    std::lock_guard guard{mutex_};
+    pending_ -= ended->second.size();
+    return std::move(running_.extract(ended).mapped());
+  }
+
   static void read(record_source& from, const record_name& record) try {
     std::string value;
     from.get(record.in, record.key, value);
@@ -65,8 +80,9 @@ private:
     return; // the partition's own read reports it
   }
 
-  std::atomic<std::size_t> pending_{0};
-  std::mutex mutex_;
+  std::mutex mutex_;        // guards the rest
+  std::size_t pending_ = 0; // all waiters of `running_`
+  read_table running_;
   std::unique_ptr<effect_pool> pool_ =
       std::make_unique<effect_pool>(threads_max, thread_name{"troupe.fetch"});
 };

@@ -76,6 +76,7 @@ inline constexpr std::uint32_t map_level_aborts = 15;
 inline constexpr std::uint32_t map_level_link_checks = 15;
 inline constexpr std::uint32_t map_level_deleted_names = 16;
 inline constexpr std::uint32_t map_level_undo = 16;
+inline constexpr std::uint32_t map_level_impatient_batches = 16;
 inline constexpr std::uint32_t map_level_stale_mirrors = 16;
 /// Subscriptions, actor handles in messages, and monitors of actors' exits.
 inline constexpr std::uint32_t map_level_topics = 16;

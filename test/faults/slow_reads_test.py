@@ -63,7 +63,7 @@ class SlowReads(LedgerCase):
         self.assertIn("shutdown leaves behind", self.log("n1"))
 
     @quick
-    def test_a_hung_read_is_reported_and_holds_up_no_other_node(self) -> None:
+    def test_a_hung_read_is_reported_and_holds_up_no_other_key(self) -> None:
         self.fill_and_stop()
         self.found(3, partitions=1)
         self.delay_reads(2)
@@ -73,10 +73,10 @@ class SlowReads(LedgerCase):
         self.delay_reads(600_000)
         with ThreadPoolExecutor() as pool:
             uncached = pool.submit(self.cents, 77)
-            cached = [self.cents(key, via=2) for key in range(10, 40)]
-            was_waiting = not uncached.done()
             try:
                 self.eventually(lambda: "has not completed a read" in self.health())
+                cached = [self.cents(key, via=1 + key % 2) for key in range(10, 40)]
+                was_waiting = not uncached.done()
             finally:
                 self.delay_reads(0)
         self.assertEqual(cached, list(range(10, 40)))

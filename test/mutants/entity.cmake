@@ -115,6 +115,10 @@ mutant(entity_inbox_keeps_its_turn sim_entity cluster/entity/duties/scheduler.cp
   "void scheduler::run() {" "void scheduler::run() { party_ = woken_queues;" "isolation:*")
 mutant(entity_key_takes_all_threads sim_entity cluster/entity/effects/effect_turns.hpp
   "free_[i] > 0" "free_[0] > 0" test/sim/entity/world.cpp "isolation:*")
+mutant(later_call_passes_a_key_that_waits_for_a_read sim_entity
+  cluster/entity/caller/call_queue.hpp
+  "aside_.find(item->request.key); found" "aside_.end(); found"
+  cluster/entity/caller/*.cpp "*a read holds up only its own key*")
 # INV-ENTITY-15
 mutant(entity_window_has_no_limit sim_entity cluster/entity/execution/outbox.cpp
   "window_.has_room(entry.to, entry.flow)" "true" "isolation:*")

@@ -1,6 +1,7 @@
 #include <troupe/cluster/entity/caller/call_queue.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <troupe/cluster/prefetch.hpp>
 
@@ -65,14 +66,54 @@ void call_queue::end_batch(const std::string* busy_key) {
     last_busy_ = *busy_key;
 }
 
+std::vector<const queued_item*>
+call_queue::set_aside(std::span<const unread_key> keys) {
+  std::set<std::string_view> unread;
+  for (auto& one : keys)
+    unread.insert(one.key);
+  std::vector<const queued_item*> first_calls;
+  auto take_from = [&](std::deque<queued_item_ptr>& items) {
+    for (auto& item : items) {
+      if (!unread.contains(item->request.key))
+        continue;
+      auto& to = aside_[item->request.key];
+      if (to.empty())
+        first_calls.push_back(item.get());
+      to.push_back(std::move(item));
+    }
+    size_ -= std::erase(items, nullptr);
+  };
+  for (auto& [key, items] : busy_)
+    take_from(items);
+  take_from(arrived_);
+  return first_calls;
+}
+
+void call_queue::resume(std::string_view key, bool is_read) {
+  auto found = aside_.find(key);
+  if (found == aside_.end())
+    return;
+  auto items = std::move(aside_.extract(found).mapped());
+  if (!items.empty())
+    items.front()->is_read_ahead = is_read;
+  for (; !items.empty(); items.pop_back())
+    give_back(std::move(items.back()));
+}
+
+void call_queue::resume_all() {
+  while (!aside_.empty())
+    resume(aside_.begin()->first, false);
+}
+
 bool call_queue::has_order_up_to(std::uint64_t order) const {
   auto has = [&](auto& items) {
     return std::ranges::any_of(items,
                                [&](auto& x) { return x->order <= order; });
   };
-  return has(arrived_) || std::ranges::any_of(busy_, [&](auto& one) {
-           return has(one.second);
-         });
+  auto has_any = [&](auto& by_key) {
+    return std::ranges::any_of(by_key, [&](auto& x) { return has(x.second); });
+  };
+  return has(arrived_) || has_any(busy_) || has_any(aside_);
 }
 
 } // namespace troupe::entities

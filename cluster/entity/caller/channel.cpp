@@ -47,8 +47,15 @@ batch_item view_of(const queued_item& item) {
             x->flow};
   }
   auto& x = item.request;
-  return {x.kind, {0, item.number},  x.key,         x.type,          x.payload,
-          {},     x.idempotency_key, x.fingerprint, x.trace.packed()};
+  return {.kind = x.kind,
+          .number = {0, item.number},
+          .key = x.key,
+          .type = x.type,
+          .payload = x.payload,
+          .idempotency_key = x.idempotency_key,
+          .fingerprint = x.fingerprint,
+          .trace = x.trace.packed(),
+          .is_read_ahead = item.is_read_ahead};
 }
 
 } // namespace
@@ -125,9 +132,40 @@ std::string channel::take_batch(time now, batch_header header) {
   return batch;
 }
 
-void channel::answered(time now, std::string_view reply, finished_calls& out) {
+bool channel::can_reorder() const {
+  return std::ranges::none_of(items_, [](auto& item) {
+    return item && (item->message || item->may_have_run);
+  });
+}
+
+std::vector<awaited_read> channel::answered(time now, std::string_view reply,
+                                            finished_calls& out) {
   TROUPE_ASSERT(awaits_reply(), "a reply without a batch");
+  std::vector<unread_key> unread;
+  for (unread_key one; one.read(reply);)
+    unread.push_back(one);
   outcome obstacle;
+  bool has_results = unread.empty() || !reply.empty();
+  if ((!unread.empty() && !can_reorder())
+      || (has_results && !take_results(reply, out, obstacle))) {
+    failed(now, errc::malformed_message, "the reply is malformed");
+    return {};
+  }
+  end_flight(false);
+  if (obstacle.code != errc::none) {
+    pause(now, obstacle.code, obstacle.bytes);
+    return {};
+  }
+  failures_ = 0;
+  if (!unread.empty())
+    return set_aside(unread);
+  if (!out.empty())
+    share_turns(out);
+  return {};
+}
+
+bool channel::take_results(std::string_view reply, finished_calls& out,
+                           outcome& obstacle) {
   std::size_t index = 0;
   out.reserve(in_flight_);
   do {
@@ -135,7 +173,7 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
       prefetch(items_[index + items_ahead].get(), sizeof(queued_item));
     item_result one;
     if (index == in_flight_ || !one.read(reply))
-      return failed(now, errc::malformed_message, "the reply is malformed");
+      return false;
     auto& item = items_[index++];
     if (!item)
       continue;
@@ -154,12 +192,26 @@ void channel::answered(time now, std::string_view reply, finished_calls& out) {
       out.push_back({std::move(item), one.result});
     }
   } while (!reply.empty());
-  end_flight(false);
-  if (obstacle.code != errc::none)
-    return pause(now, obstacle.code, obstacle.bytes);
-  failures_ = 0;
-  if (!out.empty())
-    share_turns(out);
+  return true;
+}
+
+void channel::give_back_unanswered() {
+  for (; !items_.empty() && !items_.back()->may_have_run; items_.pop_back()) {
+    highest_ = items_.back()->number - 1;
+    waiting_.give_back(std::move(items_.back()));
+  }
+}
+
+std::vector<awaited_read> channel::set_aside(std::span<const unread_key> keys) {
+  give_back_unanswered();
+  std::vector<awaited_read> reads;
+  for (auto* first : waiting_.set_aside(keys)) {
+    auto item = view_of(*first);
+    item.payload = {};
+    item.is_read_ahead = false;
+    item.write(reads.emplace_back(awaited_read{first->request.key, {}}).item);
+  }
+  return reads;
 }
 
 // The host stops at the call that has used up its time. The calls after it have
@@ -171,10 +223,7 @@ void channel::share_turns(const finished_calls& answered) {
                  || (was_full_
                      && 16 * std::ranges::count_if(answered, has_key)
                             > std::ssize(answered));
-  for (; !items_.empty() && !items_.back()->may_have_run; items_.pop_back()) {
-    highest_ = items_.back()->number - 1;
-    waiting_.give_back(std::move(items_.back()));
-  }
+  give_back_unanswered();
   waiting_.end_batch(is_busy ? &key : nullptr);
 }
 
@@ -235,6 +284,7 @@ void channel::expire_calls(time now, finished_calls& out) {
 
 std::deque<queued_item_ptr> channel::take_all() {
   end_flight(true);
+  waiting_.resume_all();
   while (!waiting_.empty())
     add_waiting(batch_bytes_);
   call_bytes_ = 0;

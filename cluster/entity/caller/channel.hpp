@@ -21,6 +21,12 @@ struct finished_call {
 
 using finished_calls = std::vector<finished_call>;
 
+/// The calls of this key wait until the partition has read their records.
+struct awaited_read {
+  std::string key;
+  std::string item; // of a batch, without its payload
+};
+
 /// The calls, or the messages, of one node for one partition. One batch is in
 /// flight at a time, and always starts at the oldest unacknowledged item, so
 /// batches grow with the load and nothing overtakes a lost item.
@@ -36,12 +42,19 @@ public:
       : last_number_(last_number), batch_bytes_(batch_bytes) {}
 
   void push(queued_item_ptr item);
-  bool can_send() const { return state_ == state::idle && !empty(); }
+  bool can_send() const { return state_ == state::idle && size() > 0; }
   /// Returns an empty string if no item is left to send.
   std::string take_batch(time now, batch_header header);
 
   bool awaits_reply() const { return state_ == state::in_flight; }
-  void answered(time now, std::string_view reply, finished_calls& out);
+  /// The batch in flight has only calls that may still change their order.
+  bool can_reorder() const;
+  /// Each of the returned reads must end with `resume`.
+  std::vector<awaited_read> answered(time now, std::string_view reply,
+                                     finished_calls& out);
+  void resume(std::string_view key, bool is_read) {
+    waiting_.resume(key, is_read);
+  }
   void failed(time now, errc code, std::string_view text);
   /// Applies the batch's timeout, the retry pause and the calls' deadlines.
   void tick(time now, finished_calls& out);
@@ -49,7 +62,8 @@ public:
   /// Abandons the batch in flight and empties the channel.
   std::deque<queued_item_ptr> take_all();
 
-  bool empty() const { return items_.empty() && waiting_.empty(); }
+  bool empty() const { return size() == 0 && !waiting_.has_calls_aside(); }
+  /// Without the calls that wait for a read.
   std::size_t size() const { return items_.size() + waiting_.size(); }
   std::size_t items_in_flight() const { return in_flight_; }
   /// A key that fills the channel leaves some room for the others.
@@ -67,6 +81,10 @@ private:
   enum class state { idle, in_flight, paused };
 
   void add_waiting(std::size_t bytes);
+  bool take_results(std::string_view reply, finished_calls& out,
+                    outcome& obstacle);
+  void give_back_unanswered();
+  std::vector<awaited_read> set_aside(std::span<const unread_key> keys);
   void share_turns(const finished_calls& answered);
   void expire_calls(time now, finished_calls& out);
   void end_flight(bool may_have_run);

@@ -119,6 +119,7 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
   batches.reserve(ready_.size());
   auto first_batch = last_batch_ + 1;
   std::size_t paced_items = 0;
+  bool is_impatient = directory_.takes_impatient_batches();
   for (auto* to : ready_) {
     if (!to->queue.can_send())
       continue;
@@ -131,7 +132,9 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
     in_flight_.emplace_hint(in_flight_.end(), to->batch_id, flight{to, items});
     paced_items += items;
     batches.push_back(
-        {to->batch_id, to->region, to->partition, std::move(bytes)});
+        {to->batch_id, to->region, to->partition, std::move(bytes),
+         is_impatient && to->queue.can_reorder() ? request_kind::impatient_batch
+                                                 : request_kind::batch});
   }
   ready_.clear();
   waves_.sent(now.steady, first_batch, paced_items);
@@ -156,7 +159,12 @@ finished_calls dispatcher::answered(moment now, std::uint64_t id,
   finished_calls out;
   if (auto* to = take_flight(id)) {
     auto unsent = to->queue.size() - to->queue.items_in_flight();
-    to->queue.answered(now.steady, reply, out);
+    for (auto& one : to->queue.answered(now.steady, reply, out)) {
+      std::string bytes;
+      batch_header{to->modulus, client_, now.wall, now.wall}.write(bytes);
+      reads_.push_back(
+          {to->region, to->partition, bytes + one.item, std::move(one.key)});
+    }
     to->is_slow = waves_.is_overtaken(id) || to->queue.size() > unsent;
     waves_.answered(now.steady);
     add_ready(*to);
@@ -169,6 +177,18 @@ void dispatcher::failed(moment now, std::uint64_t id, errc code,
                         std::string_view text) {
   if (auto* to = take_flight(id))
     to->queue.failed(now.steady, code, text);
+}
+
+// If the region has grown meanwhile, the key's calls no longer wait.
+void dispatcher::read_ended(const read& request, bool has_succeeded) {
+  auto& routes = region_of(request.region).second.calls;
+  if (request.partition >= routes.size() || !routes[request.partition])
+    return;
+  auto& to = *routes[request.partition];
+  bool was_ready = to.queue.can_send();
+  to.queue.resume(request.key, has_succeeded);
+  if (!was_ready)
+    add_ready(to);
 }
 
 finished_calls dispatcher::tick(moment now) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <troupe/cluster/entity/caller/channel.hpp>
@@ -28,6 +29,7 @@ public:
     /// Its count is 0 if the region is unknown.
     virtual key_layout layout_of(std::string_view region) = 0;
     virtual bool is_durable(std::string_view /*region*/) { return false; }
+    virtual bool takes_impatient_batches() { return false; }
   };
 
   struct batch {
@@ -35,6 +37,14 @@ public:
     std::string_view region; // lives as long as the dispatcher
     partition_id partition;
     std::string bytes;
+    request_kind kind = request_kind::batch;
+  };
+  /// A request of the kind `read_ahead`.
+  struct read {
+    std::string_view region;
+    partition_id partition;
+    std::string bytes;
+    std::string key;
   };
 
   /// `client` must differ from the id of every other dispatcher, past or
@@ -55,6 +65,9 @@ public:
   /// Replies to a batch that has timed out are ignored.
   finished_calls answered(moment now, std::uint64_t id, std::string_view reply);
   void failed(moment now, std::uint64_t id, errc code, std::string_view text);
+  /// Replies to impatient batches cause these. Each must end with `read_ended`.
+  std::vector<read> take_reads() { return std::exchange(reads_, {}); }
+  void read_ended(const read& request, bool has_succeeded);
 
   /// Needs ticks unless it is idle.
   bool is_idle() const { return active_.empty(); }
@@ -127,6 +140,7 @@ private:
   wave_pacer waves_;
   std::vector<route*> active_;
   std::map<std::uint64_t, flight> in_flight_;
+  std::vector<read> reads_;
   std::uint64_t last_order_ = 0;
   std::uint64_t last_batch_ = 0;
   std::size_t call_bytes_ = 0;

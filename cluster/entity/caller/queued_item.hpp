@@ -31,6 +31,7 @@ struct queued_item {
   std::shared_ptr<message_source> source{};
   /// Of a call. It is raised if later calls overtake it.
   std::uint64_t number = order;
+  bool is_read_ahead = false; // so the call does not wait for a read again
 };
 
 using queued_item_ptr = std::unique_ptr<queued_item>;

@@ -51,14 +51,18 @@ struct batch_item {
   std::string_view source{};          // of a message
   std::string_view idempotency_key{}; // of a call
   std::uint64_t fingerprint = 0;
-  std::string_view trace{}; // a packed `trace_context`
-  std::uint32_t flow = 0;   // a hash of a message's sender; 0: unknown
+  std::string_view trace{};   // a packed `trace_context`
+  std::uint32_t flow = 0;     // a hash of a message's sender; 0: unknown
+  bool is_read_ahead = false; // its records are in the store's cache
 
   /// Differs from each kind. It and the trace precede an item that has one.
   static constexpr char trace_marker = 'T';
   static constexpr char flow_marker = 'F'; // likewise
+  static constexpr char read_ahead_marker = 'R';
 
   void write(std::string& out) const {
+    if (is_read_ahead) [[unlikely]]
+      out += read_ahead_marker;
     if (flow != 0)
       put_fields(out, flow_marker, flow);
     if (!trace.empty()) [[unlikely]]
@@ -73,6 +77,8 @@ struct batch_item {
   bool read(std::string_view& in) {
     trace = {};
     flow = 0;
+    is_read_ahead = in.starts_with(read_ahead_marker);
+    in.remove_prefix(is_read_ahead ? 1 : 0);
     if (char marker = 0;
         in.starts_with(flow_marker) && !take_fields(in, marker, flow))
       return false;
@@ -85,6 +91,20 @@ struct batch_item {
     return kind >= item_kind::message
                ? take_fields(in, source, number.epoch)
                : take_fields(in, idempotency_key, fingerprint);
+  }
+};
+
+/// Any number of these precede the results of an impatient batch. No call of
+/// such a key has run, and there may be no result at all.
+struct unread_key {
+  static constexpr char marker = 'U';
+
+  std::string_view key{};
+
+  void write(std::string& out) const { put_fields(out, marker, key); }
+  bool read(std::string_view& in) {
+    char first = 0;
+    return in.starts_with(marker) && take_fields(in, first, key);
   }
 };
 

@@ -14,6 +14,7 @@ namespace troupe::entities {
 
 namespace {
 
+constexpr std::size_t reads_max = 128; // that one batch starts
 constexpr item_result disk_is_full{
     item_result::status::not_run,
     {errc::overloaded,
@@ -175,26 +176,56 @@ failure host::run_batch(std::string_view batch, std::string& reply) {
 }
 
 std::set<record_name> host::uncached_records(std::string_view batch) {
-  constexpr std::size_t records_max = 128;
   std::set<record_name> missing;
   batch_header header;
   if (!header.read(batch) || header.modulus == 0)
     return missing;
   data_.clients().cursors.add_if_uncached(header.client, missing);
-  for (batch_item item; missing.size() < records_max && item.read(batch);) {
-    auto before = missing.size();
-    data_.states().add_if_uncached(item.key, missing);
-    // A handler that uses no timer leaves the names uncached for good.
-    if (missing.size() > before && data_.timers().schedule.count > 0)
-      data_.timers().names.add_if_uncached(item.key, missing);
-    if (item.idempotency_key.empty())
-      continue;
-    auto id = reply_id_of(item);
-    data_.recorded().replies.add_if_uncached(id, missing);
-    data_.recorded().usage.add_if_uncached(id.substr(0, ordered_number_bytes),
-                                           missing);
-  }
+  for (batch_item item; missing.size() < reads_max && item.read(batch);)
+    add_uncached(item, missing);
   return missing;
+}
+
+void host::add_uncached(const batch_item& item,
+                        std::set<record_name>& missing) {
+  if (item.is_read_ahead)
+    return;
+  auto before = missing.size();
+  data_.states().add_if_uncached(item.key, missing);
+  // A handler that uses no timer leaves the names uncached for good.
+  if (missing.size() > before && data_.timers().schedule.count > 0)
+    data_.timers().names.add_if_uncached(item.key, missing);
+  if (item.idempotency_key.empty())
+    return;
+  auto id = reply_id_of(item);
+  data_.recorded().replies.add_if_uncached(id, missing);
+  data_.recorded().usage.add_if_uncached(id.substr(0, ordered_number_bytes),
+                                         missing);
+}
+
+failure host::run_cached(std::string_view batch, std::string& reply) {
+  auto rest = batch;
+  batch_header header;
+  if (!header.read(rest) || header.modulus != parts_.splits.modulus())
+    return run_batch(batch, reply); // it refuses
+  auto header_bytes = batch.size() - rest.size(), cached_bytes = header_bytes;
+  std::set<std::string_view> unread;
+  for (batch_item item; unread.size() < reads_max && item.read(rest);) {
+    std::set<record_name> missing;
+    add_uncached(item, missing);
+    if (!missing.empty())
+      unread.insert(item.key);
+    if (unread.empty())
+      cached_bytes = batch.size() - rest.size();
+  }
+  std::string results;
+  if (cached_bytes > header_bytes)
+    if (auto why = run_batch(batch.substr(0, cached_bytes), results))
+      return why;
+  for (auto key : unread)
+    unread_key{key}.write(reply);
+  reply += results;
+  return {};
 }
 
 failure host::run_query(std::string_view request, std::string& reply) {

@@ -49,6 +49,9 @@ public:
   std::set<record_name> uncached_records(std::string_view batch);
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
+  /// Runs an impatient batch up to its first call that would read a record, and
+  /// names the keys of all such calls.
+  failure run_cached(std::string_view batch, std::string& reply);
   /// Answers an IndexQuery.
   failure run_query(std::string_view request, std::string& reply);
   /// Takes a request of the kind `watch` or `results`.
@@ -96,6 +99,7 @@ public:
 private:
   bool is_writable() const { return writability_ == write_access::open; }
   bool is_lagging() const { return writability_ == write_access::lagging; }
+  void add_uncached(const batch_item& item, std::set<record_name>& missing);
   void receive_transfers(std::string_view items, std::string& reply);
   item_result receive_message(const batch_item& item, bool others_wait);
   void switch_source(std::string_view next);

@@ -270,8 +270,10 @@ world::world(std::uint64_t seed, world_options options)
       now_{troupe::wall_time{400'000h}, 1h},
       options_(options),
       dispatchers_(nodes) {
-  for (auto& one : node_maps_)
+  for (auto& one : node_maps_) {
     one.growth = growth();
+    one.reads_slowly = options.reads_slowly;
+  }
   for (unsigned node = 0; node < nodes; ++node)
     restart_node(node);
   for (unsigned p = 0; p < initial_partitions; ++p)
@@ -314,7 +316,11 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   auto& to = *replicas_[batch.partition];
   std::string reply;
   troupe::failure refused;
-  to.step([&] { refused = to.owner->run_batch(batch.bytes, reply); });
+  to.step([&] {
+    refused = batch.kind == request_kind::impatient_batch
+                  ? to.owner->run_cached(batch.bytes, reply)
+                  : to.owner->run_batch(batch.bytes, reply);
+  });
   if (refused) {
     REQUIRE((refused.detail == is_being_split.bytes
              || refused.detail == is_catching_up));
@@ -322,10 +328,25 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   }
   to.when_committed([this, from, reply, id = batch.id] {
     network_.push_back(
-        {[=, this] { complete(from->answered(now_, id, reply)); },
+        {[=, this] {
+           complete(from->answered(now_, id, reply));
+           read_ahead(from);
+         },
          [=, this](errc code) { from->failed(now_, id, code, "injected"); },
          false});
   });
+}
+
+void world::read_ahead(const std::shared_ptr<dispatcher>& from) {
+  for (auto& one : from->take_reads()) {
+    completion done = [from, one](const outcome& result) {
+      from->read_ended(one, result.code == errc::none);
+    };
+    if (hung_reads.contains(one.key))
+      timeouts_.emplace_back(now_.steady + 10s, done);
+    else
+      request(one.partition, request_kind::read_ahead, one.bytes, done);
+  }
 }
 
 void world::request(troupe::partition_id partition, request_kind kind,
@@ -340,6 +361,8 @@ void world::request(troupe::partition_id partition, request_kind kind,
     auto& to = *replicas_[partition];
     if (kind == request_kind::watch || kind == request_kind::results)
       return to.poll(kind, bytes, once);
+    if (kind == request_kind::read_ahead)
+      return send_reply(once, errc::none, {});
     std::string reply;
     troupe::failure refused;
     to.step([&] {

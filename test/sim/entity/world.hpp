@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include <test/entity_ledger.hpp>
@@ -42,6 +43,7 @@ struct world_options {
   troupe::entities::size_limits sizes{.backlog_bytes = 4u << 20};
   std::size_t batch_bytes = troupe::entities::batch_bytes_max;
   partition_format format = partition_format::newest; // until `raise_level`
+  bool reads_slowly = false; // a partition's patience always ends first
 };
 
 enum class effect_fate { succeeds, fails, hangs };
@@ -69,6 +71,8 @@ public:
   };
   /// What jobs learn about the partitions, which keep running anyway.
   std::map<troupe::partition_id, troupe::entities::receiver_state> states;
+  /// The reads of these keys do not end.
+  std::set<std::string> hung_reads;
   /// Sees the store after each step, and its log entry, which may be empty.
   std::function<void(troupe::entities::store&, std::string_view)> observer;
   /// Sees each new owner before it starts.
@@ -168,6 +172,8 @@ private:
     troupe::key_layout layout_of(std::string_view) override {
       return growth.layout;
     }
+    bool takes_impatient_batches() override { return reads_slowly; }
+    bool reads_slowly = false;
     std::size_t applied = 0;
     partition_format format = partition_format::level_14;
     troupe::region_growth growth;
@@ -185,6 +191,7 @@ private:
   void send_reply(const troupe::entities::completion& to, troupe::errc code,
                   std::string bytes);
   std::optional<packet> take_any();
+  void read_ahead(const std::shared_ptr<troupe::entities::dispatcher>& from);
   void receive(const std::shared_ptr<troupe::entities::dispatcher>& from,
                const troupe::entities::dispatcher::batch& batch);
 
