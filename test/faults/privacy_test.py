@@ -2,6 +2,7 @@
 
 import re
 import unittest
+from typing import Any
 
 from harness import ClusterCase, quick
 from jetstream import Server
@@ -30,7 +31,8 @@ class Privacy(ClusterCase):
 
     def check_routes(self, nats: Server | None) -> None:
         self.allow(admin='roles = ["admin"]', others='roles = ["operate", "send"]')
-        self.found(1, 'http.access = "access.toml"', nats=nats.url if nats else "")
+        feed: dict[str, Any] = {"nats": nats.url} if nats else {}
+        self.found(1, 'http.access = "access.toml"', **feed)
         unstartable, fed, *_ = self.key_per_partition()
         self.order(unstartable, "replay throw SECRET")
         self.kill(1)
