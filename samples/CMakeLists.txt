@@ -12,6 +12,10 @@ function(troupe_sample name)
   if(NOT libraries)
     set(libraries troupe_runtime)
   endif()
+  # The tests preload libfaketime, with which jemalloc hangs.
+  if(NOT TROUPE_BUILD_TESTS AND NOT TROUPE_SANITIZE)
+    list(APPEND libraries troupe::allocator)
+  endif()
   target_link_libraries(${name} PRIVATE ${libraries})
 endfunction()
 

@@ -80,8 +80,8 @@ foreach(library IN LISTS public_libraries)
 endforeach()
 troupe_install_headers(${node_headers})
 install(FILES ${top_headers} DESTINATION ${headers})
-install(FILES actors/cmake/FindCAF.cmake runtime/cmake/rocksdb.cmake
-  DESTINATION ${package})
+install(FILES actors/cmake/FindCAF.cmake runtime/cmake/allocator.cmake
+  runtime/cmake/rocksdb.cmake  DESTINATION ${package})
 install(FILES samples/systemd/wallet.service
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libtroupe-dev/examples)
 
