@@ -236,10 +236,12 @@ void entity_client::flush() {
   schedule(std::move(guard));
   job_batch local_partitions{plane_.system(), 0};
   after_messages::burst frames;
-  auto* context = loop_.context() ? loop_.context() : &local_partitions;
+  auto* context = loop_.context() && !job_batch::current() ? loop_.context()
+                                                           : &local_partitions;
   if (auto sender = loop_.address())
     for (auto& batch : batches)
       transmit(batch, sender, context);
+  local_partitions.follow_current();
 }
 
 void entity_client::transmit(dispatcher::batch& batch,

@@ -1,6 +1,7 @@
 #include <troupe/actors/member/member.hpp>
 
 #include <troupe/actors/router/router.hpp>
+#include <troupe/actors/scheduling/job_batch.hpp>
 
 namespace troupe {
 
@@ -99,12 +100,12 @@ caf::actor member::end() {
 }
 
 void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
-                      caf::execution_unit* ctx) {
+                      job_batch* ctx) {
   auto what = static_cast<frame_kind>(kind);
   if (is_control(what) || is_of_state(what))
     tell(frame_arrived{peer, what, std::string{payload}});
   else if (is_of_events(what))
-    replication_->receive(peer, what, payload);
+    replication_->receive(peer, what, payload, ctx);
   else
     plane_->receive(peer, sessions_.of(peer), what, payload, ctx);
 }

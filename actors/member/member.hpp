@@ -116,7 +116,7 @@ public:
 
   /// `ctx`: takes the actors that have something to do now.
   void on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
-                caf::execution_unit* ctx = nullptr);
+                job_batch* ctx = nullptr);
   void on_connected(const link::identity& peer);
   void on_disconnected(node_id peer);
   void on_session_ended(const link::session_end& end);

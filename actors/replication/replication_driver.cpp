@@ -14,6 +14,8 @@
 
 namespace troupe::replication {
 
+constexpr int lone_writes_min = 8;
+
 replication_driver::replication_driver(dependencies deps)
     : deps_(std::move(deps)),
       repairs_({deps_.log, deps_.store, deps_.now,
@@ -306,12 +308,12 @@ void replication_driver::install(chunked_snapshot piece) {
 // -- input from the links -----------------------------------------------------
 
 void replication_driver::receive(node_id from, frame_kind kind,
-                                 std::string_view bytes) {
+                                 std::string_view bytes, job_batch* arrivals) {
   if (kind == frame_kind::plea || kind == frame_kind::gift)
     return repairs_.receive(from, kind, bytes);
   if (auto guard = try_acquire(bytes.size())) {
     apply_frame(from, kind, bytes);
-    return perform(std::move(guard));
+    return perform(std::move(guard), arrivals);
   }
   post([=, this, copy = std::string{bytes}] { apply_frame(from, kind, copy); });
 }
@@ -340,7 +342,7 @@ void replication_driver::session_ended(node_id peer) {
 
 // -- output -------------------------------------------------------------------
 
-void replication_driver::perform(lock guard) {
+void replication_driver::perform(lock guard, job_batch* arrivals) {
   if (is_stopped_)
     return;
   bool is_free =
@@ -371,17 +373,39 @@ void replication_driver::perform(lock guard) {
   if (!out.requests.empty())
     send_requests();
   if (out.write)
-    deps_.log.append(std::move(*out.write), [this] { on_disk_free(); });
+    write(std::move(*out.write), arrivals ? arrivals : job_batch::current());
   for (auto& one : out.reads)
     read(std::move(one));
   if (!commits.empty()) {
     job_batch callers{*commits.front().first.actor->home_system, 0};
     each_warmed(
         commits, [](auto& one) { one.first->prefetch_for_commit(); },
-        [&](auto& one) { one.first->committed(one.second, &callers); });
+        [&](auto& one) {
+          one.first->committed(one.second, arrivals ? arrivals : &callers);
+        });
   }
   for (auto& one : out.acknowledgements)
     send(one.to, frame_kind::kept, encode(one.report));
+}
+
+// While entries come one at a time, the link's thread has nothing to do during
+// the sync, and waking the log's thread would only delay it.
+void replication_driver::write(std::vector<std::string> parts,
+                               job_batch* batch) {
+  auto done = [this] { on_disk_free(); };
+  if (!batch || lone_writes_ < lone_writes_min || !deps_.log.writes_quickly())
+    return deps_.log.append(std::move(parts), done);
+  job_batch::short_wait task =
+      [this, done, parts = std::move(parts)](bool may_block) mutable {
+        if (is_stopped_)
+          return;
+        if (may_block)
+          deps_.log.append_here(std::move(parts), done);
+        else
+          deps_.log.append(std::move(parts), done);
+      };
+  if (!batch->offer_wait(task))
+    task(false);
 }
 
 void replication_driver::perform_on_disk_thread(lock guard) {
@@ -405,8 +429,11 @@ void replication_driver::on_disk_free() {
   std::vector<task> due;
   for (; due.size() < done.barriers; barriers_.pop_front())
     due.push_back(std::move(barriers_.front()));
-  if (done.records > 0)
+  if (done.records > 0) {
     mean_records_ = (3 * mean_records_ + done.records) / 4;
+    bool is_lone = done.records == 1 && !core_.has_write();
+    lone_writes_ = is_lone ? std::min(lone_writes_ + 1, lone_writes_min) : 0;
+  }
   auto expected = mean_records_;
   bool gathers =
       done.records > 0 && expected >= many_records && core_.queued_writes() < 2;

@@ -13,6 +13,10 @@
 #include <troupe/cluster/link/transport.hpp>
 #include <troupe/cluster/node/replica_supervisor.hpp>
 
+namespace troupe {
+class job_batch;
+}
+
 namespace troupe::replication {
 
 /// Runs a node's `replicator` under a lock, and performs its output on the
@@ -94,7 +98,9 @@ public:
 
   // -- for the links ----------------------------------------------------------
 
-  void receive(node_id from, frame_kind kind, std::string_view bytes);
+  /// The work that the frame causes may join `arrivals`.
+  void receive(node_id from, frame_kind kind, std::string_view bytes,
+               job_batch* arrivals = nullptr);
   void connected(node_id peer);
   void session_ended(node_id peer);
 
@@ -114,7 +120,8 @@ private:
   void apply_frame(node_id from, frame_kind kind, std::string_view bytes);
   void add_barrier(task next);
 
-  void perform(lock guard);
+  void perform(lock guard, job_batch* arrivals = nullptr);
+  void write(std::vector<std::string> parts, job_batch* batch);
   void perform_on_disk_thread(lock guard);
   void wake_disk_thread();
   void on_disk_free();
@@ -134,6 +141,7 @@ private:
   std::atomic<bool> is_congested_{false};
   std::atomic<bool> has_full_replicas_{false};
   std::atomic<boot_time> catches_up_until_{};
+  std::atomic<int> lone_writes_{0}; // in a row: one entry, and none behind it
   std::vector<node_id> slow_disks_; // on the coordinator's thread
   int skipped_ticks_ = 0;           // on the coordinator's thread
 

@@ -29,6 +29,10 @@ constexpr std::size_t jobs_each = 32;
 constexpr std::size_t jobs_of_slow_ones = 8;
 constexpr auto slow_one = std::chrono::milliseconds{1};
 
+// Up to so many jobs leave the thread time for more.
+constexpr std::size_t few_jobs = 4;
+constexpr std::size_t sequels_max = 16;
+
 constexpr std::chrono::steady_clock::time_point not_yet{};
 
 // A blocking actor that a job has begun keeps its context, in another thread.
@@ -77,32 +81,109 @@ void job_batch::flush() {
   if (!waiting_.empty())
     put(waiting_);
   waiting_.clear();
+  if (auto task = has_wait_ ? take_wait() : nullptr)
+    task(false);
+}
+
+void job_batch::follow_current() {
+  auto* first = runs_here;
+  if (!first || &first->system() != &system()
+      || waiting_.size() > first->sequels_left_)
+    return;
+  first->sequels_left_ -= waiting_.size();
+  std::lock_guard guard{first->mutex_};
+  if (first->handed_over_.load() != not_yet)
+    return;
+  first->sequels_.insert(first->sequels_.end(), waiting_.begin(),
+                         waiting_.end());
+  waiting_.clear();
+}
+
+job_batch* job_batch::current() {
+  return runs_here;
+}
+
+bool job_batch::offer_wait(short_wait& task) {
+  bool is_own = runs_here == this;
+  if ((!is_own && running_.load(std::memory_order_acquire))
+      || std::exchange(jobs_since_offer_, 0) > few_jobs)
+    return false;
+  std::lock_guard guard{mutex_};
+  if (wait_ || (is_own && handed_over_.load() != not_yet))
+    return false;
+  wait_ = std::move(task);
+  has_wait_ = true;
+  return true;
+}
+
+auto job_batch::take_wait() -> short_wait {
+  std::lock_guard guard{mutex_};
+  has_wait_ = false;
+  return std::exchange(wait_, nullptr);
+}
+
+caf::resumable* job_batch::take_sequel() {
+  std::lock_guard guard{mutex_};
+  if (sequels_.empty())
+    return nullptr;
+  auto* first = sequels_.front();
+  sequels_.erase(sequels_.begin());
+  return first;
+}
+
+// The wait is a batch without jobs.
+bool job_batch::continues() {
+  if (!has_wait_ || running_.load(std::memory_order_acquire))
+    return false;
+  jobs_.clear();
+  begin();
+  return true;
 }
 
 link::deferred_work* job_batch::take() {
   if (waiting_.empty())
-    return nullptr;
+    return continues() ? this : nullptr;
   if (overdue_.exchange(false, std::memory_order_relaxed))
     to_workers_ = pause_ = std::min(pause_ * 2 + 2, pause_max);
   bool away = running_.load(std::memory_order_acquire);
   if (away || to_workers_ > 0 || waiting_.size() > jobs_max_) {
     to_workers_ -= !away && to_workers_ > 0;
+    if (!away)
+      jobs_since_offer_ += waiting_.size();
     flush();
     return nullptr;
   }
   pause_ -= pause_ > 0;
   jobs_.swap(waiting_);
   waiting_.clear();
-  begun_.store(0, std::memory_order_relaxed);
-  handed_over_.store(not_yet, std::memory_order_relaxed);
-  running_.store(true, std::memory_order_relaxed);
+  begin();
   return this;
 }
 
+void job_batch::begin() {
+  begun_.store(0, std::memory_order_relaxed);
+  handed_over_.store(not_yet, std::memory_order_relaxed);
+  running_.store(true, std::memory_order_relaxed);
+}
+
+void job_batch::resume(caf::resumable* job) {
+  ++jobs_since_offer_;
+  if (job->resume(&context_, throughput_) == caf::resumable::resume_later)
+    put({&job, 1}); // it keeps its reference
+  else
+    intrusive_ptr_release(job);
+}
+
 void job_batch::run() {
+  if (jobs_.empty()) {
+    if (auto task = take_wait())
+      task(true);
+    return running_.store(false, std::memory_order_release);
+  }
   CAF_SET_LOGGER_SYS(&system());
   after_messages::begin();
   runs_here = this;
+  sequels_left_ = jobs_.size() <= few_jobs ? sequels_max : 0;
   for (;;) {
     auto i = begun_.fetch_add(1, std::memory_order_relaxed);
     if (i >= jobs_.size())
@@ -111,18 +192,13 @@ void job_batch::run() {
       after_messages::through();
     if (i + 1 < jobs_.size())
       warm_job(jobs_[i + 1]);
-    auto* job = jobs_[i];
-    switch (job->resume(&context_, throughput_)) {
-    case caf::resumable::resume_later: // it keeps its reference
-      put({&job, 1});
-      break;
-    default:
-      intrusive_ptr_release(job);
-      break;
-    }
+    resume(jobs_[i]);
   }
-  runs_here = nullptr;
+  sequels_left_ = 0;
+  while (auto* job = take_sequel())
+    resume(job);
   after_messages::end();
+  runs_here = nullptr;
   if (std::exchange(caused_, 0) > 1)
     put({});
   if (auto at = handed_over_.load();
@@ -134,9 +210,13 @@ void job_batch::run() {
 void job_batch::hand_over() {
   handed_over_ = std::chrono::steady_clock::now();
   auto i = begun_.exchange(jobs_.size(), std::memory_order_relaxed);
-  if (i <= jobs_of_slow_ones)
+  if (i <= jobs_of_slow_ones && !jobs_.empty())
     overdue_.store(true, std::memory_order_relaxed);
   put(std::span{jobs_}.subspan(std::min(i, jobs_.size())));
+  while (auto* job = take_sequel())
+    put({&job, 1});
+  if (auto task = take_wait())
+    task(false);
 }
 
 } // namespace troupe

@@ -3,6 +3,8 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <functional>
+#include <mutex>
 #include <span>
 #include <vector>
 
@@ -24,6 +26,9 @@ class run_queue;
 /// and twice as many each time that it happens again soon: where handlers block
 /// or compute for milliseconds, the link's thread hardly ever waits for them.
 ///
+/// A small batch means that the thread has little else to do. It then takes on
+/// some more work: see `follow_current` and `offer_wait`.
+///
 /// In:      `exec_later`, as CAF calls it for whoever enqueues with this.
 /// Threads: one at a time; `hand_over` from another one while that `run`s.
 class job_batch final : public caf::execution_unit, public link::deferred_work {
@@ -43,6 +48,17 @@ public:
 
   void run() override;
   void hand_over() override;
+  bool continues() override;
+
+  /// The batch that this thread runs, if any.
+  static job_batch* current();
+  /// If that batch is small, it runs this one's jobs after its own.
+  void follow_current();
+  /// Its argument says whether it may block.
+  using short_wait = std::function<void(bool)>;
+  /// Takes the task, unless many jobs have run since the last offer. The link's
+  /// thread then runs it after the batch's jobs and frames.
+  bool offer_wait(short_wait& task);
 
   /// The context of the actors that batches run. An actor keeps its last
   /// context, so this belongs to the scheduler, which outlives all nodes.
@@ -57,6 +73,10 @@ private:
   static std::size_t default_max();
   void put(std::span<caf::resumable* const> jobs);
   void caused(caf::resumable* job);
+  void begin();
+  void resume(caf::resumable* job);
+  caf::resumable* take_sequel();
+  short_wait take_wait();
 
   run_queue* queue_ = nullptr; // null: of another scheduler
   std::size_t throughput_;     // messages that an actor may take in turn
@@ -72,6 +92,13 @@ private:
   std::atomic<bool> overdue_{false};
   std::size_t to_workers_ = 0; // so many batches from now on
   std::size_t pause_ = 0;      // how many those were, less one for each since
+  std::size_t sequels_left_ = 0;
+  std::size_t jobs_since_offer_ = 0;
+
+  std::mutex mutex_;                     // guards the rest
+  std::vector<caf::resumable*> sequels_; // see `follow_current`
+  short_wait wait_;
+  std::atomic<bool> has_wait_{false};
 };
 
 } // namespace troupe

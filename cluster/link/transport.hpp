@@ -35,6 +35,9 @@ public:
   /// `run` takes its time, and another thread reads now: let others do what has
   /// not been begun yet. Called while it runs, or just after its end.
   virtual void hand_over() = 0;
+
+  /// After `run`: true asks for another, once the frames so far have left.
+  virtual bool continues() { return false; }
 };
 
 /// What a transport tells its owner.

@@ -46,6 +46,14 @@ public:
   /// `done`, which runs on any thread.
   virtual void append(std::vector<std::string> parts,
                       std::function<void()> done) = 0;
+  /// As `append`, but it may block the calling thread instead of waking
+  /// another.
+  virtual void append_here(std::vector<std::string> parts,
+                           std::function<void()> done) {
+    append(std::move(parts), std::move(done));
+  }
+  /// The last writes were so short that `append_here` is worth trying.
+  virtual bool writes_quickly() const { return false; }
   /// Replaces an `append` and may pause briefly, so that about this many
   /// entries share the next sync.
   virtual void gather(std::size_t, std::function<void()> done) {

@@ -93,8 +93,12 @@ bool event_loop::attend() {
     do {
       if (!has_several_to_write())
         flush();
-      if (auto* work = std::exchange(next_, nullptr); work && !perform(*work))
-        return true;
+      for (auto* work = std::exchange(next_, nullptr); work; flush()) {
+        if (!perform(*work))
+          return true;
+        if (!work->continues())
+          break;
+      }
     } while (has_several_to_write()
              && std::chrono::steady_clock::now() - begun < gathering
              && io_.poll_one() > 0);

@@ -134,7 +134,7 @@ std::string channel::take_batch(time now, batch_header header) {
 
 bool channel::can_reorder() const {
   return std::ranges::none_of(items_, [](auto& item) {
-    return item && (item->message || item->may_have_run);
+    return item && (item->may_have_run || item->message);
   });
 }
 

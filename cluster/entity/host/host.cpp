@@ -206,7 +206,7 @@ void host::add_uncached(const batch_item& item,
 failure host::run_cached(std::string_view batch, std::string& reply) {
   auto rest = batch;
   batch_header header;
-  if (!header.read(rest) || header.modulus != parts_.splits.modulus())
+  if (!header.read(rest) || parts_.splits.modulus() != header.modulus)
     return run_batch(batch, reply); // it refuses
   auto header_bytes = batch.size() - rest.size(), cached_bytes = header_bytes;
   std::set<std::string_view> unread;

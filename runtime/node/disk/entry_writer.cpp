@@ -43,6 +43,7 @@ entry_writer::~entry_writer() {
   }
   work_.notify_one();
   thread_.join();
+  std::lock_guard last_write{writing_};
 }
 
 void entry_writer::append(std::vector<std::string> records,
@@ -53,6 +54,31 @@ void entry_writer::append(std::vector<std::string> records,
     done_ = std::move(done);
   }
   work_.notify_one();
+}
+
+// The thread still wakes regularly, to check the space and to compact.
+bool entry_writer::is_idle() {
+  std::lock_guard guard{mutex_};
+  return wakes_soon_ && !stopping_;
+}
+
+void entry_writer::append_here(std::vector<std::string> records,
+                               std::function<void()> done) {
+  constexpr std::size_t bytes_max = 16u << 10;
+  std::unique_lock writing{writing_, std::try_to_lock};
+  bool is_written = false;
+  if (writing && records.size() == 1 && !records[0].empty()
+      && records[0].size() <= bytes_max && is_idle()) {
+    auto written = try_append(records[0]);
+    is_written = static_cast<bool>(written);
+    if (!refused_) // otherwise the thread waits for space
+      written_here_ = std::move(written);
+  }
+  writing = {};
+  if (is_written)
+    done();
+  else
+    append(std::move(records), std::move(done));
 }
 
 void entry_writer::gather(std::size_t records, std::function<void()> done) {
@@ -102,6 +128,20 @@ void entry_writer::check_space() {
   full_ = refused_ || is_low || events_->starved();
 }
 
+disk::result<void> entry_writer::try_append(std::string_view records) {
+  auto began = boot_now();
+  began_ = began;
+  writes_.began(began);
+  auto written = events_->append(records);
+  writes_.ended();
+  auto took = boot_now() - began;
+  was_quick_ = written && took < 500us;
+  if (written)
+    written_(took, records.size());
+  refused_ = !written && is_out_of_space(*events_, written.error());
+  return written;
+}
+
 // Waits for free space. Fails on any other error, or when the writer stops.
 disk::result<void>
 entry_writer::append_now(const std::vector<std::string>& records) {
@@ -115,13 +155,7 @@ entry_writer::append_now(const std::vector<std::string>& records) {
   if (all.empty())
     return {}; // only duplicates or probes arrived
   for (boot_time compaction_time = 100ms;;) {
-    began_ = boot_now();
-    writes_.began(began_);
-    auto written = events_->append(all);
-    writes_.ended();
-    if (written)
-      written_(boot_now() - began_, all.size());
-    refused_ = !written && is_out_of_space(*events_, written.error());
+    auto written = try_append(all);
     if (!refused_)
       return written;
     full_ = true;
@@ -152,13 +186,14 @@ void entry_writer::run() {
     {
       std::unique_lock guard{mutex_};
       auto any = [this] { return stopping_ || done_ || compaction_requested_; };
-      wakes_soon_ = boot_now() - began_ < 50ms;
+      wakes_soon_ = boot_now() - began_.load() < 50ms;
       if (!is_compacting) // free space also changes without writes
         work_.wait_for(guard, wakes_soon_ ? 10ms : full_ ? 200ms : 5000ms, any);
       wakes_soon_ = false;
       gathers = expected_records_ > 0;
       if (gathers) {
-        auto left = began_ + batch_interval(std::exchange(expected_records_, 0))
+        auto left = began_.load()
+                    + batch_interval(std::exchange(expected_records_, 0))
                     - boot_now();
         if (left > 50us) // the timer's resolution
           work_.wait_for(guard, left, [this] { return stopping_; });
@@ -171,8 +206,9 @@ void entry_writer::run() {
       if (auto task = std::exchange(soon_, nullptr); !done)
         done = std::move(task);
     }
-    disk::result<void> written;
-    if (!records.empty())
+    std::lock_guard writing{writing_};
+    auto written = written_here_;
+    if (written && !records.empty())
       written = append_now(records);
     if (written && done) {
       after_messages::burst frames;

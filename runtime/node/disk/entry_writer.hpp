@@ -18,8 +18,9 @@
 
 namespace troupe {
 
-/// Appends to the event log and compacts it on one thread. A second thread
-/// reads the entries that other nodes are missing.
+/// Appends to the event log and compacts it on one thread. While that is idle,
+/// callers may append themselves. A second thread reads the entries that other
+/// nodes are missing.
 ///
 /// Errors:  a write waits while the disk is full. After any other error,
 ///          `failed` is called once and no further write is acknowledged.
@@ -34,6 +35,9 @@ public:
 
   void append(std::vector<std::string> records,
               std::function<void()> done) override;
+  void append_here(std::vector<std::string> records,
+                   std::function<void()> done) override;
+  bool writes_quickly() const override { return was_quick_ && !is_full(); }
   void gather(std::size_t records, std::function<void()> done) override;
   bool call_soon(std::function<void()> task) override;
   void in_background(std::function<void()> f) override {
@@ -51,6 +55,8 @@ private:
   void request_compaction() override;
   void run();
   void check_space();
+  bool is_idle();
+  disk::result<void> try_append(std::string_view records);
   disk::result<void> append_now(const std::vector<std::string>& records);
 
   std::function<void(const disk::refusal&)> failed_;
@@ -58,14 +64,19 @@ private:
   write_clock writes_;
   std::atomic<bool> full_{false};
   std::atomic<bool> tight_{false};
+  std::atomic<bool> was_quick_{false};         // the last write
+  std::atomic<boot_time> began_{boot_time{0}}; // likewise
+
+  std::mutex writing_;                     // guards the log and the next seven
+  disk::result<void> written_here_;        // for the thread to report
   std::uint64_t free_ = ~std::uint64_t{0}; // bytes, at the last check
   bool refused_ = false;                   // the last write found no space
   std::chrono::steady_clock::time_point next_check_{};
   std::chrono::steady_clock::time_point next_attempt_{}; // to create a file
   boot_time backoff_{0};
-  boot_time began_{0}; // of the last write
   std::string batch_;
-  std::mutex mutex_;
+
+  std::mutex mutex_; // is taken after `writing_`
   std::condition_variable work_;
   std::vector<std::string> records_; // guarded by `mutex_`, like the next six
   std::function<void()> done_;       // null unless a write is pending

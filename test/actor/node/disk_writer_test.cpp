@@ -338,3 +338,34 @@ TEST_CASE("entry writer: a task that it accepts runs without another write",
 
         == std::future_status::ready);
 }
+
+TEST_CASE("entry writer: a caller writes itself, and its error ends the log",
+          "[actor][node]") {
+  sim_fs fs{1};
+  REQUIRE(disk::make_directory(fs, "/d"));
+  disk::segment_log_settings settings;
+  settings.background = false;
+  auto log = disk::event_log::open(fs, "/d/events", settings);
+  REQUIRE(log);
+  std::promise<void> failed;
+  entry_writer writer{std::move(*log), [&](auto&) { failed.set_value(); },
+                      [](auto, auto) {}};
+  std::string record;
+  replication::write(
+      {replication::log_record::kind::entry, {region_id{1}, 0}, epoch{1}, 1},
+      record);
+  auto begin_write = [&] {
+    auto thread = std::make_shared<std::promise<std::thread::id>>();
+    writer.append_here(
+        {record}, [thread] { thread->set_value(std::this_thread::get_id()); });
+    return thread->get_future();
+  };
+  for (int i = 0; begin_write().get() != std::this_thread::get_id(); ++i) {
+    REQUIRE(i < 10'000);
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
+  fs.faults.call_fails_at = fs.calls() + 1; // a repetition would succeed
+  auto last = begin_write();
+  failed.get_future().wait();
+  CHECK_THROWS_AS(last.get(), std::future_error); // never acknowledged
+}

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <atomic>
+#include <future>
 #include <semaphore>
 #include <thread>
 #include <vector>
@@ -250,4 +251,75 @@ TEST_CASE("job batch: what its actors send is handled, also while they go on",
     std::this_thread::sleep_for(std::chrono::milliseconds{50});
     go.release();
   }
+}
+
+TEST_CASE("job batch: its thread runs a batch that follows, unless it is slow",
+          "[actor][scheduling]") {
+  caf::actor_system_config config;
+  config.load<troupe::module>();
+  caf::actor_system sys{config};
+  bool is_slow = GENERATE(false, true);
+  std::promise<std::thread::id> ran_on;
+  auto thread = ran_on.get_future();
+  auto second = sys.spawn<caf::lazy_init>([&]() -> caf::behavior {
+    return {[&](int) { ran_on.set_value(std::this_thread::get_id()); }};
+  });
+  job_batch batch{sys};
+  auto first = sys.spawn<caf::lazy_init>([&]() -> caf::behavior {
+    return {[&](int) {
+      job_batch sequel{sys};
+      enqueue(second, 1, &sequel);
+      sequel.follow_current();
+      if (is_slow) {
+        batch.hand_over();
+        thread.wait();
+      }
+    }};
+  });
+  enqueue(first, 1, &batch);
+  batch.take()->run();
+  CHECK((thread.get() == std::this_thread::get_id()) == !is_slow);
+}
+
+TEST_CASE("job batch: a wait runs once, and blocks only a thread that is idle",
+          "[actor][scheduling]") {
+  caf::actor_system_config config;
+  config.load<troupe::module>();
+  caf::actor_system sys{config};
+  std::counting_semaphore<> got{0};
+  std::vector<bool> runs;
+  job_batch batch{sys};
+  auto offer = [&] {
+    job_batch::short_wait task = [&](bool blocks) { runs.push_back(blocks); };
+    return batch.offer_wait(task);
+  };
+  REQUIRE(offer());
+  SECTION("alone") {
+    batch.take()->run();
+    CHECK(runs == std::vector{true});
+  }
+  SECTION("after the jobs, in a run of its own") {
+    enqueue(counter(sys, got), 1, &batch);
+    batch.take()->run();
+    CHECK(runs.empty());
+    REQUIRE(batch.continues());
+    batch.run();
+    CHECK(runs == std::vector{true});
+  }
+  SECTION("behind a slow job") {
+    enqueue(counter(sys, got), 1, &batch);
+    batch.take()->run();
+    batch.hand_over();
+    CHECK(runs == std::vector{false});
+  }
+  SECTION("after a disconnection") {
+    batch.flush();
+    CHECK(runs == std::vector{false});
+  }
+  CHECK_FALSE(batch.continues());
+  for (int i = 0; i < 5; ++i)
+    enqueue(counter(sys, got), 1, &batch);
+  if (auto* work = batch.take()) // after a slow job, the workers get them
+    work->run();
+  CHECK_FALSE(offer());
 }
