@@ -195,7 +195,7 @@ private:
 
   void add(std::string name, std::size_t outstanding, auto make) {
     name += " | " + grouped(static_cast<double>(outstanding));
-    if (name.find(args_.text("only")) == name.npos)
+    if ((name + " |").find(args_.text("only")) == name.npos)
       return;
     workloads_.push_back({name, [=](load& all, load::result& to) {
                             call_load calls{all, make, outstanding};
@@ -254,7 +254,7 @@ void measure(const arguments& args, troupe::node& node) {
   auto outstanding = args.count("outstanding", 1024);
   auto entities = args.count("entities", 100'000);
   if (args.role() == "calls") {
-    all.add_updates<plain>("64 partitions", {1, 16, 64, outstanding});
+    all.add_updates<plain>("64 partitions", {1, 4, 16, 64, outstanding});
     all.add_updates<spread>("1,000 partitions", {64, outstanding});
   } else if (args.role() == "updates") {
     all.add_updates<plain>("Update", {outstanding});
