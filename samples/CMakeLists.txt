@@ -1,5 +1,10 @@
 # Each sample is a program that a newcomer copies; its .proto is beside it.
 add_compile_options(${TROUPE_COLD_CODE})
+# jemalloc hangs under libfaketime, which tests may preload where it is installed.
+file(GLOB faketime /usr/lib/*/faketime/libfaketimeMT.so.1)
+if(NOT TROUPE_SANITIZE AND NOT (TROUPE_BUILD_TESTS AND faketime))
+  set(allocator troupe::allocator)
+endif()
 # troupe_sample(name [libraries]), troupe_runtime if none are named.
 function(troupe_sample name)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp)
@@ -12,11 +17,7 @@ function(troupe_sample name)
   if(NOT libraries)
     set(libraries troupe_runtime)
   endif()
-  # The tests preload libfaketime, with which jemalloc hangs.
-  if(NOT TROUPE_BUILD_TESTS AND NOT TROUPE_SANITIZE)
-    list(APPEND libraries troupe::allocator)
-  endif()
-  target_link_libraries(${name} PRIVATE ${libraries})
+  target_link_libraries(${name} PRIVATE ${libraries} ${allocator})
 endfunction()
 
 # The sample's test/main.cpp runs the named sources in a simulated cluster.

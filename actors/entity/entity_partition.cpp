@@ -6,6 +6,7 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>
+#include <troupe/actors/entity/pending_reads.hpp>
 #include <troupe/actors/entity/work_report.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
@@ -29,14 +30,6 @@ namespace {
 constexpr std::uint32_t lanes_per_outlet = 64;
 
 static_assert(largest::log_entry <= replication::events_bytes_max);
-
-// The answers of the node's other threads to a waiting request.
-using page_gathered_atom = caf::atom_constant<caf::atom("gathered")>;
-using records_read_atom = caf::atom_constant<caf::atom("read_ahead")>;
-using patience_ended_atom = caf::atom_constant<caf::atom("impatient")>;
-
-// Giving up earlier would cost a disk with usual latencies two round trips.
-constexpr std::chrono::milliseconds patience_for_reads{1};
 
 /// Each message is one step of the host, and the step's writes are one event.
 /// `partition` holds the reply until that event is committed. [INV-ENTITY-3]
@@ -95,43 +88,34 @@ public:
           }
           return step([&] { return run_single(x.content()); });
         });
-    return {[this](const std::string&, std::uint8_t kind,
-                   const std::string& bytes) {
-              return serve(request_kind{kind}, bytes);
-            },
-            [this](const std::string&, topic_atom,
-                   const std::string& request) -> caf::result<caf::message> {
-              if (!topic_table)
-                return make_error(errc::unknown_type);
-              partition_runtime::of(*this).topics()->handle(request);
-              return caf::delegated<caf::message>{};
-            },
-            [this](page_gathered_atom, std::uint64_t ticket,
-                   const caf::message& page) {
-              reads_.answer(ticket, [&] { return page; });
-            },
-            [this](records_read_atom, std::uint64_t ticket, std::uint8_t kind,
-                   const std::string& batch) {
-              reads_.answer(
-                  ticket, [&] { return run_batch(request_kind{kind}, batch); });
-            },
-            [this](patience_ended_atom, std::uint64_t ticket,
-                   const std::string& batch) {
-              reads_.answer(ticket, [&] {
-                return run_request(&host::run_cached, batch);
-              });
-            },
-            [this](caf::tick_atom, std::int64_t at) {
-              if (at != wake_at_.count())
-                return;
-              wake_at_ = boot_time::max();
-              step([&] { return run_due(); });
-            },
-            [this](caf::flush_atom) {
-              if (outbox_)
-                outbox_->link().is_woken = false;
-              step([&] { return run_due(); });
-            }};
+    auto waits = reads_.handlers([this](auto& batch, bool lacks_records) {
+      return run_request(lacks_records ? &host::run_cached : &host::run_batch,
+                         batch);
+    });
+    caf::message_handler own{
+        [this](const std::string&, std::uint8_t kind,
+               const std::string& bytes) {
+          return serve(request_kind{kind}, bytes);
+        },
+        [this](const std::string&, topic_atom,
+               const std::string& request) -> caf::result<caf::message> {
+          if (!topic_table)
+            return make_error(errc::unknown_type);
+          partition_runtime::of(*this).topics()->handle(request);
+          return caf::delegated<caf::message>{};
+        },
+        [this](caf::tick_atom, std::int64_t at) {
+          if (at != wake_at_.count())
+            return;
+          wake_at_ = boot_time::max();
+          step([&] { return run_due(); });
+        },
+        [this](caf::flush_atom) {
+          if (outbox_)
+            outbox_->link().is_woken = false;
+          step([&] { return run_due(); });
+        }};
+    return own.or_else(waits);
   }
 
   // Timers may keep the actor's object alive for a minute.
@@ -170,11 +154,17 @@ private:
     case request_kind::read_ahead:
       if (awaits_records(kind, bytes))
         return caf::delegated<caf::message>{};
-      return run_batch(kind, bytes);
+      return kind == request_kind::read_ahead
+                 ? caf::make_message(std::string{})
+                 : run_request(&host::run_batch, bytes);
     case request_kind::index:
       return run_request(&host::run_query, bytes);
     case request_kind::gather:
-      return gather(bytes);
+      // The node asks this partition too, so a move must not wait for the page.
+      if (is_moving())
+        return make_error(errc::moved, "a partition is moving");
+      reads_.gather(type_.name, bytes);
+      return caf::delegated<caf::message>{};
     case request_kind::watch:
     case request_kind::results:
       step([&, ticket = polls_.add(make_response_promise())] {
@@ -297,23 +287,6 @@ private:
 
   bool is_moving() { return partition_runtime::of(*this).life->is_stopping(); }
 
-  // The node asks this partition too, so a move must not wait for the result.
-  caf::result<caf::message> gather(const std::string& query) {
-    if (is_moving())
-      return make_error(errc::moved, "a partition is moving");
-    runtime_.finds().gather(
-        type_.name, query,
-        [self = caf::actor_cast<caf::actor>(this),
-         ticket = reads_.add(make_response_promise())](const outcome& page) {
-          std::string bytes{page.bytes};
-          caf::anon_send(self, page_gathered_atom::value, ticket,
-                         page.code == errc::none
-                             ? caf::make_message(std::move(bytes))
-                             : caf::make_message(make_error(page.code, bytes)));
-        });
-    return caf::delegated<caf::message>{};
-  }
-
   // Other batches may overtake this one, as they could on the network.
   bool awaits_records(request_kind kind, const std::string& batch) {
     if (!records_ || runtime_.is_simulated || !host_ || is_moving()
@@ -321,27 +294,8 @@ private:
             && !runtime_.records().reads_slowly()))
       return false;
     auto missing = host_->uncached_records(batch);
-    if (missing.empty())
-      return false;
-    auto ticket = reads_.next_ticket();
-    auto has_read = [self = caf::actor_cast<caf::actor>(this), ticket, kind,
-                     batch] {
-      caf::anon_send(self, records_read_atom::value, ticket,
-                     static_cast<std::uint8_t>(kind), batch);
-    };
-    if (!runtime_.reader().start(runtime_.records(), key(), missing, has_read))
-      return false;
-    reads_.add(make_response_promise());
-    if (kind == request_kind::impatient_batch)
-      delayed_send(this, patience_for_reads, patience_ended_atom::value, ticket,
-                   batch);
-    return true;
-  }
-
-  caf::message run_batch(request_kind kind, const std::string& batch) {
-    return kind == request_kind::read_ahead
-               ? caf::make_message(std::string{})
-               : run_request(&host::run_batch, batch);
+    return !missing.empty()
+           && reads_.await_records(key(), kind, batch, missing);
   }
 
   void set_backlogged(bool value) {
@@ -640,8 +594,7 @@ private:
   std::optional<host> host_;            // none after the actor has ended
   std::optional<outbox_driver> outbox_; // of the current epoch
   waiting_requests polls_;              // the host answers them
-  waiting_requests
-      reads_; // gathered queries, and batches that wait for the disk
+  pending_reads reads_{*this, runtime_};
   std::size_t mirror_count_ = 0;
   proto::EntityWrites event_;
   bool results_go_first_ = false;

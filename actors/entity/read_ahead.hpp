@@ -24,13 +24,16 @@ public:
   static constexpr std::size_t pending_max = 2048;
 
   /// Returns false if there is no room. Otherwise `done` runs after the last
-  /// read, unless this stops before.
+  /// read, unless this stops before. A partition leaves as much room as it has
+  /// taken before.
   bool start(record_provider& store, partition_key partition,
              const std::set<record_name>& records, std::function<void()> done) {
     auto all = std::make_shared<reads>(records.size(), std::move(done));
     std::lock_guard guard{mutex_};
-    if (!pool_ || pending_ + records.size() > pending_max)
+    auto own = pending_of_.contains(partition) ? pending_of_[partition] : 0;
+    if (!pool_ || pending_ + own + records.size() > pending_max)
       return false;
+    pending_of_[partition] += records.size();
     pending_ += records.size();
     for (auto& one : records) {
       auto [found, is_new] = running_.try_emplace({partition, one});
@@ -70,6 +73,9 @@ private:
   waiters finish(read_table::iterator ended) {
     std::lock_guard guard{mutex_};
     pending_ -= ended->second.size();
+    if (auto partition = ended->first.first;
+        (pending_of_[partition] -= ended->second.size()) == 0)
+      pending_of_.erase(partition);
     return std::move(running_.extract(ended).mapped());
   }
 
@@ -82,6 +88,7 @@ private:
 
   std::mutex mutex_;        // guards the rest
   std::size_t pending_ = 0; // all waiters of `running_`
+  std::map<partition_key, std::size_t> pending_of_;
   read_table running_;
   std::unique_ptr<effect_pool> pool_ =
       std::make_unique<effect_pool>(threads_max, thread_name{"troupe.fetch"});

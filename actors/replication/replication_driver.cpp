@@ -392,19 +392,14 @@ void replication_driver::perform(lock guard, job_batch* arrivals) {
 // the sync, and waking the log's thread would only delay it.
 void replication_driver::write(std::vector<std::string> parts,
                                job_batch* batch) {
-  auto done = [this] { on_disk_free(); };
-  if (!batch || lone_writes_ < lone_writes_min || !deps_.log.writes_quickly())
-    return deps_.log.append(std::move(parts), done);
   job_batch::short_wait task =
-      [this, done, parts = std::move(parts)](bool may_block) mutable {
-        if (is_stopped_)
-          return;
-        if (may_block)
-          deps_.log.append_here(std::move(parts), done);
-        else
-          deps_.log.append(std::move(parts), done);
+      [this, parts = std::move(parts)](bool may_block) mutable {
+        if (!is_stopped_)
+          std::invoke(may_block ? &entry_log::append_here : &entry_log::append,
+                      deps_.log, std::move(parts), [this] { on_disk_free(); });
       };
-  if (!batch->offer_wait(task))
+  if (!batch || lone_writes_ < lone_writes_min || !deps_.log.writes_quickly()
+      || !batch->offer_wait(task))
     task(false);
 }
 

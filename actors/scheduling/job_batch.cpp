@@ -131,12 +131,11 @@ caf::resumable* job_batch::take_sequel() {
   return first;
 }
 
-// The wait is a batch without jobs.
 bool job_batch::continues() {
   if (!has_wait_ || running_.load(std::memory_order_acquire))
     return false;
   jobs_.clear();
-  begin();
+  begin(run_kind::wait);
   return true;
 }
 
@@ -156,11 +155,12 @@ link::deferred_work* job_batch::take() {
   pause_ -= pause_ > 0;
   jobs_.swap(waiting_);
   waiting_.clear();
-  begin();
+  begin(run_kind::jobs);
   return this;
 }
 
-void job_batch::begin() {
+void job_batch::begin(run_kind kind) {
+  kind_ = kind;
   begun_.store(0, std::memory_order_relaxed);
   handed_over_.store(not_yet, std::memory_order_relaxed);
   running_.store(true, std::memory_order_relaxed);
@@ -175,7 +175,7 @@ void job_batch::resume(caf::resumable* job) {
 }
 
 void job_batch::run() {
-  if (jobs_.empty()) {
+  if (kind_ == run_kind::wait) {
     if (auto task = take_wait())
       task(true);
     return running_.store(false, std::memory_order_release);
@@ -210,7 +210,7 @@ void job_batch::run() {
 void job_batch::hand_over() {
   handed_over_ = std::chrono::steady_clock::now();
   auto i = begun_.exchange(jobs_.size(), std::memory_order_relaxed);
-  if (i <= jobs_of_slow_ones && !jobs_.empty())
+  if (i <= jobs_of_slow_ones && kind_ == run_kind::jobs)
     overdue_.store(true, std::memory_order_relaxed);
   put(std::span{jobs_}.subspan(std::min(i, jobs_.size())));
   while (auto* job = take_sequel())

@@ -70,10 +70,12 @@ public:
   };
 
 private:
+  enum class run_kind { jobs, wait };
+
   static std::size_t default_max();
   void put(std::span<caf::resumable* const> jobs);
   void caused(caf::resumable* job);
-  void begin();
+  void begin(run_kind kind);
   void resume(caf::resumable* job);
   caf::resumable* take_sequel();
   short_wait take_wait();
@@ -83,7 +85,8 @@ private:
   std::size_t jobs_max_;
   caf::execution_unit& context_; // of its jobs
   std::vector<caf::resumable*> waiting_;
-  std::vector<caf::resumable*> jobs_; // of the last `take`
+  run_kind kind_ = run_kind::jobs;    // of the last `take`
+  std::vector<caf::resumable*> jobs_; // likewise
   std::atomic<std::size_t> begun_{0}; // of them
   std::atomic<bool> running_{false};
   std::size_t caused_ = 0; // jobs, by them

@@ -81,7 +81,7 @@ endforeach()
 troupe_install_headers(${node_headers})
 install(FILES ${top_headers} DESTINATION ${headers})
 install(FILES actors/cmake/FindCAF.cmake runtime/cmake/allocator.cmake
-  runtime/cmake/rocksdb.cmake  DESTINATION ${package})
+  runtime/cmake/rocksdb.cmake DESTINATION ${package})
 install(FILES samples/systemd/wallet.service
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libtroupe-dev/examples)
 

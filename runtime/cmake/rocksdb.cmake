@@ -1,11 +1,11 @@
-# Defines troupe::rocksdb. A program that hosts no entities uses none of its
-# symbols, so the linker leaves it out. RocksDB's own package file would need
-# the development files of every compression library.
+# Defines troupe::rocksdb if RocksDB is installed. A program that hosts no entities
+# uses none of its symbols, so the linker leaves it out. RocksDB's own package
+# file would need the development files of every compression library.
 if(NOT TARGET troupe::rocksdb)
   find_path(ROCKSDB_INCLUDE_DIR rocksdb/db.h)
   find_library(ROCKSDB_LIBRARY rocksdb)
   if(NOT ROCKSDB_INCLUDE_DIR OR NOT ROCKSDB_LIBRARY)
-    message(FATAL_ERROR "troupe needs RocksDB 7.8 or newer: install librocksdb-dev")
+    return()
   endif()
   add_library(troupe::rocksdb INTERFACE IMPORTED GLOBAL)
   target_include_directories(troupe::rocksdb INTERFACE ${ROCKSDB_INCLUDE_DIR})

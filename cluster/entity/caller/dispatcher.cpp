@@ -133,8 +133,9 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
     paced_items += items;
     batches.push_back(
         {to->batch_id, to->region, to->partition, std::move(bytes),
-         is_impatient && to->queue.can_reorder() ? request_kind::impatient_batch
-                                                 : request_kind::batch});
+         is_impatient && to->has_durable_calls && to->queue.can_reorder()
+             ? request_kind::impatient_batch
+             : request_kind::batch});
   }
   ready_.clear();
   waves_.sent(now.steady, first_batch, paced_items);

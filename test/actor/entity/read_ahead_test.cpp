@@ -22,14 +22,17 @@ TEST_CASE("read ahead: a disk that hangs fills no queue", "[actor][entity]") {
     half.insert({entities::table::states, std::to_string(half.size())});
   std::counting_semaphore<> ended{0};
   entities::read_ahead reader;
-  auto start = [&] {
-    return reader.start(records, {}, half, [&] { ended.release(); });
+  auto start = [&](partition_id p) {
+    return reader.start(records, {region_id{1}, p}, half,
+                        [&] { ended.release(); });
   };
-  CHECK(start());
-  CHECK(start());
-  CHECK_FALSE(start());
+  CHECK(start(0));
+  CHECK_FALSE(start(0)); // the rest is for other partitions
+  CHECK(start(1));
+  CHECK_FALSE(start(2));
   disk->hangs = false;
   disk->hangs.notify_all();
-  REQUIRE(ended.try_acquire_for(std::chrono::minutes{1}));
-  CHECK(start());
+  for (int i = 0; i < 2; ++i)
+    REQUIRE(ended.try_acquire_for(std::chrono::minutes{1}));
+  CHECK(start(0));
 }

@@ -360,9 +360,10 @@ TEST_CASE("entry writer: a caller writes itself, and its error ends the log",
         {record}, [thread] { thread->set_value(std::this_thread::get_id()); });
     return thread->get_future();
   };
+  // Until the log's thread is idle, it takes the writes.
   for (int i = 0; begin_write().get() != std::this_thread::get_id(); ++i) {
-    REQUIRE(i < 10'000);
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    REQUIRE(i < 100'000);
+    std::this_thread::yield();
   }
   fs.faults.call_fails_at = fs.calls() + 1; // a repetition would succeed
   auto last = begin_write();

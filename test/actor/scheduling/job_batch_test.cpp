@@ -36,6 +36,11 @@ void wait_until_idle(const caf::actor& x) {
     std::this_thread::yield();
 }
 
+struct scheduled_system {
+  caf::actor_system_config config;
+  caf::actor_system sys{config.load<troupe::module>()};
+};
+
 } // namespace
 
 TEST_CASE("job batch: actors run once it is flushed", "[actor][scheduling]") {
@@ -72,12 +77,11 @@ TEST_CASE("job batch: actors run once it is flushed", "[actor][scheduling]") {
   CHECK(sum == 106);
 }
 
-TEST_CASE("job batch: whoever takes it runs the actors, unless one keeps it: "
-          "then workers run the others",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(
+    scheduled_system,
+    "job batch: whoever takes it runs the actors, unless one keeps it: "
+    "then workers run the others",
+    "[actor][scheduling]") {
   std::counting_semaphore<> begun{0}, go{0}, got{0};
   std::atomic<int> here{0};
   auto me = std::this_thread::get_id();
@@ -135,11 +139,9 @@ TEST_CASE("job batch: whoever takes it runs the actors, unless one keeps it: "
   work->hand_over(); // too late: nothing is done twice
 }
 
-TEST_CASE("job batch: the oftener it took too long, the more workers do",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(scheduled_system,
+                 "job batch: the oftener it took too long, the more workers do",
+                 "[actor][scheduling]") {
   std::counting_semaphore<> got{0};
   auto one = counter(sys, got);
   job_batch batch{sys};
@@ -175,11 +177,9 @@ TEST_CASE("job batch: the oftener it took too long, the more workers do",
   CHECK(taken > 8'000);
 }
 
-TEST_CASE("job batch: too many for one thread go to the workers",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(scheduled_system,
+                 "job batch: too many for one thread go to the workers",
+                 "[actor][scheduling]") {
   std::counting_semaphore<> got{0};
   std::vector<caf::actor> actors;
   for (int i = 0; i < 4; ++i)
@@ -220,11 +220,10 @@ TEST_CASE("job batch: with CAF's scheduler for tests too",
   CHECK(sum == 3);
 }
 
-TEST_CASE("job batch: what its actors send is handled, also while they go on",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(
+    scheduled_system,
+    "job batch: what its actors send is handled, also while they go on",
+    "[actor][scheduling]") {
   std::counting_semaphore<> got{0}, sent{0}, go{0};
   std::vector others{counter(sys, got), counter(sys, got), counter(sys, got)};
   auto one = sys.spawn<caf::lazy_init>(
@@ -253,11 +252,10 @@ TEST_CASE("job batch: what its actors send is handled, also while they go on",
   }
 }
 
-TEST_CASE("job batch: its thread runs a batch that follows, unless it is slow",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(
+    scheduled_system,
+    "job batch: its thread runs a batch that follows, unless it is slow",
+    "[actor][scheduling]") {
   bool is_slow = GENERATE(false, true);
   std::promise<std::thread::id> ran_on;
   auto thread = ran_on.get_future();
@@ -281,11 +279,10 @@ TEST_CASE("job batch: its thread runs a batch that follows, unless it is slow",
   CHECK((thread.get() == std::this_thread::get_id()) == !is_slow);
 }
 
-TEST_CASE("job batch: a wait runs once, and blocks only a thread that is idle",
-          "[actor][scheduling]") {
-  caf::actor_system_config config;
-  config.load<troupe::module>();
-  caf::actor_system sys{config};
+TEST_CASE_METHOD(
+    scheduled_system,
+    "job batch: a wait runs once, and blocks only a thread that is idle",
+    "[actor][scheduling]") {
   std::counting_semaphore<> got{0};
   std::vector<bool> runs;
   job_batch batch{sys};
