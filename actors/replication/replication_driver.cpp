@@ -135,13 +135,11 @@ void replication_driver::append(caf::actor_control_block* actor,
 // takes long, the log's thread starts that write.
 bool replication_driver::awaits_pass() {
   auto write = [](void* driver) {
-    auto& self = *static_cast<replication_driver*>(driver);
-    if (!self.is_disk_busy_)
-      self.perform(self.acquire());
+    static_cast<replication_driver*>(driver)->perform_if_idle();
   };
   if (!after_messages::are_handled()
       || (inbox_.entries.empty()
-          && !deps_.log.call_soon(std::bind_front(write, this))))
+          && !deps_.log.call_soon([this] { perform_if_idle(); })))
     return false;
   after_messages::call_once(write, this);
   return true;
@@ -161,6 +159,7 @@ void replication_driver::apply_batch(log_client_ptr owner,
   if (is_stopped_)
     return;
   has_appended_ = true;
+  syncs_.add_entries_of(deps_.config.self);
   auto result = core_.append(batch);
   if (result == replicator::append_result::accepted)
     owners_[batch.key] = std::move(owner);
@@ -321,6 +320,7 @@ void replication_driver::receive(node_id from, frame_kind kind,
 void replication_driver::apply_frame(node_id from, frame_kind kind,
                                      std::string_view bytes) {
   if (kind == frame_kind::rows) {
+    syncs_.add_entries_of(from);
     if (auto sequence = take_append_header(bytes))
       core_.receive(deps_.now(), from, *sequence, bytes);
   } else if (auto report = decode_report(bytes)) {
@@ -345,9 +345,14 @@ void replication_driver::session_ended(node_id peer) {
 void replication_driver::perform(lock guard, job_batch* arrivals) {
   if (is_stopped_)
     return;
-  bool is_free =
-      core_.has_write() ? !is_disk_busy_.exchange(true) : !is_disk_busy_;
-  auto out = core_.take_output(deps_.now(), is_free);
+  auto now = deps_.now();
+  bool is_paced = core_.has_write() && !is_disk_busy_ && deps_.log.has_timer();
+  auto delay = is_paced ? syncs_.due(now) - now : boot_time{};
+  bool writes = core_.has_write() && delay <= boot_time{};
+  bool is_free = writes ? !is_disk_busy_.exchange(true) : !is_disk_busy_;
+  auto out = core_.take_output(now, is_free, writes);
+  if (out.write)
+    syncs_.write_began();
   if (!out.requests.empty()) {
     std::lock_guard outbox_guard{outbox_.mutex};
     std::ranges::move(out.requests, std::back_inserter(outbox_.queue));
@@ -374,6 +379,8 @@ void replication_driver::perform(lock guard, job_batch* arrivals) {
     send_requests();
   if (out.write)
     write(std::move(*out.write), arrivals ? arrivals : job_batch::current());
+  if (delay > boot_time{})
+    deps_.log.call_within(delay, [this] { perform_if_idle(); });
   for (auto& one : out.reads)
     read(std::move(one));
   if (!commits.empty()) {
@@ -386,6 +393,12 @@ void replication_driver::perform(lock guard, job_batch* arrivals) {
   }
   for (auto& one : out.acknowledgements)
     send(one.to, frame_kind::kept, encode(one.report));
+}
+
+// A busy disk calls `perform` when it becomes free.
+void replication_driver::perform_if_idle() {
+  if (!is_disk_busy_)
+    perform(acquire());
 }
 
 // While entries come one at a time, the link's thread has nothing to do during
@@ -434,6 +447,7 @@ void replication_driver::on_disk_free() {
       done.records > 0 && expected >= many_records && core_.queued_writes() < 2;
   is_disk_busy_ = gathers; // first, so that `post` cannot miss this thread
   apply_inbox();
+  syncs_.disk_is_free(core_.has_write());
   perform(std::move(guard));
   for (auto key : done.abandoned_snapshots)
     deps_.store.discard_partial_snapshot(key);

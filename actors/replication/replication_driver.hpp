@@ -12,6 +12,7 @@
 #include <troupe/actors/replication/standby_feeder.hpp>
 #include <troupe/cluster/link/transport.hpp>
 #include <troupe/cluster/node/replica_supervisor.hpp>
+#include <troupe/cluster/replication/sync_pacer.hpp>
 
 namespace troupe {
 class job_batch;
@@ -122,6 +123,7 @@ private:
 
   void perform(lock guard, job_batch* arrivals = nullptr);
   void write(std::vector<std::string> parts, job_batch* batch);
+  void perform_if_idle();
   void perform_on_disk_thread(lock guard);
   void wake_disk_thread();
   void on_disk_free();
@@ -167,6 +169,7 @@ private:
   int holds_ = 0;
   std::vector<std::pair<log_client_ptr, std::uint64_t>> held_commits_;
   standby_feeder standbys_;
+  sync_pacer syncs_;
   std::size_t mean_records_ = 0; // per write
 };
 

@@ -62,6 +62,9 @@ public:
   /// Runs the task within 10 ms on the log's thread, unless an `append` or
   /// another task comes first. False: that would need to wake the thread.
   virtual bool call_soon(std::function<void()> /*task*/) { return false; }
+  /// As `call_soon`, but it wakes the thread. Only if it `has_timer`.
+  virtual void call_within(boot_time /*delay*/, std::function<void()>) {}
+  virtual bool has_timer() const { return false; }
   /// Reads a gap's records. If it `may_stream`, it can leave a `rest`. Blocks,
   /// and returns nothing if they are unreadable.
   virtual std::optional<std::vector<std::string>>

@@ -271,9 +271,10 @@ void replicator::read_done(const gap& read,
   replicas_.fill(read, std::move(data));
 }
 
-auto replicator::take_output(boot_time now, bool disk_is_free) -> output {
+auto replicator::take_output(boot_time now, bool disk_is_free, bool may_write)
+    -> output {
   output out;
-  if (disk_is_free && has_write())
+  if (disk_is_free && may_write && has_write())
     out.write = begin_write(now);
   if (disk_is_free)
     out.requests = replicas_.take_requests(now);

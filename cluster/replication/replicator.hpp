@@ -115,8 +115,9 @@ public:
 
   bool has_write() const;
   bool has_output() const { return has_write() || replicas_.has_output(); }
-  /// While the disk is busy, requests also wait, and grow.
-  output take_output(boot_time now, bool disk_is_free);
+  /// While the disk is busy, requests also wait, and grow. They do not wait
+  /// for a write that the caller delays.
+  output take_output(boot_time now, bool disk_is_free, bool may_write = true);
 
   bool is_open() const { return is_open_; }
   bool is_writing() const { return current_.has_value(); }

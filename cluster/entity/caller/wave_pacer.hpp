@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <utility>
 
 namespace troupe::entities {
 
@@ -28,7 +29,10 @@ public:
 
   explicit wave_pacer(wave_config settings) : config_(settings) {}
 
-  void became_ready(std::size_t items) { ready_ += items; }
+  void became_ready(std::size_t items) {
+    ready_ += items;
+    has_grown_ = has_grown_ || items > 0;
+  }
   /// A batch that must not wait takes the others along.
   void hurry() { deadline_ = time::min(); }
   void answered(time now) { active_at_ = now; }
@@ -40,6 +44,8 @@ public:
       callers_ = in_flight_ = 0;
     }
     callers_ = std::max(callers_, in_flight_ + ready_);
+    if (std::exchange(has_grown_, false))
+      active_at_ = now;
     auto callers = static_cast<std::int64_t>(callers_);
     auto processors = static_cast<std::int64_t>(config_.processors);
     if (deadline_ == time::max()) {
@@ -91,11 +97,13 @@ private:
     std::size_t items; // in flight
   };
 
-  // A call that stays alone may follow a fan-out of its own caller.
+  // A call that stays alone may follow a fan-out of its own caller. After the
+  // last reply, callers that return at all do so at once.
   time wait_end() const {
-    return in_flight_ + ready_ < items_min
-               ? std::min(deadline_, began_ + item_time)
-               : deadline_;
+    if (in_flight_ + ready_ < items_min)
+      return std::min(deadline_, began_ + item_time);
+    return in_flight_ == 0 ? std::min(deadline_, active_at_ + item_time)
+                           : deadline_;
   }
 
   void drop_before(std::uint64_t batch) {
@@ -109,6 +117,7 @@ private:
   std::uint64_t counts_from_ = 0;
   std::size_t in_flight_ = 0; // of `waves_`
   std::size_t ready_ = 0;
+  bool has_grown_ = false;  // since `due` was last called
   std::size_t callers_ = 0; // the most open items since a wave was incomplete
   time began_{};            // of the next wave, like the deadline
   time deadline_ = time::max();

@@ -96,6 +96,17 @@ bool entry_writer::call_soon(std::function<void()> task) {
   return wakes_soon_;
 }
 
+void entry_writer::call_within(boot_time delay, std::function<void()> task) {
+  {
+    std::lock_guard guard{mutex_};
+    soon_ = std::move(task);
+    auto due = boot_now() + delay;
+    if (std::exchange(soon_due_, std::min(due, soon_due_.value_or(due))))
+      return;
+  }
+  work_.notify_one();
+}
+
 void entry_writer::request_compaction() {
   {
     std::lock_guard guard{mutex_};
@@ -188,7 +199,13 @@ void entry_writer::run() {
       auto any = [this] { return stopping_ || done_ || compaction_requested_; };
       wakes_soon_ = boot_now() - began_.load() < 50ms;
       if (!is_compacting) // free space also changes without writes
-        work_.wait_for(guard, wakes_soon_ ? 10ms : full_ ? 200ms : 5000ms, any);
+        work_.wait_for(guard,
+                       wakes_soon_ ? 10ms
+                       : full_     ? 200ms
+                                   : 5000ms,
+                       [&] { return any() || soon_due_; });
+      if (!is_compacting && soon_due_)
+        work_.wait_for(guard, *soon_due_ - boot_now(), any);
       wakes_soon_ = false;
       gathers = expected_records_ > 0;
       if (gathers) {
@@ -201,6 +218,7 @@ void entry_writer::run() {
       if (stopping_)
         return;
       compaction_requested_ = false;
+      soon_due_.reset();
       records.swap(records_);
       done.swap(done_);
       if (auto task = std::exchange(soon_, nullptr); !done)

@@ -40,6 +40,8 @@ public:
   bool writes_quickly() const override { return was_quick_ && !is_full(); }
   void gather(std::size_t records, std::function<void()> done) override;
   bool call_soon(std::function<void()> task) override;
+  void call_within(boot_time delay, std::function<void()> task) override;
+  bool has_timer() const override { return true; }
   void in_background(std::function<void()> f) override {
     background_.give(std::move(f));
   }
@@ -78,11 +80,12 @@ private:
 
   std::mutex mutex_; // is taken after `writing_`
   std::condition_variable work_;
-  std::vector<std::string> records_; // guarded by `mutex_`, like the next six
+  std::vector<std::string> records_; // guarded by `mutex_`, like the next seven
   std::function<void()> done_;       // null unless a write is pending
   std::size_t expected_records_ = 0; // the argument of `gather`
   bool wakes_soon_ = false;          // by a timeout
   std::function<void()> soon_;
+  std::optional<boot_time> soon_due_; // after `call_within`
   bool compaction_requested_ = false;
   bool stopping_ = false;
   std::thread thread_;

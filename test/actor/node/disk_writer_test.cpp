@@ -327,7 +327,11 @@ TEST_CASE("entry writer: a task that it accepts runs without another write",
   replication::write(
       {replication::log_record::kind::entry, {region_id{1}, 0}, epoch{1}, 1},
       record);
-  for (int i = 0; !writer.call_soon([&] { ran.set_value(); }); ++i) {
+  auto task = [&] { ran.set_value(); };
+  bool wakes = GENERATE(false, true);
+  if (wakes)
+    writer.call_within(std::chrono::milliseconds{1}, task);
+  for (int i = 0; !wakes && !writer.call_soon(task); ++i) {
     REQUIRE(i < 10'000);
     auto done = std::make_shared<std::promise<void>>();
     writer.append({record}, [done] { done->set_value(); });
@@ -335,7 +339,6 @@ TEST_CASE("entry writer: a task that it accepts runs without another write",
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
   CHECK(ran.get_future().wait_for(std::chrono::seconds{4}) // idle: 5 s
-
         == std::future_status::ready);
 }
 

@@ -28,10 +28,17 @@ sim_replication::sim_replication(sim_node& node)
 // -- the disk and the network -------------------------------------------------
 
 bool sim_replication::perform() {
-  auto out = core_.take_output(node_.now(), !core_.is_writing());
-  if (out.write)
+  auto now = node_.now();
+  bool is_free = !core_.is_writing();
+  auto due = is_free && core_.has_write() ? syncs_.due(now) : now;
+  auto out = core_.take_output(now, is_free, due <= now);
+  if (due > now) // `guarded` performs again
+    node_.world_.time().after(due - now, node_.guarded([] {}));
+  if (out.write) {
+    syncs_.write_began();
     node_.disk().append(std::move(*out.write),
                         node_.guarded([this] { write_done(); }));
+  }
   for (auto& one : out.requests) {
     auto header = replication::append_header(one.sequence);
     send(one.to, frame_kind::rows,
@@ -63,6 +70,7 @@ void sim_replication::write_done() {
     barriers_.front()();
     barriers_.pop_front();
   }
+  syncs_.disk_is_free(core_.has_write());
 }
 
 void sim_replication::after_sync(std::function<void()> task) {
@@ -92,6 +100,7 @@ void sim_replication::receive(process_id from, frame_kind kind,
   if (kind == frame_kind::kept)
     return core_.receive(node_.now(), from.node,
                          *replication::decode_report(bytes));
+  syncs_.add_entries_of(from.node);
   auto number = replication::take_append_header(bytes).value();
   core_.receive(node_.now(), from.node, number, bytes);
 }
@@ -198,6 +207,7 @@ void sim_replication::append(partition_key key,
                              const std::vector<std::string>& bodies) {
   auto& actor = owners_.at(key);
   std::vector<std::string_view> views{bodies.begin(), bodies.end()};
+  syncs_.add_entries_of(node_.id());
   if (core_.append({key, actor.epoch, actor.last, views})
       == replication::replicator::append_result::stale_start)
     abort_start(key, actor.epoch);

@@ -7,6 +7,7 @@
 #include <troupe/cluster/node/replica_supervisor.hpp>
 #include <troupe/cluster/replication/commit_gate.hpp>
 #include <troupe/cluster/replication/replicator.hpp>
+#include <troupe/cluster/replication/sync_pacer.hpp>
 
 #include "registry.hpp"
 
@@ -80,6 +81,7 @@ private:
 
   sim_node& node_;
   replication::replicator core_;
+  replication::sync_pacer syncs_;
   std::map<partition_key, owner> owners_;
   std::map<node_id, process_id> sessions_;
   std::deque<std::function<void()>> barriers_;

@@ -97,9 +97,22 @@ TEST_CASE("waves: returning callers leave together", "[unit][entity]") {
   auto first = node.send(64);
   node.answer(first, 20);
   CHECK(node.wait_after(20) == 4ms);
-  node.answer(first + 20, 44);
+  node.answer(first + 20, 43);
   CHECK(node.wait_after(43) == 3900us);
+  node.answer(first + 63, 1);
   CHECK(node.wait_after(1) == 0ns);
+}
+
+TEST_CASE("waves: after the last reply, only a steady flow of calls delays one",
+          "[unit][entity]") {
+  paced_node node;
+  node.answer(node.send(64), 64);
+  CHECK(node.wait_after(40) == 400us);
+  node.now += 300us;
+  CHECK(node.wait_after(0) == 100us);
+  for (int call = 0; call < 12; ++call, node.now += 300us)
+    CHECK(node.wait_after(1) == std::min(400us, 3700us - call * 300us));
+  CHECK(node.wait_after(1) == 100us);
 }
 
 TEST_CASE("waves: the wait is limited", "[unit][entity]") {
@@ -154,7 +167,9 @@ TEST_CASE("waves: a call after a fan-out waits briefly, unless others follow",
   paced_node node;
   node.answer(node.send(64), 64);
   CHECK(node.wait_after(1) == 400us);
-  CHECK(node.wait_after(3) == 4ms);
+  node.now += 300us;
+  CHECK(node.wait_after(1) == 100us);
+  CHECK(node.wait_after(2) == 400us);
 }
 
 TEST_CASE("waves: nobody waits for the callers of a slow partition",
