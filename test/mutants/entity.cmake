@@ -175,7 +175,7 @@ mutant(index_answers_while_it_is_built sim_entity cluster/entity/views/index_rea
 mutant(index_answers_for_foreign_keys sim_entity cluster/entity/views/index_reader.cpp
   "!own.has(key)" "false" ${views})
 mutant(index_page_has_gaps sim_entity cluster/entity/caller/index_pages.cpp
-  "!precedes(query, row.first, out.page.next())" "false" ${views})
+  "!precedes(query, row.entry, out.next)" "false" ${views})
 # INV-VIEW-4
 mutant(mirror_misses_a_change_in_flight sim_entity cluster/entity/store/view_table.cpp
   "forget(mirror.unchanged)" "" ${views})

@@ -57,15 +57,17 @@ private:
         std::bind_front(&find_procedure::answered, shared_from_this()));
   }
 
-  void answered(const failure& why,
-                const std::vector<proto::IndexPage>& pages) {
+  void answered(const failure& why, const std::vector<index_page>& pages) {
     if (why.code == errc::unknown_region
         || why.detail.ends_with(too_many_finds))
       return finish(why.code, why.detail);
     if (why)
       return retry(std::string{to_string(why.code)} + ": " + why.detail);
     auto found = merge_pages(query_, pages);
-    found.obstacle().empty() ? add(found) : meet_obstacle(found.obstacle());
+    if (!found.has_states())
+      return retry("a page is malformed");
+    found.obstacle.empty() ? add(found)
+                           : meet_obstacle(std::string{found.obstacle});
   }
 
   void meet_obstacle(const std::string& text) {
@@ -75,20 +77,19 @@ private:
            text + "; see troupectl views " + std::string{port_.region()});
   }
 
-  void add(proto::IndexPage& found) {
-    for (int i = 0; i < found.entries_size(); ++i) {
-      page_.add_keys()->assign(entity_in(found.entries(i)));
-      bytes_ += found.states(i).size();
-      page_.add_states()->swap(*found.mutable_states(i));
+  void add(const index_page& found) {
+    for (auto& [entry, state] : found.rows) {
+      page_.add_keys()->assign(entity_in(entry));
+      bytes_ += page_.add_states()->assign(state.value_or("")).size();
     }
-    query_.set_limit(query_.limit() - found.entries_size());
-    auto& next = found.next();
+    query_.set_limit(query_.limit() - found.rows.size());
+    std::string next{found.next};
     if (!next.empty() && query_.limit() > 0 && bytes_ < value_bytes_max) {
       query_.descending() ? query_.set_until(next + '\0')
                           : query_.set_from(next);
       return ask_nodes();
     }
-    page_.set_next(next.empty() ? "" : to_hex(*found.entries().rbegin()));
+    page_.set_next(next.empty() ? "" : to_hex(found.rows.back().entry));
     finish(errc::none, page_.SerializeAsString());
   }
 

@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/caller/index_pages.hpp>
 
+#include <algorithm>
 #include <cmath>
 
 #include <troupe/cluster/assert.hpp>
@@ -10,35 +11,31 @@ namespace {
 
 // The second round of `gather_index`. An entry that has not changed is in both.
 void gather_states(const index_asker& ask, const proto::IndexQuery& query,
-                   const std::vector<proto::IndexPage>& pages,
-                   const completion& done) {
+                   const std::vector<index_page>& pages,
+                   const index_page& outline, const completion& done) {
   auto again = query;
   again.clear_partitions();
-  again.clear_state_bytes();
-  auto outline = merge_pages(again, pages);
-  if (auto& next = outline.next(); !next.empty())
+  std::string next{outline.next};
+  if (!next.empty())
     query.descending() ? again.set_from(next + '\0') : again.set_until(next);
   // Only the first entries may exceed their partitions' shares of the bytes.
-  constexpr int large_states_max = 8;
-  auto strict_from = outline.entries_size() > large_states_max
-                         ? outline.entries(large_states_max)
+  constexpr std::size_t large_states_max = 8;
+  auto strict_from = outline.rows.size() > large_states_max
+                         ? outline.rows[large_states_max].entry
                          : "";
   index_requests requests;
-  for (int i = 0; i < query.partitions_size() && outline.obstacle().empty();
-       ++i)
-    if (pages[i].entries_size() > 0
-        && precedes(query, pages[i].entries(0), outline.next()))
+  for (int i = 0; i < query.partitions_size(); ++i)
+    if (auto& rows = pages[i].rows;
+        !rows.empty() && precedes(query, rows[0].entry, next))
       requests.emplace_back(query.partitions(i), again)
-          .second.set_is_strict(
-              !precedes(query, pages[i].entries(0), strict_from));
+          .second.set_is_strict(!precedes(query, rows[0].entry, strict_from));
   for (auto& [partition, one] : requests)
     one.set_state_bytes(share_of(again, 1, requests.size()).state_bytes());
-  outline.clear_entries();
   ask_for_pages(ask, requests, [=](const failure& why, auto answers) {
-    answers.push_back(outline);
+    answers.push_back({.next = next});
     done({why.code,
           {},
-          why ? why.detail : merge_pages(query, answers).SerializeAsString()});
+          why ? why.detail : merge_pages(query, answers).serialized()});
   });
 }
 
@@ -49,7 +46,8 @@ void ask_for_pages(const index_asker& ask, const index_requests& requests,
   struct round {
     index_receiver done; // empty after a failure
     std::size_t open;
-    std::vector<proto::IndexPage> pages{open};
+    std::vector<std::string> bytes{open};
+    std::vector<index_page> pages{open};
   };
   if (requests.empty())
     return done({}, {});
@@ -60,8 +58,7 @@ void ask_for_pages(const index_asker& ask, const index_requests& requests,
           if (!all->done)
             return;
           if (result.code == errc::none
-              && !all->pages[i].ParseFromArray(
-                  result.bytes.data(), static_cast<int>(result.bytes.size())))
+              && !all->pages[i].read(all->bytes[i] = result.bytes))
             result = {errc::malformed_message, {}, "a page is malformed"};
           if (result.code != errc::none)
             std::exchange(all->done, nullptr)(
@@ -85,35 +82,33 @@ proto::IndexQuery share_of(proto::IndexQuery query, std::size_t partitions,
   return query;
 }
 
-proto::IndexPage merge_pages(const proto::IndexQuery& query,
-                             const std::vector<proto::IndexPage>& pages) {
-  index_page_writer out{query};
-  std::vector<std::pair<std::string_view, std::string_view>> rows;
+index_page merge_pages(const proto::IndexQuery& query,
+                       const std::vector<index_page>& pages) {
+  index_page out;
+  auto& rows = out.rows;
   for (auto& page : pages) {
-    if (!page.obstacle().empty())
+    if (!page.obstacle.empty())
       return page;
-    if (!page.next().empty() && precedes(query, page.next(), out.page.next()))
-      out.page.set_next(page.next());
-    for (int i = 0; i < page.entries_size(); ++i)
-      rows.emplace_back(page.entries(i), i < page.states_size()
-                                             ? page.states(i)
-                                             : std::string_view{});
+    if (!page.next.empty() && precedes(query, page.next, out.next))
+      out.next = page.next;
+    rows.insert(rows.end(), page.rows.begin(), page.rows.end());
   }
-  std::erase_if(rows, [&](auto& row) {
-    return !precedes(query, row.first, out.page.next());
-  });
-  std::sort(rows.begin(), rows.end());
-  auto repeated =
-      std::adjacent_find(rows.begin(), rows.end(),
-                         [](auto& a, auto& b) { return a.first == b.first; });
-  TROUPE_ASSERT(repeated == rows.end(),
+  std::erase_if(
+      rows, [&](auto& row) { return !precedes(query, row.entry, out.next); });
+  std::ranges::sort(rows, {}, &index_page::row::entry);
+  TROUPE_ASSERT(std::ranges::adjacent_find(rows, {}, &index_page::row::entry)
+                    == rows.end(),
                 "[INV-VIEW-3] two partitions have answered for one key");
   if (query.descending())
-    std::reverse(rows.begin(), rows.end());
-  for (auto row = rows.begin();
-       row != rows.end() && out.has_room_for(row->first); ++row)
-    out.add(row->first, [&] { return row->second; });
-  return std::move(out.page);
+    std::ranges::reverse(rows);
+  index_page_limit limit{query};
+  auto end = std::ranges::find_if(rows, [&](auto& row) {
+    return !limit.has_room() || !limit.add(row.state.value_or("").size());
+  });
+  if (end != rows.end())
+    out.next = end->entry;
+  rows.erase(end, rows.end());
+  return out;
 }
 
 void gather_index(const index_asker& ask, std::string_view request,
@@ -122,6 +117,9 @@ void gather_index(const index_asker& ask, std::string_view request,
   if (!parse_query(request, query) || query.partitions().empty())
     return done({errc::malformed_message, {}, malformed_query});
   auto each = share_of(query, 1, query.partitions_size());
+  // Reading some states in vain costs less than a second scan.
+  if (each.limit() * query.partitions_size() <= 2 * query.limit())
+    each.set_optional_state_bytes(std::min(each.state_bytes(), 16u << 10));
   each.clear_state_bytes();
   index_requests requests;
   for (auto partition : query.partitions())
@@ -129,7 +127,10 @@ void gather_index(const index_asker& ask, std::string_view request,
   ask_for_pages(ask, requests, [=](const failure& why, const auto& pages) {
     if (why)
       return done({why.code, {}, why.detail});
-    gather_states(ask, query, pages, done);
+    auto outline = merge_pages(query, pages);
+    if (outline.has_states())
+      return done({errc::none, {}, outline.serialized()});
+    gather_states(ask, query, pages, outline, done);
   });
 }
 

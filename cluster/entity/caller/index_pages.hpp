@@ -15,8 +15,8 @@ inline constexpr std::string_view too_many_finds =
 using index_asker = std::function<void(partition_id, std::string, completion)>;
 using index_requests = std::vector<std::pair<partition_id, proto::IndexQuery>>;
 /// Gets the first failure, or else the answers in the order of the requests.
-using index_receiver =
-    std::function<void(failure, std::vector<proto::IndexPage>)>;
+/// They are valid during the call.
+using index_receiver = std::function<void(failure, std::vector<index_page>)>;
 
 void ask_for_pages(const index_asker& ask, const index_requests& requests,
                    index_receiver done);
@@ -27,11 +27,11 @@ proto::IndexQuery share_of(proto::IndexQuery query, std::size_t partitions,
                            std::size_t total);
 
 /// The first entries of all pages, as far as no page may lack one. [INV-VIEW-3]
-proto::IndexPage merge_pages(const proto::IndexQuery& query,
-                             const std::vector<proto::IndexPage>& pages);
+index_page merge_pages(const proto::IndexQuery& query,
+                       const std::vector<index_page>& pages);
 
-/// A node's answer to an IndexQuery. It asks its partitions for entries first,
-/// and then for only those states that the page needs.
+/// A node's answer to an IndexQuery. If its partitions have many more entries
+/// than the page needs, or large states, it gets the states in a second round.
 void gather_index(const index_asker& ask, std::string_view request,
                   const completion& done);
 

@@ -1,8 +1,12 @@
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include <troupe/cluster/entity/format/call.hpp>
+#include <troupe/cluster/varint.hpp>
 #include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
@@ -19,32 +23,82 @@ inline bool precedes(const proto::IndexQuery& query, std::string_view entry,
   return next.empty() || (query.descending() ? entry > next : entry < next);
 }
 
-/// Fills a page up to the limits of its query.
-struct index_page_writer {
-  /// Otherwise the page ends before this entry.
-  bool has_room_for(std::string_view entry) {
-    bool has_room = std::cmp_less(page.entries_size(), query.limit())
-                    && bytes <= query.state_bytes();
-    if (!has_room)
-      page.mutable_next()->assign(entry);
-    return has_room;
+/// A view of a serialized `proto::IndexPage`. A page passes three parties, and
+/// the generated class would allocate four times per row at each of them.
+struct index_page {
+  struct row {
+    std::string_view entry;
+    std::optional<std::string_view> state{};
+  };
+
+  enum class field : char {
+    entry = proto::IndexPage::kEntriesFieldNumber << 3 | 2,
+    state = proto::IndexPage::kStatesFieldNumber << 3 | 2,
+    next = proto::IndexPage::kNextFieldNumber << 3 | 2,
+    obstacle = proto::IndexPage::kObstacleFieldNumber << 3 | 2,
+  };
+
+  static void put(field tag, std::string_view value, std::string& to) {
+    to += static_cast<char>(tag);
+    put_varint(value.size(), to);
+    to += value;
   }
-  /// Returns false likewise.
-  bool add(std::string_view entry, auto read_state) {
-    if (query.state_bytes() > 0) {
-      std::string_view state = read_state();
-      bytes += state.size();
-      if (query.is_strict() && !has_room_for(entry))
+
+  bool read(std::string_view bytes) {
+    for (std::size_t states = 0; !bytes.empty();) {
+      field tag{bytes.front()};
+      bool has_length = (bytes.front() & 0x87) == 2;
+      bytes.remove_prefix(1);
+      std::string_view value;
+      if (!has_length || !take_text(bytes, value))
         return false;
-      page.add_states()->assign(state);
+      if (tag == field::entry)
+        rows.push_back({value});
+      else if (tag == field::state && states < rows.size())
+        rows[states++].state = value;
+      else if (tag == field::state)
+        return false;
+      else if (tag == field::next || tag == field::obstacle)
+        (tag == field::next ? next : obstacle) = value;
     }
-    page.add_entries()->assign(entry);
     return true;
   }
 
+  bool has_states() const {
+    return std::ranges::all_of(rows, [](auto& one) { return !!one.state; });
+  }
+
+  std::string serialized() const {
+    std::string bytes;
+    for (auto& [entry, state] : rows) {
+      put(field::entry, entry, bytes);
+      if (state)
+        put(field::state, *state, bytes);
+    }
+    put(field::next, next, bytes);
+    put(field::obstacle, obstacle, bytes);
+    return bytes;
+  }
+
+  std::vector<row> rows{};
+  std::string_view next{}, obstacle{};
+};
+
+/// Counts the rows of a page against the limits of its query.
+struct index_page_limit {
+  bool has_room() const {
+    return rows < query.limit() && bytes <= query.state_bytes();
+  }
+  /// Returns false if the page must end before this row.
+  bool add(std::size_t state_bytes) {
+    bytes += state_bytes;
+    bool fits = !query.is_strict() || has_room();
+    ++rows;
+    return fits;
+  }
+
   const proto::IndexQuery& query;
-  proto::IndexPage page{};
-  std::size_t bytes = 0;
+  std::size_t rows = 0, bytes = 0;
 };
 
 } // namespace troupe::entities

@@ -25,6 +25,17 @@ record_value paged_table::find(std::string_view key) try {
   throw;
 }
 
+record_value paged_table::peek(std::string_view key, std::string& buffer) try {
+  if (is_complete_ || cache_.find(key))
+    return find(key);
+  context_.counts.cache_misses += has_entities_;
+  return context_.source->get(letter_, key, buffer) ? record_value{buffer}
+                                                    : std::nullopt;
+} catch (const storage_error&) {
+  context_.read_error = std::current_exception();
+  throw;
+}
+
 void paged_table::scan(std::string_view from, std::string_view until,
                        const record_visitor& visit, scan_order order) {
   std::size_t skipped = 0; // since `empty_from`

@@ -66,6 +66,8 @@ public:
   }
 
   record_value find(std::string_view key);
+  /// As `find`, but it reads into `buffer`, and leaves the cache as it is.
+  record_value peek(std::string_view key, std::string& buffer);
   /// Adds the record if `find` would read it from the source.
   void add_if_uncached(std::string_view key, std::set<record_name>& to) {
     if (!is_complete_ && !cache_.find(key))

@@ -22,26 +22,35 @@ failure read_index(store& data, key_range own, std::string_view request,
   if (key_layout{query.base(), query.count()}.modulus_of(own.partition)
       != own.modulus)
     return {is_being_split.code, std::string{is_being_split.bytes}, {}};
-  index_page_writer out{query};
+  using field = index_page::field;
+  index_page_limit limit{query};
+  std::int64_t optional_bytes = query.optional_state_bytes();
+  std::string buffer;
   auto add = [&](std::string_view entry, std::string_view) {
     auto key = entity_in(entry);
     if (!own.has(key))
       return true;
-    return out.has_room_for(entry) && out.add(entry, [&] {
-      auto state = data.states().find(key);
-      if (!state)
-        throw malformed_data{"[INV-VIEW-1] an index entry has no entity"};
-      return *state;
-    });
+    record_value state;
+    bool needs_state = query.state_bytes() > 0;
+    if (limit.has_room() && (needs_state || optional_bytes > 0)
+        && !(state = data.states().peek(key, buffer)))
+      throw malformed_data{"[INV-VIEW-1] an index entry has no entity"};
+    if (!limit.has_room() || !limit.add(needs_state ? state->size() : 0)) {
+      index_page::put(field::next, entry, reply);
+      return false;
+    }
+    index_page::put(field::entry, entry, reply);
+    if (state && (needs_state || (optional_bytes -= std::ssize(*state)) >= 0))
+      index_page::put(field::state, *state, reply);
+    return true;
   };
   if (auto obstacle = obstacle_to(data, query.from().substr(0, view_id_bytes));
       !obstacle.empty())
-    out.page.mutable_obstacle()->assign(obstacle);
+    index_page::put(field::obstacle, obstacle, reply);
   else
     data.views().records.scan(query.from(), query.until(), std::ref(add),
                               query.descending() ? scan_order::descending
                                                  : scan_order::ascending);
-  reply = out.page.SerializeAsString();
   return {};
 }
 
