@@ -2,6 +2,8 @@
 // zero bytes, which no region has, and then (region, partition).
 #include <troupe/runtime/store/record_store.hpp>
 
+#include <sys/resource.h>
+
 #include <algorithm>
 
 #include <troupe/cluster/entity/format/ordered_keys.hpp>
@@ -64,6 +66,13 @@ boot_time steady_now() {
   return std::chrono::steady_clock::now().time_since_epoch();
 }
 
+// How often this thread has waited. Preemption does not count.
+long waits_of_thread() {
+  rusage usage{};
+  ::getrusage(RUSAGE_THREAD, &usage);
+  return usage.ru_nvcsw;
+}
+
 } // namespace
 
 class record_store::running_read {
@@ -90,40 +99,62 @@ private:
 /// A read fails if the partition was erased before or during it.
 class record_store::reader final : public entities::record_source {
 public:
-  reader(record_store& from, partition_key key) : from_(from), key_(key) {}
+  reader(record_store& from, partition_key key, const status& current)
+      : from_(from), key_(key), status_(current) {}
 
-  entry_id applied() const override { return from_.applied(key_); }
+  // Each step of a partition asks, so this avoids the store's lock.
+  entry_id applied() const override {
+    if (auto changes = status_.changes.load();
+        std::exchange(seen_changes_, changes) != changes)
+      applied_ = from_.applied(key_);
+    return applied_;
+  }
   void require(entry_id entry) override { required_ = entry; }
 
   bool get(entities::table in, std::string_view key,
            std::string& value) override {
-    auto before = from_.status_of(key_);
+    auto before = begin_read();
     running_read read{from_};
+    auto waits = waits_of_thread();
     bool exists = from_.store().get(key_of(key_, in, key), value);
-    from_.add_read_time(read.age());
+    // Waiting for a processor does not make the disk slow.
+    auto took = read.age();
+    bool has_waited =
+        took > std::chrono::microseconds{50} && waits_of_thread() != waits;
+    from_.add_read_time(has_waited ? took : boot_time{});
     check(before);
     return exists;
   }
 
   void scan(entities::table in, std::string_view from, std::string_view until,
             const record_visitor& visit, scan_order order) override {
-    auto before = from_.status_of(key_);
+    auto before = begin_read();
     running_read read{from_};
     record_store::scan(from_.store(), key_, in, from, until, visit, order);
     check(before);
   }
 
 private:
-  void check(const status& before) const {
-    if (before.applied < required_
-        || from_.status_of(key_).erasures != before.erasures)
+  struct read_start {
+    std::uint64_t erasures;
+    entry_id applied;
+  };
+
+  // In this order, so that `check` sees an erasure after `applied` was read.
+  read_start begin_read() const { return {status_.erasures, applied()}; }
+
+  void check(const read_start& before) const {
+    if (before.applied < required_ || status_.erasures != before.erasures)
       throw storage_error{"the entity store was damaged or has failed, and no "
                           "longer has this partition"};
   }
 
   record_store& from_;
   partition_key key_;
+  const status& status_;
   entry_id required_;
+  mutable std::uint64_t seen_changes_ = 0;
+  mutable entry_id applied_;
 };
 
 record_store::record_store(std::shared_ptr<ordered_store> store)
@@ -174,10 +205,18 @@ std::vector<partition_key> record_store::partitions() const {
   return keys;
 }
 
-auto record_store::status_of(partition_key key) const -> status {
+bool record_store::exists(partition_key key) const {
   std::lock_guard guard{mutex_};
   auto found = partitions_.find(key);
-  return found == partitions_.end() ? status{} : found->second;
+  return found != partitions_.end() && found->second.exists;
+}
+
+void record_store::set_applied(partition_key key, entry_id position) {
+  std::lock_guard guard{mutex_};
+  auto& one = partitions_[key];
+  one.exists = true;
+  one.applied = position;
+  ++one.changes;
 }
 
 boot_time record_store::read_age() const {
@@ -185,16 +224,18 @@ boot_time record_store::read_age() const {
   return reads_.empty() ? boot_time{} : steady_now() - reads_.front();
 }
 
-// One preempted thread does not make the store slow. Concurrent readers may
+// One long read does not make the store slow. Concurrent readers may
 // overwrite each other's samples.
 void record_store::add_read_time(boot_time took) {
   auto mean = mean_read_time_.load();
-  took = std::min<boot_time>(took, std::chrono::milliseconds{1});
+  took = std::min<boot_time>(took, std::chrono::milliseconds{4});
   mean_read_time_ = mean + (took - mean) / 32;
 }
 
 entry_id record_store::applied(partition_key key) const {
-  return status_of(key).applied;
+  std::lock_guard guard{mutex_};
+  auto found = partitions_.find(key);
+  return found == partitions_.end() ? entry_id{} : found->second.applied;
 }
 
 void record_store::write(partition_key key, std::vector<change> changes,
@@ -204,21 +245,21 @@ void record_store::write(partition_key key, std::vector<change> changes,
   store_->write(changes);
   if (position.index > 0) // `erase_page` gives its own hint
     report_purges(*store_, changes);
-  std::lock_guard guard{mutex_};
-  partitions_[key].exists = true;
-  partitions_[key].applied = position;
+  set_applied(key, position);
 }
 
 void record_store::invalidate(partition_key key) {
   std::lock_guard guard{mutex_};
-  partitions_[key].applied = {};
-  ++partitions_[key].erasures;
+  auto& one = partitions_[key];
+  one.applied = {};
+  ++one.changes; // first: a read that sees the erasure must see this too
+  ++one.erasures;
 }
 
 // Position 0 marks the partition as incomplete until its last record is gone.
 bool record_store::erase_page(partition_key key, erasure& progress) {
   constexpr std::size_t batch_records = 4096;
-  if (!status_of(key).exists)
+  if (!exists(key))
     return true;
   invalidate(key);
   auto from = prefix_of(key), until = entities::prefix_end(from);
@@ -249,11 +290,8 @@ void record_store::invalidate_all() {
 }
 
 void record_store::set_positions(const std::map<partition_key, entry_id>& all) {
-  std::lock_guard guard{mutex_};
-  for (auto [key, position] : all) {
-    partitions_[key].exists = true;
-    partitions_[key].applied = position;
-  }
+  for (auto [key, position] : all)
+    set_applied(key, position);
 }
 
 void record_store::reset() {
@@ -270,7 +308,8 @@ void record_store::reopen() {
 }
 
 std::unique_ptr<entities::record_source> record_store::open(partition_key key) {
-  return std::make_unique<reader>(*this, key);
+  std::lock_guard guard{mutex_};
+  return std::make_unique<reader>(*this, key, partitions_[key]);
 }
 
 } // namespace troupe::storage

@@ -55,8 +55,9 @@ public:
     return now >= stalls_at.load();
   }
   void request_apply() override { apply_requested = true; }
+  /// Reading ahead breaks up waves, which costs more than shorter reads do.
   bool reads_slowly() const override {
-    return mean_read_time_.load() > std::chrono::microseconds{100};
+    return mean_read_time_.load() > std::chrono::microseconds{300};
   }
   /// Of the oldest read that is in progress.
   boot_time read_age() const;
@@ -68,13 +69,16 @@ public:
 private:
   class reader;
   class running_read;
+  /// Readers keep a reference, so an entry of `partitions_` is never removed.
   struct status {
     bool exists = false;
     entry_id applied{};
-    std::uint64_t erasures = 0;
+    std::atomic<std::uint64_t> changes = 0; // of this object
+    std::atomic<std::uint64_t> erasures = 0;
   };
 
-  status status_of(partition_key key) const;
+  bool exists(partition_key key) const;
+  void set_applied(partition_key key, entry_id position);
   void add_read_time(boot_time took);
   void invalidate(partition_key key);
   void invalidate_all();
