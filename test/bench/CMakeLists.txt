@@ -12,6 +12,7 @@ endfunction()
 troupe_bench(link link_bench.cpp troupe_link)
 troupe_bench(link_delay link_delay_bench.cpp troupe_link)
 troupe_bench(handshake handshake_bench.cpp troupe_link)
+troupe_bench(relay relay.cpp Boost::headers Threads::Threads)
 troupe_bench(log log_bench.cpp troupe_log)
 troupe_bench(bare_copies bare_copies_bench.cpp Threads::Threads)
 troupe_bench(least_copies least_copies_bench.cpp troupe_payload troupe_log
@@ -67,8 +68,11 @@ endforeach()
 # Part of every build, because the linter needs the generated header.
 add_library(bench_topics_protos STATIC)
 troupe_protobuf(TARGET bench_topics_protos ROOT topics)
-find_program(REDIS_SERVER redis-server)
-if(NATS_SERVER AND NATS_LIBRARY AND REDIS_SERVER AND REDIS_LIBRARY)
+# The package redis-server would start a service. This is its program by another name.
+find_program(REDIS_CHECK redis-check-rdb)
+if(NATS_SERVER AND NATS_LIBRARY AND REDIS_CHECK AND REDIS_LIBRARY)
+  set(REDIS_SERVER ${CMAKE_CURRENT_BINARY_DIR}/redis-server)
+  file(CREATE_LINK ${REDIS_CHECK} ${REDIS_SERVER} SYMBOLIC)
   troupe_bench(topics topics/main.cpp bench_topics_protos troupe_runtime bench_load
                nlohmann_json::nlohmann_json Boost::headers ${NATS_LIBRARY} ${REDIS_LIBRARY})
   target_sources(bench_topics PRIVATE topics/peers.cpp ../chaos/harness/http_client.cpp

@@ -262,6 +262,8 @@ def moves(build, count):
         sound = s.load.ask("sound")
     print(f"planned moves, one by one, {RATE} messages a second from "
           f"{SENDERS} senders")
+    print(f"| Move of a small state | {statistics.median(silences):.0f} "
+          f"| {max(silences):.0f} |")
     show("longest wait of a message to it", waits)
     show("longest time between two answers of it", silences)
     show("fdatasync meanwhile", disk.times)

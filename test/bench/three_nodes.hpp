@@ -3,6 +3,7 @@
 #include <cmath>
 #include <deque>
 #include <filesystem>
+#include <sstream>
 #include <thread>
 
 #include <test/free_port.hpp>
@@ -25,7 +26,9 @@ inline std::string grouped(double number) {
   return text;
 }
 
-/// Runs a cluster in this process, and passes its first node to `work`.
+/// Runs a cluster in this process, and passes its first node to `work`. The
+/// variable BENCH_LINKS may list a relay's address and its target for each
+/// node.
 void with_three_nodes(auto set_up, auto work) {
   auto folder = std::filesystem::temp_directory_path()
                 / ("troupe-bench-" + std::to_string(::getpid()));
@@ -34,13 +37,18 @@ void with_three_nodes(auto set_up, auto work) {
   options.log = "error";
   options.http = "127.0.0.1:0";
   options.settings = *troupe::settings_preset("wan"); // no move under load
-  for (int i = 0; i < 3; ++i)
-    options.join.push_back("127.0.0.1:" + troupe::test::free_port("127.0.0.1"));
+  std::vector<std::string> targets(3);
+  std::istringstream links{is_relayed() ? std::getenv("BENCH_LINKS") : ""};
+  for (auto& target : targets)
+    if (auto& address = options.join.emplace_back();
+        !(links >> address >> target))
+      address = target = "127.0.0.1:" + troupe::test::free_port("127.0.0.1");
   {
     std::deque<troupe::node> nodes;
     std::vector<std::jthread> starts;
     for (auto& address : options.join) {
-      options.listen = address;
+      options.listen = targets[nodes.size()];
+      options.advertise = address;
       options.data = folder / address;
       auto& node = nodes.emplace_back(options);
       set_up(node);

@@ -5,6 +5,7 @@ TROUPE_BENCH_KEYS sets the number of entities. Use an optimised build."""
 import os
 import time
 import unittest
+from statistics import median
 from typing import Any
 from unittest import mock
 
@@ -33,12 +34,18 @@ class Bench(LedgerCase):
         print(f"8 to 64 partitions in {time.monotonic() - began:.0f} s:",
               describe(self.stop_load()), flush=True)
 
+    def moves(self) -> int:
+        rows = self.get("/v1/regions/account")["partitions"]
+        return sum(row["epoch"] for row in rows)
+
     def report(self, label: str, rate: int) -> None:
-        paced = self.load("zipf", 10_000, 15, 4096, rate)
-        imbalance = self.imbalance()
+        """One pause decides the p99 of a whole window, so there are several."""
+        before = self.moves()
+        p99s = [self.load("zipf", 10_000, 3, 4096, rate)["p99_ms"] for _ in range(7)]
+        moves, imbalance = self.moves() - before, self.imbalance()
         full = self.load("zipf", 10_000, 15, 256, 0)
-        print(f"| {label} | {imbalance:.2f} | {paced['p99_ms']:.0f} |",
-              f"{full['changes'] / full['seconds']:,.0f} |", flush=True)
+        print(f"| {label} | {imbalance:.2f} | {median(p99s):.0f} | {max(p99s):.0f} |",
+              f"{moves} | {full['changes'] / full['seconds']:,.0f} |", flush=True)
 
     def serve(self, seconds: int, rate: int) -> None:
         print(f"  for {seconds} s:",
@@ -56,7 +63,6 @@ class Bench(LedgerCase):
         self.ctl("region", "account", "--strategy", "load")
         self.serve(45, 1100)
         self.report("`load`", 1100)
-        print("  moves:", self.events().count("of its share") // 3)
 
     def test_growth(self) -> None:
         for strategy in "balanced", "load":

@@ -7,17 +7,30 @@ import os
 import shutil
 import subprocess
 import unittest
+from collections.abc import Callable
+from functools import partial
+from statistics import median
 
 from ledger_case import LedgerCase
 
 KEYS, PARTITIONS = int(os.environ.get("TROUPE_BENCH_KEYS", 10_000_000)), 64
+CACHED_KEYS = 20_000
 
 
 class Bench(LedgerCase):
-    def report(self, label: str, *command: object) -> None:
-        done = self.load(*command)
-        print(f"{label}: {done['changes'] / done['seconds']:,.0f} calls/s,",
-              f"{done['refused']:,} refused", flush=True)
+    def rate(self, *command: object) -> float:
+        done = self.load(*command, 0)
+        self.assertEqual(done["refused"] + done["unknown"], 0)
+        return float(done["changes"] / done["seconds"])
+
+    def cached_rate(self) -> float:
+        self.rate("write", CACHED_KEYS, 3, 1024)
+        return self.rate("write", CACHED_KEYS, 5, 64)
+
+    def report(self, rates: dict[str, Callable[[], float]], rounds: int = 1) -> None:
+        results = [[measure() for measure in rates.values()] for _ in range(rounds)]
+        for label, figures in zip(rates, zip(*results)):
+            print(f"{label}: {median(figures):,.0f}/s", flush=True)
 
     def failovers(self, label: str) -> None:
         times = []
@@ -35,23 +48,26 @@ class Bench(LedgerCase):
         self.ctl("rebalance", "--wait")
 
     def test_entities(self) -> None:
-        self.delay_reads(0)
+        updates = partial(self.rate, "write", KEYS, 10)
+        postgresql = self.start_postgresql()
         self.found(3, partitions=PARTITIONS)
         self.start_client(PARTITIONS)
         self.load("sum")
         self.failovers("empty")
-        self.report("New entities", "fill", KEYS, 0, 8192, 0)
-        self.report("Updates of all keys", "write", KEYS, 20, 1024, 0)
-        self.report("The same, 64 outstanding", "write", KEYS, 10, 64, 0)
-        self.delay_reads(1)
-        self.report("The same, if each read takes 1 ms", "write", KEYS, 10, 64, 0)
-        self.delay_reads(0)
+        self.report({"New entities": partial(self.rate, "fill", KEYS, 0, 8192)})
+        self.report({"Updates of cached keys, 64 outstanding": self.cached_rate,
+                     "Updates of all keys, 1,024 outstanding": partial(updates, 1024),
+                     "Updates of all keys, 64 outstanding": partial(updates, 64),
+                     "The same on one PostgreSQL server": postgresql}, rounds=3)
         peak = max(self.resident_mib(i, "VmHWM") for i in self.nodes)
         print(f"Peak memory of the largest node: {peak} MiB")
+        self.delay_reads(0)
         self.failovers("full")
+        self.delay_reads(1)
+        self.report({"64 outstanding, if each read takes 1 ms": partial(updates, 64)})
 
-    def test_postgresql(self) -> None:
-        """The same update on one server without replicas."""
+    def start_postgresql(self) -> Callable[[], float]:
+        """The result measures the same update on one server without replicas."""
         programs = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
         if not programs:
             self.skipTest("PostgreSQL is not installed")
@@ -76,9 +92,8 @@ class Bench(LedgerCase):
         (self.folder / "update").write_text(
             f"\\set id random(1, {KEYS})\nupdate account set changes = changes + 1, "
             "note = repeat('x', 194) where id = :id;\n")
-        report = run("pgbench", *"-n -f update -M prepared -c 64 -T 20".split())
-        rate = float(report.split("tps = ")[1].split()[0])
-        print(f"One PostgreSQL server, all keys, 64 outstanding: {rate:,.0f} updates/s")
+        load = "pgbench -n -f update -M prepared -c 64 -T 10".split()
+        return lambda: float(run(*load).split("tps = ")[1].split()[0])
 
 
 if __name__ == "__main__":

@@ -118,6 +118,7 @@ void load::measure(result& to, void (*begin)()) {
   result before;
   sum_up(before);
   begin();
+  announce("warm");
   auto start = steady_clock::now();
   before.cpu = cpu_time();
   std::this_thread::sleep_for(measured_);
@@ -127,7 +128,19 @@ void load::measure(result& to, void (*begin)()) {
   to.messages -= before.messages;
   to.failed -= before.failed;
   to.times.subtract(before.times);
+  announce("over");
   over_ = true;
+}
+
+bool is_relayed() {
+  return std::getenv("BENCH_LINKS") != nullptr;
+}
+
+void announce(const char* phase) {
+  if (!is_relayed())
+    return;
+  std::puts(phase);
+  std::fflush(stdout);
 }
 
 void load::run() {

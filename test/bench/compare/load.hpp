@@ -130,6 +130,11 @@ private:
   std::atomic<bool> over_{false};
 };
 
+/// The nodes' links pass a relay, whose owner wants to know when a load runs.
+bool is_relayed();
+/// Prints `warm` or `over` for that owner.
+void announce(const char* phase);
+
 /// Prints `ready` and what a client has to know.
 void say_ready(const std::string& address = "");
 

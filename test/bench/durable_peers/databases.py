@@ -63,7 +63,8 @@ class PostgreSQL(Database):
     settings = {
         "listen_addresses": "", "fsync": "on", "synchronous_commit": "on",
         "wal_level": "minimal", "max_wal_senders": 0, "max_wal_size": "8GB",
-        "shared_buffers": "512MB", "autovacuum": "off"}
+        "shared_buffers": "512MB", "autovacuum": "off", "port": 5432}
+    servers = ()
 
     def prepare(self):
         """Only unpacks a missing server: its package would start a service."""
@@ -80,23 +81,39 @@ class PostgreSQL(Database):
 
     def start(self, folder):
         self.folder = folder
-        other = []  # it refuses to run as root
+        other = self.as_user = []  # it refuses to run as root
         if os.geteuid() == 0:
-            other = ["setpriv", "--reuid", "nobody", "--regid", "nogroup",
-                     "--clear-groups"]
+            other += ["setpriv", "--reuid", "nobody", "--regid", "nogroup",
+                      "--clear-groups"]
             run(["chown", "nobody:nogroup", folder])
         data = f"{folder}/data"
         run(other + [f"{self.programs}/initdb", "-U", "postgres", "-A", "trust",
                      "-D", data], cwd=folder)
-        words = [f"--{key}={value}" for key, value in self.settings.items()]
-        self.process(other + [f"{self.programs}/postgres", "-D", data, "-k",
-                              folder] + words)
-        self.to = ["-h", folder, "-U", "postgres"]
+        self.servers = []
+        self.serve(data)
+        self.to = ["-h", folder, "-U", "postgres", "-p", str(self.settings["port"])]
         self.wait_up([f"{self.programs}/pg_isready"] + self.to)
         self.ask("create table events (key int, body text)")
         with open(f"{folder}/insert.sql", "w") as out:
             out.write("\\set key random(1, 1000)\n"
                       f"insert into events values (:key, '{'x' * 96}');\n")
+
+    def add_standby(self, port):
+        """Commits wait for it from now on. `port` leads to this server."""
+        data = f"{self.folder}/standby"
+        run(self.as_user + [f"{self.programs}/pg_basebackup", "-h", "127.0.0.1",
+                            "-p", str(port), "-U", "postgres", "-cfast", "-RD", data],
+            cwd=self.folder)
+        self.serve(data, listen_addresses="", port=port)
+        self.ask("alter system set synchronous_standby_names = '*'")
+        self.ask("select pg_reload_conf()")
+        wait_for(lambda: self.ask("select sync_state from pg_stat_replication")
+                 == "sync\n", 30, "the standby")
+
+    def serve(self, data, **settings):
+        words = [f"--{key}={x}" for key, x in (self.settings | settings).items()]
+        self.servers.append(self.process(self.as_user + [
+            f"{self.programs}/postgres", "-D", data, "-k", self.folder] + words))
 
     def ask(self, what):
         return run([f"{self.programs}/psql"] + self.to + ["-Atc", what])
@@ -111,7 +128,7 @@ class PostgreSQL(Database):
 
     def end(self):
         """SIGQUIT ends all processes of the server, and at once."""
-        for server in self.processes[:1]:
+        for server in self.servers:
             server.child.send_signal(signal.SIGQUIT)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 server.child.wait(10)

@@ -170,8 +170,11 @@ class Etcd(GoSystem):
         unpack(["etcd-server"], folder)
         self.server = f"{folder}/usr/bin/etcd"
 
-    def start(self, scratch):
+    def start(self, scratch, relayed=None):
+        """`relayed` maps three ports for the members to those that lead there."""
         self.ports = free_ports(6, self.host)
+        self.relayed = relayed or {x: x for x in self.ports[1::2]}
+        self.ports[1::2] = self.relayed
         self.loads = {}
         self.logs = scratch
         super().start(scratch)
@@ -179,11 +182,12 @@ class Etcd(GoSystem):
     def command(self, number, directory, ports):
         url = f"http://{self.host}:{{}}".format
         client, peer = (url(x) for x in self.ports[2 * number:][:2])
-        group = ",".join(f"n{i}={url(self.ports[2 * i + 1])}" for i in range(3))
+        known = [url(x) for x in self.relayed.values()]
+        group = ",".join(f"n{i}={x}" for i, x in enumerate(known))
         return [self.server, "--name", f"n{number}", "--data-dir", directory,
                 "--listen-client-urls", client, "--advertise-client-urls",
                 client, "--listen-peer-urls", peer,
-                "--initial-advertise-peer-urls", peer, "--initial-cluster",
+                "--initial-advertise-peer-urls", known[number], "--initial-cluster",
                 group, "--initial-cluster-state", "new", "--logger", "zap",
                 "--log-level", "error"]
 

@@ -130,6 +130,7 @@ double measure_rate(fan_out& system, const audience& all,
                     const arguments& args) {
   auto window = args.count("window", 100'000);
   std::uint64_t first = system.deliveries, due = first;
+  announce("warm");
   auto start = steady_clock::now();
   for (std::size_t next = 0;
        steady_clock::now() - start < args.number("seconds", 1) * 1s;) {
@@ -141,6 +142,7 @@ double measure_rate(fan_out& system, const audience& all,
   }
   auto rate = static_cast<double>(system.deliveries - first)
               / ((steady_clock::now() - start) / 1.0s);
+  announce("over");
   await([&] { return system.deliveries == due; });
   return rate;
 }

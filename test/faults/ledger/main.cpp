@@ -138,7 +138,7 @@ private:
               changes;
           latencies_ms_.push_back(
               static_cast<float>((steady::now() - sent) / 1.0ms));
-          if (--open_ <= outstanding_ * 3 / 4)
+          if (--open_ < outstanding_ - outstanding_ / 256)
             drained_.notify_one();
         });
   }
