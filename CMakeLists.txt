@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.24)
-project(troupe VERSION 0.2.0 LANGUAGES CXX
+project(troupe VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Cluster sharding for CAF actors")
 
 option(TROUPE_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
