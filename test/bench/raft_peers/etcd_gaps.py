@@ -56,8 +56,8 @@ def members(ports: list[int]) -> list[tuple[int, str]] | None:
     states = [post(port, "maintenance/status") for port in ports]
     if not all(states) or len({state.get("leader") for state in states}) > 1:
         return None
-    ids = [state["header"]["member_id"] for state in states]
-    leader = states[0].get("leader")
+    ids: list[str] = [state["header"]["member_id"] for state in states]
+    leader: str = states[0].get("leader", "")
     return sorted(zip(ports, ids), key=lambda x: x[1] != leader) if leader else None
 
 
