@@ -25,7 +25,8 @@ const node_core& member::start(const surroundings& in, node_config config,
       in.disk.store(),
       in.links,
       in.clock.now,
-      in.saves_at_once});
+      in.saves_at_once,
+      config.settings.call_delay_max});
   plane_->attach({config.self,
                   config.settings,
                   in.clock.now,

@@ -35,6 +35,7 @@ public:
     link::transport& links;
     std::function<boot_time()> now;
     bool saves_at_once = false; // as in testing::cluster_options
+    boot_time call_delay_max{};
   };
   explicit replication_driver(dependencies deps);
   /// The disk is closing. No further output is performed.
@@ -169,7 +170,7 @@ private:
   int holds_ = 0;
   std::vector<std::pair<log_client_ptr, std::uint64_t>> held_commits_;
   standby_feeder standbys_;
-  sync_pacer syncs_;
+  sync_pacer syncs_{deps_.call_delay_max};
   std::size_t mean_records_ = 0; // per write
 };
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/replication/gap.hpp>
 #include <troupe/cluster/replication/log_summary.hpp>
 

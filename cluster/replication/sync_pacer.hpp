@@ -16,9 +16,13 @@ namespace troupe::replication {
 /// Threads: none of its own.
 class sync_pacer {
 public:
-  static constexpr boot_time delay_max = std::chrono::microseconds{400};
   /// Waiting for further owners would save little more.
   static constexpr std::size_t owners_max = 4;
+
+  /// The wait is also limited to 0.4 ms.
+  explicit sync_pacer(boot_time delay_max = boot_time::max())
+      : delay_max_(
+          std::min<boot_time>(delay_max, std::chrono::microseconds{400})) {}
 
   void add_entries_of(node_id owner) {
     if (owners_.size() < owners_max
@@ -31,7 +35,7 @@ public:
   boot_time due(boot_time now) {
     if (has_waited_ || owners_.empty() || owners_.size() >= expected_)
       return now;
-    deadline_ = std::min(deadline_, now + delay_max);
+    deadline_ = std::min(deadline_, now + delay_max_);
     return deadline_;
   }
 
@@ -52,9 +56,10 @@ public:
 private:
   bool is_waiting() const { return deadline_ != boot_time::max(); }
 
+  boot_time delay_max_;
   std::vector<node_id> owners_; // since the disk was last idle
   std::size_t expected_ = 0;
-  bool has_waited_ = false; // for the last write
+  bool has_waited_ = false; // the queued entries came during a write
   boot_time deadline_ = boot_time::max();
 };
 

@@ -269,7 +269,8 @@ const option_row rows[] = {
     row_of<&c::call_delay_max>(
         "call_delay_max", "ms", 0, 100, here,
         "Longest wait of a durable entity call for concurrent calls, with "
-        "which it shares frames and disk writes"),
+        "which it shares frames and disk writes. With 0, an idle disk does not "
+        "wait for other owners' entries either"),
     row_of<&c::http_threads>("http_threads", "threads", 0, 64, here,
                              "Threads that serve HTTP and clients, with three "
                              "descriptors each; 0 is half "

@@ -229,7 +229,11 @@ boot_time record_store::read_age() const {
 void record_store::add_read_time(boot_time took) {
   auto mean = mean_read_time_.load();
   took = std::min<boot_time>(took, std::chrono::milliseconds{4});
-  mean_read_time_ = mean + (took - mean) / 32;
+  mean += (took - mean) / 32;
+  mean_read_time_ = mean;
+  // Reading ahead breaks up waves, which costs more than shorter reads do. It
+  // also halves the mean, because the partition then repeats each read.
+  reads_slowly_ = mean > std::chrono::microseconds{reads_slowly_ ? 200 : 400};
 }
 
 entry_id record_store::applied(partition_key key) const {

@@ -55,10 +55,7 @@ public:
     return now >= stalls_at.load();
   }
   void request_apply() override { apply_requested = true; }
-  /// Reading ahead breaks up waves, which costs more than shorter reads do.
-  bool reads_slowly() const override {
-    return mean_read_time_.load() > std::chrono::microseconds{300};
-  }
+  bool reads_slowly() const override { return reads_slowly_; }
   /// Of the oldest read that is in progress.
   boot_time read_age() const;
 
@@ -86,6 +83,7 @@ private:
 
   const std::shared_ptr<ordered_store> store_;
   std::atomic<boot_time> mean_read_time_{};
+  std::atomic<bool> reads_slowly_{false};
   mutable std::mutex mutex_; // guards the rest
   std::map<partition_key, status> partitions_;
   std::list<boot_time> reads_; // when each has begun, oldest first

@@ -58,19 +58,19 @@ class Bench(LedgerCase):
         self.report({"Updates of cached keys, 64 outstanding": self.cached_rate,
                      "Updates of all keys, 1,024 outstanding": partial(updates, 1024),
                      "Updates of all keys, 64 outstanding": partial(updates, 64),
-                     "The same on one PostgreSQL server": postgresql}, rounds=3)
+                     **postgresql}, rounds=3)
         peak = max(self.resident_mib(i, "VmHWM") for i in self.nodes)
         print(f"Peak memory of the largest node: {peak} MiB")
-        self.delay_reads(0)
+        self.delay_reads(0)  # the following restarts load the library
         self.failovers("full")
         self.delay_reads(1)
         self.report({"64 outstanding, if each read takes 1 ms": partial(updates, 64)})
 
-    def start_postgresql(self) -> Callable[[], float]:
-        """The result measures the same update on one server without replicas."""
+    def start_postgresql(self) -> dict[str, Callable[[], float]]:
+        """The row of one server without replicas, if it is installed."""
         programs = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
         if not programs:
-            self.skipTest("PostgreSQL is not installed")
+            return {}
         user = "nobody" if os.getuid() == 0 else None  # it refuses to run as root
         if user:
             shutil.chown(self.folder, user)
@@ -93,7 +93,8 @@ class Bench(LedgerCase):
             f"\\set id random(1, {KEYS})\nupdate account set changes = changes + 1, "
             "note = repeat('x', 194) where id = :id;\n")
         load = "pgbench -n -f update -M prepared -c 64 -T 10".split()
-        return lambda: float(run(*load).split("tps = ")[1].split()[0])
+        return {"The same on one PostgreSQL server":
+                lambda: float(run(*load).split("tps = ")[1].split()[0])}
 
 
 if __name__ == "__main__":

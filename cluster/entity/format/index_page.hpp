@@ -31,7 +31,7 @@ struct index_page {
     std::optional<std::string_view> state{};
   };
 
-  enum class field : char {
+  enum class field : std::uint64_t {
     entry = proto::IndexPage::kEntriesFieldNumber << 3 | 2,
     state = proto::IndexPage::kStatesFieldNumber << 3 | 2,
     next = proto::IndexPage::kNextFieldNumber << 3 | 2,
@@ -44,13 +44,25 @@ struct index_page {
     to += value;
   }
 
+  /// Accepts every type, because later releases may add fields.
+  static bool take_field(std::string_view& from, field& tag,
+                         std::string_view& value) {
+    std::uint64_t number = 0;
+    if (!take_varint(from, number))
+      return false;
+    tag = field{number};
+    auto type = number & 7;
+    if (type == 1 || type == 5)
+      return take_bytes(from, type == 1 ? 8 : 4, value);
+    return type == 0 ? take_varint(from, number)
+                     : type == 2 && take_text(from, value);
+  }
+
   bool read(std::string_view bytes) {
     for (std::size_t states = 0; !bytes.empty();) {
-      field tag{bytes.front()};
-      bool has_length = (bytes.front() & 0x87) == 2;
-      bytes.remove_prefix(1);
+      field tag{};
       std::string_view value;
-      if (!has_length || !take_text(bytes, value))
+      if (!take_field(bytes, tag, value))
         return false;
       if (tag == field::entry)
         rows.push_back({value});

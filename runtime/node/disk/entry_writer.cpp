@@ -62,6 +62,11 @@ bool entry_writer::is_idle() {
   return wakes_soon_ && !stopping_;
 }
 
+bool entry_writer::has_records() {
+  std::lock_guard guard{mutex_};
+  return !records_.empty();
+}
+
 void entry_writer::append_here(std::vector<std::string> records,
                                std::function<void()> done) {
   constexpr std::size_t bytes_max = 16u << 10;
@@ -204,7 +209,7 @@ void entry_writer::run() {
                        : full_     ? 200ms
                                    : 5000ms,
                        [&] { return any() || soon_due_; });
-      if (!is_compacting && soon_due_)
+      if (soon_due_)
         work_.wait_for(guard, *soon_due_ - boot_now(), any);
       wakes_soon_ = false;
       gathers = expected_records_ > 0;
@@ -232,7 +237,7 @@ void entry_writer::run() {
       after_messages::burst frames;
       done();
     }
-    if (gathers)
+    if (gathers || (records.empty() && has_records()))
       continue; // write the gathered records first
     check_space();
     auto compacted =

@@ -58,6 +58,7 @@ private:
   void run();
   void check_space();
   bool is_idle();
+  bool has_records();
   disk::result<void> try_append(std::string_view records);
   disk::result<void> append_now(const std::vector<std::string>& records);
 

@@ -329,8 +329,10 @@ TEST_CASE("entry writer: a task that it accepts runs without another write",
       record);
   auto task = [&] { ran.set_value(); };
   bool wakes = GENERATE(false, true);
-  if (wakes)
+  if (wakes) { // after its first pass, the thread sleeps
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
     writer.call_within(std::chrono::milliseconds{1}, task);
+  }
   for (int i = 0; !wakes && !writer.call_soon(task); ++i) {
     REQUIRE(i < 10'000);
     auto done = std::make_shared<std::promise<void>>();

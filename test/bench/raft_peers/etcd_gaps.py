@@ -37,18 +37,21 @@ def longest_gap_ms(port: int, disturb: Callable[[], object]) -> float:
             times.append(time.monotonic())
 
     with ThreadPoolExecutor(64) as pool:
-        def write_until(count: int) -> None:
+        def write_until(is_done: Callable[[], bool]) -> None:
             deadline = time.monotonic() + 30
-            while len(times) < count:
+            while not is_done():
                 if time.monotonic() > deadline:
                     raise TimeoutError("etcd accepts no writes")
                 pool.submit(write)
                 time.sleep(INTERVAL_S)
 
-        write_until(1)
-        pool.submit(disturb)
-        write_until(20)
-    return 1000 * max(b - a for a, b in pairwise(sorted(times)[:20]))
+        write_until(lambda: bool(times))
+        disturbed = pool.submit(disturb)
+        write_until(disturbed.done)
+        disturbed.result()
+        enough = len(times) + 20
+        write_until(lambda: len(times) >= enough)
+    return 1000 * max(b - a for a, b in pairwise(sorted(times)[:enough]))
 
 
 def members(ports: list[int]) -> list[tuple[int, str]] | None:
@@ -73,6 +76,8 @@ def main(build: str, rounds: str = "10") -> None:
                 old, new, other = wait_for(lambda: members(ports), 30, "a leader")
                 handovers.append(longest_gap_ms(other[0], lambda: post(
                     old[0], "maintenance/transfer-leadership", targetID=new[1])))
+                if wait_for(lambda: members(ports), 30, "a leader")[0] != new:
+                    raise RuntimeError("the handover has failed")
                 victim = ports.index(new[0])
                 crashes.append(longest_gap_ms(other[0], group.nodes[victim].kill))
                 group.nodes[victim] = Process(*group.commands[victim])

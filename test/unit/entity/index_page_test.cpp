@@ -24,8 +24,15 @@ troupe::proto::IndexPage generated_page() {
 TEST_CASE("index pages: the view and the generated class read each other",
           "[unit][entity]") {
   auto bytes = generated_page().SerializeAsString();
+  auto later = generated_page();
+  auto* added = later.GetReflection()->MutableUnknownFields(&later);
+  added->AddVarint(5, 1000);
+  added->AddFixed32(6, 1);
+  added->AddFixed64(7, 1);
+  added->AddLengthDelimited(100, "text");
+  auto sent = GENERATE(false, true) ? later.SerializeAsString() : bytes;
   index_page view;
-  REQUIRE(view.read(bytes));
+  REQUIRE(view.read(sent));
   CHECK(view.has_states());
   troupe::proto::IndexPage again;
   REQUIRE(again.ParseFromString(view.serialized()));

@@ -11,7 +11,8 @@ using troupe::replication::sync_pacer;
 
 struct paced_disk {
   /// The entries of so many owners have shared the last write.
-  explicit paced_disk(std::uint64_t owners) {
+  explicit paced_disk(std::uint64_t owners, boot_time delay_max = 4ms)
+      : pacer(delay_max) {
     for (; owners > 0; --owners)
       wait_after(owners);
     write();
@@ -72,6 +73,10 @@ TEST_CASE("syncs: entries that have waited for the disk wait no longer",
   CHECK(disk.pacer.due(disk.now) == disk.now);
   disk.write();
   CHECK(disk.wait_after(1) == 400us);
+}
+
+TEST_CASE("syncs: the wait can be switched off", "[unit][replication]") {
+  CHECK(paced_disk{3, 0ms}.wait_after(1) == 0ns);
 }
 
 TEST_CASE("syncs: a few of many owners suffice", "[unit][replication]") {
