@@ -172,6 +172,7 @@ private:
     troupe::key_layout layout_of(std::string_view) override {
       return growth.layout;
     }
+    bool is_durable(std::string_view) override { return true; }
     bool takes_impatient_batches() override { return reads_slowly; }
     bool reads_slowly = false;
     std::size_t applied = 0;
