@@ -88,9 +88,11 @@ public:
           }
           return step([&] { return run_single(x.content()); });
         });
-    auto waits = reads_.handlers([this](auto& batch, bool lacks_records) {
-      return run_request(lacks_records ? &host::run_cached : &host::run_batch,
-                         batch);
+    auto waits = reads_.handlers([this](auto& bytes, request_kind kind) {
+      return run_request(kind == request_kind::index   ? &host::run_query
+                         : kind == request_kind::batch ? &host::run_batch
+                                                       : &host::run_cached,
+                         bytes);
     });
     caf::message_handler own{
         [this](const std::string&, std::uint8_t kind,
@@ -158,6 +160,8 @@ private:
                  ? caf::make_message(std::string{})
                  : run_request(&host::run_batch, bytes);
     case request_kind::index:
+      if (awaits_records(kind, bytes))
+        return caf::delegated<caf::message>{};
       return run_request(&host::run_query, bytes);
     case request_kind::gather:
       // The node asks this partition too, so a move must not wait for the page.
@@ -293,7 +297,14 @@ private:
         || (kind != request_kind::read_ahead
             && !runtime_.records().reads_slowly()))
       return false;
-    auto missing = host_->uncached_records(batch);
+    std::set<record_name> missing;
+    if (kind != request_kind::index)
+      missing = host_->uncached_records(batch);
+    else // a failed read ends the partition
+      step([&] {
+        missing = host_->uncached_states(batch);
+        return caf::message{};
+      });
     return !missing.empty()
            && reads_.await_records(key(), kind, batch, missing);
   }

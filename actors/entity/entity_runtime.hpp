@@ -98,7 +98,7 @@ private:
   data_plane& plane_;
   partition_requester requester_;
   entity_client client_;
-  find_service finds_{requester_};
+  find_service finds_{requester_, plane_};
   watch_service watches_;
   view_service views_{client_, [this] { return local_views(); }};
   effect_runner effects_;

@@ -1,5 +1,6 @@
 #include <troupe/actors/entity/find_service.hpp>
 
+#include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/entity/caller/index_pages.hpp>
 
 namespace troupe::entities {
@@ -7,19 +8,29 @@ namespace troupe::entities {
 void find_service::gather(std::string_view region, std::string query,
                           completion done) {
   constexpr std::size_t waiting_max = 1024;
-  requester_.loop().post(
-      [this, region, query = std::move(query), done = std::move(done)] {
-        auto& waiting = regions_[region].waiting;
-        if (waiting.size() == waiting_max)
-          return done({errc::overloaded, {}, too_many_finds});
-        waiting.emplace_back(query, done);
-        start_next(region);
-      });
+  auto deadline = boot_time::max();
+  if (proto::IndexQuery fields;
+      fields.ParseFromString(query) && fields.timeout_ms() > 0)
+    deadline = plane_.now() + std::chrono::milliseconds{fields.timeout_ms()};
+  requester_.loop().post([this, region, deadline, query = std::move(query),
+                          done = std::move(done)] {
+    auto& waiting = regions_[region].waiting;
+    if (waiting.size() == waiting_max)
+      return done({errc::overloaded, {}, too_many_finds});
+    waiting.push_back({query, done, deadline});
+    start_next(region);
+  });
 }
 
 void find_service::start_next(std::string_view region) {
   constexpr std::size_t running_max = 8;
   auto& queries = regions_[region];
+  while (!queries.waiting.empty()
+         && queries.waiting.front().deadline < plane_.now()) {
+    auto done = std::move(queries.waiting.front().done);
+    queries.waiting.pop_front();
+    done({errc::expired, {}, "it waited for other finds"});
+  }
   if (queries.waiting.empty() || queries.running == running_max)
     return;
   ++queries.running;
@@ -30,15 +41,15 @@ void find_service::start_next(std::string_view region) {
     requester_.request(region, p, request_kind::index, std::move(bytes),
                        std::move(done));
   };
-  gather_index(ask, next.first,
+  gather_index(ask, next.bytes,
                [this, region, &queries,
-                done = std::move(next.second)](const outcome& result) {
+                done = std::move(next.done)](const outcome& result) {
                  --queries.running;
                  done(result);
                  // They need the same partitions, and their callers try again.
                  if (result.code != errc::none)
                    for (auto& other : std::exchange(queries.waiting, {}))
-                     other.second(result);
+                     other.done(result);
                  start_next(region);
                });
 }

@@ -14,21 +14,28 @@ namespace troupe::entities {
 /// Threads: any. Completions run on the requester's event loop.
 class find_service {
 public:
-  explicit find_service(partition_requester& requester)
-      : requester_(requester) {}
+  find_service(partition_requester& requester, const data_plane& plane)
+      : requester_(requester), plane_(plane) {}
 
   /// `region` has static storage.
   void gather(std::string_view region, std::string query, completion done);
 
 private:
+  struct waiting_query {
+    std::string bytes;
+    completion done;
+    boot_time deadline;
+  };
+
   struct region_queries {
     std::size_t running = 0;
-    std::deque<std::pair<std::string, completion>> waiting;
+    std::deque<waiting_query> waiting;
   };
 
   void start_next(std::string_view region);
 
   partition_requester& requester_;
+  const data_plane& plane_;
   std::map<std::string_view, region_queries> regions_; // used on the loop
 };
 

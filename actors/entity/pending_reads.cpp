@@ -22,8 +22,8 @@ caf::message_handler pending_reads::handlers(const batch_runner& run) {
             answer(ticket, [&] { return reply; });
           },
           [this, run](batch_due_atom, std::uint64_t ticket,
-                      const std::string& batch, bool lacks_records) {
-            answer(ticket, [&] { return run(batch, lacks_records); });
+                      const std::string& batch, std::uint8_t kind) {
+            answer(ticket, [&] { return run(batch, request_kind{kind}); });
           }};
 }
 
@@ -44,11 +44,12 @@ bool pending_reads::await_records(partition_key partition, request_kind kind,
                                   const std::string& batch,
                                   const std::set<record_name>& missing) {
   auto ticket = next_ticket();
-  auto next =
-      kind == request_kind::read_ahead
-          ? caf::make_message(reply_ready_atom::value, ticket,
-                              caf::make_message(std::string{}))
-          : caf::make_message(batch_due_atom::value, ticket, batch, false);
+  auto run_as = kind == request_kind::index ? kind : request_kind::batch;
+  auto next = kind == request_kind::read_ahead
+                  ? caf::make_message(reply_ready_atom::value, ticket,
+                                      caf::make_message(std::string{}))
+                  : caf::make_message(batch_due_atom::value, ticket, batch,
+                                      static_cast<std::uint8_t>(run_as));
   if (!runtime_.reader().start(runtime_.records(), partition, missing,
                                [self = caf::actor_cast<caf::actor>(&self_),
                                 next] { caf::anon_send(self, next); }))
@@ -56,7 +57,7 @@ bool pending_reads::await_records(partition_key partition, request_kind kind,
   add(self_.make_response_promise());
   if (kind == request_kind::impatient_batch)
     self_.delayed_send(&self_, patience_for_reads, batch_due_atom::value,
-                       ticket, batch, true);
+                       ticket, batch, static_cast<std::uint8_t>(kind));
   return true;
 }
 

@@ -14,14 +14,16 @@ namespace troupe::entities {
 
 class entity_runtime;
 
-/// The requests to a partition that wait for the node's other threads: batches
+/// The requests to a partition that wait for the node's other threads: those
 /// whose records are being read, and queries that are being gathered.
 ///
 /// Threads: none of its own; used inside the actor `self`.
 class pending_reads : private waiting_requests {
 public:
-  /// Runs a batch. The flag restricts it to the calls before the first miss.
-  using batch_runner = std::function<caf::message(const std::string&, bool)>;
+  /// Runs a batch or a query. Of an `impatient_batch`, it runs only the calls
+  /// before the first miss.
+  using batch_runner =
+      std::function<caf::message(const std::string&, request_kind)>;
 
   pending_reads(caf::event_based_actor& self, entity_runtime& runtime)
       : self_(self), runtime_(runtime) {}

@@ -224,11 +224,11 @@ boot_time record_store::read_age() const {
   return reads_.empty() ? boot_time{} : steady_now() - reads_.front();
 }
 
-// One long read does not make the store slow. Concurrent readers may
-// overwrite each other's samples.
+// One very long read does not keep the store slow for long. Concurrent readers
+// may overwrite each other's samples.
 void record_store::add_read_time(boot_time took) {
   auto mean = mean_read_time_.load();
-  took = std::min<boot_time>(took, std::chrono::milliseconds{4});
+  took = std::min<boot_time>(took, std::chrono::milliseconds{50});
   mean += (took - mean) / 32;
   mean_read_time_ = mean;
   // Reading ahead breaks up waves, which costs more than shorter reads do. It

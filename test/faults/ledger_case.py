@@ -69,7 +69,7 @@ class LedgerCase(ClusterCase):
         self.program = [
             "env", f"LD_PRELOAD={BUILD}/test/chaos/harness/libchaos_slow_disk.so",
             f"SLOW_DISK={path}", f"SLOW_DISK_OF={of}", "SLOW_DISK_READS=1",
-            *LedgerCase.program]
+            *type(self).program]
 
     def delete_store(self, i: int) -> None:
         shutil.rmtree(self.folder / f"n{i}/entities", ignore_errors=True)

@@ -7,7 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from harness import quick
+from harness import BUILD, quick
 from ledger_case import LedgerCase
 
 
@@ -83,6 +83,48 @@ class SlowReads(LedgerCase):
         self.assertTrue(was_waiting)
         self.assertEqual(uncached.result(), 77)
         self.await_health()
+
+
+@unittest.skipUnless((BUILD / "samples/shop").exists(), "it needs the samples")
+class SlowFinds(LedgerCase):
+    program = [str(BUILD / "samples/shop")]
+
+    def find(self, arguments: str) -> tuple[int, str]:
+        return self.request(
+            f"/v1/regions/order/find/by_customer?where.customer=c&{arguments}")
+
+    def is_placed(self, key: int) -> bool:
+        return "placedMs" in self.request(f"/v1/regions/order/send?key={key}", {
+            "type": "shop.Get", "message": {}, "timeout_ms": 30000})[1]
+
+    def test_finds_hold_up_no_call_and_end_with_their_callers(self) -> None:
+        self.delay_reads(0)
+        self.found(1)
+        (self.folder / "in").write_text("".join(json.dumps({"key": n, "state": {
+            "customer": "c", "placed_ms": n, "problem": random.randbytes(9000).hex(),
+        }}) + "\n" for n in range(1, 100)))
+        self.ctl("import", "order", "in")
+        self.eventually(lambda: self.try_ctl("compact").returncode == 0)
+        self.kill(1)
+        self.found(1)
+        for arguments in "limit=1", "limit=1&descending=true":  # caches the index
+            self.eventually(lambda: self.find(arguments)[0] == 200)
+        self.delay_reads(20)
+        cached = range(10, 30)
+        self.assertTrue(all(map(self.is_placed, cached)))
+
+        misses = self.metric("troupe_entity_cache_misses_total")
+        self.delay_reads(600_000)
+        try:
+            with ThreadPoolExecutor(50) as pool:
+                statuses = pool.map(self.find, ["limit=99&timeout_ms=500"] * 50)
+            self.assertEqual({status for status, _ in statuses}, {504})
+            self.assertTrue(all(map(self.is_placed, cached)))
+        finally:
+            self.delay_reads(0)
+        self.eventually(lambda: self.find("limit=1")[0] == 200)
+        misses = self.metric("troupe_entity_cache_misses_total") - misses
+        self.assertLess(misses, 25 * 79)  # eight had begun
 
 
 if __name__ == "__main__":

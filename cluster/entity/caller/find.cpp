@@ -34,6 +34,8 @@ private:
     auto layout = port_.layout();
     query_.set_base(layout.base);
     query_.set_count(layout.count);
+    query_.set_timeout_ms(std::clamp<std::int64_t>(
+        (port_.deadline() - node_->steady_now()) / 1ms + 1, 1, INT32_MAX));
     std::map<node_id, std::vector<partition_id>> by_node;
     for (partition_id p = 0; p < layout.count; ++p)
       by_node[node_->owner_of(port_.region(), p)].push_back(p);

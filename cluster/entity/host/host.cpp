@@ -228,6 +228,10 @@ failure host::run_cached(std::string_view batch, std::string& reply) {
   return {};
 }
 
+std::set<record_name> host::uncached_states(std::string_view request) {
+  return entities::uncached_states(data_, request, reads_max);
+}
+
 failure host::run_query(std::string_view request, std::string& reply) {
   return read_index(data_, {parts_.config.partition, parts_.splits.modulus()},
                     request, reply);

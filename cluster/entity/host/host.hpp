@@ -47,6 +47,8 @@ public:
   /// The states, recorded replies, lists of timers and cursor that `run_batch`
   /// would probably read from the source.
   std::set<record_name> uncached_records(std::string_view batch);
+  /// The same for `run_query`. It reads the index.
+  std::set<record_name> uncached_states(std::string_view request);
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
   /// Runs an impatient batch up to its first call that would read a record, and

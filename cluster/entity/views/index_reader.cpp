@@ -54,4 +54,22 @@ failure read_index(store& data, key_range own, std::string_view request,
   return {};
 }
 
+std::set<record_name> uncached_states(store& data, std::string_view request,
+                                      std::size_t count) {
+  std::set<record_name> missing;
+  proto::IndexQuery query;
+  if (!parse_query(request, query)
+      || query.state_bytes() + query.optional_state_bytes() == 0)
+    return missing;
+  auto left = query.limit();
+  data.views().records.scan(
+      query.from(), query.until(),
+      [&](std::string_view entry, std::string_view) {
+        data.states().add_if_uncached(entity_in(entry), missing);
+        return left-- > 1 && missing.size() < count;
+      },
+      query.descending() ? scan_order::descending : scan_order::ascending);
+  return missing;
+}
+
 } // namespace troupe::entities
