@@ -5,15 +5,18 @@
 
 namespace troupe::entities {
 
-void find_service::gather(std::string_view region, std::string query,
+void find_service::gather(std::string_view region, std::string_view request,
                           completion done) {
   constexpr std::size_t waiting_max = 1024;
+  proto::IndexQuery query;
+  bool is_valid = parse_query(request, query);
   auto deadline = boot_time::max();
-  if (proto::IndexQuery fields;
-      fields.ParseFromString(query) && fields.timeout_ms() > 0)
-    deadline = plane_.now() + std::chrono::milliseconds{fields.timeout_ms()};
-  requester_.loop().post([this, region, deadline, query = std::move(query),
-                          done = std::move(done)] {
+  if (query.timeout_ms() > 0)
+    deadline = plane_.now() + std::chrono::milliseconds{query.timeout_ms()};
+  requester_.loop().post([this, region, is_valid, deadline,
+                          query = std::move(query), done = std::move(done)] {
+    if (!is_valid)
+      return done({errc::malformed_message, {}, malformed_query});
     auto& waiting = regions_[region].waiting;
     if (waiting.size() == waiting_max)
       return done({errc::overloaded, {}, too_many_finds});
@@ -41,7 +44,7 @@ void find_service::start_next(std::string_view region) {
     requester_.request(region, p, request_kind::index, std::move(bytes),
                        std::move(done));
   };
-  gather_index(ask, next.bytes,
+  gather_index(ask, next.query,
                [this, region, &queries,
                 done = std::move(next.done)](const outcome& result) {
                  --queries.running;

@@ -5,6 +5,7 @@
 
 #include <troupe/actors/caller/partition_requester.hpp>
 #include <troupe/cluster/entity/format/records.hpp>
+#include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
 
@@ -18,11 +19,12 @@ public:
       : requester_(requester), plane_(plane) {}
 
   /// `region` has static storage.
-  void gather(std::string_view region, std::string query, completion done);
+  void gather(std::string_view region, std::string_view request,
+              completion done);
 
 private:
   struct waiting_query {
-    std::string bytes;
+    proto::IndexQuery query;
     completion done;
     boot_time deadline;
   };

@@ -7,8 +7,7 @@
 
 #include <troupe/cluster/varint.hpp>
 
-/// Protobuf fields without copies and without the limit of 2 GiB, for the
-/// messages of keep.proto, which have only varints and bytes.
+/// Protobuf fields without copies and without the limit of 2 GiB.
 namespace troupe::replication {
 
 struct wire_field {
@@ -24,11 +23,15 @@ inline bool take_field(std::string_view& message, wire_field& field) {
   if (!take_varint(rest, tag) || tag == 0)
     return false;
   field = {tag / 8};
-  if (tag % 8 == 0 ? !take_varint(rest, field.number)
-                   : tag % 8 != 2 || !take_text(rest, field.bytes))
-    return false;
-  message = rest;
-  return true;
+  auto type = tag % 8;
+  std::string_view fixed; // only a later release can have added such a field
+  bool is_whole = type == 0   ? take_varint(rest, field.number)
+                  : type == 2 ? take_text(rest, field.bytes)
+                  : type == 1 ? take_bytes(rest, 8, fixed)
+                              : type == 5 && take_bytes(rest, 4, fixed);
+  if (is_whole)
+    message = rest;
+  return is_whole;
 }
 
 /// Turns arbitrary pieces of a message into runs of whole fields.

@@ -2,16 +2,21 @@
 
 TROUPE_BENCH_KEYS sets their number. Use an optimised build."""
 
-import glob
 import os
-import shutil
-import subprocess
+import sys
+import tempfile
 import unittest
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 from statistics import median
 
+from harness import BUILD
 from ledger_case import LedgerCase
+
+sys.path += [str(Path(__file__).parents[1] / "bench" / folder)
+             for folder in ("durable_peers", "raft_peers")]
+from databases import PostgreSQL  # noqa: E402
 
 KEYS, PARTITIONS = int(os.environ.get("TROUPE_BENCH_KEYS", 10_000_000)), 64
 CACHED_KEYS = 20_000
@@ -58,7 +63,7 @@ class Bench(LedgerCase):
         self.report({"Updates of cached keys, 64 outstanding": self.cached_rate,
                      "Updates of all keys, 1,024 outstanding": partial(updates, 1024),
                      "Updates of all keys, 64 outstanding": partial(updates, 64),
-                     **postgresql}, rounds=3)
+                     "The same on one PostgreSQL server": postgresql}, rounds=3)
         peak = max(self.resident_mib(i, "VmHWM") for i in self.nodes)
         print(f"Peak memory of the largest node: {peak} MiB")
         self.delay_reads(0)  # the following restarts load the library
@@ -66,35 +71,24 @@ class Bench(LedgerCase):
         self.delay_reads(1)
         self.report({"64 outstanding, if each read takes 1 ms": partial(updates, 64)})
 
-    def start_postgresql(self) -> dict[str, Callable[[], float]]:
-        """The row of one server without replicas, if it is installed."""
-        programs = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
-        if not programs:
-            return {}
-        user = "nobody" if os.getuid() == 0 else None  # it refuses to run as root
-        if user:
-            shutil.chown(self.folder, user)
-
-        def run(program: str, *arguments: str) -> str:
-            return subprocess.check_output(
-                [f"{programs}/{program}", *arguments], cwd=self.folder, user=user,
-                env={"PGHOST": str(self.folder), "PGDATA": "data",
-                     "PGDATABASE": "postgres"}, text=True)
-
-        run("initdb")
-        run("pg_ctl", "start", "-l", "log", "-o",
-            f"-h '' -k {self.folder} -B 256MB -c max_wal_size=8GB")
-        self.addCleanup(run, "pg_ctl", "stop", "-m", "immediate")
-        run("psql", "-c", "create table account as select id, 0::bigint as changes, "
-            f"repeat('x', 194) as note from generate_series(1, {KEYS}) id",
-            "-c", "alter table account add primary key (id)",
-            "-c", "vacuum analyze", "-c", "checkpoint")
-        (self.folder / "update").write_text(
+    def start_postgresql(self) -> Callable[[], float]:
+        """Returns a measurement of one server without replicas."""
+        server = PostgreSQL(BUILD)
+        server.settings = server.settings | {"shared_buffers": "256MB"}
+        server.prepare()
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(server.end)
+        server.start(str(folder))
+        for statement in (
+                "create table account as select id, 0::bigint as changes, "
+                f"repeat('x', 194) as note from generate_series(1, {KEYS}) id",
+                "alter table account add primary key (id)",
+                "vacuum analyze", "checkpoint"):
+            server.ask(statement)
+        (folder / "update").write_text(
             f"\\set id random(1, {KEYS})\nupdate account set changes = changes + 1, "
             "note = repeat('x', 194) where id = :id;\n")
-        load = "pgbench -n -f update -M prepared -c 64 -T 10".split()
-        return {"The same on one PostgreSQL server":
-                lambda: float(run(*load).split("tps = ")[1].split()[0])}
+        return partial(server.rate, folder / "update", 64, 10)
 
 
 if __name__ == "__main__":

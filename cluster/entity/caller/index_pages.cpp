@@ -111,10 +111,9 @@ index_page merge_pages(const proto::IndexQuery& query,
   return out;
 }
 
-void gather_index(const index_asker& ask, std::string_view request,
+void gather_index(const index_asker& ask, const proto::IndexQuery& query,
                   const completion& done) {
-  proto::IndexQuery query;
-  if (!parse_query(request, query) || query.partitions().empty())
+  if (query.partitions().empty())
     return done({errc::malformed_message, {}, malformed_query});
   auto each = share_of(query, 1, query.partitions_size());
   // Reading some states in vain costs less than a second scan.

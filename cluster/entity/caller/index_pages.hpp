@@ -32,7 +32,7 @@ index_page merge_pages(const proto::IndexQuery& query,
 
 /// A node's answer to an IndexQuery. If its partitions have many more entries
 /// than the page needs, or large states, it gets the states in a second round.
-void gather_index(const index_asker& ask, std::string_view request,
+void gather_index(const index_asker& ask, const proto::IndexQuery& query,
                   const completion& done);
 
 } // namespace troupe::entities

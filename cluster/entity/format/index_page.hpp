@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <troupe/cluster/entity/format/call.hpp>
-#include <troupe/cluster/varint.hpp>
+#include <troupe/cluster/replication/wire_fields.hpp>
 #include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
@@ -31,49 +31,31 @@ struct index_page {
     std::optional<std::string_view> state{};
   };
 
-  enum class field : std::uint64_t {
-    entry = proto::IndexPage::kEntriesFieldNumber << 3 | 2,
-    state = proto::IndexPage::kStatesFieldNumber << 3 | 2,
-    next = proto::IndexPage::kNextFieldNumber << 3 | 2,
-    obstacle = proto::IndexPage::kObstacleFieldNumber << 3 | 2,
+  enum field : std::uint8_t {
+    entry_field = proto::IndexPage::kEntriesFieldNumber,
+    state_field = proto::IndexPage::kStatesFieldNumber,
+    next_field = proto::IndexPage::kNextFieldNumber,
+    obstacle_field = proto::IndexPage::kObstacleFieldNumber,
   };
 
-  static void put(field tag, std::string_view value, std::string& to) {
-    to += static_cast<char>(tag);
-    put_varint(value.size(), to);
+  static void put(field id, std::string_view value, std::string& to) {
+    replication::begin_bytes_field(to, id, value.size());
     to += value;
   }
 
-  /// Accepts every type, because later releases may add fields.
-  static bool take_field(std::string_view& from, field& tag,
-                         std::string_view& value) {
-    std::uint64_t number = 0;
-    if (!take_varint(from, number))
-      return false;
-    tag = field{number};
-    auto type = number & 7;
-    if (type == 1 || type == 5)
-      return take_bytes(from, type == 1 ? 8 : 4, value);
-    return type == 0 ? take_varint(from, number)
-                     : type == 2 && take_text(from, value);
-  }
-
   bool read(std::string_view bytes) {
-    for (std::size_t states = 0; !bytes.empty();) {
-      field tag{};
-      std::string_view value;
-      if (!take_field(bytes, tag, value))
+    std::size_t states = 0;
+    for (replication::wire_field one; take_field(bytes, one);) {
+      if (one.id == entry_field)
+        rows.push_back({one.bytes});
+      else if (one.id == state_field && states < rows.size())
+        rows[states++].state = one.bytes;
+      else if (one.id == state_field)
         return false;
-      if (tag == field::entry)
-        rows.push_back({value});
-      else if (tag == field::state && states < rows.size())
-        rows[states++].state = value;
-      else if (tag == field::state)
-        return false;
-      else if (tag == field::next || tag == field::obstacle)
-        (tag == field::next ? next : obstacle) = value;
+      else if (one.id == next_field || one.id == obstacle_field)
+        (one.id == next_field ? next : obstacle) = one.bytes;
     }
-    return true;
+    return bytes.empty();
   }
 
   bool has_states() const {
@@ -83,12 +65,12 @@ struct index_page {
   std::string serialized() const {
     std::string bytes;
     for (auto& [entry, state] : rows) {
-      put(field::entry, entry, bytes);
+      put(entry_field, entry, bytes);
       if (state)
-        put(field::state, *state, bytes);
+        put(state_field, *state, bytes);
     }
-    put(field::next, next, bytes);
-    put(field::obstacle, obstacle, bytes);
+    put(next_field, next, bytes);
+    put(obstacle_field, obstacle, bytes);
     return bytes;
   }
 

@@ -6,28 +6,24 @@ namespace troupe::entities {
 
 static constexpr std::size_t gap_records_min = 32;
 
-record_value paged_table::find(std::string_view key) try {
+record_value paged_table::find(std::string_view key) {
   auto* cached = cache_.find(key);
-  if (has_entities_)
-    ++(cached || is_complete_ ? context_.counts.cache_hits
-                              : context_.counts.cache_misses);
-  if (cached) {
-    cached->is_used = true;
-  } else if (!is_complete_) {
-    std::string value;
-    bool exists = context_.source->get(letter_, key, value);
-    cached = &remember(key, exists ? record_value{value} : std::nullopt);
+  if (std::string value; !cached && !is_complete_) {
+    cached = &remember(key, read(key, value));
+  } else {
+    context_.counts.cache_hits += has_entities_;
+    if (cached)
+      cached->is_used = true;
   }
   return cached && !cached->is_absent ? record_value{cached->second}
                                       : std::nullopt;
-} catch (const storage_error&) {
-  context_.read_error = std::current_exception();
-  throw;
 }
 
-record_value paged_table::peek(std::string_view key, std::string& buffer) try {
-  if (is_complete_ || cache_.find(key))
-    return find(key);
+record_value paged_table::peek(std::string_view key, std::string& buffer) {
+  return is_complete_ || cache_.find(key) ? find(key) : read(key, buffer);
+}
+
+record_value paged_table::read(std::string_view key, std::string& buffer) try {
   context_.counts.cache_misses += has_entities_;
   return context_.source->get(letter_, key, buffer) ? record_value{buffer}
                                                     : std::nullopt;

@@ -118,6 +118,7 @@ private:
   bool scan_range(std::string_view from, std::string_view until,
                   const record_visitor& visit, scan_order order,
                   std::size_t& skipped);
+  record_value read(std::string_view key, std::string& buffer);
   record& remember(std::string_view key, record_value value);
   void forget(record& cached);
   void uncache(std::string_view key);

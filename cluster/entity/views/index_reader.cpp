@@ -22,7 +22,6 @@ failure read_index(store& data, key_range own, std::string_view request,
   if (key_layout{query.base(), query.count()}.modulus_of(own.partition)
       != own.modulus)
     return {is_being_split.code, std::string{is_being_split.bytes}, {}};
-  using field = index_page::field;
   index_page_limit limit{query};
   std::int64_t optional_bytes = query.optional_state_bytes();
   std::string buffer;
@@ -36,17 +35,17 @@ failure read_index(store& data, key_range own, std::string_view request,
         && !(state = data.states().peek(key, buffer)))
       throw malformed_data{"[INV-VIEW-1] an index entry has no entity"};
     if (!limit.has_room() || !limit.add(needs_state ? state->size() : 0)) {
-      index_page::put(field::next, entry, reply);
+      index_page::put(index_page::next_field, entry, reply);
       return false;
     }
-    index_page::put(field::entry, entry, reply);
+    index_page::put(index_page::entry_field, entry, reply);
     if (state && (needs_state || (optional_bytes -= std::ssize(*state)) >= 0))
-      index_page::put(field::state, *state, reply);
+      index_page::put(index_page::state_field, *state, reply);
     return true;
   };
   if (auto obstacle = obstacle_to(data, query.from().substr(0, view_id_bytes));
       !obstacle.empty())
-    index_page::put(field::obstacle, obstacle, reply);
+    index_page::put(index_page::obstacle_field, obstacle, reply);
   else
     data.views().records.scan(query.from(), query.until(), std::ref(add),
                               query.descending() ? scan_order::descending

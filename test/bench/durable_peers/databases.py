@@ -123,6 +123,12 @@ class PostgreSQL(Database):
             "-n", "-M", "prepared", "-f", f"{self.folder}/insert.sql", "-c",
             self.clients, "-j", 2, "-T", seconds, "postgres"]
 
+    def rate(self, script, clients, seconds):
+        """How often per second `pgbench` runs the script."""
+        report = run([f"{self.programs}/pgbench", *self.to, "-n", "-Mprepared", "-j2",
+                      f"-T{seconds}", f"-c{clients}", f"-f{script}", "postgres"])
+        return float(re.findall(r"tps = (\d+)", report)[0])
+
     def count(self):
         return int(self.ask("select count(*) from events"))
 

@@ -2,7 +2,6 @@
 
 Usage: python3 entities.py BUILD_DIR calls|transfers|checkouts [ROUNDS]"""
 
-import re
 import subprocess
 import sys
 import tempfile
@@ -41,10 +40,7 @@ Row = tuple[str, list[float]]  # the workload and its concurrency; figures
 
 def postgresql(server: Any, script: Path) -> Iterator[Row]:
     for clients in 1, 4, 16, 64:
-        report = subprocess.check_output(
-            [f"{server.programs}/pgbench", *server.to, "-n", "-Mprepared", "-j2", "-T3",
-             f"-c{clients}", f"-f{script}", "postgres"], text=True)
-        yield f"PostgreSQL | {clients}", [float(re.findall(r"tps = (\d+)", report)[0])]
+        yield f"PostgreSQL | {clients}", [server.rate(script, clients, 3)]
 
 
 def troupe(build: str, workload: str) -> Iterator[Row]:

@@ -66,12 +66,14 @@ private:
            troupe::entities::completion done) override {
     if (kind != troupe::entities::request_kind::gather)
       return world_.request(partition, kind, bytes, done);
+    troupe::proto::IndexQuery query;
+    REQUIRE(troupe::entities::parse_query(bytes, query));
     troupe::entities::gather_index(
-        [this](auto p, auto query, auto answered) {
-          world_.request(p, troupe::entities::request_kind::index, query,
+        [this](auto p, auto share, auto answered) {
+          world_.request(p, troupe::entities::request_kind::index, share,
                          answered);
         },
-        bytes, done);
+        query, done);
   }
   troupe::wall_time wall_now() override { return world_.now().wall; }
   time steady_now() override { return world_.now().steady; }
