@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(troupe VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Cluster sharding for CAF actors")
 
@@ -11,7 +11,7 @@ option(TROUPE_LONG_TESTS "Register the long tier of tests" OFF)
 option(TROUPE_FUZZ "Build the fuzzers, with clang" OFF)
 set(TROUPE_SANITIZE "" CACHE STRING "Sanitizers, as for -fsanitize=")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -43,27 +43,28 @@ include(runtime/cmake/requirements.cmake)
 
 # One place for flags; every target links it.
 add_library(troupe_options INTERFACE)
+# Installed headers stay valid C++20, because users' programs include them.
 target_compile_features(troupe_options INTERFACE cxx_std_20)
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(troupe_options INTERFACE
-    $<BUILD_INTERFACE:-Wall -Wextra -Wpedantic>)
+    $<BUILD_INTERFACE:-Wall -Wextra -Wpedantic>
+    # Clang also reports the libraries: __COUNTER__ in the macros of CAF and Catch2,
+    # and aligned_storage in Boost 1.74.
+    "$<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-deprecated-declarations>>")
 endif()
-# GCC 12 sees overlapping copies in the standard library's own string.
-target_compile_options(troupe_options INTERFACE
-  $<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>>)
 if(TROUPE_WERROR)
   target_compile_options(troupe_options INTERFACE $<BUILD_INTERFACE:-Werror>)
 endif()
 if(TROUPE_SANITIZE)
   if(TROUPE_SANITIZE MATCHES thread)
-    add_compile_options(-Wno-tsan) # fences in Asio, which g++ 12 warns about
+    add_compile_options(-Wno-tsan) # fences in Asio, which g++ warns about
     # With it protobuf's maps have another layout than in its library. The
     # standard library is still to know.
     add_compile_options(-U__SANITIZE_THREAD__ -D_GLIBCXX_TSAN=1)
   endif()
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
-  # CAF casts the heads of its queues, and clang 14 cannot check coroutines.
-  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=vptr,function>")
+  # CAF casts the heads of its queues.
+  add_compile_options($<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=vptr>)
   add_link_options(-fsanitize=${TROUPE_SANITIZE})
   # As shared libraries they have a log_path each, of which only one is obeyed.
   add_link_options($<$<CXX_COMPILER_ID:GNU>:-static-libasan>

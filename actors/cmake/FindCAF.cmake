@@ -36,7 +36,10 @@ find_package_handle_standard_args(CAF
   REASON_FAILURE_MESSAGE "${CAF_REFUSAL}")
 if(CAF_FOUND AND NOT TARGET CAF::core)
   add_library(CAF::core UNKNOWN IMPORTED)
+  # CAF 0.17 dereferences a null pointer to an empty tuple when it spawns a function without
+  # arguments. GCC's C++ library asserts against that by default in unoptimised builds.
   set_target_properties(CAF::core PROPERTIES
+    INTERFACE_COMPILE_DEFINITIONS _GLIBCXX_NO_ASSERTIONS
     IMPORTED_LOCATION ${CAF_CORE_LIBRARY}
     INTERFACE_INCLUDE_DIRECTORIES ${CAF_INCLUDE_DIR})
 endif()

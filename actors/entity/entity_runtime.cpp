@@ -184,8 +184,7 @@ void entity_runtime::run_batch(const entity_type& type, partition_id partition,
                                completion done) {
   if (!takes_deferred)
     done = [this, &type, batch, done = std::move(done)](const outcome& result) {
-      if (result.code != errc::none
-          || result.bytes.find(deferred_type) == std::string_view::npos)
+      if (result.code != errc::none || !result.bytes.contains(deferred_type))
         return done(result);
       client_.loop().post([=, this, &type, reply = std::string{result.bytes}] {
         client_.results().complete_reply(type.name, batch, reply,

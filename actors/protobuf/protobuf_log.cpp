@@ -34,7 +34,7 @@ namespace pb = google::protobuf;
 thread_local std::string* utf8_complaint = nullptr;
 
 bool is_utf8_report(std::string_view text) {
-  return text.find("contains invalid UTF-8") != std::string_view::npos;
+  return text.contains("contains invalid UTF-8");
 }
 
 // "String field 'NAME' contains ...". Without NDEBUG protobuf also reports
@@ -111,8 +111,7 @@ bool is_first_report(const std::string& report) {
 void filter_log(pb::LogLevel level, const char* file, int line,
                 const std::string& text) {
   if (is_utf8_report(text)
-      && !(record_utf8_report(text)
-           && text.find("when parsing") != std::string::npos
+      && !(record_utf8_report(text) && text.contains("when parsing")
            && is_first_report(text)))
     return;
   if (auto* sink = log_sink.load())

@@ -86,7 +86,7 @@ std::set<address> seed_names::addresses() const {
 
 address seed_names::name_of(const address& at) const {
   for (auto& one : names_)
-    if (std::find(one.asked.begin(), one.asked.end(), at) != one.asked.end())
+    if (std::ranges::contains(one.asked, at))
       return one.name;
   return {};
 }

@@ -451,7 +451,7 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
   t.again = now + t.pause;
   if (!stays)
     t.why = std::move(why);
-  else if (t.why.find(why) == t.why.npos)
+  else if (!t.why.contains(why))
     t.why += "; " + why;
   again_.insert({t.again, p});
 }

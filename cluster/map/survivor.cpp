@@ -49,8 +49,7 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
   bool waits = false;
   for (auto& region : *all.mutable_regions()) {
     auto& hosts = *region.mutable_hosts();
-    bool hosted =
-        std::find(hosts.begin(), hosts.end(), survivor.value) != hosts.end();
+    bool hosted = std::ranges::contains(hosts, survivor.value);
     hosts.Clear();
     if (hosted)
       hosts.Add(survivor.value);

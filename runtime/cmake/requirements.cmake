@@ -11,6 +11,14 @@ macro(troupe_require_package name package)
   troupe_require(NAME "${name}" IF ${package}_FOUND)
 endmacro()
 
+include(CheckSourceCompiles)
+check_source_compiles(CXX [[
+  #include <version>
+  static_assert(_GLIBCXX_RELEASE >= 16);
+  int main() {}
+]] TROUPE_HAS_GCC_16)
+troupe_require(NAME "the C++ library of GCC 16 or newer" IF TROUPE_HAS_GCC_16)
+
 list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/actors/cmake)
 find_package(Threads REQUIRED)
 find_package(CAF QUIET)

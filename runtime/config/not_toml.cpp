@@ -21,7 +21,7 @@ std::string_view line_at(std::string_view text, unsigned line) {
 bool has_one_of(std::string_view text,
                 std::initializer_list<std::string_view> parts) {
   return std::any_of(parts.begin(), parts.end(),
-                     [&](auto part) { return text.find(part) != text.npos; });
+                     [&](auto part) { return text.contains(part); });
 }
 
 // Where a text in quotes ends, which begins at `at`; npos: it does not, and
@@ -47,7 +47,7 @@ std::size_t end_of_text(std::string_view text, std::size_t at) {
 
 bool is_one_of(std::string_view text,
                std::initializer_list<std::string_view> all) {
-  return std::find(all.begin(), all.end(), text) != all.end();
+  return std::ranges::contains(all, text);
 }
 
 } // namespace

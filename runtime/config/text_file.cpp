@@ -71,7 +71,7 @@ std::optional<failure> other_encoding(const std::string& path,
   if (text.starts_with("\xff\xfe"sv) || text.starts_with("\xfe\xff"sv)
       || (text.size() > 1 && (text[0] == '\0') != (text[1] == '\0')))
     return no_text(path, "is UTF-16 or UTF-32", as_utf8);
-  if (text.find('\0') != text.npos || text.starts_with("\x1f\x8b"sv))
+  if (text.contains('\0') || text.starts_with("\x1f\x8b"sv))
     return no_text(path, "is not a text file",
                    "check that it is the right file");
   auto readable = for_people(text, text.npos);

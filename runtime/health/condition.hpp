@@ -25,8 +25,7 @@ struct condition {
 
   /// In the order of their first use, followed by empty names.
   constexpr auto placeholders() const {
-    std::array<std::string_view, 10> all;
-    all.fill(""); // g++ 12 cannot read value-initialised elements in a constant
+    std::array<std::string_view, 10> all{};
     auto* end = all.data();
     for (auto text : {what, remedy})
       for (std::size_t at = 0; (at = text.find('{', at)) != text.npos; ++at)

@@ -14,7 +14,7 @@ std::optional<host_port> parse_address(std::string_view text) {
     if (host.size() < 3 || host.back() != ']')
       return std::nullopt;
     host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != host.npos) {
+  } else if (host.contains(':')) {
     return std::nullopt;
   }
   host_port result{std::string{host}, 0};

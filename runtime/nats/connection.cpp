@@ -58,7 +58,7 @@ static std::string note_refusal(natsConnection* of) {
   natsConnection_GetLastError(of, &text);
   // Another thread may write to it meanwhile, within its 256 bytes.
   std::string said{text ? text : "", text ? ::strnlen(text, 255) : 0};
-  if (said.find("for Subscription") == said.npos)
+  if (!said.contains("for Subscription"))
     return said;
   auto now = steady_clock::now();
   auto& known = refusals::get();
@@ -233,7 +233,7 @@ bool connection::has_denied(const std::string& subject,
   std::lock_guard guard{known.mutex};
   return std::any_of(known.all.begin(), known.all.end(), [&](auto& one) {
     return one.first.first == get() && one.second >= since
-           && one.first.second.find(named) != named.npos;
+           && one.first.second.contains(named);
   });
 }
 

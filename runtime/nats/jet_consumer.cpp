@@ -342,7 +342,7 @@ void jet_consumer::on_message(natsSubscription* by, natsMsg* what) {
 }
 
 void jet_consumer::on_status(int status, const std::string& text) {
-  bool too_large = text.find("MaxBytes") != text.npos;
+  bool too_large = text.contains("MaxBytes");
   // 100 is a heartbeat. The end of a full batch is known from counting.
   if (status == 100 || text == "Batch Completed")
     return;

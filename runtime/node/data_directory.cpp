@@ -1,5 +1,6 @@
 #include <troupe/runtime/node/data_directory.hpp>
 
+#include <algorithm>
 #include <filesystem>
 
 #include <troupe/proto/raft.pb.h>
@@ -90,8 +91,7 @@ static failure begin_as_founder(node_parts& node, disk::raft_store& store,
   if (bytes_as<disk::uuid>(founding.cluster.bytes) != node.identity.cluster) {
     // Earlier releases began with it all the same.
     if (snapshot.index.value == founding.first_index && found.log.empty()
-        && std::find(voters.begin(), voters.end(), node.identity.node)
-               == voters.end())
+        && !std::ranges::contains(voters, node.identity.node))
       return {errc::data_directory,
               "its log contains only the start of another cluster, whose "
               "bootstrap never completed",

@@ -7,7 +7,7 @@
 namespace troupe {
 
 const config::toml_value* app_settings::find(std::string_view name) {
-  if (std::find(asked_.begin(), asked_.end(), name) == asked_.end())
+  if (!std::ranges::contains(asked_, name))
     asked_.emplace_back(name);
   auto* value = file_.all.find(app_table);
   for (auto dot = name.find('.'); value && dot != std::string_view::npos;
@@ -34,8 +34,7 @@ void app_settings::check_read(const config::toml_value& table,
     auto path = prefix + name;
     if (value.as<config::toml_value::table>())
       check_read(value, path + '.');
-    else if (name.find('.') != std::string::npos
-             || std::find(asked_.begin(), asked_.end(), path) == asked_.end())
+    else if (name.contains('.') || !std::ranges::contains(asked_, path))
       throw invalid_app_setting{
           file_.place_of(value) + ": app." + for_people(path, 100)
           + " is not a setting of this program, which has "

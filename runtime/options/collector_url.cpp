@@ -17,10 +17,9 @@ read_collector_url(std::string_view text) {
   out.authority = text.substr(0, text.find('/'));
   text.remove_prefix(out.authority.size());
   out.target = text.size() > 1 ? text : "/v1/traces";
-  if (out.authority.find('@') != text.npos)
+  if (out.authority.contains('@'))
     return "has a user name or password, which is not supported"s;
-  bool has_port =
-      out.authority.find(':') != text.npos && !out.authority.ends_with(']');
+  bool has_port = out.authority.contains(':') && !out.authority.ends_with(']');
   auto address = link::parse_address(out.authority
                                      + (has_port       ? ""
                                         : out.uses_tls ? ":443"

@@ -67,7 +67,7 @@ public:
 
 private:
   bool add_part(const std::string& text, const toml_value& source) {
-    if (!with_comma && text.find(',') != text.npos) {
+    if (!with_comma && text.contains(',')) {
       with_comma = &source;
       text_with_comma = text;
     }

@@ -41,7 +41,7 @@ std::string write(const std::map<std::string, std::string>& xs) {
 bool read(const std::string& text, std::string& to, const option_row& how) {
   if (how.choices && !text.empty()) { // empty: the node chooses
     auto all = names_in(how.choices);
-    if (std::find(all.begin(), all.end(), text) == all.end())
+    if (!std::ranges::contains(all, text))
       return false;
   }
   if (is_file_text(text))
@@ -91,7 +91,7 @@ bool read(const std::string& text, std::uint64_t& to, const option_row& how) {
 }
 
 bool is_file_text(std::string_view text) {
-  return text.find('\n') != text.npos || text.starts_with("-----BEGIN");
+  return text.contains('\n') || text.starts_with("-----BEGIN");
 }
 
 } // namespace troupe::option_text

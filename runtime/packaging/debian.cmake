@@ -24,10 +24,10 @@ function(troupe_library_package name description)
   set(${prefix}_PACKAGE_NAME ${name} PARENT_SCOPE)
   set(${prefix}_PACKAGE_SECTION libdevel PARENT_SCOPE)
   set(${prefix}_DESCRIPTION
-    "troupe is a C++20 library for stateful services that run on a cluster.\n${description}"
+    "troupe is a C++ library for stateful services that run on a cluster.\n${description}"
     PARENT_SCOPE)
   set(${prefix}_PACKAGE_DEPENDS "${depends}" PARENT_SCOPE)
-  set(${prefix}_PACKAGE_RECOMMENDS "cmake, g++ | c++-compiler, make, pkgconf, troupectl"
+  set(${prefix}_PACKAGE_RECOMMENDS "make, pkgconf, troupectl"
     PARENT_SCOPE)
 endfunction()
 

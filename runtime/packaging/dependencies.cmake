@@ -1,11 +1,11 @@
 # What each external library is called outside CMake.
 
 # troupe_dependency(link_item [REQUIRES module] [LIBS flag...] [INCLUDE dir...]
-#                   [DEBIAN package...])
+#                   [CFLAGS flag...] [DEBIAN package...])
 function(troupe_dependency name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "REQUIRES;LIBS;INCLUDE;DEBIAN")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "REQUIRES;LIBS;INCLUDE;CFLAGS;DEBIAN")
   set_property(GLOBAL APPEND PROPERTY troupe_dependencies ${name})
-  foreach(field REQUIRES LIBS INCLUDE DEBIAN)
+  foreach(field REQUIRES LIBS INCLUDE CFLAGS DEBIAN)
     set_property(GLOBAL PROPERTY troupe_${field}_${name} ${arg_${field}})
   endforeach()
 endfunction()
@@ -30,6 +30,7 @@ troupe_dependency(Threads::Threads LIBS -pthread DEBIAN "libc6-dev | libc-dev")
 troupe_dependency(Boost::headers INCLUDE ${Boost_INCLUDE_DIRS}
   DEBIAN "libboost-dev (>= 1.74)")
 troupe_dependency(CAF::core LIBS ${CAF_CORE_LIBRARY} INCLUDE ${CAF_INCLUDE_DIR}
+  CFLAGS -D_GLIBCXX_NO_ASSERTIONS
   DEBIAN "libcaf-dev (>= 0.17)" "libcaf-dev (<< 0.18)")
 troupe_dependency(OpenSSL::SSL REQUIRES openssl DEBIAN "libssl-dev (>= 3.0)")
 troupe_dependency(ZLIB::ZLIB REQUIRES zlib DEBIAN zlib1g-dev)

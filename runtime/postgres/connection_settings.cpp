@@ -57,8 +57,7 @@ void check_for_stray_passwords(const value_map& values) {
 
 value_map parse(const std::string& text) {
   std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options{
-      text.find('\0') == text.npos ? PQconninfoParse(text.c_str(), nullptr)
-                                   : nullptr,
+      text.contains('\0') ? nullptr : PQconninfoParse(text.c_str(), nullptr),
       PQconninfoFree};
   if (!options)
     refuse("cannot be read: check its keywords, put a value with spaces in "

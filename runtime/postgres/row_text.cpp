@@ -23,7 +23,7 @@ bool needs_hex(std::string_view text) {
       text.starts_with(hex_prefix) && text.size() % 2 == 0
       && text.find_first_not_of("0123456789abcdef", hex_prefix.size())
              == text.npos;
-  return looks_like_hex || text.find('\0') != text.npos || !is_valid_utf8(text);
+  return looks_like_hex || text.contains('\0') || !is_valid_utf8(text);
 }
 
 // Visits each string and nested message while `visit` returns true. The index

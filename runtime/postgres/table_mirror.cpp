@@ -11,7 +11,7 @@ namespace {
 // PostgreSQL would cut a longer one.
 std::string quoted_name(const std::string& name) {
   constexpr std::size_t bytes_max = 63;
-  if (name.empty() || name.size() > bytes_max || name.find('\0') != name.npos
+  if (name.empty() || name.size() > bytes_max || name.contains('\0')
       || !is_valid_utf8(name))
     throw std::invalid_argument{"the name of a PostgreSQL table or schema must "
                                 "be a text of 1 to 63 bytes"};

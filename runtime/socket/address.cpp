@@ -3,7 +3,7 @@
 namespace troupe::http {
 
 std::string to_string(const address& x) {
-  auto host = x.host.find(':') == x.host.npos ? x.host : '[' + x.host + ']';
+  auto host = x.host.contains(':') ? '[' + x.host + ']' : x.host;
   return host + ':' + x.port;
 }
 
@@ -30,7 +30,7 @@ basic_result<address, std::string> read_address(std::string_view text) {
     if (colon != rest.npos && rest[colon] != ':')
       return bad("a port must follow the ]");
   } else if (auto host = rest.substr(0, colon); !host.empty()) {
-    if (host.find(':') != host.npos)
+    if (host.contains(':'))
       return bad("an IPv6 address must be enclosed in [ and ]");
     out.host = host;
   }

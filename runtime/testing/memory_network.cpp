@@ -8,6 +8,10 @@
 
 namespace troupe::testing {
 
+memory_network::memory_network(timeline& time, settings what)
+    : time_(time), what_(what) {
+}
+
 memory_link& memory_network::open(link::transport_handler& handler) {
   links_.push_back(
       std::make_unique<memory_link>(*this, handler, links_.size() + 1));

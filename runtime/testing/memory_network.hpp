@@ -35,7 +35,7 @@ public:
     boot_time redial = std::chrono::milliseconds{50};
   };
 
-  memory_network(timeline& time, settings what) : time_(time), what_(what) {}
+  memory_network(timeline& time, settings what);
 
   /// A process's end of its links. It lives until the network goes.
   memory_link& open(link::transport_handler& handler);

@@ -226,7 +226,7 @@ result<key_ptr> read_key(const std::string& path) {
     if (!x.kind.ends_with("PRIVATE KEY"))
       continue;
     if (x.kind.starts_with("ENCRYPTED")
-        || x.text.find("Proc-Type: 4,ENCRYPTED") != x.text.npos)
+        || x.text.contains("Proc-Type: 4,ENCRYPTED"))
       return refusal{path + " has a key that requires a passphrase",
                      "write it without one, for this user only: openssl pkey "
                      "-in "

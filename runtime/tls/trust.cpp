@@ -188,7 +188,7 @@ bool is_named_by_uri(const std::vector<std::string>& names,
                      const certificate& x) {
   for (auto& uri : x.uris())
     for (std::string_view name : names)
-      if (name.find(":/") != name.npos
+      if (name.contains(":/")
           && (name.ends_with("/*")
                   ? uri.starts_with(name.substr(0, name.size() - 1))
                   : uri == name))

@@ -87,7 +87,7 @@ private:
     auto name = name_of("ENDPOINT"), url = variable_(name);
     auto exporters = word("OTEL_TRACES_EXPORTER");
     if (url.empty() || word("OTEL_SDK_DISABLED") == "true"
-        || (!exporters.empty() && exporters.find("otlp") == exporters.npos))
+        || (!exporters.empty() && !exporters.contains("otlp")))
       return;
     if (word(name_of("PROTOCOL")) == "grpc")
       return ignore(

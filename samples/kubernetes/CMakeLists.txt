@@ -1,5 +1,5 @@
 # The Dockerfile builds samples/wallet with this file, against the installed package.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(wallet LANGUAGES CXX)
 find_package(troupe REQUIRED)
 add_executable(wallet main.cpp)

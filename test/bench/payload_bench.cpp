@@ -57,7 +57,7 @@ void* operator new(std::size_t size) {
   throw std::bad_alloc{};
 }
 
-// g++ 12 does not see that both are ours.
+// g++ does not see that both are ours.
 #pragma GCC diagnostic ignored "-Wmismatched-new-delete"
 
 void operator delete(void* ptr) noexcept {

@@ -9,9 +9,9 @@ import unittest
 from client_case import HERE, ClientCase
 
 TOOLS = [
-    "@apidevtools/swagger-parser@10.1.1",
-    "swagger-typescript-api@13.0.23",
-    "typescript@5.5.4",
+    "@apidevtools/swagger-parser@13.1.1",
+    "swagger-typescript-api@13.15.0",
+    "typescript@7.1.2",
 ]
 
 

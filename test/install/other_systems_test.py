@@ -47,7 +47,7 @@ class OtherSystems(unittest.TestCase):
         self.fake("docker", "exit 1")
         for command in "samples/demo", "test/run":
             output = self.call(command, status=1)
-            for part in "CMake 3.24", "g++ 12", "libcaf-dev", "'docker info' fails":
+            for part in "CMake 4.4", "GCC 16", "libcaf-dev", "'docker info' fails":
                 self.assertIn(part, output)
 
     def test_missing_libraries_are_listed_together(self) -> None:

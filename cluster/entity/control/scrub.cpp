@@ -103,7 +103,7 @@ bool is_local(host_parts& host, std::string_view region, std::string_view key) {
 }
 
 bool is_position(std::string_view text) {
-  return !text.empty() && scrub_page::letters.find(text[0]) != text.npos;
+  return !text.empty() && scrub_page::letters.contains(text[0]);
 }
 
 // Both may have copies of erased entities, and both end soon.

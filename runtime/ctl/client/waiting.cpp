@@ -4,6 +4,7 @@
 #include <troupe/runtime/ctl/output/failure.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <set>
 #include <thread>
@@ -129,8 +130,7 @@ std::size_t count_copying(session& with, const std::string& node, bool or_may) {
         continue;
       auto replicas = rows_of(p, "keepers");
       bool room = !replicas.empty() && replicas.size() < 3
-                  && std::find(replicas.begin(), replicas.end(), node)
-                         == replicas.end();
+                  && !std::ranges::contains(replicas, json(node));
       out += text_of(p, "learner") == node || (or_may && room) ? 1 : 0;
     }
   return out;

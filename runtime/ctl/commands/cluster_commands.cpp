@@ -109,8 +109,7 @@ std::string post_move(session& with, const management::move_request& body) {
     try {
       return with.post_text("/v1/moves", http::to_line(body));
     } catch (const failure& why) {
-      if (tries_left == 0
-          || why.what.find(disk_reports_pending) == std::string::npos)
+      if (tries_left == 0 || !why.what.contains(disk_reports_pending))
         throw;
     }
     std::this_thread::sleep_for(pause);

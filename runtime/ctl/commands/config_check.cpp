@@ -45,7 +45,7 @@ check_certificate(const troupe::node_options& options) {
   for (auto& [name, path] :
        {std::pair{" tls.cert", files.cert}, std::pair{" tls.key", files.key},
         std::pair{" tls.ca", files.ca}})
-    if (why.what.find(path) != why.what.npos)
+    if (why.what.contains(path))
       about += name;
   return troupe::failure{errc::invalid_setting,
                          why.what + places_of(options, about), why.step};

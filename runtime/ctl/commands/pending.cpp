@@ -70,8 +70,7 @@ void add_pauses(json& all, const json& more, bool is_first) {
       all.push_back(pause);
   for (auto& pause : all)
     if (!is_first && !pause.contains("key") && !pause.contains("key_hidden")
-        && (!has_pause(known, pause)
-            || std::find(more.begin(), more.end(), pause) == more.end()))
+        && (!has_pause(known, pause) || !std::ranges::contains(more, pause)))
       pause["partial"] = true;
 }
 

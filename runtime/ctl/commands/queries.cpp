@@ -50,9 +50,7 @@ bool wanted(const json& event, const event_options& options) {
   return kind == "gap"
          || ((options.region.empty()
               || text_of(event, "region") == options.region)
-             && (kinds.empty()
-                 || std::find(kinds.begin(), kinds.end(), kind)
-                        != kinds.end()));
+             && (kinds.empty() || std::ranges::contains(kinds, kind)));
 }
 
 /// Of a region that is not there no event would ever come.
@@ -106,7 +104,7 @@ read_events(session& with, const event_options& options, event_cursor& since,
     try {
       broken = read(since.history);
     } catch (const failure& why) {
-      if (why.json.find("unknown_parameter") == std::string::npos)
+      if (!why.json.contains("unknown_parameter"))
         throw;
       broken = read(""); // the node runs version 0.2 or older
     }

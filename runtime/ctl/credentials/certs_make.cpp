@@ -53,7 +53,7 @@ void check_name(const std::string& option, const std::string& name) {
   };
   if (name.empty())
     throw bad("the name is missing", "write it after " + option);
-  if (name.find('/') != name.npos || name[0] == '.' || name[0] == '-'
+  if (name.contains('/') || name[0] == '.' || name[0] == '-'
       || printable(name) != name || for_people(name) != name)
     throw bad("this cannot be the name of a file",
               "use letters, digits, dashes and dots");
@@ -77,7 +77,7 @@ bool is_dns_name(const std::string& host) {
 }
 
 void add_host(std::vector<std::string>& to, const std::string& host) {
-  if (std::find(to.begin(), to.end(), host) == to.end())
+  if (!std::ranges::contains(to, host))
     to.push_back(host);
 }
 
@@ -224,7 +224,7 @@ private:
       return "renewed: it was valid from " + tls::to_string(old.begins());
     auto has = old.hosts();
     for (auto& host : what.hosts)
-      if (std::find(has.begin(), has.end(), host) == has.end())
+      if (!std::ranges::contains(has, host))
         return "renewed for " + host;
     if (!fs::exists(key)
         || X509_check_private_key(old.get(), taken(tls::read_key(key)).get())
@@ -310,7 +310,7 @@ void restrict_nodes(const fs::path& directory, const std::string& line,
       continue;
     auto text = taken(config::read_text(path, settings_bytes_max));
     auto at = text.find("\nhttp.client_ca = ");
-    if (at == text.npos || text.find("http.access") != text.npos)
+    if (at == text.npos || text.contains("http.access"))
       continue;
     rewrite(path, text.insert(at + 1, line));
     if (!with.as_json)

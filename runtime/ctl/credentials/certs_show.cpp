@@ -54,8 +54,7 @@ bool show_certs(const certs_asked& what, session& with) {
   tls::presented own;
   own.host = what.host;
   std::error_code ignored;
-  if (std::filesystem::exists(what.what, ignored)
-      || what.what.find(':') == what.what.npos) {
+  if (std::filesystem::exists(what.what, ignored) || !what.what.contains(':')) {
     own.chain = read_or_fail(tls::read_certificates(what.what));
   } else {
     auto at = parse_address(what.what);

@@ -31,8 +31,7 @@ store_ptr store_of(session& with, const backup_arguments& args) {
     options.encryption = "aws:kms";
   if (args.location.starts_with("s3://"))
     return open_s3_store(args.location, options);
-  if (args.location.find("://") != std::string::npos
-      || !options.encryption.empty())
+  if (args.location.contains("://") || !options.encryption.empty())
     throw failure{
         exit_code::usage,
         "object storage and its encryption need a location s3://BUCKET/PREFIX"};

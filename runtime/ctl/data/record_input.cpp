@@ -113,7 +113,7 @@ bool record_input::next_object(std::string& record) {
     if (depth == 0 && x != '{') {
       if (x == (layout_ == layout::objects ? '[' : ']'))
         layout_ = x == '[' ? layout::open_array : layout::objects;
-      else if (x != ',' && json_blanks.find(x) == json_blanks.npos)
+      else if (x != ',' && !json_blanks.contains(x))
         refuse("has no JSON object as record " + std::to_string(number_),
                "write [{...}, {...}]");
       continue;

@@ -33,9 +33,8 @@ std::string url_of(const aws_settings& aws, const std::string& bucket,
       !aws.endpoint.empty()
           ? aws.endpoint.substr(0, aws.endpoint.find_last_not_of('/') + 1) + '/'
                 + bucket
-      : bucket.find('.') != std::string::npos
-          ? "https://" + host + '/' + bucket
-          : "https://" + bucket + '.' + host;
+      : bucket.contains('.') ? "https://" + host + '/' + bucket
+                             : "https://" + bucket + '.' + host;
   url +=
       '/'
       + boost::replace_all_copy(http::percent_encode(request.key), "%2F", "/");

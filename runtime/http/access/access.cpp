@@ -15,7 +15,7 @@ namespace {
 
 template <class T, class U>
 bool has(const std::vector<T>& all, const U& x) {
-  return std::find(all.begin(), all.end(), x) != all.end();
+  return std::ranges::contains(all, x);
 }
 
 /// The token of `Bearer TOKEN`. None: it is something else, as proxies with

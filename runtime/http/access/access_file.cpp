@@ -62,7 +62,7 @@ public:
         refuse(value, "this file must hold the token's SHA-256, not the token",
                "create a new token, since this one may have been exposed: "
                "troupectl token NAME --role ROLE");
-      else if (std::find(names.begin(), names.end(), name) == names.end())
+      else if (!std::ranges::contains(names, name))
         refuse(value, "a caller has no '" + without_secrets(name) + "'",
                did_you_mean(name, names));
     read_name();

@@ -165,7 +165,7 @@ json operation(std::string_view id, std::string_view summary,
 json builtin_operation(const route& one, json& schemas) {
   auto out =
       operation(one.operation, one.summary, "cluster", one.needs, one.status);
-  for (auto rest = one.pattern; rest.find('{') != std::string_view::npos;) {
+  for (auto rest = one.pattern; rest.contains('{');) {
     rest.remove_prefix(rest.find('{') + 1);
     out["parameters"].push_back(
         parameter(rest.substr(0, rest.find('}')), "path", true));

@@ -113,7 +113,7 @@ cause find_cause(std::string_view body, std::size_t end,
             "save it as UTF-8; in PowerShell add -ContentType "
             "'application/json; charset=utf-8'"};
   if (std::isalpha(static_cast<unsigned char>(last[0]))
-      && words.find("object key - invalid literal") != words.npos)
+      && words.contains("object key - invalid literal"))
     return {{},
             "has names without quotes; a shell may have removed them",
             from_file};

@@ -22,7 +22,7 @@ namespace net = boost::asio;
 using net::ip::tcp;
 
 static std::string address_of(std::string host, std::uint16_t port) {
-  if (host.find(':') != host.npos)
+  if (host.contains(':'))
     host = '[' + host + ']';
   return host + ':' + std::to_string(port);
 }

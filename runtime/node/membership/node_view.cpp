@@ -1,5 +1,6 @@
 #include <troupe/runtime/node/membership/node_view.hpp>
 
+#include <algorithm>
 #include <filesystem>
 
 #include <troupe/cluster/map/unmet_wishes.hpp>
@@ -71,8 +72,7 @@ node_view::state_of(const node_record& record,
   if (record.intent == intent::restart)
     return node_state::restarting;
   auto& suspects = now.suspected;
-  bool suspected =
-      std::find(suspects.begin(), suspects.end(), record.id) != suspects.end();
+  bool suspected = std::ranges::contains(suspects, record.id);
   return suspected ? node_state::suspected : node_state::up;
 }
 

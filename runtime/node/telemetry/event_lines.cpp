@@ -155,7 +155,7 @@ std::optional<log_line> line_of(const proto::Event& x) {
     return log_line{level_enum::info,
                     partition_in(x) + " has split " + for_people(x.text())};
   case proto::EVENT_KIND_PLAN_MADE:
-    if (x.text().find(" moves, ") == std::string::npos)
+    if (!x.text().contains(" moves, "))
       return log_line{level_enum::warn, "region " + in_quotes(x.region())
                                             + " has no plan" + more(x.text())};
     return std::nullopt;

@@ -23,7 +23,7 @@ bool is_unknown_format(const rocksdb::Status& status) {
     }
   for (auto* part :
        {"Unsupported compression", "unknown tag", "custom field not supported"})
-    if (text.find(part) != text.npos)
+    if (text.contains(part))
       return true;
   return false;
 }

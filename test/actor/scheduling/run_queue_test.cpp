@@ -112,14 +112,11 @@ TEST_CASE("run queue: a job does not wait for a long one while somebody is "
           "[actor][scheduling]") {
   struct round {
     std::binary_semaphore begun{0}, free{0}, ran{0};
-    job long_one, other;
-    // As default member initializers, clang 14 confuses the two lambdas.
-    round()
-        : long_one{[this] {
-            begun.release();
-            free.acquire();
-          }},
-          other{[this] { ran.release(); }} {}
+    job long_one{[this] {
+      begun.release();
+      free.acquire();
+    }};
+    job other{[this] { ran.release(); }};
   };
   std::deque<round> rounds; // outlive the workers
   run_queue queue;

@@ -38,9 +38,9 @@ STATEMENTS = {"calls": "update accounts set cents = cents + 1 where id = :a;",
 Row = tuple[str, list[float]]  # the workload and its concurrency; figures
 
 
-def postgresql(server: Any, script: Path) -> Iterator[Row]:
+def postgresql(server: Any, workload: str, script: Path) -> Iterator[Row]:
     for clients in 1, 4, 16, 64:
-        yield f"PostgreSQL | {clients}", [server.rate(script, clients, 3)]
+        yield f"PostgreSQL's {workload} | {clients}", [server.rate(script, clients, 3)]
 
 
 def troupe(build: str, workload: str) -> Iterator[Row]:
@@ -66,7 +66,8 @@ def main(build: str, workload: str, rounds: str = "3") -> None:
             script = Path(folder, "script.sql")
             script.write_text(KEYS + STATEMENTS[workload])
             for _ in range(int(rounds)):
-                for name, row in *troupe(build, workload), *postgresql(server, script):
+                for name, row in (*troupe(build, workload),
+                                  *postgresql(server, workload, script)):
                     results[name].append(row)
         finally:
             server.end()

@@ -1,6 +1,6 @@
 # A program of one's own that brings troupe's sources along. FetchContent with
 # GIT_REPOSITORY instead of SOURCE_DIR does the same; so does add_subdirectory.
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(hello LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(troupe SOURCE_DIR ${TROUPE_SOURCE_DIR})

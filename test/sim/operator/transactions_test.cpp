@@ -53,7 +53,8 @@ TEST_CASE(
 TEST_CASE("operator: a compaction keeps only unfinished work that quotes an "
           "erased entity",
           "[sim][operator]") {
-  outside = {.broken = {work_kind::job}};
+  outside = {};
+  outside.broken = {work_kind::job};
   deployment site{1, troupe::map_level_newest};
   workload work;
   auto form = GENERATE(Order::PLAIN, Order::SETTLES);

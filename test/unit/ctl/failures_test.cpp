@@ -188,6 +188,7 @@ TEST_CASE("troupectl: with --json every failure is one object on standard "
           "[unit][ctl]") {
   ctl_fixture f;
   f.backend.fail(http::api_error{http::api_errc::no_quorum, "2 are gone"});
+  auto closed = silent_port{}.address;
   for (auto& [error, args] :
        std::vector<std::pair<std::string, std::vector<std::string>>>{
            {"usage", {"--json", "nodez"}},
@@ -199,8 +200,7 @@ TEST_CASE("troupectl: with --json every failure is one object on standard "
            {"unknown_region", {"--json", "watch", "--region", "nope"}},
            {"refused", {"--json", "raft", "inspect", "/nowhere"}},
            {"no_quorum", {"--json", "drain", "n1"}},
-           {"unreachable",
-            {"--json", "status", "--addr", silent_port{}.address}}}) {
+           {"unreachable", {"--json", "status", "--addr", closed}}}) {
     auto x = f.run(args);
     INFO(x.err);
     CHECK(x.code != 0);

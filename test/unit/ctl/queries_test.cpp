@@ -215,8 +215,9 @@ TEST_CASE("troupectl: region shows settings and changes them", "[unit][ctl]") {
         == "region counter has the requested options, from map version 101\n");
   auto& got = f.backend.changed;
   CHECK(got.partitions() == 128);
-  CHECK(std::map(got.weights().begin(), got.weights().end())
-        == std::map<partition_id, std::uint32_t>{{3, 200}, {4, 2}});
+  using weights = std::map<partition_id, std::uint32_t>;
+  CHECK(weights(got.weights().begin(), got.weights().end())
+        == weights{{3, 200}, {4, 2}});
   CHECK(got.strategy() == "pinned");
   CHECK(from_proto(got.strategy_options())
         == std::map<std::string, std::string>{{"0-3", "n1"}});
