@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -93,8 +94,15 @@ bool process::running() {
 }
 
 void process::signal(int number) {
-  if (running())
-    ::kill(pid_, number);
+  if (!running())
+    return;
+  ::kill(pid_, number);
+  // The other threads run on until one of them has taken the signal.
+  siginfo_t state{};
+  while (number == SIGSTOP
+         && ::waitid(P_PID, pid_, &state, WSTOPPED | WEXITED | WNOWAIT) != 0
+         && errno == EINTR) {
+  }
 }
 
 void process::kill() {
