@@ -21,8 +21,10 @@ void reader_core::make_room(queue& of, boot_time now) {
   constexpr boot_time stuck_after = std::chrono::seconds{1};
   constexpr boot_time slow_after = std::chrono::milliseconds{200};
   auto count = of.waiting.size();
-  auto by = of.waiting.end()[-1].by;
-  if (count < 2 || !is_full(by))
+  if (count < 2)
+    return;
+  auto by = of.waiting.begin()[count - 1].by;
+  if (!is_full(by))
     return;
   std::size_t bytes = 0;
   for (auto& one : of.waiting)
