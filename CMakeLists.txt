@@ -52,6 +52,10 @@ if(PROJECT_IS_TOP_LEVEL)
     # and aligned_storage in Boost 1.74.
     "$<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-deprecated-declarations>>")
 endif()
+# Clang 22 rejects how fmt 10, which spdlog uses on Debian 13, checks format strings.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND fmt_VERSION MATCHES "^10[.]")
+  target_compile_definitions(troupe_options INTERFACE FMT_CONSTEVAL=)
+endif()
 if(TROUPE_WERROR)
   target_compile_options(troupe_options INTERFACE $<BUILD_INTERFACE:-Werror>)
 endif()
