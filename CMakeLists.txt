@@ -47,10 +47,12 @@ add_library(troupe_options INTERFACE)
 target_compile_features(troupe_options INTERFACE cxx_std_20)
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(troupe_options INTERFACE
-    $<BUILD_INTERFACE:-Wall -Wextra -Wpedantic>
-    # Clang also reports the libraries: __COUNTER__ in the macros of CAF and Catch2,
-    # and aligned_storage in Boost 1.74.
-    "$<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-deprecated-declarations>>")
+    $<BUILD_INTERFACE:-Wall -Wextra -Wpedantic>)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    # The macros of CAF and Catch2 use __COUNTER__.
+    target_compile_options(troupe_options INTERFACE $<BUILD_INTERFACE:-Wno-c2y-extensions
+      --warning-suppression-mappings=${PROJECT_SOURCE_DIR}/runtime/cmake/clang_warnings.txt>)
+  endif()
 endif()
 # Clang 22 rejects how fmt 10, which spdlog uses on Debian 13, checks format strings.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND fmt_VERSION MATCHES "^10[.]")

@@ -52,7 +52,7 @@ foreach(target ${targets})
     set(record ${PROJECT_BINARY_DIR}/${shared}_inputs.hpp)
     add_custom_target(${shared}_inputs BYPRODUCTS ${record}
       COMMAND ${CMAKE_CURRENT_LIST_DIR}/record_headers ${record} ${CMAKE_CXX_COMPILER}
-        ${source} -std=c++23
+        ${source} -std=c++${CMAKE_CXX_STANDARD}
         "-I$<JOIN:$<TARGET_PROPERTY:${shared},INCLUDE_DIRECTORIES>,;-I>"
       COMMENT "Checking the system's headers" COMMAND_EXPAND_LISTS VERBATIM)
     add_dependencies(${shared} ${shared}_inputs)

@@ -29,8 +29,10 @@ endfunction()
 troupe_dependency(Threads::Threads LIBS -pthread DEBIAN "libc6-dev | libc-dev")
 troupe_dependency(Boost::headers INCLUDE ${Boost_INCLUDE_DIRS}
   DEBIAN "libboost-dev (>= 1.74)")
+get_property(caf_flags TARGET CAF::core PROPERTY INTERFACE_COMPILE_DEFINITIONS)
+list(TRANSFORM caf_flags PREPEND -D)
 troupe_dependency(CAF::core LIBS ${CAF_CORE_LIBRARY} INCLUDE ${CAF_INCLUDE_DIR}
-  CFLAGS -D_GLIBCXX_NO_ASSERTIONS
+  CFLAGS ${caf_flags}
   DEBIAN "libcaf-dev (>= 0.17)" "libcaf-dev (<< 0.18)")
 troupe_dependency(OpenSSL::SSL REQUIRES openssl DEBIAN "libssl-dev (>= 3.0)")
 troupe_dependency(ZLIB::ZLIB REQUIRES zlib DEBIAN zlib1g-dev)
