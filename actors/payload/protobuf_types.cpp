@@ -78,8 +78,6 @@ caf::mailbox_element_ptr
 make_payload_element(caf::strong_actor_ptr sender, caf::message_id mid,
                      std::string key, std::unique_ptr<pb::Message> msg) {
   payload_values values{std::move(key)};
-  if (!msg)
-    std::unreachable();
   values.append(payload_value{std::move(msg)});
   return caf::make_mailbox_element(std::move(sender), mid, {},
                                    values_to_message(std::move(values)));

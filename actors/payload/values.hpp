@@ -28,9 +28,10 @@ public:
   explicit payload_value(caf::type_erased_value_ptr x) : value_(std::move(x)) {}
 
   caf::rtti_pair type() const {
-    if (const auto* msg = message_.get())
-      return {0, &typeid(*msg)};
-    return value_->type();
+    if (value_)
+      return value_->type();
+    const auto* msg = message_.get();
+    return {0, &typeid(*msg)};
   }
   /// Handlers cast to the generated type, so they get the whole object.
   void* get() const {
