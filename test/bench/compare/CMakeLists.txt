@@ -39,6 +39,7 @@ if(NOT TROUPE_SANITIZE) # the one row that takes no times
     PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")
   long_only(compare_reports)
 endif()
+troupe_peer(typed troupe::troupe)
 troupe_peer(entities bench_envelope troupe_entities)
 troupe_peer(asio bench_envelope Boost::headers)
 troupe_peer(least bench_envelope troupe_payload Boost::headers)
@@ -60,5 +61,6 @@ if(GRPC_CPP_LIBRARY AND GRPC_CPP_PLUGIN)
     DEPENDS ${schema} ${out}/envelope.pb.h VERBATIM)
   troupe_peer(grpc bench_envelope ${GRPC_CPP_LIBRARY} grpc gpr
               absl_synchronization)
+  target_compile_options(bench_compare_grpc PRIVATE -Wno-cpp) # abseil includes <ciso646>
   target_sources(bench_compare_grpc PRIVATE ${out}/envelope.grpc.pb.cc)
 endif()

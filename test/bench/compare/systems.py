@@ -281,6 +281,12 @@ class Asio(Program):
     rows = Program.rows + PARTITIONS + ("entry",)
 
 
+class Typed(Program):
+    name = "typed"
+    rows = tuple(x for x in BASIC if ROWS[x].what == "request")
+    join = "--join"
+
+
 class Entities(Program):
     name = "entities"
     rows = BASIC + ("idle",)
@@ -420,5 +426,5 @@ class Erlang:
         return {self.name: stage.figures(client)}
 
 
-SYSTEMS = [Troupe, Encrypted, Entities, Asio, Least, Grpc, Nats, Redis, Zeromq,
-           Nanomsg, Caf, Erlang]
+SYSTEMS = [Troupe, Encrypted, Typed, Entities, Asio, Least, Grpc, Nats, Redis,
+           Zeromq, Nanomsg, Caf, Erlang]
