@@ -50,8 +50,10 @@ TEST_CASE("http: without descriptors it answers, and ends who is idle longest",
   http_settings settings;
   settings.threads = GENERATE(1, 3);
   server_fixture f{settings};
-  raw_client oldest(f.port), other(f.port);
+  raw_client oldest(f.port);
   CHECK(oldest.get("/healthz").status == 200);
+  // The thread that serves `oldest` marks it idle before it accepts this one.
+  raw_client other(f.port);
   CHECK(other.get("/healthz").status == 200);
   all_descriptors taken;
   taken.give_one(); // for the client's end
