@@ -19,6 +19,11 @@ counter_node& start_with_one_keeper(cluster& c) {
     c[i].start();
   c.wait_settled();
   REQUIRE(eventually(seconds{20}, [&] { return c[0].all_have_keepers(1, 1); }));
+  // Until a partition can reply, its replica is provisional and not a last one.
+  for (int p = 0; p < 4; ++p)
+    REQUIRE(c[0].post("/v1/regions/counter/send?partition=" + std::to_string(p),
+                      R"({"type": "counter.Get", "message": {}})")
+                .good());
   return keeper;
 }
 
