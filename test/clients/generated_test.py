@@ -36,6 +36,7 @@ class Generated(ClientCase):
         )
         self.run_here(
             "node_modules/.bin/swagger-typescript-api",
+            "generate",
             "--path",
             "openapi.json",
             "--name",
