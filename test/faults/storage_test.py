@@ -96,7 +96,7 @@ class Storage(LedgerCase):
         self.eventually(lambda: "was damaged or deleted" in self.request(
             "/v1/regions/account/send?key=1&timeout_ms=200",
             {"type": "ledger.Get", "message": {}})[1])
-        self.refuses("was damaged or deleted", "backup", "create", "backup")
+        self.refuses("can be read: it is damaged", "backup", "create", "backup")
 
     def test_recovery_reads_the_stores_of_other_disks(self) -> None:
         self.found(3)
