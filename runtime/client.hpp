@@ -155,10 +155,10 @@ public:
   watch_handle subscribe(std::string_view key, const M& request,
                          Handlers... handlers) {
     calls::check_subscription<R, M>();
-    return watch_handle{port_->subscribe(
-        make_call(R::name, key, request),
-        clients::item_handlers<R, calls::welcome_of<R, M>, Handlers...>{
-            std::move(handlers)...})};
+    using welcome = calls::welcome_of<R, M>;
+    clients::item_handlers<R, welcome, Handlers...> all{std::move(handlers)...};
+    return watch_handle{
+        port_->subscribe(make_call(R::name, key, request), std::move(all))};
   }
   template <calls::singleton R, entities::protobuf_message M, class... Handlers>
   watch_handle subscribe(const M& request, Handlers... handlers) {

@@ -79,7 +79,7 @@ public:
     using declared = typename Actor::declaration;
     return typed_region<declared>{host(
         declared::name, detail::declared_options<declared>(std::move(options)),
-        detail::make_typed_factory<Actor>(typename declared::api{},
+        detail::make_typed_factory<Actor>(detail::handled_messages<declared>{},
                                           std::move(xs)...))};
   }
 

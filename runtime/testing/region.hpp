@@ -170,11 +170,11 @@ template <troupe::detail::typed_partition_class Actor, class... Ts>
 typed_region<typename Actor::declaration>
 cluster::spawn_region(region_options options, Ts... xs) {
   using declared = typename Actor::declaration;
-  return typed_region<declared>{
-      host(declared::name,
-           troupe::detail::declared_options<declared>(std::move(options)),
-           troupe::detail::make_typed_factory<Actor>(typename declared::api{},
-                                                     std::move(xs)...))};
+  return typed_region<declared>{host(
+      declared::name,
+      troupe::detail::declared_options<declared>(std::move(options)),
+      troupe::detail::make_typed_factory<Actor>(
+          troupe::detail::handled_messages<declared>{}, std::move(xs)...))};
 }
 
 template <troupe::detail::partition_function F>

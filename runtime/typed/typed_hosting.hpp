@@ -65,25 +65,18 @@ constexpr bool check_handler() {
 }
 
 template <class Actor, class Signature>
-constexpr bool check_subscription() {
-  if constexpr (check_handler<Actor, Signature>()) {
-    using welcome = typename calls::signature_traits<Signature>::reply;
-    using request = typename calls::signature_traits<Signature>::request;
-    using result = std::remove_cvref_t<decltype(call_handler(
-        std::declval<Actor&>(), {}, std::declval<const request&>()))>;
-    constexpr bool fits =
-        !std::is_void_v<
-            welcome> && (std::is_same_v<result, welcome> || std::is_same_v<result, reply<welcome>> || std::is_same_v<result, task<welcome>>);
-    static_assert(fits, "a subscription needs a welcome, and its handler must "
-                        "return that, or a reply<> or task<> of it");
-    return fits;
-  }
-  return false;
-}
-
-template <class Actor, class... Signatures>
-constexpr bool check_subscriptions(messages<Signatures...>) {
-  return (check_subscription<Actor, Signatures>() && ...);
+constexpr bool check_welcome() {
+  using welcome = typename calls::signature_traits<Signature>::reply;
+  using request = typename calls::signature_traits<Signature>::request;
+  using result = std::remove_cvref_t<decltype(call_handler(
+      std::declval<Actor&>(), {}, std::declval<const request&>()))>;
+  constexpr bool is_returned = (std::is_same_v<result, welcome>)
+                               || (std::is_same_v<result, reply<welcome>>)
+                               || (std::is_same_v<result, task<welcome>>);
+  constexpr bool fits = is_returned && !std::is_void_v<welcome>;
+  static_assert(fits, "a subscription needs a welcome, and its handler must "
+                      "return that, or a reply<> or task<> of it");
+  return fits;
 }
 
 template <class Actor, class Notice>
@@ -181,16 +174,21 @@ region_options declared_options(region_options options) {
   return options;
 }
 
-template <class Actor, class... Signatures, class... Ts>
-partition_factory make_typed_factory(messages<Signatures...>, Ts... xs) {
+template <class R>
+using handled_messages = std::pair<typename R::api, calls::subscriptions_of<R>>;
+
+// The checks are called from here, because each level lengthens their errors.
+template <class Actor, class... Signatures, class... Subscriptions, class... Ts>
+partition_factory make_typed_factory(
+    std::pair<messages<Signatures...>, messages<Subscriptions...>>, Ts... xs) {
   static_assert(
       !std::is_final_v<Actor>,
       "troupe derives from a typed_partition, so it must not be final");
   if constexpr ((check_handler<Actor, Signatures>() && ...)
-                && check_subscriptions<Actor>(
-                    calls::subscriptions_of<typename Actor::declaration>{}))
-    return make_partition_class_factory<hosted_partition<Actor, Signatures...>>(
-        std::move(xs)...);
+                && (check_handler<Actor, Subscriptions>() && ...))
+    if constexpr ((check_welcome<Actor, Subscriptions>() && ...))
+      return make_partition_class_factory<
+          hosted_partition<Actor, Signatures...>>(std::move(xs)...);
   return {};
 }
 
