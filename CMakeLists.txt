@@ -45,6 +45,10 @@ include(runtime/cmake/requirements.cmake)
 add_library(troupe_options INTERFACE)
 # Installed headers stay valid C++20, because users' programs include them.
 target_compile_features(troupe_options INTERFACE cxx_std_20)
+# A C++ library that was configured for an old glibc, as conda-forge's is, times the waits of
+# condition variables by the wall clock. A clock that is set back would then stop the timers.
+# Users' files need the definition too, because the linker may keep their copy of a wait.
+target_compile_definitions(troupe_options INTERFACE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(troupe_options INTERFACE
     $<BUILD_INTERFACE:-Wall -Wextra -Wpedantic>)

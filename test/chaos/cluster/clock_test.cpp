@@ -23,6 +23,18 @@ void let_pass(milliseconds time) {
 
 } // namespace
 
+// The kernel's wall clock stays behind the node's. A wait that is timed by it
+// would take an hour longer, as it does when the clock is set back.
+TEST_CASE("timers do not wait for the wall clock", "[chaos][cluster][quick]") {
+  if (!preloaded::possible())
+    return;
+  cluster c{{1, 1, {}}};
+  preloaded{c[0], c.directory(), preloaded::what::wall_shift}.set(3'600'000);
+  c.start();
+  load l{{c[0].http}};
+  CHECK(l.flows(20));
+}
+
 TEST_CASE("wall clocks that jump by five minutes either way change nothing but "
           "the times that people read [R-14]",
           "[chaos][cluster][long]") {
