@@ -1,9 +1,11 @@
 """Backup chains, held restores, incomplete exports and aborted splits."""
 
+import fcntl
 import os
 import random
 import shutil
 import signal
+import subprocess
 import unittest
 from hashlib import sha256
 from unittest import mock
@@ -163,6 +165,24 @@ class Chains(WalletCase):
         self.nodes.pop(1).send_signal(signal.SIGSTOP)
         self.call("k", "Deposit", cents=1)
         self.eventually(lambda: "cut 2" in self.log("follow"))
+
+    def test_a_follower_leaves_a_node_that_freezes_after_a_cut(self) -> None:
+        self.found(3)
+        # A full pipe stops the follower before it tells the cluster of its cut.
+        output, pipe = (self.enterContext(open(end, mode, buffering=0))
+                        for end, mode in zip(os.pipe(), ("rb", "wb")))
+        filler = pipe.write(bytes(fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)))
+        follower = self.enterContext(subprocess.Popen(
+            self.ctl_command("backup", "follow", "chain", "--every", "1s"),
+            cwd=self.folder, stdout=pipe))
+        self.addCleanup(follower.kill)
+        self.eventually(lambda: any(self.folder.glob("chain/*.cut")))
+        frozen = self.nodes.pop(1)
+        frozen.send_signal(signal.SIGSTOP)
+        os.waitpid(frozen.pid, os.WUNTRACED)
+        output.read(filler)
+        self.call("k", "Deposit", cents=1)
+        self.eventually(lambda: len(list(self.folder.glob("chain/*.cut"))) > 1)
 
     def test_another_state_type_needs_force(self) -> None:
         self.found(1)

@@ -140,17 +140,19 @@ class ClusterCase(unittest.TestCase):
             time.sleep(0.1)
         return result
 
+    def ctl_command(self, *words: Any, via: Iterable[int] = ()) -> list[str]:
+        addresses = ",".join(f"{self.host_of(i)}:810{i}" for i in via or self.nodes)
+        return [str(BUILD / "runtime/ctl/troupectl"), "--addr", addresses,
+                *map(str, words)]
+
     def try_ctl(self, *words: Any, via: Iterable[int] = (),
                 stderr: int = subprocess.STDOUT) -> subprocess.CompletedProcess[str]:
-        addresses = ",".join(f"{self.host_of(i)}:810{i}" for i in via or self.nodes)
         return subprocess.run(
-            [BUILD / "runtime/ctl/troupectl", "--addr", addresses, *map(str, words)],
+            self.ctl_command(*words, via=via),
             cwd=self.folder, stdout=subprocess.PIPE, stderr=stderr, text=True)
 
     def spawn_ctl(self, name: str, *words: str) -> subprocess.Popen[bytes]:
-        addresses = ",".join(f"{self.host_of(i)}:810{i}" for i in self.nodes)
-        return self.spawn(name, str(BUILD / "runtime/ctl/troupectl"),
-                          "--addr", addresses, *words)
+        return self.spawn(name, *self.ctl_command(*words))
 
     def ctl(self, *words: Any, via: Iterable[int] = ()) -> str:
         result = self.try_ctl(*words, via=via)

@@ -16,13 +16,15 @@ storage_client::storage_client(session& with, std::string hint)
     : with_(with), hint_(std::move(hint)), session_(std::random_device{}()) {
 }
 
-// A backup must soon notice a node that has frozen.
+// A backup must soon notice a node that has frozen, in any of its steps. A node
+// waits 30 s for the leader to take a command, and then names the cause.
 session::milliseconds storage_client::timeout_of(step::Step next) const {
   if (next == step::FINISH)
     return with_.request_timeout();
-  bool is_short = next == step::CUT
+  bool is_short = next == step::DESCRIBE || next == step::COMMAND
+                  || next == step::CUT
                   || (next == step::READ && map_.level() >= map_level_streams);
-  return std::chrono::seconds{is_short ? 30 : 125};
+  return std::chrono::seconds{is_short ? 32 : 125};
 }
 
 proto::StorageReply storage_client::ask(step::Step next, node_id node,
