@@ -117,7 +117,7 @@ void gather_index(const index_asker& ask, const proto::IndexQuery& query,
     return done({errc::malformed_message, {}, malformed_query});
   auto each = share_of(query, 1, query.partitions_size());
   // Reading some states in vain costs less than a second scan.
-  if (each.limit() * query.partitions_size() <= 2 * query.limit())
+  if (each.limit() * query.partitions_size() <= 3 * query.limit())
     each.set_optional_state_bytes(std::min(each.state_bytes(), 16u << 10));
   each.clear_state_bytes();
   index_requests requests;

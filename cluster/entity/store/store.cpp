@@ -43,13 +43,17 @@ void store::begin_entry(replication::entry_id next) {
 
 bool store::evict(std::size_t bytes) {
   auto before = cache_bytes();
-  if (before == 0)
-    return false;
-  auto fraction = static_cast<double>(bytes) / static_cast<double>(before);
-  for (auto& one : tables_.all)
-    one.evict(static_cast<std::size_t>(
-        fraction * static_cast<double>(one.cache_bytes())));
-  return before - cache_bytes() >= bytes / 2;
+  // Index entries go first. They are only scanned, and a scan reads the source
+  // once any of them is missing, so the others save no read.
+  tables_[table::views].evict(bytes);
+  if (auto held = cache_bytes(); held > 0 && before - held < bytes) {
+    auto fraction = static_cast<double>(bytes - (before - held))
+                    / static_cast<double>(held);
+    for (auto& one : tables_.all)
+      one.evict(static_cast<std::size_t>(
+          fraction * static_cast<double>(one.cache_bytes())));
+  }
+  return before > 0 && before - cache_bytes() >= bytes / 2;
 }
 
 // -- pending work -------------------------------------------------------------

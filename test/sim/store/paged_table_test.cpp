@@ -85,3 +85,25 @@ TEST_CASE("paged table: scans jump over erased ranges, and find new records in "
                        [](auto& x, auto& key) { return x.first == key; }));
   }
 }
+
+TEST_CASE("paged table: index entries are evicted before states") {
+  test::stored_partition stored;
+  entities::store data{stored.source.get()};
+  data.begin_entry({epoch{1}, 1});
+  data.upgrade_to(entities::partition_format::level_15);
+  auto& entries = data.views().records;
+  for (int n = 1000; n < 1100; ++n) {
+    data.states().write(std::to_string(n), "state");
+    entries.write("an index " + std::to_string(n), "");
+  }
+  stored.apply(data.take_writes(), {epoch{1}, 1});
+  data.begin_entry({epoch{1}, 2});
+
+  CHECK(data.evict(entries.cache_bytes() / 2));
+  CHECK(entries.cache().size() == 50);
+  CHECK(data.states().cache().size() == 100);
+
+  data.evict(entries.cache_bytes() + data.states().cache_bytes() / 2);
+  CHECK(entries.cache().size() == 0);
+  CHECK(data.states().cache().size() == 50);
+}
