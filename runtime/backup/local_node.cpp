@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include <troupe/runtime/backup/command_timeout.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe::backup {
@@ -39,7 +40,7 @@ local_node::command(const proto::MapCommand& command) const {
   actors.post([request, reply](coordinator_actor& self) {
     self.command(request, [reply](auto& answer) { reply->set_value(answer); });
   });
-  return await(reply->get_future(), 30s, "the leader");
+  return await(reply->get_future(), command_timeout, "the leader");
 }
 
 proto::StorageReply local_node::state_types(const shard_map& map) const {

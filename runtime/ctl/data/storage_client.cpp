@@ -4,6 +4,8 @@
 #include <random>
 #include <thread>
 
+#include <troupe/runtime/backup/command_timeout.hpp>
+
 namespace troupe::ctl {
 
 bool is_denied(const failure& error) {
@@ -16,15 +18,15 @@ storage_client::storage_client(session& with, std::string hint)
     : with_(with), hint_(std::move(hint)), session_(std::random_device{}()) {
 }
 
-// A backup must soon notice a node that has frozen, in any of its steps. A node
-// waits 30 s for the leader to take a command, and then names the cause.
+// A backup must soon notice a node that has frozen, in any of its steps.
 session::milliseconds storage_client::timeout_of(step::Step next) const {
+  using namespace std::chrono_literals;
   if (next == step::FINISH)
     return with_.request_timeout();
   bool is_short = next == step::DESCRIBE || next == step::COMMAND
                   || next == step::CUT
                   || (next == step::READ && map_.level() >= map_level_streams);
-  return std::chrono::seconds{is_short ? 32 : 125};
+  return is_short ? troupe::backup::command_timeout + 2s : 125s;
 }
 
 proto::StorageReply storage_client::ask(step::Step next, node_id node,
