@@ -1,6 +1,7 @@
 #include <troupe/cluster/entity/store/store.hpp>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace troupe::entities {
@@ -44,8 +45,10 @@ void store::begin_entry(replication::entry_id next) {
 bool store::evict(std::size_t bytes) {
   auto before = cache_bytes();
   // Index entries go first. They are only scanned, and a scan reads the source
-  // once any of them is missing, so the others save no read.
-  tables_[table::views].evict(bytes);
+  // once any of them is missing, so the others save no read. A mirror's marks
+  // are in the same table, and are read by key.
+  if (std::ranges::none_of(views_.all() | std::views::values, &view::is_mirror))
+    tables_[table::views].evict(bytes);
   if (auto held = cache_bytes(); held > 0 && before - held < bytes) {
     auto fraction = static_cast<double>(bytes - (before - held))
                     / static_cast<double>(held);

@@ -107,3 +107,24 @@ TEST_CASE("paged table: index entries are evicted before states") {
   CHECK(entries.cache().size() == 0);
   CHECK(data.states().cache().size() == 50);
 }
+
+TEST_CASE("paged table: a mirror's marks are evicted no sooner than states") {
+  test::stored_partition stored;
+  entities::store data{stored.source.get()};
+  data.begin_entry({epoch{1}, 1});
+  data.upgrade_to(entities::partition_format::level_15);
+  proto::ViewDefinition definition;
+  definition.set_kind(proto::ViewDefinition::KIND_MIRROR);
+  definition.set_name("copy");
+  auto& mirror = data.views().add(definition);
+  for (int n = 1000; n < 1100; ++n) {
+    data.states().write(std::to_string(n), "state");
+    data.views().mark_changed(mirror, std::to_string(n));
+  }
+  stored.apply(data.take_writes(), {epoch{1}, 1});
+  data.begin_entry({epoch{1}, 2});
+
+  CHECK(data.evict(data.cache_bytes() / 2));
+  CHECK(data.views().records.cache().size() == 50);
+  CHECK(data.states().cache().size() == 50);
+}
