@@ -165,7 +165,7 @@ if(NOT TROUPE_SANITIZE)
     COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/install/other_systems_test.py -v)
   set_tests_properties(install_find_package install_system_update install_other_systems
     tutorial PROPERTIES LABELS unit TIMEOUT 900)
-  long_only(tutorial)
+  long_only(install_system_update tutorial)
 else()
   left_out("tests that install troupe, preload libraries or measure"
     "they need a build without sanitizers")

@@ -18,9 +18,11 @@ T by_tier(T quick, T full) {
   return is_long_tier() ? full : quick;
 }
 
-/// A number of seeds or rounds: all in the long tier, otherwise a twentieth.
-inline unsigned scaled(unsigned full) {
-  return by_tier(std::min(full, std::max(2u, full / 20)), full);
+inline constexpr unsigned quick_divisor = 20;
+
+/// A number of seeds or rounds: all in the long tier, otherwise a part.
+inline unsigned scaled(unsigned full, unsigned divisor = quick_divisor) {
+  return by_tier(std::min(full, std::max(2u, full / divisor)), full);
 }
 
 } // namespace troupe::test

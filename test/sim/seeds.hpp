@@ -26,7 +26,8 @@ inline std::uint64_t number_from(const std::string& name,
 /// `fresh` more from the range `TROUPE_FRESH_SEEDS`, which `test/run` derives
 /// from the commit. The quick tier runs a share of both.
 inline std::vector<std::uint64_t> seeds_of(std::uint64_t fixed,
-                                           std::uint64_t fresh = 0) {
+                                           std::uint64_t fresh = 0,
+                                           unsigned divisor = quick_divisor) {
   std::vector<std::uint64_t> out;
   auto add = [&](std::uint64_t first, std::uint64_t count) {
     auto old = out.size();
@@ -41,11 +42,17 @@ inline std::vector<std::uint64_t> seeds_of(std::uint64_t fixed,
   } else if (count != 0) {
     add(first, count);
   } else {
-    add(first, scaled(fixed));
+    add(first, scaled(fixed, divisor));
     if (part != 0)
-      add(part * 10000, scaled(fresh));
+      add(part * 10000, scaled(fresh, divisor));
   }
   return out;
+}
+
+/// The same for a slow test, with half as many seeds in the quick tier.
+inline std::vector<std::uint64_t> slow_seeds_of(std::uint64_t fixed,
+                                                std::uint64_t fresh) {
+  return seeds_of(fixed, fresh, 2 * quick_divisor);
 }
 
 /// The shell command that repeats the running test with this seed alone. Its

@@ -79,7 +79,7 @@ std::string key_with(troupe::partition_id partition_of_four, char letter) {
 
 TEST_CASE("limits: the largest transaction is delivered, split and copied "
           "[INV-ENTITY-18]",
-          "[actor][entity]") {
+          "[actor][entity][long]") {
   giants c;
   Spread both;
   both.add_keys(key_with(2, 'a')); // it moves to the first child

@@ -42,7 +42,7 @@ static void damage_store(troupe::storage::memory_store& store,
 
 TEST_CASE("entities: everything takes effect once in a cluster with faults",
           "[actor][entity]") {
-  for (auto seed : troupe::test::seeds_of(150, 50)) {
+  for (auto seed : troupe::test::slow_seeds_of(150, 50)) {
     INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     bool durable = seed % 5 != 0; // otherwise all changes are planned

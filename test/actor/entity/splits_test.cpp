@@ -123,7 +123,7 @@ TEST_CASE("split: a scan returns each key once [INV-SPLIT-7]",
 
 TEST_CASE("split: a feed continues in order, through crashes",
           "[actor][entity]") {
-  for (auto seed : troupe::test::seeds_of(200, 40)) {
+  for (auto seed : troupe::test::slow_seeds_of(200, 40)) {
     INFO(troupe::test::replay_of(seed));
     troupe::raft::random_engine random{seed};
     probed_cluster c{{.partitions = 1}, {.seed = seed}};

@@ -108,14 +108,14 @@ private:
 } // namespace
 
 TEST_CASE("topics: random planned changes cause no gap", "[actor][topic]") {
-  for (auto seed : troupe::test::seeds_of(200, 40)) {
+  for (auto seed : troupe::test::slow_seeds_of(200, 40)) {
     INFO(troupe::test::replay_of(seed));
     bad_evening{seed, false}.run();
   }
 }
 
 TEST_CASE("topics: random crashes lose nothing silently", "[actor][topic]") {
-  for (auto seed : troupe::test::seeds_of(200, 40)) {
+  for (auto seed : troupe::test::slow_seeds_of(200, 40)) {
     INFO(troupe::test::replay_of(seed));
     bad_evening{seed, true}.run();
   }

@@ -275,7 +275,7 @@ TEST_CASE("await: a call to an entity that stops too does not stall a restart",
 
 TEST_CASE("await: under random faults each ask ends once, and honestly",
           "[actor][typed]") {
-  for (auto seed : troupe::test::seeds_of(120, 40)) {
+  for (auto seed : troupe::test::slow_seeds_of(120, 40)) {
     INFO(troupe::test::replay_of(seed));
     room_cluster c{durable, {.seed = seed}};
     c.host<vault>({.partitions = 2});

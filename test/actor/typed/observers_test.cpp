@@ -166,7 +166,7 @@ TEST_CASE("observe: a node that installs a snapshot reports a gap",
 
 TEST_CASE("observe: under random changes the last view is the map",
           "[actor][typed]") {
-  for (auto seed : troupe::test::seeds_of(100, 20)) {
+  for (auto seed : troupe::test::slow_seeds_of(100, 20)) {
     INFO(troupe::test::replay_of(seed));
     observed seen;
     room_cluster c{seed % 2 ? durable : troupe::durability::none,

@@ -59,7 +59,7 @@ void run_seeds(bool strict, std::uint64_t fixed, std::uint64_t fresh) {
     return run_file(strict, file);
   auto length =
       std::chrono::seconds{troupe::test::number_from("TROUPE_SIM_SECONDS", 0)};
-  for (auto seed : troupe::test::seeds_of(fixed, fresh))
+  for (auto seed : troupe::test::slow_seeds_of(fixed, fresh))
     run_plan(draw_plan(seed, strict, length), troupe::test::replay_of(seed));
 }
 
@@ -80,7 +80,7 @@ TEST_CASE("durable regions keep all released events under seeds",
           "[sim][durable]") {
   if (auto* file = std::getenv("TROUPE_SIM_PLAN"))
     return run_file(GENERATE(false, true), file);
-  for (auto seed : troupe::test::seeds_of(200, 100)) {
+  for (auto seed : troupe::test::slow_seeds_of(200, 100)) {
     auto what = draw_plan(seed, seed % 4 == 0);
     what.durable = true;
     run_plan(what, troupe::test::replay_of(seed));

@@ -170,7 +170,7 @@ void operate_at_random(world& w) {
 TEST_CASE("jobs: each call takes effect once, under faults and commands",
           "[sim][entity]") {
   std::size_t ended = 0;
-  auto seeds = troupe::test::seeds_of(3000, 150);
+  auto seeds = troupe::test::slow_seeds_of(3000, 150);
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
     auto options = options_for(seed);

@@ -92,7 +92,7 @@ run_with_faults(world& w, int steps, unsigned split_share,
 
 TEST_CASE("entities: everything takes effect once under random faults",
           "[sim][entity]") {
-  for (auto seed : troupe::test::seeds_of(1500, 500)) {
+  for (auto seed : troupe::test::slow_seeds_of(1500, 500)) {
     INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};
     run_with_faults(w, 900, 0);
@@ -101,7 +101,7 @@ TEST_CASE("entities: everything takes effect once under random faults",
 
 TEST_CASE("splits: each key has one owner, and everything takes effect once",
           "[sim][entity]") {
-  auto seeds = troupe::test::seeds_of(4500, 500);
+  auto seeds = troupe::test::slow_seeds_of(4500, 500);
   std::size_t switches = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
@@ -174,7 +174,7 @@ TEST_CASE("backups: a stopped partition needs one image, and must stay stopped",
 TEST_CASE("clients: calls take effect once, and watchers see committed states",
           "[sim][entity]") {
   std::size_t steps = 0;
-  auto seeds = troupe::test::seeds_of(1500, 500);
+  auto seeds = troupe::test::slow_seeds_of(1500, 500);
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
     world w{seed, options_for(seed)};

@@ -159,7 +159,7 @@ private:
 TEST_CASE("transactions: they are strictly serializable through faults, splits "
           "and restores [INV-TX-1..8]",
           "[sim][entity]") {
-  auto seeds = troupe::test::seeds_of(5000, 300);
+  auto seeds = troupe::test::slow_seeds_of(5000, 300);
   std::size_t committed = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));

@@ -114,7 +114,7 @@ troupe::pending_call<void> saga(sim_caller& caller,
 TEST_CASE("undo: each step stays or is undone once, through faults, splits, "
           "decisions and restores [INV-TX-9..10]",
           "[sim][entity]") {
-  auto seeds = troupe::test::seeds_of(5000, 300);
+  auto seeds = troupe::test::slow_seeds_of(5000, 300);
   std::size_t committed = 0, undone = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));

@@ -236,7 +236,7 @@ struct catalog_run : catalog_world {
 TEST_CASE("views: they follow the states through faults, splits, upgrades and "
           "restores [INV-VIEW-1..7]",
           "[sim][entity]") {
-  auto seeds = troupe::test::seeds_of(1500, 300);
+  auto seeds = troupe::test::slow_seeds_of(1500, 300);
   std::size_t checked = 0, restored = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));

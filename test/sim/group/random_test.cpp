@@ -31,7 +31,7 @@ std::uint64_t seed_that_finds(planted bug, std::uint64_t upto) {
 
 TEST_CASE("[HR-8] group: every history is linearizable, and every run heals",
           "[sim][group]") {
-  auto all = troupe::test::seeds_of(800, 200);
+  auto all = troupe::test::slow_seeds_of(800, 200);
   world::reached sum;
   for (auto seed : all) {
     INFO(troupe::test::replay_of(seed));

@@ -27,7 +27,7 @@ TEST_CASE("topics: moves, splits, lost requests and slow readers cause no gap",
 
 TEST_CASE("topics: nothing is lost silently under any fault", "[sim][topic]") {
   int gaps = 0;
-  for (auto seed : test::seeds_of(1000, 200)) {
+  for (auto seed : test::slow_seeds_of(1000, 200)) {
     INFO(test::replay_of(seed));
     world all{seed,
               {.loss_percent = 10,
