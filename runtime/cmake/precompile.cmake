@@ -1,6 +1,6 @@
 # Gives each target one of three shared precompiled headers, chosen by the
-# libraries that it links. They hold only third-party headers, so no change to
-# troupe rebuilds them.
+# libraries that it links. Without a unity build they hold only third-party
+# headers, so no change to troupe rebuilds them.
 
 function(troupe_targets_below directory out)
   get_directory_property(targets DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
@@ -23,7 +23,9 @@ function(troupe_header_for target out)
       list(APPEND open ${more})
     endif()
   endwhile()
-  if(CAF::core IN_LIST seen)
+  if(CAF::core IN_LIST seen AND CMAKE_UNITY_BUILD)
+    set(${out} nodes PARENT_SCOPE)
+  elseif(CAF::core IN_LIST seen)
     set(${out} actors PARENT_SCOPE)
   elseif(Boost::headers IN_LIST seen)
     set(${out} network PARENT_SCOPE)
@@ -60,6 +62,10 @@ foreach(target ${targets})
     target_compile_options(${shared} PRIVATE ${level} --include=${record})
     target_link_libraries(${shared} PRIVATE troupe_options protobuf::libprotobuf
       CAF::core Boost::headers spdlog::spdlog nlohmann_json::nlohmann_json)
+    if(header STREQUAL nodes)
+      target_link_libraries(${shared} PRIVATE troupe_proto)
+      add_dependencies(${shared}_inputs troupe_proto)
+    endif()
   endif()
   target_precompile_headers(${target} REUSE_FROM ${shared})
 endforeach()

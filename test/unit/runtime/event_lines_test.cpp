@@ -9,7 +9,7 @@ using spdlog::level::level_enum;
 
 namespace {
 
-proto::Event event(proto::EventKind kind, const std::string& cause = "") {
+proto::Event event_of(proto::EventKind kind, const std::string& cause = "") {
   proto::Event out;
   out.set_kind(kind);
   out.set_node_name("n4");
@@ -22,9 +22,9 @@ proto::Event event(proto::EventKind kind, const std::string& cause = "") {
 
 TEST_CASE("event log: who went, and why, is told at once", "[unit][runtime]") {
   event_lines x;
-  x.add(event(proto::EVENT_KIND_NODE_DOWN, "silent"), 1s);
-  x.add(event(proto::EVENT_KIND_NODE_DOWN, "stopped"), 1s);
-  x.add(event(proto::EVENT_KIND_PARTITION_STARTED), 1s);
+  x.add(event_of(proto::EVENT_KIND_NODE_DOWN, "silent"), 1s);
+  x.add(event_of(proto::EVENT_KIND_NODE_DOWN, "stopped"), 1s);
+  x.add(event_of(proto::EVENT_KIND_PARTITION_STARTED), 1s);
   auto lines = x.take(1s);
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].level == level_enum::warn);
@@ -39,7 +39,7 @@ TEST_CASE(
     "soon after it another one",
     "[unit][runtime]") {
   event_lines x;
-  auto lost = event(proto::EVENT_KIND_STATE_LOST);
+  auto lost = event_of(proto::EVENT_KIND_STATE_LOST);
   for (int i = 0; i < 11; ++i)
     x.add(lost, 1s);
   CHECK(x.take(1s).empty()); // more may come
@@ -61,7 +61,7 @@ TEST_CASE(
 TEST_CASE("event log: partitions that other processes run do not wait",
           "[unit][runtime]") {
   event_lines x;
-  auto parked = event(proto::EVENT_KIND_PARTITION_PARKED);
+  auto parked = event_of(proto::EVENT_KIND_PARTITION_PARKED);
   parked.set_text("wants " + std::string{wished_elsewhere});
   x.add(parked, 1s);
   CHECK(x.take(2s).empty());
@@ -74,8 +74,8 @@ TEST_CASE("event log: messages that reached nobody are counted by reason",
           "[unit][runtime]") {
   event_lines x;
   for (int i = 0; i < 3; ++i)
-    x.add(event(proto::EVENT_KIND_DEAD_LETTER, "expired"), 1s);
-  x.add(event(proto::EVENT_KIND_DEAD_LETTER, "no_owner"), 1s);
+    x.add(event_of(proto::EVENT_KIND_DEAD_LETTER, "expired"), 1s);
+  x.add(event_of(proto::EVENT_KIND_DEAD_LETTER, "no_owner"), 1s);
   auto lines = x.take(2s);
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].text
@@ -88,7 +88,7 @@ TEST_CASE("event log: what senders and handlers do over and over is told each "
           "minute",
           "[unit][runtime]") {
   event_lines x;
-  auto letter = event(proto::EVENT_KIND_DEAD_LETTER, "expired");
+  auto letter = event_of(proto::EVENT_KIND_DEAD_LETTER, "expired");
   x.add(letter, 1s);
   CHECK(x.take(2s).size() == 1);
   x.add(letter, 3s);
