@@ -1,5 +1,6 @@
 #include <troupe/cluster/map/replicas_min.hpp>
 #include <troupe/cluster/map/types.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/region_check.hpp>
 
 namespace troupe::health {
