@@ -12,7 +12,8 @@ namespace troupe::replication {
 /// The result of an owner's check of one partition's replicas.
 struct finding {
   partition_key key;
-  std::vector<node_id> lagging; // replicas or a learner that should be dropped
+  /// Replicas or a learner that should be dropped, the longest silent first.
+  std::vector<node_id> lagging;
   bool learner_caught_up = false;
   node_id refused_by = {};  // has committed more, or knows a later owner
   bool is_ahead = false;    // it has entries that the start would truncate
@@ -64,7 +65,8 @@ next_replica_set(const replica_set& current, node_id owner, bool is_running,
   auto is_away = [&](node_id x) { return is_lagging(x) && !stays(x); };
   auto away = static_cast<std::size_t>(std::ranges::count_if(nodes, is_away));
   if (is_running || nodes.size() - away >= minimum)
-    drop(is_lagging, minimum);
+    for (auto node : found.lagging)
+      drop([&](node_id x) { return x == node; }, minimum);
   drop([&](node_id x) { return !stays(x); }, region_settings::copies);
   if (nodes == current.nodes && next.learner == current.learner)
     return std::nullopt;

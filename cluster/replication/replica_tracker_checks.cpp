@@ -257,6 +257,9 @@ replica_tracker::check_replicas(boot_time now, boot_time cutoff,
         && !found.refused_by)
       return;
     part.reported_at = now;
+    std::ranges::stable_sort(found.lagging, {}, [&](node_id node) {
+      return peers_.at(node).acknowledged_at;
+    });
     if (stuck > 0)
       found.successors = successors(now, part);
     out.push_back(std::move(found));

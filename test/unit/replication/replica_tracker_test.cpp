@@ -161,6 +161,32 @@ TEST_CASE("copies: no keeper is missed for rows that the owner's disk lacks "
   CHECK(missed(14s) == std::vector{node_id{3}});
 }
 
+TEST_CASE("copies: a stalled replica is kept in preference to a dead one",
+          "[unit][keep]") {
+  using namespace std::chrono_literals;
+  const node_id owner{1};
+  const node_id dead{GENERATE(2U, 3U)};
+  const node_id stalled{5 - dead.value};
+  const replica_set replicas{{owner, node_id{2}, node_id{3}}, {}, {}};
+  replica_tracker all;
+  all.connected(dead);
+  all.connected(stalled);
+  all.assign(0s, key, replicas, owner, true, {.minimum = 2});
+  record(all, 1);
+  (void)all.take_requests(10s);
+  all.acknowledge(10s, stalled, 1, {});
+  record(all, 2);
+  (void)all.take_requests(11s);
+  all.mark_synced(key, {epoch{5}, 2});
+
+  auto found = all.check_replicas(13s, 12s, [](node_id) { return false; });
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].lagging.size() == 2);
+  auto next = next_replica_set(replicas, owner, true, found[0], 2,
+                               [](node_id) { return true; });
+  CHECK(next.value_or(replicas).nodes == std::vector{owner, stalled});
+}
+
 TEST_CASE("copies: a disk that had little to write is not called slow for it",
           "[unit][keep]") {
   using namespace std::chrono_literals;
