@@ -37,6 +37,7 @@ void wait_until_idle(const caf::actor& x) {
 }
 
 struct scheduled_system {
+  std::counting_semaphore<> got{0}; // outlives the actors that release it
   caf::actor_system_config config;
   caf::actor_system sys{config.load<troupe::module>()};
 };
@@ -82,7 +83,7 @@ TEST_CASE_METHOD(
     "job batch: whoever takes it runs the actors, unless one keeps it: "
     "then workers run the others",
     "[actor][scheduling]") {
-  std::counting_semaphore<> begun{0}, go{0}, got{0};
+  std::counting_semaphore<> begun{0}, go{0};
   std::atomic<int> here{0};
   auto me = std::this_thread::get_id();
   std::vector<caf::actor> actors;
@@ -142,7 +143,6 @@ TEST_CASE_METHOD(
 TEST_CASE_METHOD(scheduled_system,
                  "job batch: the oftener it took too long, the more workers do",
                  "[actor][scheduling]") {
-  std::counting_semaphore<> got{0};
   auto one = counter(sys, got);
   job_batch batch{sys};
   auto send = [&](bool slow) {
@@ -180,7 +180,6 @@ TEST_CASE_METHOD(scheduled_system,
 TEST_CASE_METHOD(scheduled_system,
                  "job batch: too many for one thread go to the workers",
                  "[actor][scheduling]") {
-  std::counting_semaphore<> got{0};
   std::vector<caf::actor> actors;
   for (int i = 0; i < 4; ++i)
     actors.push_back(counter(sys, got));
@@ -224,7 +223,7 @@ TEST_CASE_METHOD(
     scheduled_system,
     "job batch: what its actors send is handled, also while they go on",
     "[actor][scheduling]") {
-  std::counting_semaphore<> got{0}, sent{0}, go{0};
+  std::counting_semaphore<> sent{0}, go{0};
   std::vector others{counter(sys, got), counter(sys, got), counter(sys, got)};
   auto one = sys.spawn<caf::lazy_init>(
       [&](caf::event_based_actor* self) -> caf::behavior {
@@ -283,7 +282,6 @@ TEST_CASE_METHOD(
     scheduled_system,
     "job batch: a wait runs once, and blocks only a thread that is idle",
     "[actor][scheduling]") {
-  std::counting_semaphore<> got{0};
   std::vector<bool> runs;
   job_batch batch{sys};
   auto offer = [&] {
