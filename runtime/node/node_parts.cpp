@@ -32,7 +32,7 @@ void node_parts::log_all(const std::vector<log_line>& lines) const {
 void node_parts::request_stop(node::stop_kind how) noexcept {
   int none = -1;
   stop_asked.compare_exchange_strong(none, static_cast<int>(how));
-  stop_signal.release(); // safe in a signal handler, unlike a condition
+  stop_signal.release();
 }
 
 void node_parts::give_up(const failure& why) {
