@@ -7,6 +7,15 @@
 
 #include <array>
 #include <cstdlib>
+#include <tuple>
+
+// A test and its servers take turns through a child process, which
+// ThreadSanitizer cannot see. With this option, a write to any descriptor is
+// ordered before all later reads.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" const char* __tsan_default_options() {
+  return "io_sync=2";
+}
 
 namespace troupe::ctl {
 
@@ -66,6 +75,7 @@ outcome run(const std::vector<std::string>& args, const run_options& options) {
   if ((options.terminal ? !open_terminal(out) : ::pipe2(out, O_CLOEXEC) != 0)
       || ::pipe2(err, O_CLOEXEC) != 0)
     return {};
+  std::ignore = ::write(err[1], "", 0); // see __tsan_default_options
   auto pid = ::fork();
   if (pid == 0) {
     ::dup2(out[1], STDOUT_FILENO);

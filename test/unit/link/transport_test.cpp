@@ -58,6 +58,7 @@ TEST_CASE("transport: crossing dials end in one connection, many times over",
     REQUIRE(b.wait([&] { return b.frames.size() == 1; }));
     CHECK(a.transport.metrics().connections == 1);
     CHECK(b.transport.metrics().connections == 1);
+    std::scoped_lock guard{a.mutex, b.mutex};
     CHECK(a.ended.empty());
     CHECK(b.ended.empty());
   }
