@@ -9,6 +9,7 @@
 
 #include <boost/asio/write.hpp>
 #include <openssl/err.h>
+#include <openssl/ssl.h>
 
 #include <test/unit/link/transport_fixture.hpp>
 #include <troupe/cluster/link/wire.hpp>
@@ -106,6 +107,8 @@ private:
 } // namespace
 
 void port(std::string_view input) {
+  // First, so that OpenSSL ends after the nodes when the process exits.
+  OPENSSL_init_ssl(0, nullptr);
   static std::unique_ptr<pair> nodes;
   static unsigned inputs = 0;
   if (input.empty())
