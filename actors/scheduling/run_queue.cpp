@@ -1,9 +1,7 @@
 #include <troupe/actors/scheduling/run_queue.hpp>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <ctime>
 #include <utility>
 
 #include <troupe/actors/scheduling/after_messages.hpp>
@@ -48,27 +46,6 @@ std::unique_lock<std::mutex> lock(std::mutex& x) {
     relax();
   }
   return std::unique_lock{x};
-}
-
-void wait(::sem_t& x) {
-  while (::sem_wait(&x) != 0) // a signal came between
-    ;
-}
-
-// False: nobody posted.
-bool wait_for(::sem_t& x, std::chrono::nanoseconds limit) {
-  timespec until;
-  ::clock_gettime(CLOCK_MONOTONIC, &until);
-  auto end = std::chrono::seconds{until.tv_sec}
-             + std::chrono::nanoseconds{until.tv_nsec} + limit;
-  auto seconds = std::chrono::duration_cast<std::chrono::seconds>(end);
-  until.tv_sec = seconds.count();
-  until.tv_nsec = std::chrono::nanoseconds{end - seconds}.count();
-  int result;
-  do
-    result = ::sem_clockwait(&x, CLOCK_MONOTONIC, &until);
-  while (result != 0 && errno == EINTR);
-  return result == 0;
 }
 
 } // namespace
@@ -236,7 +213,7 @@ void run_queue::dismiss(worker& who) {
     return;
   --sleeping_;
   ++looking_;
-  ::sem_post(&who.wake_);
+  who.wake_.release();
 }
 
 auto run_queue::take_census() -> census {
@@ -311,8 +288,8 @@ void run_queue::sleep(worker& who) {
       on_patrol = patrolled_ = true;
     guard.unlock();
     if (!on_patrol)
-      return wait(who.wake_);
-    bool woken = wait_for(who.wake_, patrol_interval);
+      return who.wake_.acquire();
+    bool woken = who.wake_.try_acquire_for(patrol_interval);
     guard.lock();
     if (woken)
       break;
@@ -336,7 +313,7 @@ void run_queue::wake_one() {
     --sleeping_;
     ++looking_;
   }
-  ::sem_post(&who->wake_);
+  who->wake_.release();
 }
 
 } // namespace troupe

@@ -8,8 +8,7 @@
 #include <span>
 #include <vector>
 
-#include <semaphore.h>
-
+#include <troupe/actors/scheduling/posix_semaphore.hpp>
 #include <troupe/cluster/prefetch.hpp>
 
 namespace caf {
@@ -76,13 +75,6 @@ class run_queue {
 public:
   /// One that takes.
   class worker {
-  public:
-    worker() { ::sem_init(&wake_, 0, 0); }
-    ~worker() { ::sem_destroy(&wake_); }
-    worker(const worker&) = delete;
-    worker& operator=(const worker&) = delete;
-
-  private:
     friend class run_queue;
     struct sum {
       std::chrono::steady_clock::time_point at;
@@ -104,7 +96,7 @@ public:
     bool own_first_ = true; // its own jobs, or those for everybody
     // One each: whoever is woken need not take a lock, and it is always the one
     // that has slept least, whose caches are warm.
-    ::sem_t wake_;
+    posix_semaphore wake_;
   };
 
   /// Null: the system has another scheduler.

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include <troupe/actors/scheduling/job_batch.hpp>
+#include <troupe/actors/scheduling/posix_semaphore.hpp>
 #include <troupe/runtime/backup/storage_service.hpp>
 #include <troupe/runtime/link/asio_transport.hpp>
 #include <troupe/runtime/link/link_keys.hpp>
@@ -16,7 +17,6 @@
 #include <troupe/runtime/node/disk/time_note.hpp>
 #include <troupe/runtime/node/membership/cluster_entry.hpp>
 #include <troupe/runtime/node/process/crash_reporter.hpp>
-#include <troupe/runtime/node/process/signal_safe_semaphore.hpp>
 #include <troupe/runtime/node/settings/live_options.hpp>
 #include <troupe/runtime/node/telemetry/event_feed.hpp>
 #include <troupe/runtime/node/telemetry/inquiries.hpp>
@@ -56,7 +56,7 @@ struct node_parts {
   std::vector<caf::actor> killed;  // by the coordinator, until it has ended
   std::atomic<int> stop_asked{-1}; // a node::stop_kind
   std::atomic<bool> reload_asked{false};
-  signal_safe_semaphore stop_signal;
+  posix_semaphore stop_signal;
 
   node_options options; // it was started with
   live_options live;

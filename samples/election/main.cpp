@@ -16,7 +16,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <semaphore>
 #include <sstream>
 #include <thread>
 
@@ -24,6 +23,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <troupe/actors/scheduling/posix_semaphore.hpp>
 #include <troupe/runtime/group/election.hpp>
 #include <troupe/runtime/logger.hpp>
 
@@ -105,7 +105,7 @@ int demo() {
 
 // -- over UDP -----------------------------------------------------------------
 
-std::counting_semaphore<> the_end{0};
+troupe::posix_semaphore the_end;
 std::atomic_flag signalled;
 
 extern "C" void on_signal(int number) {

@@ -10,10 +10,11 @@
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
-#include <semaphore>
 #include <stdexcept>
 
 #include <CLI/CLI.hpp>
+
+#include <troupe/actors/scheduling/posix_semaphore.hpp>
 
 #include "kv_api.hpp"
 #include "member_list.hpp"
@@ -22,7 +23,7 @@ using namespace troupe::raft;
 
 namespace {
 
-std::counting_semaphore<> the_end{0};
+troupe::posix_semaphore the_end;
 std::atomic_flag signalled;
 
 extern "C" void on_signal(int number) {
