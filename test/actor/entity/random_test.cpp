@@ -138,6 +138,11 @@ TEST_CASE("entities: everything takes effect once in a cluster with faults",
       c.settle();
     }
     c.run_until([&] { return calls.is_answered() && !c.probes.is_growing(); });
+    // A store that has failed twice is reopened late, and messages wait for it.
+    for (std::size_t node = 0; node < c.size(); ++node)
+      c.run_until([&disk = machine_of(c, node).disk] {
+        return !disk.entity_store().has_failed;
+      });
     c.advance_clock(49h); // for timers that were set in the false future
     c.run_for(4s);
     await_empty_inboxes(c);
