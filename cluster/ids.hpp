@@ -42,6 +42,16 @@ using epoch = strong_id<struct epoch_tag>;
 /// A partition of a region, counted from 0. Here zero is a partition.
 using partition_id = std::uint32_t;
 
+/// A region's number: given when the first node announces it, never reused.
+using region_id = strong_id<struct region_id_tag, std::uint32_t>;
+
+/// One partition of one region.
+struct partition_key {
+  region_id region;
+  partition_id partition = 0;
+  friend auto operator<=>(partition_key, partition_key) = default;
+};
+
 } // namespace troupe
 
 template <class Tag, class Rep>

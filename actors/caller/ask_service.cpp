@@ -11,6 +11,7 @@
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/payload_limits.hpp>
+#include <troupe/actors/plane/request_scope.hpp>
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/actors/router/actor_request.hpp>
@@ -25,6 +26,34 @@ using calls::receiver;
 
 ask_service::ask_service(data_plane& plane)
     : plane_(plane), open_(plane, complete_with) {
+}
+
+// The asks of a handler are part of the request that it works for.
+void ask_service::inherit(calls::call& request) {
+  auto* scope = request_scope::current();
+  if (!scope || !request.actor || !request.done)
+    return;
+  auto& handled = scope->request;
+  if (handled.limit && !std::exchange(request.has_own_timeout, true))
+    request.timeout = std::min<std::chrono::milliseconds>(
+        handled.limit.left(plane_.now()), calls::timeout_max);
+  if (request.chain) // a part of an `ask_all`
+    return;
+  if (auto* task = calls::running_handler; task && request.is_awaited)
+    request.chain = handling_now()->chain_for(*task, handled.chain);
+  else if (!task && handled.replies_later)
+    request.chain = handled.chain.passed_on();
+}
+
+// Nothing is counted while few asks are open.
+shared_limit::user ask_service::share_of(const region_plane& region,
+                                         const calls::call& request) const {
+  if (open_.size() < open_asks_max / 8)
+    return {};
+  auto salt = hash_of(region.name);
+  auto partition =
+      request.partition.value_or(region.partition_for(request.key));
+  return {hash_of(request.key) ^ (salt + partition), 3 * salt + partition};
 }
 
 failure ask_service::check(const calls::call& request,
@@ -46,7 +75,10 @@ failure ask_service::check(const calls::call& request,
     return {errc::unknown_type,
             "region '" + region->name + "' has entities: use call, not ask",
             {}};
-  if (request.done && !request.actor && open_.size() >= open_asks_max)
+  if (auto open = open_.size();
+      open >= open_asks_max / 8 && request.done && !request.actor
+      && !open_.shares().admits(share_of(*region, request),
+                                open_asks_max - std::min(open, open_asks_max)))
     return {errc::overloaded, "too many asks of this node are open", {}};
   return calls::check_timeout(request);
 }
@@ -69,6 +101,7 @@ errc ask_service::start(calls::call&& request) {
         "a handler must not ask through the node, because the callback would "
         "run outside its actor: use the actor's own ask(), or ask(self, ...)"};
   auto* region = plane_.find(request.region);
+  inherit(request);
   if (auto why = check(request, region)) [[unlikely]]
     return refuse(std::move(request), why);
   std::optional<trace_scope> traced;
@@ -100,6 +133,12 @@ errc ask_service::send(region_plane& region, calls::call& request) {
   encode_payload(request.type, request.payload, payload.bytes);
   auto message =
       wire_element::make(plane_.system(), request.key, payload.bytes);
+  auto& extra = static_cast<wire_element&>(*message).extra;
+  if (request.done) {
+    auto now = plane_.now();
+    extra.limit = {now, now + request.timeout};
+    extra.chain = std::move(request.chain);
+  }
   caf::execution_unit* context = nullptr;
   if (request.actor) {
     message->sender = actor_of(request).ctrl();
@@ -107,7 +146,8 @@ errc ask_service::send(region_plane& region, calls::call& request) {
     if (request.done)
       message->mid = await_response(request, request.timeout);
   } else if (request.done) {
-    auto [sender, id] = open_.add(request.timeout, std::move(request.done));
+    auto [sender, id] = open_.add(extra.limit.deadline, std::move(request.done),
+                                  share_of(region, request));
     if (!sender) {
       open_.fail(id, {errc::stopping, "this node is stopping", {}});
       return errc::stopping;
@@ -136,6 +176,7 @@ errc ask_service::call_entity(region_plane& region, calls::call&& request) {
                          : caf::make_message_id();
   caf::strong_actor_ptr sender = actor_of(request).ctrl();
   request.actor = nullptr;
+  request.began = plane_.now();
   auto key = request.key;
   region.gateway.load()->enqueue(
       caf::make_mailbox_element(std::move(sender), id, {}, std::move(key),
@@ -163,14 +204,20 @@ errc ask_service::ask_all(region_plane& region, calls::call&& request) {
     return errc::none;
   }
   auto load = std::min(partitions, 2 * calls::ask_all_window);
-  if ((ask_all_load_ += load) > ask_all_load_max) {
+  shared_limit::user user{hash_of(region.name)};
+  auto used = ask_all_load_.fetch_add(load) + load;
+  if (used > ask_all_load_max
+      || !ask_all_shares_.admits(user, ask_all_load_max - used + load)) {
     ask_all_load_ -= load;
     return refuse(
         std::move(request),
         {errc::overloaded, "too many ask_all of this node are open", {}});
   }
-  request.done = [this, load, done = std::move(request.done)](auto& result) {
+  ask_all_shares_.add(user, load);
+  request.done = [this, load, user,
+                  done = std::move(request.done)](auto& result) {
     ask_all_load_ -= load;
+    ask_all_shares_.remove(user, load);
     done(result);
   };
   open_.loop().post(

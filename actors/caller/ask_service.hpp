@@ -20,11 +20,12 @@ namespace troupe {
 ///          loop.
 class ask_service final : public calls::call_port {
 public:
-  /// Limits of callers that are not actors.
+  /// Limits of callers that are not actors. Keys and regions share them as in
+  /// `shared_limit`.
   static constexpr std::size_t open_asks_max = 1u << 18;
   /// An `ask_all` counts as its partitions, up to twice its window. Their asks
   /// share the event loop with all others, so this bounds the wait there.
-  static constexpr std::size_t ask_all_load_max = 1u << 14;
+  static constexpr std::size_t ask_all_load_max = 1u << 15;
 
   explicit ask_service(data_plane& plane);
 
@@ -37,6 +38,9 @@ public:
   void stop() { open_.stop(); }
 
 private:
+  void inherit(calls::call& request);
+  shared_limit::user share_of(const region_plane& region,
+                              const calls::call& request) const;
   failure check(const calls::call& request, const region_plane* region);
   errc refuse(calls::call&& request, const failure& why);
   errc send(region_plane& region, calls::call& request);
@@ -46,6 +50,7 @@ private:
   data_plane& plane_;
   calls::call_port* waiter_ = nullptr;
   std::atomic<std::size_t> ask_all_load_{0};
+  shared_limit ask_all_shares_;
   open_requests open_;
 };
 

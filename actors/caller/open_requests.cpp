@@ -25,11 +25,11 @@ open_requests::open_requests(data_plane& plane, response_reader* read)
       }) {
 }
 
-auto open_requests::add(boot_time timeout, calls::completion done) -> ticket {
-  auto deadline = plane_.now() + timeout;
+auto open_requests::add(boot_time deadline, calls::completion done,
+                        shared_limit::user user) -> ticket {
+  shares_.add(user, 1);
   std::unique_lock guard{mutex_};
-  auto id = ++last_id_;
-  open_.emplace_hint(open_.end(), id, entry{deadline, std::move(done)});
+  auto id = open_.add({deadline, std::move(done), user});
   size_.store(open_.size(), std::memory_order_relaxed);
   ticket out{is_stopped_ ? nullptr : loop_.address(), caf::make_message_id(id)};
   check_at(std::move(guard), deadline);
@@ -49,9 +49,12 @@ void open_requests::fail(calls::completion done, failure why) {
 
 calls::completion open_requests::take(std::uint64_t id) {
   std::lock_guard guard{mutex_};
-  auto found = open_.extract(id);
+  auto found = open_.take(id);
+  if (!found)
+    return nullptr;
   size_.store(open_.size(), std::memory_order_relaxed);
-  return found ? std::move(found.mapped().done) : nullptr;
+  shares_.remove(found->user, 1);
+  return std::move(found->done);
 }
 
 // One timer serves all requests, since few of them time out.
@@ -72,14 +75,13 @@ void open_requests::check_at(std::unique_lock<std::mutex> guard,
 }
 
 void open_requests::expire(boot_time now, const char* why) {
-  std::vector<std::uint64_t> due;
   auto next = boot_time::max();
   std::unique_lock guard{mutex_};
-  for (auto& [id, one] : open_)
-    if (one.deadline <= now)
-      due.push_back(id);
-    else
+  auto due = open_.select([&](const entry& one) {
+    if (one.deadline > now)
       next = std::min(next, one.deadline);
+    return one.deadline <= now;
+  });
   // Each check reads all requests, so the checks of a long list are rarer.
   auto pause = std::chrono::microseconds{1000 + open_.size()};
   check_at(std::move(guard), next > now ? std::max(next, now + pause) : next);

@@ -2,12 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <mutex>
 
 #include <troupe/actors/caller/event_loop.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/call/call.hpp>
+#include <troupe/cluster/call/ticket_table.hpp>
 
 namespace troupe {
 
@@ -28,8 +28,10 @@ public:
     caf::strong_actor_ptr sender; // null: it has stopped, so `fail` the request
     caf::message_id id;
   };
-  /// `done` may be empty.
-  ticket add(boot_time timeout, calls::completion done);
+  /// `done` may be empty. The request counts as one of `user` in `shares`.
+  ticket add(boot_time deadline, calls::completion done,
+             shared_limit::user user = {});
+  const shared_limit& shares() const { return shares_; }
   /// For a request that was not sent.
   void fail(caf::message_id id, failure why);
   /// The same for one that was not added.
@@ -41,8 +43,9 @@ public:
 
 private:
   struct entry {
-    boot_time deadline;
-    calls::completion done;
+    boot_time deadline{0};
+    calls::completion done{};
+    shared_limit::user user{};
   };
 
   template <class F>
@@ -54,9 +57,9 @@ private:
   data_plane& plane_;
   response_reader* read_;
   std::atomic<std::size_t> size_{0};
-  std::mutex mutex_; // guards the next four
-  std::map<std::uint64_t, entry> open_;
-  std::uint64_t last_id_ = 0;
+  shared_limit shares_;
+  std::mutex mutex_; // guards the next three
+  ticket_table<entry> open_;
   boot_time next_check_ = boot_time::max(); // of the deadlines
   bool is_stopped_ = false;
   event_loop loop_;

@@ -28,7 +28,8 @@ void partition_requester::request(std::string_view region,
                                   partition_id partition,
                                   entities::request_kind kind,
                                   std::string bytes, calls::completion done) {
-  auto [sender, id] = open_.add(request_timeout, std::move(done));
+  auto now = plane_.now();
+  auto [sender, id] = open_.add(now + request_timeout, std::move(done));
   auto* to = plane_.find(region);
   auto code = !sender                       ? errc::stopping
               : !to || to->deleted          ? errc::unknown_region
@@ -40,7 +41,7 @@ void partition_requester::request(std::string_view region,
         caf::make_mailbox_element(std::move(sender), id, {}, std::string{},
                                   static_cast<std::uint8_t>(kind),
                                   std::move(bytes)),
-        loop().context(), {}, overload::is_kept);
+        loop().context(), {.began = now}, overload::is_kept);
   if (code != errc::none)
     open_.fail(id, {code, "partition " + std::to_string(partition), {}});
 }

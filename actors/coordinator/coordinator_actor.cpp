@@ -6,6 +6,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <troupe/actors/coordinator/stop_group.hpp>
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
@@ -162,6 +163,11 @@ void coordinator_actor::perform() {
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
     for (auto& effect : effects)
       std::visit([this](auto& x) { on(x); }, effect);
+  joined_.reset();
+  auto& map = core_->map();
+  auto* self = map.node(core_->config().self);
+  plane_.follow_map(map.version(), self && self->intent == intent::restart,
+                    map.rests());
   plan_tick();
 }
 
@@ -207,6 +213,13 @@ void coordinator_actor::watch_handlers() {
       ports_.handler_hangs(one.told, false);
     return true;
   });
+  auto note_key = [&](const told_handler& one) {
+    if (one.key.region)
+      plane_.meter().set_trouble({key_trouble::kind::hangs, one.key,
+                                  one.what.key, 0, lasted(one.what)},
+                                 std::chrono::seconds{2});
+  };
+  std::ranges::for_each(hanging_, note_key);
   for (auto& what : found) {
     if (std::any_of(hanging_.begin(), hanging_.end(),
                     [&](auto& one) { return one.what == what; }))
@@ -216,8 +229,12 @@ void coordinator_actor::watch_handlers() {
       one.told = {region_name(making->key.region), making->key.partition,
                   lasted(what), true};
     actors_.each([&](partition_key key, const caf::actor& actor) {
-      if (&partition_runtime::of(actor) == what.who)
-        one.told = {region_name(key.region), key.partition, lasted(what)};
+      if (&partition_runtime::of(actor) != what.who)
+        return;
+      one.told = {region_name(key.region), key.partition, lasted(what), false,
+                  what.key};
+      one.key = key;
+      note_key(one);
     });
     if (!one.told.region.empty())
       ports_.handler_hangs(one.told, true);
@@ -473,6 +490,24 @@ void coordinator_actor::on(const start_actor& x) {
   actors_.set(x.key, std::move(standby));
 }
 
+// A restart waits for all of the node's handlers, which may ask each other.
+void coordinator_actor::on(const prepare_stop& x) {
+  auto group = x.is_restart ? restarting_.lock() : nullptr;
+  if (!group)
+    group = std::make_shared<stop_group>(plane_);
+  if (x.is_restart)
+    restarting_ = joined_ = group;
+  group->add(x);
+  if (auto actor = find(x.key, x.epoch))
+    partition_runtime::of(actor).life.request_preparation(x.version,
+                                                          x.is_restart, group);
+}
+
+void coordinator_actor::on(const cancel_stop& x) {
+  if (auto actor = find(x.key, x.epoch))
+    partition_runtime::of(actor).life.cancel_preparation();
+}
+
 void coordinator_actor::on(const stop_actor& x) {
   plane_.receiver().close(x.key, x.epoch);
 }
@@ -556,11 +591,18 @@ void coordinator_actor::on_report(partition_report& report) {
     return;
   }
   if (report.what == kind::started) {
+    if (auto& started = partition_runtime::of(actor);
+        started.can_wait()
+        && core_->facts().awaiting.insert(report.key.region).second)
+      plane_.find(started.region().name)->awaits = true;
     plane_.receiver().started(
         report.key, report.epoch,
         caf::actor_cast<caf::strong_actor_ptr>(std::move(actor)));
     ports_.measure_memory(*core_);
     core_->actor_started(now(), report.key, report.epoch);
+  } else if (report.what == kind::prepared) {
+    core_->actor_prepared(now(), report.key, report.version,
+                          std::move(report.why));
   } else if (report.what == kind::unsaved) {
     core_->actor_unsaved(now(), report.key, report.epoch);
   } else if (report.what == kind::waits) {

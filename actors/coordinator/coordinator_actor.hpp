@@ -26,6 +26,7 @@
 namespace troupe {
 
 class partition_runtime;
+class stop_group;
 
 /// The clocks that the coordinator reads.
 struct coordinator_clock {
@@ -124,6 +125,8 @@ private:
   void on(const stop_process& x);
   void on(const departing& x);
   void on(const start_actor& x);
+  void on(const prepare_stop& x);
+  void on(const cancel_stop& x);
   void on(const stop_actor& x);
   void on(const continue_actor& x);
   void on(const kill_actor& x);
@@ -170,12 +173,15 @@ private:
   struct told_handler {
     long_handler what;
     hanging_handler told; // without a region: of no partition here
+    partition_key key{};
   };
   std::vector<told_handler> hanging_;
   std::map<std::string, hosted_region> hosted_;
   actor_maker maker_;
   std::map<partition_key, open_orders> ordered_;
   by_partition<caf::actor> actors_;
+  std::weak_ptr<stop_group> restarting_;
+  std::shared_ptr<stop_group> joined_; // the same, while effects are performed
   replication::standby_scheduler<caf::actor> standbys_;
   replication::replica_supervisor replicas_;
   std::vector<caf::actor> dismissed_; // of those; they may still read the disk

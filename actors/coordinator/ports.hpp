@@ -23,6 +23,7 @@ struct hanging_handler {
   partition_id partition = 0;
   boot_time lasted{0};         // so far
   bool is_constructor = false; // for which all starts here wait
+  std::string key{};
 
   friend bool operator==(const hanging_handler&,
                          const hanging_handler&) = default;

@@ -49,6 +49,13 @@ bool entity_client::is_durable(std::string_view region) {
   return found && found->durable;
 }
 
+bool entity_client::is_blocked_by_restart(std::string_view region,
+                                          partition_id partition) {
+  auto* found = plane_.restarts() ? plane_.find(region) : nullptr;
+  return found && partition < found->partitions
+         && plane_.is_blocked_by_restart(found->known_route(partition));
+}
+
 node_id entity_client::owner_of(std::string_view region,
                                 partition_id partition) {
   auto route = plane_.find(region)->known_route(partition);
@@ -156,23 +163,34 @@ errc entity_client::refuse(call&& request, failure why) {
 
 failure entity_client::add_procedure(call& request, unsigned depth) {
   auto bytes = request.payload.size();
+  // A large procedure counts as several, so that both limits are shared.
+  auto weight = 1 + bytes / (queued_bytes_max / procedures_max);
+  auto salt = hash_of(request.region);
+  shared_limit::user user{hash_of(request.key) ^ salt,
+                          3 * salt + partition_of_call(request)};
+  auto used = std::max(procedures_.size() - deferred_calls_,
+                       (procedure_bytes_ + bytes)
+                           / (queued_bytes_max / procedures_max));
   // Nested procedures are admitted, since their parents wait for them.
   if (depth == 0
-      && (procedures_.size() - deferred_calls_ >= procedures_max
-          || procedure_bytes_ + bytes > queued_bytes_max))
+      && !procedure_shares_.admits(user, procedures_max
+                                             - std::min(used, procedures_max)))
     return {errc::overloaded, "this node runs too many procedures", {}};
   auto id = *procedures_.insert(++last_procedure_).first;
   procedure_bytes_ += bytes;
+  procedure_shares_.add(user, weight);
+  request.began = plane_.now();
   call outer{request.kind, request.region, request.key, request.type};
   outer.done = std::move(request.done);
   outer.span = std::move(request.span);
-  request.done = [this, id, bytes, outer,
-                  began = plane_.now()](const outcome& result) {
+  request.done = [this, id, bytes, user, weight, outer,
+                  began = request.began](const outcome& result) {
     procedure_ended(outer, result, plane_.now() - began);
     complete(outer, result);
     lock guard{mutex_};
     procedures_.erase(id);
     procedure_bytes_ -= bytes;
+    procedure_shares_.remove(user, weight);
   };
   loop_.post([this, request = std::move(request), depth]() mutable {
     run_procedure(*this, std::move(request), depth);
@@ -257,7 +275,7 @@ void entity_client::transmit(dispatcher::batch& batch,
         caf::make_mailbox_element(
             sender, caf::make_message_id(batch.id), {}, std::string{},
             static_cast<std::uint8_t>(batch.kind), std::move(batch.bytes)),
-        context, {}, overload::is_kept);
+        context, {.began = plane_.now()}, overload::is_kept);
   if (code != errc::none) {
     lock guard{mutex_};
     dispatcher_->failed(now_of(plane_), batch.id, code,

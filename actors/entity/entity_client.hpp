@@ -11,6 +11,7 @@
 #include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/actors/plane/shared_limit.hpp>
 #include <troupe/cluster/entity/caller/dispatcher.hpp>
 #include <troupe/cluster/entity/caller/procedure.hpp>
 #include <troupe/cluster/entity/caller/result_waiter.hpp>
@@ -64,6 +65,11 @@ private:
   bool takes_impatient_batches() override {
     return plane_.level() >= map_level_impatient_batches;
   }
+  bool takes_deadlines() override {
+    return plane_.level() >= map_level_deadlines;
+  }
+  bool is_blocked_by_restart(std::string_view region,
+                             partition_id partition) override;
   node_id owner_of(std::string_view region, partition_id partition) override;
   void ask(std::string_view region, partition_id partition, request_kind kind,
            std::string bytes, completion done) override;
@@ -113,6 +119,7 @@ private:
   std::uint64_t last_procedure_ = 0;
   std::size_t deferred_calls_ = 0;
   std::size_t procedure_bytes_ = 0;
+  shared_limit procedure_shares_; // of `procedures_max`
   bool flush_posted_ = false;
   boot_time wave_timer_ = boot_time::max(); // the earliest delayed flush
   bool tick_posted_ = false;

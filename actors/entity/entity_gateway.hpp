@@ -71,8 +71,12 @@ private:
   }
 
   errc start(call&& request) {
+    auto began = std::exchange(request.began, {});
     if (!request.done) // nobody could repeat it
       request.timeout = timeout_max;
+    else if (began != boot_time{0}) // it may have waited for a commit
+      request.timeout -=
+          std::chrono::floor<std::chrono::milliseconds>(plane_.now() - began);
     return service_.start_external(type_, std::move(request));
   }
 

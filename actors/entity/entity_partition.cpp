@@ -82,8 +82,7 @@ public:
               content.size() == 3 && content.match_element<proto::TopicJoin>(2))
             return step([&] { return join(content); });
           if (needs_channel(x.content())) {
-            make_response_promise().delegate(region_.router,
-                                             x.move_content_to_message());
+            make_response_promise().delegate(region_.router, as_call(x));
             return caf::delegated<caf::message>{};
           }
           return step([&] { return run_single(x.content()); });
@@ -381,6 +380,21 @@ private:
            && partition_of(key, base) == number() % base;
   }
 
+  caf::message as_call(caf::message_view& x) const {
+    auto limit = request_scope::current()->request.limit;
+    if (!limit)
+      return x.move_content_to_message();
+    auto* message = request_in(x.content());
+    call request;
+    request.key = x.content().get_as<std::string>(0);
+    request.type = message->GetDescriptor()->full_name();
+    request.payload = message->SerializePartialAsString();
+    request.began = plane_.now();
+    request.timeout = std::clamp<std::chrono::milliseconds>(
+        limit.left(request.began), std::chrono::milliseconds{1}, timeout_max);
+    return caf::make_message(std::string{}, std::move(request));
+  }
+
   void adopt_feed_positions() {
     for (auto& bytes : host_->data().take_feed_positions())
       if (proto::StreamPlace position; position.ParseFromString(bytes))
@@ -417,6 +431,9 @@ private:
                            const std::string& bytes) {
     return step([&] {
       std::string reply;
+      auto sent = request_scope::current()->request.limit.began;
+      host_->set_sent(sent == boot_time{0} ? std::nullopt
+                                           : std::optional{sent});
       auto why = std::invoke(run, *host_, bytes, reply);
       adopt_feed_positions();
       pacer_.ran_batch(step_began_, plane_.now());
@@ -577,6 +594,10 @@ private:
 
   bool is_out_of_time() override {
     return plane_.now() - step_began_ >= step_time_;
+  }
+
+  void call_was_shed(std::string_view entity) override {
+    plane_.meter().count_trouble(key_trouble::kind::overloaded, key(), entity);
   }
 
   void handler_failed(std::string_view key, std::string_view type,

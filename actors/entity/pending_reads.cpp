@@ -3,6 +3,7 @@
 #include <caf/send.hpp>
 
 #include <troupe/actors/entity/entity_runtime.hpp>
+#include <troupe/actors/plane/request_scope.hpp>
 
 namespace troupe::entities {
 
@@ -22,7 +23,9 @@ caf::message_handler pending_reads::handlers(const batch_runner& run) {
             answer(ticket, [&] { return reply; });
           },
           [this, run](batch_due_atom, std::uint64_t ticket,
-                      const std::string& batch, std::uint8_t kind) {
+                      const std::string& batch, std::uint8_t kind,
+                      std::int64_t sent) {
+            request_scope::current()->request.limit.began = boot_time{sent};
             answer(ticket, [&] { return run(batch, request_kind{kind}); });
           }};
 }
@@ -44,12 +47,13 @@ bool pending_reads::await_records(partition_key partition, request_kind kind,
                                   const std::string& batch,
                                   const std::set<record_name>& missing) {
   auto ticket = next_ticket();
+  std::int64_t sent = request_scope::current()->request.limit.began.count();
   auto run_as = kind == request_kind::index ? kind : request_kind::batch;
   auto next = kind == request_kind::read_ahead
                   ? caf::make_message(reply_ready_atom::value, ticket,
                                       caf::make_message(std::string{}))
                   : caf::make_message(batch_due_atom::value, ticket, batch,
-                                      static_cast<std::uint8_t>(run_as));
+                                      static_cast<std::uint8_t>(run_as), sent);
   if (!runtime_.reader().start(runtime_.records(), partition, missing,
                                [self = caf::actor_cast<caf::actor>(&self_),
                                 next] { caf::anon_send(self, next); }))
@@ -57,7 +61,7 @@ bool pending_reads::await_records(partition_key partition, request_kind kind,
   add(self_.make_response_promise());
   if (kind == request_kind::impatient_batch)
     self_.delayed_send(&self_, patience_for_reads, batch_due_atom::value,
-                       ticket, batch, static_cast<std::uint8_t>(kind));
+                       ticket, batch, static_cast<std::uint8_t>(kind), sent);
   return true;
 }
 

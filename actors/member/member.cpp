@@ -96,6 +96,10 @@ caf::actor member::end() {
   subscriptions_.stop();
   if (auto* service = entities())
     service->stop();
+  return take_coordinator();
+}
+
+caf::actor member::take_coordinator() {
   std::lock_guard guard{mutex_};
   return std::exchange(coordinator_, nullptr);
 }
@@ -103,7 +107,7 @@ caf::actor member::end() {
 void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
                       job_batch* ctx) {
   auto what = static_cast<frame_kind>(kind);
-  if (is_control(what) || is_of_state(what))
+  if ((is_control(what) && what != frame_kind::clock) || is_of_state(what))
     tell(frame_arrived{peer, what, std::string{payload}});
   else if (is_of_events(what))
     replication_->receive(peer, what, payload, ctx);
@@ -113,6 +117,7 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
 
 void member::on_connected(const link::identity& peer) {
   sessions_.set(peer.node, peer.incarnation);
+  plane_->clocks().connected(peer.node, peer.incarnation);
   plane_->streams().connected(peer.node, peer.incarnation);
   replication_->connected(peer.node);
   post([id = peer.node, start = peer.incarnation](coordinator_actor& self) {
@@ -122,6 +127,7 @@ void member::on_connected(const link::identity& peer) {
 }
 
 void member::on_disconnected(node_id peer) {
+  plane_->clocks().disconnected(peer);
   post([peer](coordinator_actor& self) { self.core().unreachable(peer); });
 }
 

@@ -50,6 +50,8 @@ public:
   region_plane& host(const hosted_region& region);
   /// The coordinator, which hears nothing any more. Null: there is none.
   caf::actor end();
+  /// The last step of `end`, for when an earlier one hangs.
+  caf::actor take_coordinator();
 
   bool runs() const {
     std::lock_guard guard{mutex_};

@@ -75,6 +75,10 @@ void event_batch::add(const std::string& key, const message& event) {
   }
 }
 
+bool event_batch::has_room_for(const proto::KeptCommand& command) const {
+  return bytes_.size() + command.ByteSizeLong() <= events_bytes_max;
+}
+
 void event_batch::add(const proto::KeptCommand& command) {
   auto size = command.ByteSizeLong();
   check_size(bytes_.size() + size);

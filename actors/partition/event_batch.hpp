@@ -29,6 +29,7 @@ public:
   /// An exception leaves the batch unchanged.
   void add(const std::string& key, const message& event);
   void add(const proto::KeptCommand& command);
+  bool has_room_for(const proto::KeptCommand& command) const;
   void add(const proto::StreamPlace& place);
   void add_topics(std::string_view saved);
   std::string_view bytes() const { return bytes_; }

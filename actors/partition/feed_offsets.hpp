@@ -82,16 +82,17 @@ void write(const stream_place& from, proto::StreamPlace& to);
 stream_place read(const proto::StreamPlace& from);
 
 /// The state that a non-durable partition hands to its next owner: the
-/// unchanged result of `on_save`, followed by the offsets and the topic table,
-/// if there are any.
+/// unchanged result of `on_save`, followed by the offsets, the topic table and
+/// the records of `once`, if there are any.
 struct saved_with_offsets {
   std::optional<std::string_view> saved; // none: there was no `on_save`
   std::vector<stream_place> offsets;
   std::string topics{};
+  std::string commands{};
 };
 std::string append_offsets(std::optional<std::string> saved,
                            const std::vector<stream_place>& offsets,
-                           std::string topics = {});
+                           std::string topics = {}, std::string commands = {});
 /// The result points into `bytes`. Without a trailer, all of it is `saved`.
 saved_with_offsets split_offsets(std::string_view bytes);
 

@@ -32,8 +32,8 @@ struct threads_at_work {
       if (!one->slot_.is_same())
         one->since_ = now;
       else if (now - one->since_ >= limit)
-        out.push_back(
-            {handling_slot::partition_of(one->slot_.load()), one->since_});
+        out.push_back({handling_slot::partition_of(one->slot_.load()),
+                       one->since_, one->key_.get()});
     }
     return out;
   }

@@ -21,8 +21,6 @@ journal::journal(partition_runtime& self, replication_driver& replication)
 
 void journal::forget_hooks() {
   events.handlers().clear();
-  if (commands_)
-    commands_->forget_namers();
 }
 
 // -- starting and stopping ----------------------------------------------------
@@ -153,6 +151,11 @@ void journal::record(const std::string& key,
     events.apply(*handler, key, event);
 }
 
+bool journal::has_space() const {
+  return !replication_.log().is_full()
+         && !replication_.has_full_replica(self_.key());
+}
+
 // Hooks have a reserve. A failed start would end in quarantine, and a failed
 // stop would keep the partition on the full disk.
 void journal::check_space(const std::string& key,
@@ -188,15 +191,11 @@ void journal::write_events(const stream_place* place) {
   // A message that has only sent output is repeated after an error response.
   if (events.empty()
       && (!delay_ || (place && !self_.feeds()->is_done(*place)))) {
-    forget_command();
     has_unwritten_places_ = has_unwritten_places_ || place;
     if (delay_)
       write({});
     return;
   }
-  if (commands_)
-    if (auto command = commands_->end(self_.plane().now()))
-      events.add(*command);
   if (place) {
     proto::StreamPlace position;
     troupe::write(self_.feeds()->done(*place), position);
@@ -210,7 +209,6 @@ bool journal::roll_back(const caf::actor_control_block* caller,
                         caf::message_id request) {
   if (is_rolled_back())
     return true;
-  forget_command();
   bool has_sent = std::exchange(delay_, nullptr) != nullptr;
   if (events.empty()) {
     if (has_sent)
@@ -221,12 +219,6 @@ bool journal::roll_back(const caf::actor_control_block* caller,
   mode_ = mode::rolled_back;
   output.discard_after(last_.index, caller, request);
   return true;
-}
-
-void journal::buffer(held_output&& value) {
-  if (auto* response = std::get_if<held_answer>(&value))
-    remember_response(*response->what);
-  output.add(std::move(value));
 }
 
 // -- entries ------------------------------------------------------------------
@@ -313,30 +305,6 @@ bool journal::is_congested() const {
              && output.released() < oldest_uncommitted_);
 }
 
-// -- deduplication ------------------------------------------------------------
-
-commands& journal::own_commands() {
-  if (!commands_)
-    commands_ = std::make_unique<commands>(self_.actor().home_system());
-  return *commands_;
-}
-
-std::optional<caf::message>
-journal::begin_command(const caf::mailbox_element& x) {
-  prefetch(events.bytes().data(), 128);
-  return commands_ ? commands_->begin(x) : std::nullopt;
-}
-
-void journal::remember_response(const caf::mailbox_element& response) {
-  if (commands_)
-    commands_->heard(response);
-}
-
-void journal::forget_command() {
-  if (commands_)
-    commands_->forget();
-}
-
 // -- snapshots ----------------------------------------------------------------
 
 bool journal::is_snapshot_due() const {
@@ -357,15 +325,15 @@ void journal::take_snapshot() {
     state.set_saved(self_.hooks()->run_save());
     state.set_number(last_.index);
     state.set_epoch(last_.epoch.value);
-    if (commands_)
-      commands_->save(self_.plane().now(), state);
     if (auto* feeds = self_.feeds())
       for (auto& place : feeds->all())
         troupe::write(place, *state.add_places());
+    auto ids = self_.commands() ? self_.commands()->save() : "";
     if (state.ByteSizeLong() > INT_MAX) // protobuf would return no bytes
       throw std::length_error{
           "the snapshot exceeds 2 GiB, so the event log is not compacted"};
-    auto bytes = std::make_shared<const std::string>(state.SerializeAsString());
+    auto bytes =
+        std::make_shared<const std::string>(state.SerializeAsString() + ids);
     snapshots_ = {.snapshot_bytes = bytes->size(), .last_index = last_.index};
     output.add([this, bytes, last = last_] {
       TROUPE_ASSERT(last.index <= output.released(),

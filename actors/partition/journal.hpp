@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 
-#include <troupe/actors/partition/commands.hpp>
 #include <troupe/actors/partition/commit_timer.hpp>
 #include <troupe/actors/partition/event_batch.hpp>
 #include <troupe/actors/partition/output_buffer.hpp>
@@ -75,7 +74,10 @@ public:
   bool has_open_entry() const { return output.required() > last_.index; }
   /// So much is uncommitted that no further message may begin.
   bool is_congested() const;
-  void buffer(held_output&& value);
+  /// Output from now on waits for the entry that the next commit will write.
+  void expect_entry() { output.require(last_.index + 1); }
+  /// No disk is too full for a handler's events.
+  bool has_space() const;
 
   /// The entry is not written while the result exists. An outlet holds it until
   /// delivery, so that the message is repeated if its output is lost.
@@ -84,18 +86,6 @@ public:
     output.add_early(last_.index, std::move(send));
   }
   bool waits_for_outlet() const { return delayed_count_ > 0; }
-
-  // -- deduplication; see `partition::once` -----------------------------------
-
-  commands& own_commands();
-  bool has_commands() const { return commands_ != nullptr; }
-  /// Returns the stored response if the message is a repetition.
-  std::optional<caf::message> begin_command(const caf::mailbox_element& x);
-  bool is_command_without_events() const {
-    return commands_ && events.empty() && commands_->has_begun();
-  }
-  void remember_response(const caf::mailbox_element& response);
-  void forget_command();
 
   // -- corruption -------------------------------------------------------------
 
@@ -145,7 +135,6 @@ private:
   commit_timer commit_timer_;
   replication_driver& replication_;
   std::unique_ptr<recovery> recovery_; // until the start
-  std::unique_ptr<commands> commands_;
   rare<logged_topics> topics_;
   std::atomic<std::size_t> backlog_{0};
   entry_id last_;

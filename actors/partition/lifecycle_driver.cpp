@@ -39,6 +39,20 @@ void lifecycle_driver::request_stop() {
   self_.mailbox.post({kind::stop});
 }
 
+void lifecycle_driver::request_preparation(log_index version, bool is_restart,
+                                           std::shared_ptr<void> group) {
+  auto shared = std::make_shared<std::shared_ptr<void>>(std::move(group));
+  self_.mailbox.post({kind::upkeep, [=, this] {
+                        self_.own_turns().stop.begin(version, is_restart,
+                                                     std::move(*shared));
+                      }});
+}
+
+void lifecycle_driver::cancel_preparation() {
+  self_.mailbox.post(
+      {kind::upkeep, [this] { self_.own_turns().stop.cancel(); }});
+}
+
 void lifecycle_driver::kill() {
   is_killed_ = true;
   if (auto* journal = self_.journal()) // buffered output may block a handler
@@ -77,16 +91,16 @@ void lifecycle_driver::stand_down() {
 
 // -- the lease ----------------------------------------------------------------
 
-bool lifecycle_driver::lease_holds() const {
+bool lifecycle_driver::lease_holds(boot_time now) const {
   auto& plane = self_.plane();
-  return plane.now() + plane.cfg().settings.handler_budget < plane.lease_end();
+  return now + plane.cfg().settings.handler_budget < plane.lease_end();
 }
 
 // Congestion pauses the actor too, and is checked again with each lease.
-TROUPE_IN_PLACE bool lifecycle_driver::may_run() const {
+TROUPE_IN_PLACE bool lifecycle_driver::may_run(boot_time now) const {
   if (self_.journal() && self_.journal()->is_congested())
     return false;
-  return self_.region().keep_running || lease_holds();
+  return self_.region().keep_running || lease_holds(now);
 }
 
 bool lifecycle_driver::may_send() const {
@@ -99,16 +113,18 @@ bool lifecycle_driver::may_send() const {
   if (std::exchange(is_stalled_, true))
     return;
   self_.plane().notify_of_lease(self_.address());
-  if (lease_holds() && may_run()) // it was extended meanwhile
+  auto now = self_.plane().now();
+  if (lease_holds(now) && may_run(now)) // it was extended meanwhile
     self_.lease_extended();
 }
 
 // -- admission ----------------------------------------------------------------
 
-TROUPE_IN_PLACE admission lifecycle_driver::admit(message_class kind) {
+TROUPE_IN_PLACE admission lifecycle_driver::admit(message_class kind,
+                                                  boot_time now) {
   if (is_killed_)
     check_kill();
-  auto verdict = machine_.admit(kind, !is_stalled_ && may_run());
+  auto verdict = machine_.admit(kind, !is_stalled_ && may_run(now));
   if (verdict == admission::await_lease)
     wait_for_lease();
   return verdict == admission::run && has_cutoff() ? apply_stop_limits(kind)
@@ -143,19 +159,24 @@ bool lifecycle_driver::control(const partition_control& message,
   check_kill();
   if (message.timer_epoch && message.timer_epoch != self_.epoch())
     return true;
+  auto* turns = self_.turns();
+  if (message.what == kind::turns)
+    return !turns || turns->run_ready();
+  auto now = self_.plane().now();
   // Even a partition that keeps running without a lease needs one to start.
-  if (message.what == kind::start && !machine_.is_ending() && !lease_holds())
+  if (message.what == kind::start && !machine_.is_ending() && !lease_holds(now))
     wait_for_lease();
   auto verdict = !message.needs_lease() ? admission::run
                  : message.what == kind::callback
-                     ? admit(message_class::callback)
-                     : admit(message_class::hook);
+                     ? admit(message_class::callback, now)
+                     : admit(message_class::hook, now);
   if (verdict == admission::await_lease && message.what == kind::stop)
     report_outlet_wait(); // repeats with each lease
   if (verdict != admission::run)
     return verdict == admission::ignore;
   if (message.what == kind::fence
-      && (self_.mailbox.has_earlier() || self_.mailbox.has_set_aside()))
+      && (self_.mailbox.has_earlier() || self_.mailbox.has_set_aside()
+          || (turns && turns->has_queued())))
     return false;
   perform(message, x);
   return true;
@@ -197,6 +218,14 @@ void lifecycle_driver::perform(const partition_control& message,
     return;
   case kind::callback:
     return self_.hooks()->run_callback(message.task);
+  case kind::turn_tick:
+    if (self_.turns() && !self_.turns()->tick(message.due))
+      self_.end_turns();
+    return;
+  case kind::turns:
+    return; // `control` has run them
+  case kind::upkeep:
+    return message.task();
   case kind::kill:
     return; // `check_kill` has run
   case kind::lease_extended:
@@ -364,6 +393,11 @@ void lifecycle_driver::drain() {
   auto& mailbox = self_.mailbox;
   if (!mailbox.empty() && !is_cut_off() && machine_.waits.take_round())
     return mailbox.post({kind::stop});
+  auto* turns = self_.turns();
+  if (turns)
+    turns->stop.close();
+  if (turns && turns->has_ready() && !is_cut_off() && !mailbox.is_awaiting())
+    return mailbox.post({kind::stop});
   machine_.drain();
   if (auto* hooks = self_.hooks())
     hooks->run_pause();
@@ -379,6 +413,8 @@ void lifecycle_driver::drain() {
   advance_stop();
   if (!machine_.is_stopping())
     return;
+  if (turns && turns->stop.is_overdue())
+    deadline = {};
   mailbox.post_after(std::clamp(time_to_end(), boot_time{0}, deadline),
                      kind::stop_deadline);
   schedule_blocked_poll();
@@ -393,7 +429,8 @@ void lifecycle_driver::advance_stop() {
   }
   if (machine_.has_stop_failed())
     return;
-  switch (machine_.waits.next(work(), self_.is_committed(), may_run())) {
+  switch (machine_.waits.next(work(), self_.is_committed(),
+                              may_run(self_.plane().now()))) {
   case step::wait:
     return;
   case step::poll_lent:
@@ -543,6 +580,8 @@ bool lifecycle_driver::finish_before_stop() {
 void lifecycle_driver::finish() {
   if (state() == life_state::draining && waits_for_snapshot())
     return;
+  if (auto* turns = self_.turns(); turns && state() == life_state::draining)
+    turns->run_remaining_work();
   handling_scope scope{&self_};
   try {
     if (state() != life_state::saving) {
@@ -550,10 +589,13 @@ void lifecycle_driver::finish() {
         return;
       machine_.save();
     }
+    if (auto* commands = self_.commands())
+      commands->record_ended();
     if (self_.journal() && self_.topics())
       self_.journal()->hand_over(self_.topics()->save());
     else if (!self_.journal()
-             && (self_.hooks() || self_.feeds() || self_.topics()))
+             && (self_.hooks() || self_.feeds() || self_.topics()
+                 || self_.commands()))
       self_.own_hooks().save_handed_state();
   } catch (...) {
     if (self_.roll_back())
@@ -568,6 +610,8 @@ void lifecycle_driver::finish() {
   }
   if (!self_.is_committed())
     return;
+  if (auto* turns = self_.turns())
+    turns->stop.report_ended();
   machine_.saved();
   return_mail();
 }
@@ -577,6 +621,10 @@ void lifecycle_driver::roll_back() {
     return;
   // If the actor kept its mail and were then lost, parked messages would
   // overtake that mail. [INV-INTAKE-4]
+  if (auto* turns = self_.turns()) {
+    turns->return_mail();
+    turns->stop.cancel();
+  }
   self_.mailbox.give_back_skipped();
   self_.local_payload = 0;
   self_.plane().receiver().stopped(self_.key(), self_.epoch(),
@@ -609,6 +657,8 @@ void lifecycle_driver::roll_back() {
 }
 
 void lifecycle_driver::return_mail() {
+  if (auto* turns = self_.turns())
+    turns->return_mail();
   self_.mailbox.restore_set_aside();
   self_.mailbox.post({kind::end});
 }

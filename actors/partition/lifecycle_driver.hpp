@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include <troupe/actors/partition/partition_control.hpp>
@@ -23,6 +24,10 @@ public:
 
   void request_start();
   void request_stop();
+  /// See `stop_preparation`.
+  void request_preparation(log_index version, bool is_restart,
+                           std::shared_ptr<void> group);
+  void cancel_preparation();
   /// No further message begins. [INV-GATE-3]
   void kill();
   /// A durable actor has failed, and no more of its entries will commit.
@@ -44,7 +49,7 @@ public:
   const lifecycle* operator->() const { return &machine_; }
 
   /// Applies the lifecycle's table, and the limits of a stop.
-  admission admit(message_class kind);
+  admission admit(message_class kind, boot_time now);
   /// Returns false if the message must wait.
   bool control(const partition_control& message, caf::mailbox_element& x);
   void wait_for_lease();
@@ -85,8 +90,8 @@ public:
 private:
   using kind = partition_control::kind;
 
-  bool lease_holds() const;
-  bool may_run() const;
+  bool lease_holds(boot_time now) const;
+  bool may_run(boot_time now) const;
   bool has_cutoff() const {
     return cutoff_.load(std::memory_order_relaxed) != boot_time::max();
   }

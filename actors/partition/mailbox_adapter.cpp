@@ -10,7 +10,7 @@
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <troupe/actors/partition/handler_watch.hpp>
-#include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
@@ -125,6 +125,7 @@ mailbox_adapter::resume(caf::execution_unit* context,
   static thread_local watched_thread watched;
   auto& self = partition_runtime::of(actor_);
   self.prefetch_for_run();
+  message_runner::run_begins();
   if (!actor_.bhvr_stack_.empty())
     prefetch(actor_.bhvr_stack_.back().as_behavior_impl().get(), 128);
   partition_scope scope{actor_.home_system()};
@@ -199,7 +200,7 @@ mailbox_adapter::after_offer(offer before, const caf::mailbox_element& x,
 }
 
 skipped_mail& mailbox_adapter::skipped() {
-  auto& found = unbegun().skipped;
+  auto& found = parts().skipped;
   if (!found)
     found = std::make_unique<skipped_mail>(actor_.get_normal_queue());
   return *found;
@@ -236,19 +237,49 @@ mailbox_adapter::dispatch_routed(caf::mailbox_element& x) {
   }
 }
 
+caf::message_id mailbox_adapter::add_ask(caf::behavior response_handler) {
+  auto& asks = parts().asks;
+  if (!asks)
+    asks = std::make_shared<ask_table>();
+  if (asks->empty())
+    actor_.multiplexed_responses_.emplace(
+        ask_table::anchor::id(),
+        caf::behavior::impl_ptr{new ask_table::anchor{asks}, false});
+  return ask_table::id_of(asks->add(std::move(response_handler)));
+}
+
+caf::invoke_message_result
+mailbox_adapter::complete_ask(caf::mailbox_element& response) {
+  if (is_awaiting())
+    return caf::invoke_message_result::skipped;
+  auto* asks = parts().asks.get();
+  auto ticket = ask_table::ticket_of(response.mid);
+  auto* found = asks ? asks->find(ticket) : nullptr;
+  if (!found)
+    return caf::invoke_message_result::dropped;
+  if (auto* turns = partition_runtime::of(actor_).turns();
+      turns && turns->defers(waiting_turn(*found), response))
+    return caf::invoke_message_result::consumed;
+  auto handler = asks->take(ticket);
+  if (asks->empty())
+    actor_.multiplexed_responses_.erase(ask_table::anchor::id());
+  actor_.current_mailbox_element(&response);
+  (*handler)(response.content());
+  return caf::invoke_message_result::consumed;
+}
+
 bool mailbox_adapter::is_typed_request(caf::message_id request) const {
-  auto found = actor_.multiplexed_responses_.find(request.response_id());
-  return found != actor_.multiplexed_responses_.end()
-         && troupe::is_typed_request(found->second);
+  return ask_table::has_ticket(request) && parts_ && parts_->asks
+         && parts_->asks->find(ask_table::ticket_of(request));
 }
 
 std::vector<std::pair<caf::message_id, partition_key>>
 mailbox_adapter::entity_calls() const {
   std::vector<std::pair<caf::message_id, partition_key>> out;
-  for (auto& [response, handler] : actor_.multiplexed_responses_)
-    if (auto at = called_entity(handler))
-      out.emplace_back(
-          caf::make_message_id(response.request_id().integer_value()), *at);
+  if (auto* asks = parts_ ? parts_->asks.get() : nullptr)
+    for (auto ticket : asks->select(called_entity))
+      out.emplace_back(ask_table::id_of(ticket),
+                       *called_entity(*asks->find(ticket)));
   return out;
 }
 
@@ -260,11 +291,11 @@ void mailbox_adapter::forget_request(caf::message_id request) {
 
 // -- waiting mail -------------------------------------------------------------
 
-auto mailbox_adapter::unbegun() -> unbegun_mail& {
-  if (!unbegun_)
-    unbegun_ = std::make_unique<unbegun_mail>(
-        unbegun_mail{queue::cache_type{actor_.get_normal_queue().policy()}});
-  return *unbegun_;
+auto mailbox_adapter::parts() -> rare_parts& {
+  if (!parts_)
+    parts_ = std::make_unique<rare_parts>(
+        rare_parts{queue::cache_type{actor_.get_normal_queue().policy()}});
+  return *parts_;
 }
 
 bool mailbox_adapter::has_earlier() const {
@@ -277,25 +308,36 @@ void mailbox_adapter::set_aside_routed() {
   auto& cache = actor_.get_normal_queue().cache();
   for (auto left = cache.total_task_size(); left > 0;) {
     auto next = cache.next(left);
-    auto& to = belongs_to_router(*next) ? unbegun().set_aside : cache;
+    auto& to = belongs_to_router(*next) ? parts().set_aside : cache;
     to.push_back(std::move(next));
   }
 }
 
 void mailbox_adapter::restore_set_aside() {
-  if (unbegun_)
-    actor_.get_normal_queue().cache().prepend(unbegun_->set_aside);
+  if (parts_)
+    actor_.get_normal_queue().cache().prepend(parts_->set_aside);
+}
+
+void mailbox_adapter::put_back(std::vector<caf::mailbox_element_ptr> earlier) {
+  queue::cache_type routed{actor_.get_normal_queue().policy()};
+  for (auto& x : earlier)
+    if (is_routed(*x))
+      routed.push_back(std::move(x));
+    else
+      keep_skipped(std::move(x));
+  if (!routed.empty())
+    parts().set_aside.prepend(routed);
 }
 
 void mailbox_adapter::add_returned(caf::mailbox_element& x) {
   if (!is_routed(x)) {
-    unbegun().returned.emplace_back(control_in(x)->asked);
+    parts().returned.emplace_back(control_in(x)->asked);
     return;
   }
   auto& region = partition_runtime::of(actor_).region();
   region.meter.enqueued.add(-1);
   region.plane->stopwatches().stop(stopwatch_id(x));
-  unbegun().returned.emplace_back(
+  parts().returned.emplace_back(
       region.plane->receiver().take_back(x, unmarked(x.mid)));
 }
 
@@ -319,7 +361,7 @@ void mailbox_adapter::give_back_skipped() {
   if (sorts_skipped())
     skipped().give_back();
   set_aside_routed();
-  auto& waiting = unbegun().set_aside;
+  auto& waiting = parts().set_aside;
   for (auto left = waiting.total_task_size(); left > 0;)
     add_returned(*waiting.next(left));
 }
@@ -348,7 +390,7 @@ void mailbox_adapter::close(const caf::error& reason) {
 }
 
 auto mailbox_adapter::take_returned() -> parcels {
-  return unbegun_ ? std::exchange(unbegun_->returned, {}) : parcels{};
+  return parts_ ? std::exchange(parts_->returned, {}) : parcels{};
 }
 
 } // namespace troupe

@@ -2,9 +2,11 @@
 
 #include <exception>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include <troupe/actors/partition/ask_table.hpp>
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/partition/skipped_mail.hpp>
@@ -57,7 +59,12 @@ public:
 
   /// CAF's own dispatch.
   caf::invoke_message_result dispatch(caf::mailbox_element& x) {
-    return actor_.partition::super::consume(x);
+    return x.mid.is_response() && ask_table::has_ticket(x.mid)
+               ? complete_ask(x)
+               : actor_.partition::super::consume(x);
+  }
+  std::span<const handler_traits> declared_handlers() const {
+    return actor_.declared_handlers();
   }
   /// A shortcut to the behavior, for messages that CAF does not interpret.
   caf::invoke_message_result dispatch_routed(caf::mailbox_element& x);
@@ -77,6 +84,8 @@ public:
     return is_awaiting() || !actor_.multiplexed_responses_.empty();
   }
   caf::message_id last_request() const { return actor_.last_request_id_; }
+  /// For a typed ask. Returns the ID with which to send it.
+  caf::message_id add_ask(caf::behavior response_handler);
   bool is_typed_request(caf::message_id request) const;
   /// The open calls to entities, each with the entity's partition.
   std::vector<std::pair<caf::message_id, partition_key>> entity_calls() const;
@@ -91,10 +100,14 @@ public:
   }
   /// Skipped or urgent messages are ahead of the current message.
   bool has_earlier() const;
-  bool has_set_aside() const {
-    return unbegun_ && !unbegun_->set_aside.empty();
-  }
+  bool has_set_aside() const { return parts_ && !parts_->set_aside.empty(); }
   void restore_set_aside();
+  /// For messages that were taken out: these precede all others again.
+  void put_back(std::vector<caf::mailbox_element_ptr> earlier);
+  /// The same for one that its handler has skipped.
+  void keep_skipped(caf::mailbox_element_ptr x) {
+    actor_.get_normal_queue().cache().push_back(std::move(x));
+  }
 
   /// Adds a routed message or a fence to `take_returned`. False: earlier
   /// messages must be returned first.
@@ -107,22 +120,24 @@ public:
 
 private:
   using queue = caf::scheduled_actor::normal_queue;
-  struct unbegun_mail {
+  struct rare_parts {
     queue::cache_type set_aside;
     parcels returned{};
     std::unique_ptr<skipped_mail> skipped{};
+    std::shared_ptr<ask_table> asks{};
   };
 
-  bool sorts_skipped() const { return unbegun_ && unbegun_->skipped; }
+  bool sorts_skipped() const { return parts_ && parts_->skipped; }
   skipped_mail& skipped();
-  unbegun_mail& unbegun();
+  caf::invoke_message_result complete_ask(caf::mailbox_element& response);
+  rare_parts& parts();
   void sort_skipped(const caf::mailbox_element& x,
                     caf::invoke_message_result result, bool was_awaiting);
   void set_aside_routed();
   void add_returned(caf::mailbox_element& x);
 
   partition& actor_;
-  std::unique_ptr<unbegun_mail> unbegun_;
+  std::unique_ptr<rare_parts> parts_;
 };
 
 } // namespace troupe

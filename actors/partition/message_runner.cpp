@@ -8,6 +8,7 @@
 #include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/system_messages.hpp>
 
+#include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
@@ -85,7 +86,32 @@ caf::error error_for(feed_offsets::verdict verdict, const stream_place& place) {
   }
 }
 
+/// The routed messages of the mailbox that this thread is running.
+struct mailbox_run {
+  boot_time began{0};
+  int messages = 0;
+
+  bool is_slow(boot_time now) {
+    if (messages++ == 0)
+      began = now;
+    return now - began > std::chrono::milliseconds{2}
+                             + messages * backlog_meter::slow_handler;
+  }
+};
+thread_local constinit mailbox_run current_run;
+
 } // namespace
+
+TROUPE_IN_PLACE message_credit credit_of(const caf::mailbox_element& x,
+                                         const message_extra* extra) {
+  return {extra && extra->handed_on ? node_start{}
+                                    : remote_sender::origin_of(x.sender),
+          extra ? counted_payload(x) : 0};
+}
+
+void message_runner::run_begins() {
+  current_run = {};
+}
 
 // -- admission ----------------------------------------------------------------
 
@@ -96,22 +122,15 @@ TROUPE_IN_PLACE auto message_runner::consume() -> result {
     return self_.life.control(*control, message_) ? result::consumed
                                                   : result::skipped;
   }
-  switch (self_.life.admit(is_routed ? message_class::routed : classify())) {
+  switch (
+      self_.life.admit(is_routed ? message_class::routed : classify(), now_)) {
   case admission::run: {
-    handling_scope scope{&self_};
-    user_code running{[this, is_routed](user_call& call) {
-      describe_call(message_, call);
-      call.is_blockable = is_routed;
-    }};
-    std::optional<load_sample> measured;
-    if (self_.sampler.is_due()) [[unlikely]]
-      measured.emplace(
-          self_.sampler, self_.plane().meter(), self_.key(),
-          is_routed ? key_of(message_) : std::string_view{},
-          self_.region().meter.by_type.of(
-              is_routed ? type_of(self_.plane().system(), message_) : ""));
-    auto outcome = is_routed ? run_routed() : run_direct();
-    measured.reset();
+    auto* turns = self_.turns();
+    if (!turns && is_routed && self_.region().api && current_run.is_slow(now_))
+      turns = &self_.own_turns();
+    auto outcome = turns && turns->takes(message_, is_routed, now_)
+                       ? result::consumed
+                       : run();
     self_.life.check_stop();
     return outcome;
   }
@@ -129,6 +148,32 @@ TROUPE_IN_PLACE auto message_runner::consume() -> result {
     break;
   }
   return result::consumed;
+}
+
+TROUPE_IN_PLACE auto message_runner::run(boot_time task_time) -> result {
+  bool is_routed = mailbox_adapter::is_routed(message_);
+  task_time_ = task_time;
+  handling_scope handling{&self_};
+  request_scope scope;
+  scope_ = &scope;
+  user_code running{[this, is_routed](user_call& call) {
+    describe_call(message_, call);
+    call.is_blockable = is_routed;
+  }};
+  auto key = is_routed ? key_of(message_) : std::string_view{};
+  handled_key.set(key);
+  std::optional<load_sample> measured;
+  if (self_.sampler.is_due()) [[unlikely]]
+    measured.emplace(
+        self_.sampler, self_.plane().meter(), self_.key(), key,
+        self_.region().meter.by_type.of(
+            is_routed ? type_of(self_.plane().system(), message_) : ""));
+  return is_routed ? run_routed() : run_direct();
+}
+
+void message_runner::refuse(caf::error why) {
+  refusal_ = std::move(why);
+  run();
 }
 
 // With `conflict`, the node aborts a start that lacks events.
@@ -238,6 +283,8 @@ auto message_runner::run_direct() -> result {
       self_.responses.mark_broken(caller_, id_);
   }
   self_.responses.fail_broken(error, caller_, id_);
+  if (auto& command = scope_->request.command)
+    self_.commands()->handler_ended(command, true);
 }
 
 // -- routed messages ----------------------------------------------------------
@@ -250,8 +297,15 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   caller_ = message_.sender.get();
   auto origin = remote_sender::origin_of(message_.sender);
   auto* extra = extra_of(message_);
-  auto router = extra && extra->handed_on ? node_start{} : origin;
-  auto bytes = extra ? counted_payload(message_) : 0;
+  auto credit = credit_of(message_, extra);
+  scope_->credit = &credit;
+  scope_->request.caller = caller_;
+  scope_->request.id = id_;
+  if (extra) {
+    scope_->request.limit = extra->limit;
+    if (extra->chain) [[unlikely]]
+      scope_->request.chain = extra->chain;
+  }
   bool has_acted = extra && extra->acted;
   bool had_stages = !message_.stages.empty();
   if (id_.is_request())
@@ -264,14 +318,17 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   });
 
   auto outcome = result::consumed;
-  bool begins = !extra || !is_refused(*extra);
+  bool begins = !(extra || refusal_) || !is_refused(extra);
   try {
     if (begins)
-      outcome = extra && extra->trace ? run_traced(*extra) : run_handler(extra);
+      outcome = extra && extra->limit && extra->limit.is_delayed(now_)
+                    ? run_timed(*extra)
+                : extra && extra->trace ? run_traced(*extra)
+                                        : run_handler(extra);
   } catch (...) {
     if (self_.roll_back(caller_, id_) || self_.policy_ends_actor()) {
       plane.counters().processed.add(1);
-      count_done(router, bytes);
+      count_done(credit);
       if (id_.is_request())
         self_.responses.mark_broken(caller_, id_);
       throw;
@@ -300,7 +357,7 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
     open.returned(caller_, id_, [&] {
       return self_.responses.path_of(origin.node, message_);
     });
-  count_done(router, bytes);
+  count_done(credit);
   if (had_stages || has_promise())
     keep_spare(message_.stages);
   else
@@ -311,37 +368,53 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
 TROUPE_IN_PLACE auto message_runner::run_handler(const message_extra* extra)
     -> result {
   auto outcome = result::consumed;
-  auto* journal = self_.journal();
+  auto& request = scope_->request;
+  auto* commands = self_.commands();
+  if (auto* journal = self_.journal())
+    prefetch(journal->events.bytes().data(), 128);
   if (!(extra && extra->place && is_refused_by_position(*extra->place))
-      && !(journal && is_repeated_command())) {
-    auto& content = message_.content();
-    if (content.size() == 2 && content.type(1).second == &typeid(proto::Ping))
-        [[unlikely]] {
-      proto::Pong pong;
-      pong.set_node(self_.plane().cfg().self.value);
-      pong.set_epoch(self_.epoch().value);
-      respond(pong);
-    } else if (self_.plane().blocklist().blocks_current()) [[unlikely]] {
-      refuse_blocked();
-    } else {
-      outcome = self_.mailbox.dispatch_routed(message_);
-    }
-  }
-  if (journal && has_promise() && journal->is_command_without_events()
-      && self_.responses.open.has(caller_, id_))
-    self_.report_failure("once",
-                         "a command was deferred to a promise: events "
-                         "persisted for it later may take effect twice");
+      && !answers_itself() && (!commands || commands->begin(message_, request)))
+    outcome = self_.mailbox.dispatch_routed(message_);
   // The events of a skipped message must not mark it as processed.
-  if (outcome == result::skipped && !has_promise()) {
-    if (auto* feeds = self_.feeds())
-      feeds->current = nullptr;
-    if (journal)
-      journal->forget_command();
-  }
+  bool is_skipped = outcome == result::skipped && !has_promise();
+  if (auto* feeds = is_skipped ? self_.feeds() : nullptr)
+    feeds->current = nullptr;
+  if (request.command && is_skipped)
+    commands->forget(request);
+  else if (request.command)
+    commands->handler_ended(request.command, request.has_failed);
   self_.commit();
   if (self_.place() && !id_.is_request())
     self_.feeds()->answered(caller_, id_, false);
+  return outcome;
+}
+
+TROUPE_IN_PLACE bool message_runner::answers_itself() {
+  auto& content = message_.content();
+  auto* type = content.size() == 2 ? content.type(1).second : nullptr;
+  if (type == &typeid(proto::Ping)) [[unlikely]] {
+    proto::Pong pong;
+    pong.set_node(self_.plane().cfg().self.value);
+    pong.set_epoch(self_.epoch().value);
+    respond(pong);
+  } else if (type == &typeid(proto::DeadlockProbe)) [[unlikely]] {
+    if (auto* turns = self_.turns())
+      turns->on(content.get_as<proto::DeadlockProbe>(1));
+    respond(caf::message{});
+  } else if (self_.plane().blocklist().blocks_current()) [[unlikely]] {
+    refuse_blocked();
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// Only the handlers in a long queue are timed.
+[[gnu::cold]] auto message_runner::run_timed(const message_extra& extra)
+    -> result {
+  auto type = type_of(self_.plane().system(), message_);
+  auto outcome = extra.trace ? run_traced(extra) : run_handler(&extra);
+  self_.own_turns().step_times.add(type, self_.plane().now() - now_);
   return outcome;
 }
 
@@ -373,20 +446,28 @@ TROUPE_IN_PLACE auto message_runner::run_handler(const message_extra* extra)
   respond(make_error(errc::handler_failed, blocked_message_text));
 }
 
-// Expiry, cancellation and decoding are checked only when the message is due.
-TROUPE_IN_PLACE bool message_runner::is_refused(const message_extra& extra) {
+TROUPE_IN_PLACE errc message_runner::check_deadline(const time_limit& limit) {
+  auto cost = task_time_;
+  if (limit.is_delayed(now_) && self_.turns()) [[unlikely]]
+    cost = std::max(cost, self_.turns()->step_times.of(
+                              type_of(self_.plane().system(), message_)));
+  auto code = limit.check_start(now_, cost);
+  auto* sink = caller_ ? exactly<ask_sink>(*message_.sender->get()) : nullptr;
+  return code == errc::none && sink && !sink->begin() ? errc::expired : code;
+}
+
+// Deadlines, cancellation and decoding are checked when the message is due.
+TROUPE_IN_PLACE bool message_runner::is_refused(const message_extra* extra) {
   auto& plane = self_.plane();
-  caf::error error;
-  bool expires = extra.expires != boot_time{0};
   auto* wire = exactly<wire_element>(message_);
-  auto* sink =
-      expires && caller_ ? exactly<ask_sink>(*message_.sender->get()) : nullptr;
-  if ((expires && plane.now() >= extra.expires) || (sink && !sink->begin()))
-    error = make_error(errc::expired,
-                       "the message expired before it was processed");
-  else if (auto* malformed = wire ? wire->read() : nullptr)
+  auto error = std::move(refusal_);
+  auto late =
+      !error && extra->limit ? check_deadline(extra->limit) : errc::none;
+  if (late != errc::none)
+    error = make_error(late, std::string{why_too_late(late)});
+  else if (auto* malformed = wire && !error ? wire->read() : nullptr)
     error = *malformed;
-  else
+  if (!error) [[likely]]
     return false;
   respond(error);
   plane.counters().unbegun.add(1);
@@ -410,37 +491,13 @@ bool message_runner::is_refused_by_position(const stream_place& place) {
   return true;
 }
 
-// A feed gets an empty response, because it would retry a stored error forever.
-TROUPE_IN_PLACE bool message_runner::is_repeated_command() {
-  auto known = self_.journal()->begin_command(message_);
-  if (known)
-    respond(self_.place() ? caf::message{} : std::move(*known));
-  return known.has_value();
-}
-
-// Another node's router needs reports, so that it can send more.
-TROUPE_IN_PLACE void message_runner::count_done(const node_start& router,
-                                                std::size_t payload_bytes) {
-  constexpr auto relaxed = std::memory_order_relaxed;
-  auto& plane = self_.plane();
+// A handler that waits returns its credit when it ends. [INV-TURN-5]
+TROUPE_IN_PLACE void message_runner::count_done(const message_credit& credit) {
   self_.region().meter.finished.add(1);
-  if (payload_bytes > 0)
-    plane.counters().mailbox_payload.add(0 - payload_bytes);
-  if (!router) {
-    self_.local_done.store(self_.local_done.load(relaxed) + 1, relaxed);
-    if (payload_bytes > 0)
-      self_.local_payload.fetch_sub(payload_bytes, relaxed);
-    return;
-  }
-  auto& limits = plane.cfg().settings;
-  auto [sum, is_first] =
-      self_.responses.open.done(router, element_bytes + payload_bytes);
-  plane.counters().for_others.add(1);
-  if (is_first)
-    plane.flow().will_report(self_.address());
-  if (sum.messages == limits.stream_messages_max / 4
-      || sum.bytes > limits.stream_bytes_max / 4)
-    plane.flow().report_soon();
+  if (credit.router)
+    self_.plane().counters().for_others.add(1);
+  if (std::exchange(scope_->credit, nullptr))
+    self_.return_credit(credit);
 }
 
 // A response passes a voucher and the gate. Most messages leave both stages to

@@ -5,16 +5,27 @@
 
 namespace troupe {
 
+/// Of a routed message.
+message_credit credit_of(const caf::mailbox_element& x,
+                         const message_extra* extra);
+
 /// Takes one message through admission, deduplication, its handler and the
 /// commit of its events. It lives for that one message.
 class message_runner {
 public:
   using result = caf::invoke_message_result;
 
-  message_runner(partition_runtime& self, caf::mailbox_element& message)
-      : self_(self), message_(message) {}
+  message_runner(partition_runtime& self, caf::mailbox_element& message,
+                 boot_time now)
+      : self_(self), message_(message), now_(now) {}
 
+  /// This thread begins to run a partition's mailbox.
+  static void run_begins();
   result consume();
+  /// For a message that has been admitted. Its task usually takes `task_time`.
+  result run(boot_time task_time = {});
+  /// Answers a routed message without running it.
+  void refuse(caf::error why);
 
 private:
   message_class classify();
@@ -22,13 +33,15 @@ private:
   result run_direct();
   result run_routed();
   result run_handler(const message_extra* extra);
+  result run_timed(const message_extra& extra);
+  errc check_deadline(const time_limit& limit);
   result run_traced(const message_extra& extra);
-  bool is_refused(const message_extra& extra);
+  bool is_refused(const message_extra* extra);
   bool is_refused_by_position(const stream_place& place);
   void refuse_blocked();
-  bool is_repeated_command();
+  bool answers_itself();
   void respond_to_exception(bool has_acted);
-  void count_done(const node_start& router, std::size_t payload_bytes);
+  void count_done(const message_credit& credit);
   void push_stages(bool has_acted);
   void pop_stages();
   bool has_promise() const { return message_.stages.size() < 2; }
@@ -39,6 +52,10 @@ private:
 
   partition_runtime& self_;
   caf::mailbox_element& message_;
+  const boot_time now_;
+  boot_time task_time_{0};
+  caf::error refusal_;
+  request_scope* scope_ = nullptr;
   // A promise takes these two out of the message.
   caf::message_id id_;
   responder::caller_id caller_ = nullptr;

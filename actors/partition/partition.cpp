@@ -3,7 +3,6 @@
 #include <stdexcept>
 
 #include <troupe/actors/partition/message_runner.hpp>
-#include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/cluster/text.hpp>
@@ -108,6 +107,13 @@ const stream_place* partition::place() const {
   return runtime_of(this).place();
 }
 
+std::optional<std::chrono::milliseconds> partition::time_left() const {
+  auto* scope = request_scope::current();
+  if (!scope || !scope->request.limit)
+    return std::nullopt;
+  return scope->request.limit.left(runtime_of(this).plane().now());
+}
+
 troupe::region partition::region(const std::string& name) const {
   auto* found = runtime_of(this).plane().find(name);
   if (!found)
@@ -166,9 +172,12 @@ void partition::persist(const std::string& key,
 }
 
 void partition::add_command_type(const google::protobuf::Descriptor* type,
-                                 replication::commands::namer id) {
-  if (auto* journal = runtime_of(this).journal())
-    journal->own_commands().name(type, std::move(id));
+                                 commands::namer id,
+                                 std::chrono::milliseconds period) {
+  if (period.count() <= 0 || period > std::chrono::days{3650})
+    throw std::invalid_argument{
+        "the period of once must be positive, and at most ten years"};
+  runtime_of(this).own_commands().name(type, std::move(id), period);
 }
 
 void partition::when_kept(std::function<void()> f) {
@@ -209,10 +218,11 @@ caf::resumable::resume_result partition::resume(caf::execution_unit* ctx,
 caf::invoke_message_result partition::consume(caf::mailbox_element& x) {
   auto& self = runtime_of(this);
   auto offer = self.mailbox.before_offer();
-  auto result = message_runner{self, x}.consume();
+  auto result = message_runner{self, x, self.plane().now()}.consume();
   self.mailbox.after_offer(offer, x, result);
-  if (auto* topics = self.topics()) [[unlikely]]
-    topics->after_message();
+  self.after_message();
+  if (auto* turns = self.turns())
+    turns->after_message();
   return result;
 }
 
@@ -221,6 +231,7 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   self.forget_hooks();
   if (getf(is_cleaned_up_flag))
     return super::cleanup(std::move(reason), host);
+  self.end_turns();
   bool has_stopped = self.life.state() == life_state::stopped;
   auto text = has_stopped ? "" : self.life.close_after_quit(reason);
   auto result = super::cleanup(std::move(reason), host);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <typeinfo>
@@ -14,6 +15,7 @@
 #include <caf/stateful_actor.hpp>
 #include <google/protobuf/message.h>
 
+#include <troupe/actors/partition/handler_traits.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
 #include <troupe/actors/plane/endpoint_actor.hpp>
 #include <troupe/actors/plane/key_list.hpp>
@@ -61,6 +63,10 @@ public:
   /// If the state lives in an external store, write the position with each
   /// change, and refuse a position that is not after the last one.
   const stream_place* place() const;
+
+  /// The time until the deadline of the request that this handler works for.
+  /// None for a one-way message, a request of CAF's own, a hook or a timer.
+  std::optional<std::chrono::milliseconds> time_left() const;
 
   /// Another region that this node knows, of partition actors or of entities.
   /// Throws if there is none of that name.
@@ -144,12 +150,13 @@ public:
   /// Only this actor's handlers and hooks may call it.
   void persist(const std::string& key, const google::protobuf::Message& event);
   /// Deduplicates messages of one protobuf type by key and `id(const
-  /// Message&)`: a repetition gets the first response, which is empty for a
-  /// one-way message. This covers the last 65,536 commands with events for ten
-  /// minutes, across crashes and moves. The handler must respond without a
-  /// promise. An empty id is not deduplicated.
+  /// Message&)`, for `period` after their reply. A duplicate waits for the
+  /// first response, which is empty for a one-way message. The IDs move with
+  /// the state, and in a durable region commit with the handler's first events.
+  /// An empty ID is not deduplicated. While `once_memory` has no room, new IDs
+  /// are refused with `overloaded`.
   template <class F>
-  void once(F id) {
+  void once(F id, std::chrono::milliseconds period = std::chrono::minutes{10}) {
     using args = typename caf::detail::get_callable_trait<F>::arg_types;
     static_assert(caf::detail::tl_size<args>::value == 1,
                   "once takes f(const Message&), which returns a string");
@@ -160,7 +167,8 @@ public:
           if (!x.match_element<command>(1))
             return std::nullopt;
           return id(x.get_as<command>(1));
-        });
+        },
+        period);
   }
   /// Calls `f` between two messages, once all events so far are committed. A
   /// durable partition does so before it moves, except for a callback that
@@ -203,6 +211,9 @@ public:
 private:
   friend class mailbox_adapter;
 
+  virtual std::span<const handler_traits> declared_handlers() const {
+    return {};
+  }
   void add_event_handler(
       const google::protobuf::Message& prototype,
       std::function<void(const std::string&, const google::protobuf::Message&)>
@@ -210,7 +221,8 @@ private:
   void add_command_type(
       const google::protobuf::Descriptor* type,
       std::function<std::optional<std::string>(const caf::type_erased_tuple&)>
-          id);
+          id,
+      std::chrono::milliseconds period);
   void protect_handler(default_handler caf::scheduled_actor::*member);
   void protect_handler(error_handler caf::scheduled_actor::*member);
   void protect_handler(down_handler caf::scheduled_actor::*member);

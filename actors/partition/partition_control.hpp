@@ -6,6 +6,7 @@
 #include <caf/mailbox_element.hpp>
 
 #include <troupe/cluster/handoff/intake.hpp>
+#include <troupe/cluster/map/settings.hpp>
 
 namespace troupe {
 
@@ -25,7 +26,11 @@ struct partition_control {
     keys,
     fence,
     callback,
+    turn_tick,
+    // This one runs when a routed message could.
+    turns,
     // These run in every state.
+    upkeep, // its task runs no user code
     kill,
     lease_extended,
     work_done,   // the last request or commit that a stop has waited for
@@ -39,8 +44,9 @@ struct partition_control {
   std::function<void()> task{};
   troupe::fence asked{};
   troupe::epoch timer_epoch{}; // a timer is void in any other epoch
+  boot_time due{0};            // of a `turn_tick`
 
-  bool needs_lease() const { return what <= kind::callback; }
+  bool needs_lease() const { return what <= kind::turn_tick; }
 };
 
 /// The message behind `partition::every`. It waits like any other message that

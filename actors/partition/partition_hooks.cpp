@@ -5,6 +5,7 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/publisher.hpp>
+#include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/cluster/node/state_transfer.hpp>
 
@@ -125,6 +126,15 @@ void partition_hooks::load_handed_state() {
   bool is_lost = !parts.saved || (!load && !parts.saved->empty());
   for (auto& place : parts.offsets)
     self_.own_feeds().done(place, is_lost);
+  auto load_commands = [&](proto::KeptState& part) {
+    for (auto& command : part.commands())
+      self_.own_commands().load(command);
+  };
+  if (is_lost && !parts.offsets.empty()) // a replay must run them again
+    parts.commands.clear();
+  if (!replication::read_in_parts(
+          parts.commands, [](auto) {}, load_commands))
+    throw std::runtime_error{"the saved IDs of once are malformed"};
   if (parts.saved)
     run_load(*parts.saved);
   // Subscribers must not continue without a gap if the state is lost.
@@ -136,7 +146,8 @@ void partition_hooks::save_handed_state() {
   auto* feeds = self_.feeds();
   auto saved = save ? std::optional{run_save()} : std::nullopt;
   auto topics = self_.topics() ? self_.topics()->save() : "";
-  if (!saved && !feeds && topics.empty())
+  auto commands = self_.commands() ? self_.commands()->save() : "";
+  if (!saved && !feeds && topics.empty() && commands.empty())
     return;
   if (saved && saved->size() > state_receiver::bytes_max)
     self_.report_failure("on_save", "a state of more than 1 GiB cannot move to "
@@ -144,7 +155,7 @@ void partition_hooks::save_handed_state() {
   state = {true, std::make_shared<const std::string>(append_offsets(
                      std::move(saved),
                      feeds ? feeds->all() : std::vector<stream_place>{},
-                     std::move(topics)))};
+                     std::move(topics), std::move(commands)))};
 }
 
 replication::event_batch& partition_hooks::volatile_events() {

@@ -37,8 +37,8 @@ public:
   void run_pause();
   void run_load(std::string_view saved);
   std::string run_save();
-  /// In a region that is not durable, `state` includes the feed positions and
-  /// the topic table.
+  /// In a region that is not durable, `state` includes the feed positions, the
+  /// topic table and the records of `once`.
   void load_handed_state();
   void save_handed_state();
   replication::event_batch& volatile_events();

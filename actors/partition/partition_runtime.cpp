@@ -1,5 +1,6 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 
+#include <algorithm>
 #include <stdexcept>
 
 #include <caf/actor_system.hpp>
@@ -27,6 +28,7 @@ partition_runtime::partition_runtime(partition& actor,
 
 partition_runtime::~partition_runtime() {
   delete feeds_.exchange(nullptr);
+  delete commands_.exchange(nullptr);
 }
 
 partition_hooks& partition_runtime::own_hooks() {
@@ -47,6 +49,29 @@ feed_progress& partition_runtime::own_feeds() {
   return *feeds();
 }
 
+commands& partition_runtime::own_commands() {
+  if (!commands())
+    commands_ = new troupe::commands{*this};
+  return *commands();
+}
+
+turn_driver& partition_runtime::own_turns() {
+  if (!turns_)
+    turns_ = std::make_unique<turn_driver>(*this);
+  return *turns_;
+}
+
+bool partition_runtime::can_wait() const {
+  return std::ranges::any_of(mailbox.declared_handlers(), [](auto& one) {
+    return one.returns != handler_traits::result::value;
+  });
+}
+
+void partition_runtime::end_turns() {
+  if (auto ended = std::move(turns_))
+    ended->return_mail();
+}
+
 replication::event_batch& partition_runtime::events() {
   return journal_ ? journal_->events : own_hooks().volatile_events();
 }
@@ -62,7 +87,39 @@ void partition_runtime::forget_hooks() {
     hooks_->clear();
   if (journal_)
     journal_->forget_hooks();
+  if (auto* open = commands())
+    open->clear();
   topics_.reset();
+}
+
+TROUPE_IN_PLACE void partition_runtime::after_message() {
+  if (auto* open = commands())
+    open->record_ended();
+  if (topics_) [[unlikely]]
+    topics_->after_message();
+}
+
+// Another node's router needs reports, so that it can send more.
+TROUPE_IN_PLACE void
+partition_runtime::return_credit(const message_credit& credit) {
+  constexpr auto relaxed = std::memory_order_relaxed;
+  auto& [router, payload_bytes] = credit;
+  if (payload_bytes > 0)
+    plane().counters().mailbox_payload.add(0 - payload_bytes);
+  if (!router) {
+    local_done.store(local_done.load(relaxed) + 1, relaxed);
+    if (payload_bytes > 0)
+      local_payload.fetch_sub(payload_bytes, relaxed);
+    return;
+  }
+  auto& limits = plane().cfg().settings;
+  auto [sum, is_first] =
+      responses.open.done(router, element_bytes + payload_bytes);
+  if (is_first)
+    plane().flow().will_report(address());
+  if (sum.messages == limits.stream_messages_max / 4
+      || sum.bytes > limits.stream_bytes_max / 4)
+    plane().flow().report_soon();
 }
 
 // -- failures -----------------------------------------------------------------
@@ -120,12 +177,13 @@ void partition_runtime::deliver(envelope&& message,
   if (message.path.size() == 1)
     message.path = {}; // the origin is implied
   message_extra extra{std::move(message.path),
-                      message.expires,
+                      message.limit,
                       is_forwarded,
                       message.acted,
                       0,
                       std::move(message.place),
-                      std::move(message.trace)};
+                      std::move(message.trace),
+                      std::move(message.chain)};
   auto* wire = exactly<wire_element>(*element);
   if (!wire)
     extra.large = large_payload(*element);
@@ -147,7 +205,7 @@ void partition_runtime::deliver_local(caf::mailbox_element_ptr element,
   if (payload > 0) {
     if (!exactly<wire_element>(*element))
       element = caf::mailbox_element_ptr{new extended_element{
-          std::move(element), {{}, boot_time{0}, false, false, payload, {}}}};
+          std::move(element), {{}, {}, false, false, payload, {}}}};
     plane().counters().mailbox_payload.add(payload);
     local_payload.fetch_add(payload, std::memory_order_relaxed);
   }

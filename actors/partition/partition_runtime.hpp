@@ -5,12 +5,14 @@
 #include <string>
 
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/partition/commands.hpp>
 #include <troupe/actors/partition/feed_offsets.hpp>
 #include <troupe/actors/partition/journal.hpp>
 #include <troupe/actors/partition/lifecycle_driver.hpp>
 #include <troupe/actors/partition/mailbox_adapter.hpp>
 #include <troupe/actors/partition/partition_hooks.hpp>
 #include <troupe/actors/partition/responder.hpp>
+#include <troupe/actors/partition/turn_driver.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
 
@@ -64,6 +66,19 @@ public:
     return feeds() ? feeds()->current : nullptr;
   }
 
+  /// Null unless it uses `once`.
+  troupe::commands* commands() const {
+    return commands_.load(std::memory_order_acquire);
+  }
+  troupe::commands& own_commands();
+  /// Null unless its handlers have waited or been slow lately.
+  turn_driver* turns() const { return turns_.get(); }
+  turn_driver& own_turns();
+  /// Its queued messages return to the mailbox.
+  void end_turns();
+  /// Some declared handler returns a task or a promise. Any thread may ask.
+  bool can_wait() const;
+
   using partition_endpoint::set_epoch;
   caf::execution_unit* threads_or(caf::execution_unit* shared) const {
     return region().threads ? region().threads : shared;
@@ -71,10 +86,20 @@ public:
   void prefetch_for_run();
   /// Hooks may hold actors that hold this actor.
   void forget_hooks();
+  /// The work between two messages.
+  void after_message();
+
+  node_id router_of(const message_credit& credit) const {
+    return credit.router ? credit.router.node : plane().cfg().self;
+  }
+  /// The message no longer counts towards any limit.
+  void return_credit(const message_credit& credit);
 
   // -- the current handler's events; without a journal they commit at once ----
 
   void commit() {
+    if (auto* open = commands())
+      open->before_commit();
     if (journal_)
       journal_->commit();
   }
@@ -134,7 +159,7 @@ public:
   }
   release release_time() const override;
   void buffer(replication::held_output&& output) override {
-    journal_->buffer(std::move(output));
+    journal_->output.add(std::move(output));
   }
   const char* deadlock_of(const caf::mailbox_element& x) const override;
   void respond(caf::mailbox_element_ptr response, bool has_acted,
@@ -148,6 +173,17 @@ public:
   void promise_dropped(const caf::actor_control_block* caller,
                        caf::message_id request) override {
     responses.promise_dropped(caller, request);
+  }
+  caf::message_id add_ask(caf::behavior response_handler) override {
+    return mailbox.add_ask(std::move(response_handler));
+  }
+  ask_chain chain_for(suspended_handler& handler,
+                      const ask_chain& incoming) override {
+    return own_turns().chain_for(handler, incoming);
+  }
+  bool owes_reply(const caf::actor_control_block* caller,
+                  caf::message_id request) override {
+    return responses.open.has(caller, request);
   }
   bool handles_feed_message() const override { return place() != nullptr; }
   std::string next_output_id() override;
@@ -168,6 +204,8 @@ private:
   std::unique_ptr<partition_hooks> hooks_;
   std::unique_ptr<publisher> topics_;
   std::atomic<feed_progress*> feeds_{nullptr}; // owned; any thread reads it
+  std::atomic<troupe::commands*> commands_{nullptr}; // likewise
+  std::unique_ptr<turn_driver> turns_;
 };
 
 } // namespace troupe

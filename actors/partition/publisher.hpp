@@ -46,6 +46,7 @@ public:
   std::size_t publication_bytes_max() const;
 
   void after_message();
+  std::size_t open_polls() const { return polls_.size(); }
   /// For the next owner. Empty: there is nothing to pass on.
   std::string save() const;
 

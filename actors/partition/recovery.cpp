@@ -11,13 +11,13 @@ namespace troupe::replication {
 
 // Commands are remembered even if the program has not called `once`, because it
 // may do so in `on_start` or in its next release.
-void recovery::remember(proto::KeptCommand& command) {
-  self_.journal()->own_commands().add(self_.plane().now(), std::move(command));
+void recovery::remember(const proto::KeptCommand& command) {
+  self_.own_commands().load(command);
 }
 
 void recovery::replay(proto::KeptEvents& entry) {
   if (entry.has_command())
-    remember(*entry.mutable_command());
+    remember(entry.command());
   if (entry.has_topics())
     topics_ = std::move(*entry.mutable_topics());
   self_.events().replay(entry);
@@ -33,7 +33,7 @@ void recovery::load(const partition_state& stored) {
     sizes_.snapshot_bytes += bytes.size();
   };
   auto on_rest = [&](proto::KeptState& part) {
-    for (auto& command : *part.mutable_commands()) {
+    for (auto& command : part.commands()) {
       sizes_.snapshot_bytes += command.ByteSizeLong();
       remember(command);
     }

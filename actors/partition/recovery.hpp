@@ -41,7 +41,7 @@ public:
 
 private:
   void replay(proto::KeptEvents& entry);
-  void remember(proto::KeptCommand& command);
+  void remember(const proto::KeptCommand& command);
 
   partition_runtime& self_;
   entry_id last_;

@@ -23,6 +23,14 @@ TROUPE_IN_PLACE ledger::ended responder::close(caller_id caller,
   return ended;
 }
 
+ledger::ended responder::close_unanswered(caller_id caller,
+                                          caf::message_id request,
+                                          bool has_failed) {
+  if (auto* commands = self_.commands())
+    commands->lost_reply(caller, request, has_failed);
+  return close(caller, request);
+}
+
 // -- responses ----------------------------------------------------------------
 
 caf::error responder::check_travel(const caf::type_erased_tuple& response) {
@@ -53,6 +61,8 @@ void responder::respond(caf::mailbox_element_ptr response, bool has_acted,
                     content.size() == 1
                         && content.match_element<caf::error>(0));
   }
+  if (auto* commands = is_direct ? nullptr : self_.commands())
+    commands->replied(caller, id, response->content());
   bool buffers = self_.buffers_output(); // read first: a kill ends buffering
   bool is_duplicate = !is_direct && id.is_request() && !close(caller, id).found;
   bool has_lease = self_.life.may_send();
@@ -62,8 +72,6 @@ void responder::respond(caf::mailbox_element_ptr response, bool has_acted,
     return keep_spare(response->stages);
   if (has_lease && buffers)
     return self_.buffer(replication::held_answer{std::move(response)});
-  if (self_.journal()) // the handler may still record events
-    self_.journal()->remember_response(*response);
   send(std::move(response), has_lease, context);
 }
 
@@ -79,10 +87,12 @@ bool responder::try_return(caf::mailbox_element& request,
     return false;
   voucher::close(request.stages.front());
   request.mid.mark_as_answered();
-  if (!close(request.sender.get(), id).found)
-    return true;
   if (auto error = check_travel(result))
     result = caf::make_message(std::move(error));
+  if (auto* commands = self_.commands())
+    commands->replied(request.sender.get(), id, result);
+  if (!close(request.sender.get(), id).found)
+    return true;
   auto* remote = remote_sender::of(request.sender);
   auto make_element = [&] {
     return caf::make_mailbox_element(std::move(request.sender), id, {},
@@ -91,7 +101,7 @@ bool responder::try_return(caf::mailbox_element& request,
   bool has_lease = self_.life.may_send();
   if (has_lease && self_.buffers_output()) {
     scratch_bytes<replication::held_bytes> encoded;
-    if (remote && !self_.journal()->has_commands()
+    if (remote
         && !encode_payload(self_.actor().home_system(), result, 0,
                            encoded.bytes))
       self_.buffer(replication::held_bytes{std::move(request.sender), id,
@@ -102,10 +112,7 @@ bool responder::try_return(caf::mailbox_element& request,
     self_.plane().counters().answered.add(1);
     remote->answer(id, self_.epoch(), result, self_.region().name);
   } else {
-    auto response = make_element();
-    if (!has_lease && self_.buffers_output()) // a retry may get it
-      self_.journal()->remember_response(*response);
-    send(std::move(response), has_lease, self_.actor().context());
+    send(make_element(), has_lease, self_.actor().context());
   }
   return true;
 }
@@ -157,7 +164,7 @@ node_path responder::forwarded(const caf::strong_actor_ptr& caller,
                                caf::message_id request) {
   node_path path;
   if (request.is_request())
-    path = close(caller.get(), request).path;
+    path = close_unanswered(caller.get(), request, false).path;
   if (path.empty() && handling_now() == &self_)
     path = path_of(remote_sender::origin_of(caller).node,
                    *self_.actor().current_mailbox_element());
@@ -211,7 +218,7 @@ caf::error responder::after_handler(const ledger::request& request,
 }
 
 void responder::mark_broken(caller_id caller, caf::message_id request) {
-  if (auto ended = close(caller, request); ended.found)
+  if (auto ended = close_unanswered(caller, request, true); ended.found)
     broken_.own().push_back({std::move(ended.source), request, {}});
 }
 
@@ -247,7 +254,8 @@ void responder::promise_dropped(caller_id caller, caf::message_id request) {
     return;
   if (is_in_handler && std::uncaught_exceptions() > 0)
     return mark_broken(caller, request);
-  ledger::request dropped{close(caller, request).source, request, {}};
+  ledger::request dropped{
+      close_unanswered(caller, request, false).source, request, {}};
   if (!dropped.source)
     return;
   if (is_in_handler) {

@@ -52,6 +52,8 @@ public:
 private:
   caf::error check_travel(const caf::type_erased_tuple& response);
   ledger::ended close(caller_id caller, caf::message_id request);
+  ledger::ended close_unanswered(caller_id caller, caf::message_id request,
+                                 bool has_failed);
   ledger::list<ledger::request> take_broken();
   void fail_after_commit(const ledger::request& request,
                          const caf::error& error);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/actors/partition/ask_table.hpp>
+
 namespace troupe {
 
 void skipped_mail::offered() {
@@ -27,7 +29,7 @@ void skipped_mail::put_back_fetched(std::size_t had) {
 void skipped_mail::skipped(caf::message_id which, bool can_wait) {
   if (!can_wait)
     last_answer_ = unknown;
-  else if (which.is_response())
+  else if (which.is_response() && !ask_table::has_ticket(which))
     last_answer_ = std::max(last_answer_, which.request_id().integer_value());
   if (feeds_ && queue_.empty())
     feed();

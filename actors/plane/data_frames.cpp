@@ -34,9 +34,28 @@ bool parse(google::protobuf::MessageLite& to, std::string_view bytes) {
   return to.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
+// Without the peer's clock, the time in transit is not counted.
+TROUPE_IN_PLACE time_limit limit_in(const message_head& head,
+                                    const frame_clock& clock) {
+  using std::chrono::microseconds;
+  constexpr std::uint64_t began_us_max = std::uint64_t{1} << 51;
+  auto now = clock.now();
+  time_limit out{now};
+  bool is_known = clock.offset && head.began_us - 1 < began_us_max;
+  if (is_known)
+    out.began = std::min(now, microseconds(head.began_us) + *clock.offset);
+  if (head.deadline_ms == 0)
+    return out;
+  out.deadline = now + std::chrono::milliseconds{head.deadline_ms};
+  if (is_known)
+    out.deadline = std::clamp(out.began + microseconds{head.timeout_us},
+                              boot_time{1}, out.deadline);
+  return out;
+}
+
 TROUPE_IN_PLACE std::optional<message_frame>
 take(caf::actor_system& sys, const message_head& head, std::string_view payload,
-     std::size_t bytes, const clock_function& now) {
+     std::size_t bytes, const frame_clock& clock) {
   if (head.request >> (slot_bits + sequence_bits) != 0)
     return std::nullopt;
   std::optional<message_frame> out{std::in_place};
@@ -49,21 +68,23 @@ take(caf::actor_system& sys, const message_head& head, std::string_view payload,
   msg.bytes = bytes;
   for (char node : head.path)
     msg.path.push_back(static_cast<std::uint64_t>(node));
-  if (head.deadline_ms > 0)
-    msg.expires = now() + std::chrono::milliseconds{head.deadline_ms};
+  if (head.deadline_ms > 0 || head.began_us > 0)
+    msg.limit = limit_in(head, clock);
   return out;
 }
 
 std::optional<message_frame> take(caf::actor_system& sys,
                                   const proto::Message& header,
                                   std::string_view payload, std::size_t bytes,
-                                  const clock_function& now) {
+                                  const frame_clock& clock) {
   if (header.path_size() > path_max)
     return std::nullopt;
-  auto out = take(sys, message_head::of(header), payload, bytes, now);
-  if (!out)
-    return out;
+  auto out = take(sys, message_head::of(header), payload, bytes, clock);
+  auto chain = ask_chain::unpack(header.chain());
+  if (!out || !chain)
+    return std::nullopt;
   auto& msg = out->msg;
+  msg.chain = std::move(*chain);
   for (auto node : header.path())
     msg.path.push_back(node);
   msg.trace = trace_context::unpack(header.trace());
@@ -74,12 +95,17 @@ std::optional<message_frame> take(caf::actor_system& sys,
   return out;
 }
 
-std::uint32_t left_until(boot_time expires, const clock_function& now) {
-  if (expires == boot_time{0})
-    return 0;
-  auto left =
-      std::chrono::duration_cast<std::chrono::milliseconds>(expires - now());
-  return static_cast<std::uint32_t>(std::max<std::int64_t>(1, left.count()));
+TROUPE_IN_PLACE void set_limit(const time_limit& limit,
+                               const frame_clock& clock, message_head& to) {
+  constexpr std::chrono::microseconds unit{1};
+  if (limit)
+    to.deadline_ms = static_cast<std::uint32_t>(
+        std::max<std::int64_t>(1, limit.left(clock.now()).count()));
+  if (!clock.tells_beginning || limit.began <= boot_time{0}
+      || limit.span() / unit > UINT32_MAX)
+    return;
+  to.began_us = limit.began / unit;
+  to.timeout_us = limit ? static_cast<std::uint32_t>(limit.span() / unit) : 0;
 }
 
 } // namespace
@@ -95,35 +121,37 @@ void append_frame_head(std::string& out,
 
 TROUPE_IN_PLACE message_head head_of(partition_key key, epoch at,
                                      const envelope& msg,
-                                     const clock_function& now) {
-  return {key.region.value,     key.partition,    at.value,
-          msg.request,          msg.sender,       left_until(msg.expires, now),
-          key_of(*msg.element), msg.path.packed()};
+                                     const frame_clock& clock) {
+  message_head out{key.region.value,     key.partition,    at.value,
+                   msg.request,          msg.sender,       0,
+                   key_of(*msg.element), msg.path.packed()};
+  set_limit(msg.limit, clock, out);
+  return out;
 }
 
 TROUPE_IN_PLACE std::optional<message_frame>
 read_message(caf::actor_system& sys, std::string_view frame,
-             const clock_function& now) {
+             const frame_clock& clock) {
   auto parts = split(frame);
   if (!parts)
     return std::nullopt;
   if (message_head head; head.read(parts->header))
-    return take(sys, head, parts->payload, frame.size(), now);
+    return take(sys, head, parts->payload, frame.size(), clock);
   proto::Message header;
   if (!parse(header, parts->header))
     return std::nullopt;
-  return take(sys, header, parts->payload, frame.size(), now);
+  return take(sys, header, parts->payload, frame.size(), clock);
 }
 
 std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
                                               std::string_view frame,
-                                              const clock_function& now) {
+                                              const frame_clock& clock) {
   auto parts = split(frame);
   proto::GiveBack back;
   if (!parts || !parse(back, parts->header)
       || back.stage() > static_cast<std::uint32_t>(stage::pausing))
     return std::nullopt;
-  auto what = take(sys, back.message(), parts->payload, frame.size(), now);
+  auto what = take(sys, back.message(), parts->payload, frame.size(), clock);
   if (!what)
     return std::nullopt;
   return give_back_frame{std::move(*what),
@@ -174,13 +202,19 @@ std::optional<proto::Processed> read_processed(std::string_view frame) {
 }
 
 void write_message(proto::Message& out, partition_key key, epoch at,
-                   const envelope& msg, const clock_function& now) {
+                   const envelope& msg, const frame_clock& clock) {
   out.set_region(key.region.value);
   out.set_partition(key.partition);
   out.set_epoch(at.value);
   out.set_request(msg.request);
   out.set_sender(msg.sender);
-  out.set_deadline_ms(left_until(msg.expires, now));
+  message_head times;
+  set_limit(msg.limit, clock, times);
+  out.set_deadline_ms(times.deadline_ms);
+  out.set_began_us(times.began_us);
+  out.set_timeout_us(times.timeout_us);
+  if (msg.chain)
+    out.mutable_chain()->assign(msg.chain.packed());
   for (std::size_t i = 0; i < msg.path.size(); ++i)
     out.add_path(msg.path[i]);
   if (msg.place) {
@@ -203,8 +237,8 @@ void write_message(proto::Message& out, partition_key key, epoch at,
 
 void write_give_back(proto::GiveBack& out, partition_key key, epoch at,
                      const envelope& msg, const route& known,
-                     const clock_function& now) {
-  write_message(*out.mutable_message(), key, at, msg, now);
+                     const frame_clock& clock) {
+  write_message(*out.mutable_message(), key, at, msg, clock);
   out.set_stage(static_cast<std::uint32_t>(known.stage));
   out.set_quarantined(known.quarantined);
   out.set_owner(known.owner.value);

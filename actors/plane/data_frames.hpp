@@ -18,7 +18,14 @@
 /// little endian, the header, and the payload as it is.
 namespace troupe {
 
-using clock_function = std::function<boot_time()>;
+/// Translates time limits between this node and a peer.
+struct frame_clock {
+  const std::function<boot_time()>& now;
+  /// For writing: all nodes read the beginnings of limits.
+  bool tells_beginning = false;
+  /// For reading: see `peer_clock::offset`.
+  std::optional<boot_time> offset{};
+};
 
 /// Appends the size and the header; the payload goes behind it.
 void append_frame_head(std::string& out,
@@ -26,7 +33,7 @@ void append_frame_head(std::string& out,
 
 /// Of a message on its way to a partition, with a short path and no place.
 message_head head_of(partition_key key, epoch at, const envelope& msg,
-                     const clock_function& now);
+                     const frame_clock& clock);
 
 /// What a frame of this kind holds. Nothing: no node of ours sent it.
 struct message_frame {
@@ -36,7 +43,7 @@ struct message_frame {
 };
 std::optional<message_frame> read_message(caf::actor_system& sys,
                                           std::string_view frame,
-                                          const clock_function& now);
+                                          const frame_clock& clock);
 
 struct give_back_frame {
   message_frame what;
@@ -45,7 +52,7 @@ struct give_back_frame {
 };
 std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
                                               std::string_view frame,
-                                              const clock_function& now);
+                                              const frame_clock& clock);
 
 struct answer_frame {
   answer_head header;
@@ -60,9 +67,9 @@ std::optional<proto::Fences> read_fences(std::string_view frame);
 std::optional<proto::Processed> read_processed(std::string_view frame);
 
 void write_message(proto::Message& out, partition_key key, epoch at,
-                   const envelope& msg, const clock_function& now);
+                   const envelope& msg, const frame_clock& clock);
 void write_give_back(proto::GiveBack& out, partition_key key, epoch at,
                      const envelope& msg, const route& known,
-                     const clock_function& now);
+                     const frame_clock& clock);
 
 } // namespace troupe

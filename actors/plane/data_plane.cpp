@@ -26,6 +26,10 @@ void data_plane::attach(config cfg, link::transport& links,
                         replication::replication_driver* replication) {
   replication_ = replication;
   config_ = std::move(cfg);
+  last_turn_ = hash_of(std::to_string(config_.self.value) + ' '
+                       + std::to_string(config_.started.value) + ' '
+                       + std::to_string(config_.seed))
+               | 1;
   flow_.start();
   links_.store(&links, std::memory_order_release);
 }
@@ -73,6 +77,7 @@ void data_plane::tick() {
   second_ = static_cast<std::uint32_t>(time / std::chrono::seconds{1});
   flow_.tick(time);
   sender_.tick(time);
+  clocks_.tick(time);
 }
 
 // -- regions ------------------------------------------------------------------
@@ -152,6 +157,8 @@ void data_plane::receive(node_id from, incarnation started, frame_kind kind,
     return streams_.on_fences_answered(frame);
   case frame_kind::processed:
     return streams_.on_processed(from, frame);
+  case frame_kind::clock:
+    return clocks_.on_reading(from, frame);
   case frame_kind::monitor:
     return addresses_.on_monitor({from, started}, frame);
   case frame_kind::down:

@@ -12,12 +12,15 @@
 #include <vector>
 
 #include <troupe/actors/plane/address_book.hpp>
+#include <troupe/actors/plane/data_frames.hpp>
 #include <troupe/actors/plane/flow_control.hpp>
 #include <troupe/actors/plane/load_meter.hpp>
 #include <troupe/actors/plane/message_blocklist.hpp>
 #include <troupe/actors/plane/message_receiver.hpp>
 #include <troupe/actors/plane/message_sender.hpp>
+#include <troupe/actors/plane/once_table.hpp>
 #include <troupe/actors/plane/partition_report.hpp>
+#include <troupe/actors/plane/peer_clocks.hpp>
 #include <troupe/actors/plane/refusal_handler.hpp>
 #include <troupe/actors/plane/remote_streams.hpp>
 #include <troupe/actors/plane/sender_table.hpp>
@@ -113,6 +116,8 @@ public:
   subscription_port& subscriptions() { return *subscriptions_; }
   void set_subscriptions(subscription_port& port) { subscriptions_ = &port; }
   load_meter& meter() { return meter_; }
+  peer_clocks& clocks() { return clocks_; }
+  troupe::once_memory& once_memory() { return once_memory_; }
   /// Times messages in mailboxes by their address, and requests by
   /// `stopwatch_id`.
   stopwatch_table& stopwatches() { return stopwatches_; }
@@ -171,6 +176,10 @@ public:
   // -- the node ---------------------------------------------------------------
 
   boot_time now() const { return config_.now(); }
+  /// For the frames to and from that node.
+  frame_clock clock_for(node_id peer) const {
+    return {config_.now, level() >= map_level_deadlines, clocks_.offset(peer)};
+  }
   /// The cluster time in milliseconds since 1970. `now` must be current. Until
   /// the node has had a lease, it may be the node's own time.
   std::uint64_t time_ms(boot_time now) const {
@@ -204,6 +213,23 @@ public:
   /// The map level that all nodes support.
   std::uint32_t level() const { return level_; }
   void set_level(std::uint32_t level) { level_ = level; }
+  /// The map whose stops this node's partitions have been told about.
+  log_index map_version() const { return map_version_; }
+  /// This node is to restart, alone or because the whole cluster stops.
+  bool restarts() const { return restarts_; }
+  bool cluster_rests() const { return cluster_rests_; }
+  void follow_map(log_index version, bool restarts, bool rests) {
+    map_version_ = version;
+    restarts_ = restarts || rests;
+    cluster_rests_ = rests;
+  }
+  /// The partition will not serve again before this process has ended.
+  bool is_blocked_by_restart(const route& to) const {
+    return to.awaits_restart && restarts()
+           && (to.owner == config_.self || cluster_rests());
+  }
+  /// No other turn in the cluster has this ID, unless by a 64-bit collision.
+  turn_id new_turn() { return turn_id{last_turn_ += 2}; }
   /// With durable partitions, even their delayed sends wait for commits.
   bool has_durable() const { return durable_.load(std::memory_order_relaxed); }
   void set_has_durable() { durable_ = true; }
@@ -252,6 +278,10 @@ private:
   std::atomic<std::uint64_t> malformed_{0};
   std::atomic<std::uint32_t> second_{0};
   std::atomic<std::uint32_t> level_{0};
+  std::atomic<log_index> map_version_{};
+  std::atomic<bool> restarts_{false};
+  std::atomic<bool> cluster_rests_{false};
+  std::atomic<std::uint64_t> last_turn_{1}; // odd, and so never 0
   std::atomic<std::uint32_t> running_partitions_{0};
 
   region_table regions_;
@@ -264,6 +294,8 @@ private:
   travel_check travel_{*this};
   address_book addresses_{*this};
   view_feed views_;
+  peer_clocks clocks_{*this};
+  troupe::once_memory once_memory_;
 
   std::mutex reporter_mutex_;
   reporter reporter_;

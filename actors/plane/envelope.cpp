@@ -25,6 +25,7 @@ caf::error after_acting(const caf::type_erased_tuple& answer) {
   case errc::no_owner:
   case errc::no_quorum:
   case errc::hop_limit:
+  case errc::deadlock:
   case errc::stopping:
   case errc::quarantined:
   case errc::not_owner:

@@ -10,6 +10,8 @@
 
 #include <troupe/actors/plane/node_path.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/cluster/call/ask_chain.hpp>
+#include <troupe/cluster/call/time_limit.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
@@ -30,13 +32,14 @@ struct envelope {
   std::uint64_t request = 0;  // the origin's number; 0: nobody waits
   std::uint64_t sender = 0;   // actor id at the origin; 0: anonymous
   boot_time deadline{0};      // when a router that holds it drops it; 0: never
-  boot_time expires{0};       // when nobody may begin it any more; 0: never
+  time_limit limit{};         // a batch of calls has only its beginning
   std::size_t bytes = element_bytes; // what it counts for in bounded queues
   node_path path;                    // nodes passed; empty: the origin only
   rare<stream_place> place = {};     // none: an actor sent it
   /// A durable partition has handed it on, and may have recorded something.
   bool acted = false;
   trace_context trace{};
+  ask_chain chain{};
 };
 
 /// What who asked hears of a refusal behind a partition that has `acted`: it

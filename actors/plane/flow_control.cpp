@@ -6,6 +6,7 @@
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
+#include <troupe/cluster/turn/queue_load.hpp>
 
 namespace troupe {
 
@@ -111,6 +112,7 @@ void flow_control::report(boot_time now) {
       row.set_partition(at.partition);
       row.set_epoch(actor->epoch().value);
       row.set_messages(one.messages);
+      row.set_bytes(one.bytes);
       if (to.rows_size() >= rows_max)
         flush(one.router, to);
     }
@@ -167,7 +169,9 @@ bool flow_control::hold(slot& at, envelope& message) {
   auto& total = plane_.counters().held_bytes;
   if (at.core.out().charged() >= limits.hold_messages_max
       || at.held_bytes + message.bytes > limits.hold_bytes_max
-      || total + message.bytes > limits.hold_node_bytes_max)
+      // Each partition leaves as much as it takes. [INV-TURN-6]
+      || total + std::max(message.bytes, at.held_bytes)
+             > limits.hold_node_bytes_max)
     return false;
   at.held_bytes += message.bytes;
   total += message.bytes;
@@ -202,6 +206,32 @@ bool flow_control::has_room(node_id owner, std::uint64_t bytes) {
   std::lock_guard guard{mutex_};
   auto found = rooms_.find(owner);
   return found == rooms_.end() || bytes < found->second;
+}
+
+void flow_control::learn_reserve(const proto::Reserve& granted) {
+  constexpr std::chrono::seconds validity{3};
+  auto now = plane_.now();
+  partition_key at{region_id{granted.region()}, granted.partition()};
+  std::lock_guard guard{mutex_};
+  if (!reserves_.contains(at))
+    std::erase_if(reserves_, [&](auto& one) { return one.second.until < now; });
+  reserves_[at] = {now + validity,
+                   {granted.heavy_keys().begin(), granted.heavy_keys().end()}};
+}
+
+bool flow_control::has_reserve(partition_key at, std::string_view key) {
+  std::lock_guard guard{mutex_};
+  auto found = reserves_.find(at);
+  return found != reserves_.end() && plane_.now() <= found->second.until
+         && !std::ranges::contains(found->second.heavy_keys, hash_of(key));
+}
+
+bool flow_control::fits_reserve(slot& at) const {
+  auto& actor = partition_endpoint::of(at.actor);
+  queue_load load{at.waiting(at.door.entered(), actor.local_done),
+                  actor.local_payload};
+  sender_limit limit{{mailbox_messages_max_, mailbox_bytes_max()}};
+  return !load.reaches(limit.with_reserve());
 }
 
 void flow_control::set_down(const std::vector<node_id>& nodes) {

@@ -10,6 +10,7 @@
 #include <troupe/actors/plane/partition_endpoint.hpp>
 #include <troupe/actors/plane/region_table.hpp>
 #include <troupe/cluster/handoff/queue_room.hpp>
+#include <troupe/proto/message.pb.h>
 
 namespace troupe {
 
@@ -42,6 +43,12 @@ public:
 
   void learn_room(node_id owner, std::uint64_t room);
   bool has_room(node_id owner, std::uint64_t bytes);
+  /// The partition names the keys that fill its turns. [INV-TURN-6]
+  void learn_reserve(const proto::Reserve& granted);
+  /// Messages of this key may exceed the partition's limits by a quarter.
+  bool has_reserve(partition_key at, std::string_view key);
+  /// The same check, with the limits of a local mailbox. It needs the lock.
+  bool fits_reserve(slot& at) const;
   /// Charges a message that waits for an owner. False: a limit is reached.
   bool hold(slot& at, envelope& message);
   void unhold(slot& at, const envelope& message);
@@ -50,6 +57,11 @@ public:
   bool may_wait_for(node_id node, std::size_t bytes);
 
 private:
+  struct reserve {
+    boot_time until;
+    std::vector<std::uint64_t> heavy_keys;
+  };
+
   void report(boot_time now);
   void share_memory();
   std::uint64_t mailbox_bytes_max() const;
@@ -74,6 +86,7 @@ private:
   // Senders during a shortage. True: it has sent since its last notification.
   std::map<node_start, bool> crowding_;
   std::map<node_id, std::uint64_t> rooms_; // per partition of each owner
+  std::map<partition_key, reserve> reserves_;
 };
 
 } // namespace troupe

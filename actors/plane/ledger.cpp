@@ -79,6 +79,17 @@ bool ledger::has(const caf::actor_control_block* source, caf::message_id mid) {
   });
 }
 
+bool ledger::has_more_since(std::uint32_t second, std::size_t count) {
+  auto exceeds = [&](const request& one) {
+    return one.began >= second && count-- == 0;
+  };
+  std::lock_guard guard{mutex_};
+  return std::ranges::any_of(requests_, exceeds)
+         || (earlier_ && std::ranges::any_of(earlier_->all, [&](auto& one) {
+               return exceeds(one.second.what);
+             }));
+}
+
 void ledger::wait_for_last(bool waits) {
   std::lock_guard guard{mutex_};
   awaited_ = waits;

@@ -73,6 +73,8 @@ public:
 
   /// It is not answered yet.
   bool has(const caf::actor_control_block* source, caf::message_id mid);
+  /// More than `count` open ones have begun in that second or later.
+  bool has_more_since(std::uint32_t second, std::size_t count);
 
   /// A message will begin soon.
   void warm() {

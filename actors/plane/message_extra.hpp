@@ -7,6 +7,8 @@
 
 #include <troupe/actors/plane/node_path.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/cluster/call/ask_chain.hpp>
+#include <troupe/cluster/call/time_limit.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
@@ -18,17 +20,18 @@ namespace troupe {
 struct message_extra {
   /// Nodes passed, the first router's first; empty: only that one.
   node_path path;
-  boot_time expires{0}; // when nobody may begin it any more; 0: never
+  time_limit limit{}; // see envelope
   /// Accepted here, though its sender is elsewhere: a partition handed it on.
   bool handed_on = false;
   bool acted = false;            // see envelope
   std::size_t large = 0;         // see large_payload
   rare<stream_place> place = {}; // none: an actor sent it
   trace_context trace{};
+  ask_chain chain{};
 
   bool any() const {
     return handed_on || acted || large > 0 || !path.empty()
-           || expires != boot_time{0} || place || trace;
+           || limit.began != boot_time{0} || limit || place || trace || chain;
   }
 };
 

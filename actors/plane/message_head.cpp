@@ -60,8 +60,9 @@ private:
 } // namespace
 
 message_head message_head::of(const proto::Message& x) {
-  return {x.region(), x.partition(),   x.epoch(), x.request(),
-          x.sender(), x.deadline_ms(), x.key()};
+  return {x.region(),   x.partition(),   x.epoch(), x.request(),
+          x.sender(),   x.deadline_ms(), x.key(),   {},
+          x.began_us(), x.timeout_us()};
 }
 
 TROUPE_IN_PLACE bool message_head::read(std::string_view bytes) {
@@ -72,6 +73,8 @@ TROUPE_IN_PLACE bool message_head::read(std::string_view bytes) {
   in.take(number(fields::kRequestFieldNumber), request);
   in.take(number(fields::kSenderFieldNumber), sender);
   in.take(number(fields::kDeadlineMsFieldNumber), deadline_ms);
+  in.take(number(fields::kBeganUsFieldNumber), began_us);
+  in.take(number(fields::kTimeoutUsFieldNumber), timeout_us);
   in.take_bytes(text(fields::kPathFieldNumber), path);
   in.take_bytes(text(fields::kKeyFieldNumber), key);
   return in.is_through() && node_path::is_short(path);
@@ -85,6 +88,8 @@ TROUPE_IN_PLACE written_head::written_head(const message_head& x) {
   put(to, number(fields::kRequestFieldNumber), x.request);
   put(to, number(fields::kSenderFieldNumber), x.sender);
   put(to, number(fields::kDeadlineMsFieldNumber), x.deadline_ms);
+  put(to, number(fields::kBeganUsFieldNumber), x.began_us);
+  put(to, number(fields::kTimeoutUsFieldNumber), x.timeout_us);
   put(to, text(fields::kPathFieldNumber), x.path.size());
   for (char node : x.path)
     *to++ = static_cast<std::uint8_t>(node);

@@ -16,8 +16,8 @@ class Message;
 } // namespace proto
 
 /// What the header of nearly every message holds: a proto::Message with a short
-/// path and no place. Read and written as protobuf does it, in a fraction of
-/// the time.
+/// path, and no place, trace or chain. Read and written as protobuf does it, in
+/// a fraction of the time.
 struct message_head {
   std::uint32_t region = 0;
   std::uint32_t partition = 0;
@@ -27,6 +27,8 @@ struct message_head {
   std::uint32_t deadline_ms = 0;
   std::string_view key;       // valid as long as what it was read from
   std::string_view path = {}; // the same; see node_path::packed
+  std::uint64_t began_us = 0;
+  std::uint32_t timeout_us = 0;
 
   /// All but its path and place.
   static message_head of(const proto::Message& x);
@@ -61,7 +63,7 @@ public:
 private:
   void end_at(const std::uint8_t* end, std::size_t key_bytes);
 
-  static constexpr std::size_t size_bytes = 4, fields_max = 8;
+  static constexpr std::size_t size_bytes = 4, fields_max = 10;
   static_assert(1 + node_path::packed_max <= varint_bytes_max);
   std::array<std::uint8_t, size_bytes + fields_max*(1 + varint_bytes_max)>
       bytes_;

@@ -51,7 +51,7 @@ void message_receiver::stopped(partition_key key, epoch at,
 void message_receiver::on_message(node_id from, incarnation started,
                                   std::string_view frame,
                                   caf::execution_unit* ctx) {
-  auto what = read_message(plane_.system(), frame, plane_.cfg().now);
+  auto what = read_message(plane_.system(), frame, plane_.clock_for(from));
   if (!what) {
     plane_.count_malformed();
     return;
@@ -142,16 +142,17 @@ envelope message_receiver::take_back(caf::mailbox_element& x,
   envelope out;
   out.origin = plane_.cfg().self;
   out.bytes = element_bytes;
-  out.deadline = plane_.now() + plane_.cfg().settings.held_message;
   bool handed_on = false;
   if (auto* extra = extra_of(x)) {
     out.path = std::move(extra->path);
-    out.expires = extra->expires;
+    out.limit = extra->limit;
+    out.chain = std::move(extra->chain);
     handed_on = extra->handed_on;
     out.acted = extra->acted;
     out.place = std::move(extra->place);
     out.trace = std::move(extra->trace);
   }
+  out.deadline = plane_.sender().hold_deadline(out);
   auto sender = std::move(x.sender);
   auto stages = std::move(x.stages);
   if (auto* wire = exactly<wire_element>(x)) {
@@ -181,7 +182,7 @@ envelope message_receiver::take_back(caf::mailbox_element& x,
 bool message_receiver::give_back(node_id origin, partition_key key, epoch at,
                                  const route& known, const envelope& msg) {
   proto::GiveBack out;
-  write_give_back(out, key, at, msg, known, plane_.cfg().now);
+  write_give_back(out, key, at, msg, known, plane_.clock_for(origin));
   return plane_.send(origin, frame_kind::give_back, link::frame_class::reserved,
                      order_of(key), out,
                      exactly<wire_element>(*msg.element)->payload())

@@ -2,13 +2,16 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/request_scope.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/actors/plane/to_partition.hpp>
 #include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
@@ -32,6 +35,25 @@ static failure check_travel(data_plane& plane, const region_plane& to,
           && !to.has_entities()))
     return plane.travel().of_message(message);
   return {};
+}
+
+static message_extra& own_extra(caf::mailbox_element_ptr& message) {
+  if (!extra_of(*message))
+    message =
+        caf::mailbox_element_ptr{new extended_element{std::move(message), {}}};
+  return *extra_of(*message);
+}
+
+// A handler that delegates a request, or makes one of CAF's own, may be awaited
+// by the receiver. A task can await only typed asks.
+static bool continues_chain(const request_context& request,
+                            const caf::mailbox_element& message) {
+  return !calls::running_handler && message.mid.is_request()
+         && !exactly<wire_element>(message)
+         && (request.replies_later
+             || (message.sender
+                 && message.sender->get()->getf(
+                     caf::abstract_actor::is_blocking_flag)));
 }
 
 errc message_sender::accept(region_plane& to, caf::mailbox_element_ptr&& what,
@@ -109,20 +131,31 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
   if (auto why = to.api ? check_travel(plane_, to, *what) : failure{})
     return plane_.refusals().refuse(*what, to, why.code, why.detail);
   time_request(plane_, to, *what);
-  return accept_locked(to, p, std::move(what), nullptr, {}, overload::is_told,
+  return accept_locked(to, p, std::move(what), nullptr, overload::is_told,
                        nullptr, std::move(from));
 }
 
 errc message_sender::accept_at(region_plane& to, partition_id p,
                                caf::mailbox_element_ptr&& what,
-                               caf::execution_unit* ctx, boot_time expires,
+                               caf::execution_unit* ctx, time_limit limit,
                                overload keeps) {
   to.slots[p].prefetch();
   if (auto why = check_travel(plane_, to, *what))
     return plane_.refusals().refuse(*what, to, why.code, why.detail);
   if (keeps != overload::is_ignored) // a poll waits for publications
     time_request(plane_, to, *what);
+  if (limit || limit.began != boot_time{0})
+    own_extra(what).limit = limit;
   auto* by = handling_now();
+  if (auto* scope = by ? request_scope::current() : nullptr;
+      scope && scope->request.chain && continues_chain(scope->request, *what))
+    own_extra(what).chain = scope->request.chain.passed_on();
+  if (auto* extra = extra_of(*what);
+      extra && extra->chain && extra->chain.depth() > ask_chain::depth_max)
+    return plane_.refusals().refuse(*what, to, errc::hop_limit,
+                                    "the chain of asks is more than "
+                                        + std::to_string(ask_chain::depth_max)
+                                        + " handlers deep");
   caf::strong_actor_ptr earlier; // the partition that delegated the message
   if (!by && plane_.has_durable()) {
     if (auto* owed = voucher::in(*what))
@@ -145,19 +178,19 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
                                          current_trace()});
     return errc::none;
   }
-  bool plain = what->stages.empty() && expires == boot_time{0}
+  bool plain = what->stages.empty() && !exactly<extended_element>(*what)
                && !trace_scope::innermost()
                && !(what->sender && remote_sender::of(what->sender));
   if (plain && enter(to, to.slots[p], what, ctx))
     return errc::none;
-  return accept_locked(to, p, std::move(what), ctx, expires, keeps);
+  return accept_locked(to, p, std::move(what), ctx, keeps);
 }
 
 void message_sender::release(replication::held_message& message,
                              bool has_lease) {
   if (has_lease)
     accept_locked(*message.to, message.partition, std::move(message.what),
-                  nullptr, {}, overload::is_told, &message);
+                  nullptr, overload::is_told, &message);
   else
     plane_.refusals().refuse(*message.what, *message.to, errc::not_owner,
                              "the sending partition's lease has expired",
@@ -192,8 +225,7 @@ TROUPE_IN_PLACE bool message_sender::enter(const region_plane& to, slot& at,
 
 errc message_sender::accept_locked(region_plane& to, partition_id p,
                                    caf::mailbox_element_ptr&& what,
-                                   caf::execution_unit* ctx, boot_time expires,
-                                   overload keeps,
+                                   caf::execution_unit* ctx, overload keeps,
                                    replication::held_message* held,
                                    rare<stream_place> place) {
   if (!plane_.is_attached())
@@ -201,7 +233,12 @@ errc message_sender::accept_locked(region_plane& to, partition_id p,
                                     "this node is not started");
   auto& at = to.slots[p];
   envelope msg;
-  msg.expires = expires;
+  if (auto* extra = extra_of(*what)) {
+    msg.limit = extra->limit;
+    msg.chain = std::move(extra->chain);
+    if (auto* extended = exactly<extended_element>(*what))
+      what = extended->take();
+  }
   msg.acted = held && held->acted;
   msg.path =
       held ? std::move(held->path) : voucher::take_over(*what, msg.acted);
@@ -219,6 +256,10 @@ errc message_sender::accept_locked(region_plane& to, partition_id p,
                                         + std::to_string(msg.path.size())
                                         + " nodes already",
                                     msg.acted);
+  if (held && msg.limit && plane_.now() >= msg.limit.deadline)
+    return plane_.refusals().refuse(*what, to, errc::expired,
+                                    std::string{why_too_late(errc::expired)},
+                                    msg.acted);
   msg.origin = plane_.cfg().self;
   msg.bytes = element_bytes;
   if (auto* wire = exactly<wire_element>(*what))
@@ -233,7 +274,10 @@ errc message_sender::accept_locked(region_plane& to, partition_id p,
     a.here.keeps_refused = keeps != overload::is_told;
     a.here.needs_no_room = keeps == overload::is_ignored;
     stopped = plane_.is_stopped();
-    crowded = plane_.flow().update_crowded(at) && !a.here.needs_no_room;
+    a.here.message_key = key_of(*msg.element);
+    a.here.may_be_callback = msg.chain && msg.chain.passes(a.here.key());
+    crowded = plane_.flow().update_crowded(at) && !a.here.needs_no_room
+              && !(plane_.flow().fits_reserve(at) && a.here.has_reserve());
     if (!stopped && !crowded) {
       auto& e = a.here;
       // A stopping local actor may return the message, which is then held.
@@ -285,6 +329,10 @@ void message_sender::each_active(F f) {
 void message_sender::tick(boot_time now) {
   each_active([&](slot& at, slot_env& e) {
     at.core.expire(now, plane_.cfg().settings.fence_deadline, e);
+    if (plane_.is_blocked_by_restart(at.core.out().known()))
+      at.core.drop_held_if(
+          [](const envelope& x) { return x.limit.began != boot_time{0}; },
+          errc::stopping, e);
     if (!at.core.out().waits()) {
       std::lock_guard guard{mutex_};
       active_.erase({&e.region, e.p});
@@ -297,10 +345,13 @@ bool message_sender::is_idle() {
   return active_.empty();
 }
 
+// A little early, so that the caller gets `expired` before its own timeout.
 boot_time message_sender::hold_deadline(const envelope& message) const {
-  return message.expires != boot_time{0}
-             ? message.expires
-             : plane_.now() + plane_.cfg().settings.held_message;
+  auto& settings = plane_.cfg().settings;
+  if (!message.limit)
+    return plane_.now() + settings.held_message;
+  return message.limit.deadline
+         - std::min<boot_time>(2 * settings.tick, message.limit.span() / 2);
 }
 
 void message_sender::note_active(region_plane& region, partition_id p) {
@@ -326,10 +377,14 @@ void message_sender::note_held(region_plane& region, partition_id p,
 void message_sender::refuse_held(
     errc why,
     const std::function<bool(const region_plane&, const route&)>& where) {
-  auto expires = [](const envelope& x) { return x.expires != boot_time{0}; };
   plane_.each_slot([&](slot& at, slot_env& e) {
+    auto is_of_sink = [&](const envelope& x) {
+      auto* open = at.find_request(x.request); // set for a returned request
+      auto& sender = open ? open->source : x.element->sender;
+      return x.limit && sender && exactly<ask_sink>(*sender->get());
+    };
     if (at.core.out().held() > 0 && where(e.region, at.core.out().known()))
-      at.core.drop_held_if(expires, why, e);
+      at.core.drop_held_if(is_of_sink, why, e);
   });
 }
 

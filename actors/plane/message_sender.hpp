@@ -36,7 +36,7 @@ public:
               overload keeps = overload::is_told);
   errc accept_at(region_plane& to, partition_id p,
                  caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,
-                 boot_time expires = {}, overload keeps = overload::is_told);
+                 time_limit limit = {}, overload keeps = overload::is_told);
   /// For the messages of feeds; see `partition::place`.
   errc accept(region_plane& to, stream_place from,
               caf::mailbox_element_ptr&& what);
@@ -54,7 +54,7 @@ public:
   /// The slot needs ticks.
   void note_active(region_plane& region, partition_id p);
   void note_held(region_plane& region, partition_id p, slot_env& e);
-  /// Refuses the held requests with a timeout, for the selected partitions.
+  /// Refuses the held requests of `ask_sink`s, for the selected partitions.
   void refuse_held(
       errc why,
       const std::function<bool(const region_plane&, const route&)>& where);
@@ -68,8 +68,7 @@ private:
              caf::execution_unit* ctx);
   errc accept_locked(region_plane& to, partition_id p,
                      caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,
-                     boot_time expires, overload keeps,
-                     replication::held_message* held = nullptr,
+                     overload keeps, replication::held_message* held = nullptr,
                      rare<stream_place> place = {});
   template <class F>
   void each_active(F f);

@@ -7,6 +7,8 @@
 #include <new>
 #include <string>
 
+#include <caf/behavior.hpp>
+
 #include <troupe/actors/plane/endpoint_actor.hpp>
 #include <troupe/actors/plane/envelope.hpp>
 #include <troupe/actors/plane/held_output.hpp>
@@ -15,6 +17,8 @@
 #include <troupe/cluster/handoff/intake.hpp>
 
 namespace troupe {
+
+class suspended_handler;
 
 /// A partition actor as the data plane and the outlets see it.
 ///
@@ -79,6 +83,17 @@ public:
                               caf::message_id request) = 0;
   virtual void promise_dropped(const caf::actor_control_block* caller,
                                caf::message_id request) = 0;
+
+  // -- its own typed asks; only in the actor ----------------------------------
+
+  /// Returns the ID with which to send the ask.
+  virtual caf::message_id add_ask(caf::behavior response_handler) = 0;
+  /// The chain for an ask that the handler awaits.
+  virtual ask_chain chain_for(suspended_handler& handler,
+                              const ask_chain& incoming) = 0;
+  /// The actor has not replied to this request yet.
+  virtual bool owes_reply(const caf::actor_control_block* caller,
+                          caf::message_id request) = 0;
 
   // -- output to outlets; see `outlet::parcel` --------------------------------
 

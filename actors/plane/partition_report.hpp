@@ -20,6 +20,7 @@ struct partition_report {
     unsaved,     // it stays with its actor, which tries again; after each time
     waits,       // to stop, for an outlet; again and again
     split_ready, // the split of its entities may advance; repeated
+    prepared,    // to stop; with a `why`, that handler still waits
   };
   kind what{};
   partition_key key;
@@ -29,6 +30,7 @@ struct partition_report {
   std::uint64_t actor = 0;   // behind, failed: its id; a standby has no epoch
   int put_off = 0;           // failed: so often, by who gets it
   region_growth growth = {}; // split_ready: as the actor has seen it
+  log_index version = {};    // prepared: of the request
 };
 
 } // namespace troupe

@@ -109,8 +109,14 @@ void refusal_handler::refuse_to_actor(const caf::mailbox_element& what,
 // letters always agree.
 [[gnu::cold]] void refusal_handler::drop(dead_letter letter) {
   plane_.counters().drop(letter.why);
-  if (auto* region = plane_.find(letter.region))
+  if (auto* region = plane_.find(letter.region)) {
     region->count_lost(letter.why, 1);
+    if (letter.why == errc::overloaded || letter.why == errc::deadlock)
+      plane_.meter().count_trouble(
+          letter.why == errc::deadlock ? key_trouble::kind::deadlocked
+                                       : key_trouble::kind::overloaded,
+          {region_id{region->id}, letter.partition}, letter.key);
+  }
   plane_.listener().lost_message(std::move(letter));
 }
 

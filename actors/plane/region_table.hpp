@@ -87,7 +87,8 @@ struct region_plane {
   std::atomic<region_gateway*> gateway{nullptr};
   /// Null unless this node hosts or proxies it as a typed region.
   std::atomic<const calls::region_api*> api{nullptr};
-  key_list keys; // its source calls the router until it ends
+  key_list keys;                   // its source calls the router until it ends
+  std::atomic<bool> awaits{false}; // some handler of this node can wait
 
   bool is_singleton() const {
     auto* declared = api.load(std::memory_order_acquire);

@@ -58,8 +58,15 @@ std::optional<envelope> remote_streams::send_message(slot_env& here,
   auto& element = *msg.element;
   bool fresh = element.sender != nullptr;
   auto* asks = fresh ? exactly<ask_sink>(*element.sender->get()) : nullptr;
+  // It was held beyond its deadline, as in a process that has stood still.
+  if (msg.limit && msg.deadline != boot_time{0}
+      && plane_.now() >= msg.limit.deadline) {
+    here.drop(std::move(msg), errc::expired);
+    msg.bytes = 0; // NOLINT(bugprone-use-after-move): only its size is reset
+    return std::nullopt;
+  }
   // Drop a cancelled request. A delegated one has begun, and does not expire.
-  if (asks && msg.expires != boot_time{0} && !asks->begin()) {
+  if (asks && msg.limit && !asks->begin()) {
     plane_.refusals().dropped(region.name, p, element, errc::expired);
     here.messages.push_back(std::move(msg.element));
     msg.bytes = 0;
@@ -92,13 +99,13 @@ std::optional<envelope> remote_streams::send_message(slot_env& here,
     msg.path.push_back(plane_.cfg().self.value);
   auto key = here.key();
   auto send_as = [&](link::frame_class how) {
-    if (!msg.path.is_short() || msg.place || msg.trace) {
+    if (!msg.path.is_short() || msg.place || msg.trace || msg.chain) {
       proto::Message header;
-      write_message(header, key, e, msg, plane_.cfg().now);
+      write_message(header, key, e, msg, plane_.clock_for(owner));
       return plane_.send(owner, frame_kind::message, how, order_of(key), header,
                          *payload);
     }
-    auto head = head_of(key, e, msg, plane_.cfg().now);
+    auto head = head_of(key, e, msg, plane_.clock_for(owner));
     written_head written{head};
     std::string_view parts[] = {written.bytes(), head.key, *payload};
     return plane_.send(owner, frame_kind::message, how, order_of(key), parts);
@@ -251,7 +258,7 @@ void remote_streams::on_response(node_id from, std::string_view frame,
 }
 
 void remote_streams::on_give_back(node_id from, std::string_view frame) {
-  auto back = read_give_back(plane_.system(), frame, plane_.cfg().now);
+  auto back = read_give_back(plane_.system(), frame, plane_.clock_for(from));
   region_plane* region = nullptr;
   if (!back || !plane_.regions().find_slot(back->what.key, &region)) {
     plane_.count_malformed();
@@ -299,15 +306,18 @@ void remote_streams::on_processed(node_id from, std::string_view frame) {
     plane_.count_malformed();
     return;
   }
+  for (auto& granted : report->reserves())
+    plane_.flow().learn_reserve(granted);
   if (incarnation{report->asked_by()} != plane_.cfg().started)
     return;
   if (report->has_room())
     plane_.flow().learn_room(from, report->room());
   for (auto& row : report->rows())
-    plane_.with_slot(
-        {region_id{row.region()}, row.partition()}, [&](slot& at, slot_env& e) {
-          at.core.processed(from, epoch{row.epoch()}, row.messages(), e);
-        });
+    plane_.with_slot({region_id{row.region()}, row.partition()},
+                     [&](slot& at, slot_env& e) {
+                       at.core.processed(from, epoch{row.epoch()},
+                                         row.messages(), e, row.bytes());
+                     });
 }
 
 // After a goodbye, the peer has processed or returned every message it took,
@@ -315,10 +325,10 @@ void remote_streams::on_processed(node_id from, std::string_view frame) {
 void remote_streams::session_ended(const link::session_end& end) {
   bool in_order = end.reason == link::end_reason::goodbye;
   auto upto = end.incarnation ? end.incarnation : incarnation{~0ull};
+  frame_clock own_clock{.now = plane_.cfg().now, .offset = boot_time{0}};
   for (auto& frame : end.untaken)
     if (static_cast<frame_kind>(frame.kind) == frame_kind::message)
-      if (auto what =
-              read_message(plane_.system(), frame.payload, plane_.cfg().now))
+      if (auto what = read_message(plane_.system(), frame.payload, own_clock))
         came_back(end.peer, std::move(*what), std::nullopt);
   end_streams(end.peer, upto, log_index{~0ull}, in_order);
   if (end.reason != link::end_reason::peer_forgot

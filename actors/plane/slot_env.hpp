@@ -3,6 +3,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include <troupe/actors/plane/data_plane.hpp>
+#include <troupe/cluster/turn/queue_load.hpp>
 
 namespace troupe {
 
@@ -20,6 +21,8 @@ struct slot_env {
   // actors that send their final messages to this slot.
   boost::container::small_vector<caf::mailbox_element_ptr, 1> messages{};
   std::vector<open_request> requests{};
+  std::string_view message_key{}; // of the message that is being accepted
+  bool may_be_callback = false;   // likewise
 
   node_id self() const { return plane.cfg().self; }
   partition_key key() const { return {region_id{region.id.load()}, p}; }
@@ -42,9 +45,17 @@ struct slot_env {
   bool room(std::uint64_t count, std::uint64_t bytes) const {
     if (needs_no_room)
       return true;
-    auto& limits = plane.cfg().settings;
-    return count < limits.stream_messages_max && bytes < limits.stream_bytes_max
-           && plane.flow().has_room(at.core.out().known().owner, bytes);
+    auto limit = sender_limit::of(plane.cfg().settings, false);
+    auto owner = at.core.out().known().owner;
+    queue_load load{count, bytes};
+    if (!load.reaches(limit.limit) && plane.flow().has_room(owner, bytes))
+      return true;
+    return !load.reaches(limit.with_reserve())
+           && plane.flow().has_room(owner, bytes / 5 * 4) && has_reserve();
+  }
+  /// The partition refuses what turns out to be no callback.
+  bool has_reserve() const {
+    return may_be_callback || plane.flow().has_reserve(key(), message_key);
   }
   bool hold(envelope& msg) {
     if (!plane.flow().hold(at, msg))

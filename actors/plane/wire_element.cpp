@@ -100,4 +100,21 @@ caf::message wire_element::copy_content_to_message() const {
   return values_to_message(values().all().clone());
 }
 
+caf::mailbox_element_ptr take_element(caf::mailbox_element& x) {
+  if (auto* extended = exactly<extended_element>(x))
+    return caf::mailbox_element_ptr{
+        new extended_element{extended->take(), std::move(extended->extra)}};
+  auto* wire = exactly<wire_element>(x);
+  if (!wire)
+    return caf::make_mailbox_element(std::move(x.sender), x.mid,
+                                     std::move(x.stages),
+                                     x.move_content_to_message());
+  auto out = wire->copy();
+  out->sender = std::move(x.sender);
+  out->mid = x.mid;
+  out->stages = std::move(x.stages);
+  static_cast<wire_element&>(*out).extra = std::move(wire->extra);
+  return out;
+}
+
 } // namespace troupe

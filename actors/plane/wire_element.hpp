@@ -92,6 +92,9 @@ inline message_extra* extra_of(caf::mailbox_element& x) {
   return nullptr;
 }
 
+/// Moves the content, the extra and the way back into a new element.
+caf::mailbox_element_ptr take_element(caf::mailbox_element& x);
+
 /// What the message counts for in mailboxes beside `element_bytes`.
 inline std::size_t counted_payload(const caf::mailbox_element& x) {
   if (auto* wire = exactly<wire_element>(x))

@@ -8,7 +8,9 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
-#include <troupe/actors/plane/exactly.hpp>
+#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/partition_endpoint.hpp>
+#include <troupe/actors/plane/request_scope.hpp>
 #include <troupe/actors/plane/trace_scope.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -28,6 +30,8 @@ public:
         owner_(running_handler ? running_handler->shared_from_this()
                                : nullptr) {
     begin_ = end_ = nullptr;
+    if (auto* scope = request_scope::current())
+      request_ = scope->request;
   }
 
   using behavior_impl::invoke;
@@ -37,6 +41,8 @@ public:
     auto owner = std::move(owner_);
     auto done = std::move(done_);
     trace_scope traced{trace_};
+    if (auto* scope = request_scope::current())
+      scope->request = resume_request(owner.get());
     suspended_handler::scope resumed{owner.get()};
     if (owner)
       owner->before_resume();
@@ -48,9 +54,24 @@ public:
     return caf::match_case::match;
   }
 
+  turn_id turn() const { return owner_ ? owner_->turn : turn_id{}; }
+
   const std::optional<partition_key> entity_at;
 
 private:
+  // Work that outlives its request has neither its deadline nor its chain.
+  request_context resume_request(const suspended_handler* owner) {
+    if ((request_.limit || request_.chain)
+        && !(owner
+                 ? owner->is_waiting
+                 : handling_now()->owes_reply(request_.caller, request_.id))) {
+      request_.limit = {};
+      request_.chain = {};
+    }
+    return std::move(request_);
+  }
+
+  request_context request_;
   calls::completion done_;
   std::shared_ptr<suspended_handler> owner_;
   trace_context trace_ = current_trace();
@@ -81,26 +102,31 @@ caf::message_id await_response(calls::call& request,
                                std::chrono::milliseconds timeout,
                                std::optional<partition_key> entity_at) {
   auto& self = actor_of(request);
-  auto id = self.new_request_id(caf::message_priority::normal);
-  caf::behavior::impl_ptr handler{
+  caf::behavior handler{caf::behavior::impl_ptr{
       new typed_response_handler{std::exchange(request.done, nullptr),
                                  entity_at},
-      false};
-  self.add_multiplexed_response_handler(id.response_id(),
-                                        caf::behavior{std::move(handler)});
+      false}};
+  auto id = self.new_request_id(caf::message_priority::normal);
+  if (auto* endpoint = partition_endpoint::find(self.ctrl()))
+    id = endpoint->add_ask(std::move(handler));
+  else
+    self.add_multiplexed_response_handler(id.response_id(), std::move(handler));
   if (timeout.count() > 0)
     self.request_response_timeout(caf::duration{timeout}, id);
   return id;
 }
 
-bool is_typed_request(caf::behavior& response_handler) {
-  return exactly<typed_response_handler>(*response_handler.as_behavior_impl());
+std::optional<partition_key>
+called_entity(const caf::behavior& response_handler) {
+  return static_cast<const typed_response_handler&>(
+             *response_handler.as_behavior_impl())
+      .entity_at;
 }
 
-std::optional<partition_key> called_entity(caf::behavior& response_handler) {
-  auto* typed =
-      exactly<typed_response_handler>(*response_handler.as_behavior_impl());
-  return typed ? typed->entity_at : std::nullopt;
+turn_id waiting_turn(const caf::behavior& response_handler) {
+  return static_cast<const typed_response_handler&>(
+             *response_handler.as_behavior_impl())
+      .turn();
 }
 
 void refuse_in_actor(calls::call&& request, const failure& why) {

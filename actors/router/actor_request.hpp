@@ -34,6 +34,10 @@ public:
   /// These surround the completion of each of its requests.
   virtual void before_resume() = 0;
   virtual void after_resume() = 0;
+
+  turn_id turn{};       // from its first wait on
+  log_index begun_at{}; // the map's version at that time
+  bool is_waiting = false;
 };
 
 inline caf::scheduled_actor& actor_of(const calls::call& request) {
@@ -46,9 +50,11 @@ inline caf::scheduled_actor& actor_of(const calls::call& request) {
 caf::message_id await_response(calls::call& request,
                                std::chrono::milliseconds timeout,
                                std::optional<partition_key> entity_at = {});
-/// Whether `await_response` has made this response handler.
-bool is_typed_request(caf::behavior& response_handler);
-std::optional<partition_key> called_entity(caf::behavior& response_handler);
+/// Of a response handler that `await_response` has made.
+std::optional<partition_key>
+called_entity(const caf::behavior& response_handler);
+/// Likewise. Zero if no task has made the request.
+turn_id waiting_turn(const caf::behavior& response_handler);
 
 /// Completes a call that is not sent, in a later message of its actor.
 void refuse_in_actor(calls::call&& request, const failure& why);

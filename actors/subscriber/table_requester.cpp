@@ -17,7 +17,7 @@ table_requester::table_requester(data_plane& plane)
 void table_requester::send(const partition_name& to,
                            caf::mailbox_element_ptr message, overload mode,
                            boot_time timeout, calls::completion done) {
-  auto [sender, id] = open_.add(timeout, std::move(done));
+  auto [sender, id] = open_.add(plane_.now() + timeout, std::move(done));
   auto& region = *plane_.find(to.first);
   auto code = !sender || plane_.is_stopped()   ? errc::stopping
               : to.second >= region.partitions ? errc::partition_out_of_range

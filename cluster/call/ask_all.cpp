@@ -58,6 +58,7 @@ private:
     auto one = request_;
     one.partition = partition;
     one.timeout = left;
+    one.has_own_timeout = true;
     one.done = [self = shared_from_this(), &at,
                 partition](const outcome& result) {
       --at.open;

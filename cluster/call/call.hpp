@@ -9,8 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/call/ask_chain.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>
+#include <troupe/cluster/map/settings.hpp>
 #include <troupe/cluster/rare.hpp>
 #include <troupe/cluster/trace/span.hpp>
 
@@ -109,6 +111,10 @@ struct call {
   /// Of a procedure: its transactions hold their entities instead of using an
   /// undo, because it was first run below map level 16.
   bool avoids_undo = false;
+  /// Otherwise a handler's call inherits the handler's deadline.
+  bool has_own_timeout = false;
+  /// By a coroutine, which cannot go on without the reply.
+  bool is_awaited = false;
   receiver to = receiver::entity;
   trace_context trace{};
   rare<tracing::span> span{}; // ends with the call
@@ -116,6 +122,9 @@ struct call {
   void* actor = nullptr;
   /// Of a procedure: it ends unless this allows each of its calls.
   rare<std::function<bool(const call&)>> permit{};
+  ask_chain chain{};
+  /// The start of the timeout, if the call has waited since. 0: it starts now.
+  boot_time began{0};
 
   void set_idempotency_key(std::string_view text,
                            std::string_view caller = {}) {

@@ -57,6 +57,7 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
   }
   if (b.out.entry.commands().empty())
     return std::nullopt;
+  ownership_.mark_serving(b);
   keep_leaves_in_order(b.out.entry, map);
   return std::move(b.out);
 }
@@ -194,6 +195,8 @@ void coordinator::add_requests(entry_builder& b) {
       b.unclaimed += one.command.keep().rows_size();
       b.bytes += bytes;
       b.add(one.from) = one.command;
+      if (one.command.has_pause())
+        ownership_.move_requested(one.command.pause());
     } else
       commands_.answer(one.from, errc::conflict,
                        "the partition is moving, or the node is about to leave",

@@ -43,9 +43,11 @@ double load_table::measurement::cost() const {
 
 void load_table::add(boot_time now, node_id from, const proto::NodeLoad& report,
                      const shard_map& map) {
-  auto& node = nodes_[from] = {measurement_of(report.total(), from, now),
-                               {},
-                               {report.keys().begin(), report.keys().end()}};
+  auto& node =
+      nodes_[from] = {measurement_of(report.total(), from, now),
+                      {},
+                      {report.keys().begin(), report.keys().end()},
+                      {report.troubles().begin(), report.troubles().end()}};
   for (auto& row : report.partitions()) {
     partition_key key{region_id{row.region()}, row.partition()};
     auto next = measurement_of(row, from, now);
@@ -145,6 +147,14 @@ proto::LoadSummary load_table::summary(boot_time now,
           node.total.expires > now && is_wanted(key)
           && map.find(key)->owner == id)
         keys.push_back({key, measurement_of(row, id), &row.key()});
+  for (auto& [id, node] : nodes_)
+    for (auto& row : node.troubles)
+      if (region_id region{row.region()};
+          node.total.expires > now && is_wanted({region, row.partition()})) {
+        auto& added = *out.add_troubles() = row;
+        added.set_region_name(map.region(region)->settings.name);
+        added.set_node_name(map.name_of(id));
+      }
   add_first(std::move(partitions), *out.mutable_partitions());
   add_first(std::move(keys), *out.mutable_keys());
   return out;

@@ -45,6 +45,7 @@ private:
     measurement total;
     std::map<region_id, measurement> listed; // the sums of reported partitions
     std::vector<proto::Load> keys;
+    std::vector<proto::KeyTrouble> troubles;
   };
 
   std::map<region_id, std::vector<measurement>> partitions_;

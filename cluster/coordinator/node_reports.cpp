@@ -29,7 +29,8 @@ static void forget_part(proto::Facts& known, const proto::Facts& part) {
     return number >= part.begin() && (part.end() == 0 || number < part.end());
   };
   for (auto* rows : {known.mutable_confirmed(), known.mutable_started(),
-                     known.mutable_failed(), known.mutable_unreadable()})
+                     known.mutable_failed(), known.mutable_unreadable(),
+                     known.mutable_quiet(), known.mutable_busy()})
     rows->erase(std::remove_if(rows->begin(), rows->end(), is_in_part),
                 rows->end());
 }
@@ -70,6 +71,10 @@ void node_reports::told(node_id from, const proto::Facts& facts,
   known.mutable_started()->MergeFrom(facts.started());
   known.mutable_failed()->MergeFrom(facts.failed());
   known.mutable_unreadable()->MergeFrom(facts.unreadable());
+  known.mutable_quiet()->MergeFrom(facts.quiet());
+  known.mutable_busy()->MergeFrom(facts.busy());
+  for (auto region : facts.awaiting())
+    by_node_[from].awaiting.emplace(region);
   std::set<partition_key> unreadable;
   for (auto& row : facts.unreadable())
     unreadable.insert(key_of(row));

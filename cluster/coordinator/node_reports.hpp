@@ -34,7 +34,8 @@ public:
     std::map<node_id, std::uint32_t> lingering; // slow stops, by move target
     std::set<partition_key> hanging;            // overdue starts and stops
     std::set<region_id> standbys;               // regions with standbys there
-    std::set<partition_key> loading;            // standbys or copies
+    std::set<region_id> awaiting;    // regions whose handlers can wait there
+    std::set<partition_key> loading; // standbys or copies
     std::map<partition_key, proto::Remnant> leftovers;
     outage_set outages;
     bool low_on_space = false; // too low for optional replicas

@@ -105,8 +105,12 @@ ownership_planner::input_for(const region_record& region, const shard_map& map,
     row.weight = a.weight;
     row.since = a.epoch;
     bool free = a.stage == stage::unassigned && !a.quarantined;
-    row.movable =
-        free || (a.stage == stage::running && !keeping.contains(a.owner));
+    bool is_postponed = a.stage == stage::running
+                        && postponed_.waits({region.id, p})
+                        && map.node(a.owner)->intent == intent::none;
+    row.movable = free
+                  || (a.stage == stage::running && !keeping.contains(a.owner)
+                      && !is_postponed);
     row.wants = wanted_by(region.settings.wants, p);
     if (a.replicas)
       row.keepers = a.replicas->nodes;

@@ -42,6 +42,8 @@ std::string ownership_planner::waiting_for(boot_time now,
         return "a link between " + map.name_of(way.second) + " and "
                + map.name_of(other);
     }
+  if (postponed_.any_waits(region.id))
+    return "a retry of moves that gave way to waiting handlers";
   return view_.under_way.any_closed(now) && !asked_for
              ? "a retry of moves that were rolled back"
              : "";
@@ -86,6 +88,7 @@ void ownership_planner::track(boot_time now, partition_key key,
     work_[key.region].asked.clear();
   parking_.changed(now, key, a);
   crash_backoff_.changed(now, key, a);
+  postponed_.changed(key, a);
   view_.reports.changed(key, a);
   if (!a || a->stage != stage::running)
     replicas_.partition_stopped(key);

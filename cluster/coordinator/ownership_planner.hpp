@@ -14,6 +14,7 @@
 #include <troupe/cluster/coordinator/membership_planner.hpp>
 #include <troupe/cluster/coordinator/parking.hpp>
 #include <troupe/cluster/coordinator/plan_retries.hpp>
+#include <troupe/cluster/coordinator/postponed_moves.hpp>
 #include <troupe/cluster/coordinator/replica_planner.hpp>
 #include <troupe/cluster/placement/planner.hpp>
 
@@ -44,6 +45,7 @@ public:
   void forget_history() {
     parking_ = {};
     failed_starts_ = {};
+    postponed_ = {};
   }
   void load_reported(boot_time now, const shard_map& map);
   void proposal_failed(const proto::MapEntry& entry);
@@ -51,6 +53,10 @@ public:
   void replan(region_id id, std::optional<boot_time> changed = {});
   /// An operator has asked for it.
   void rebalance(region_id id, const std::string& cause);
+  /// An operator's move is in the next entry.
+  void move_requested(const proto::Pause& request) {
+    postponed_.requested(key_of(request.rows(0)), request);
+  }
   /// All regions are planned without waiting for stabilisation.
   void hurry(const shard_map& map);
   /// Restarts and overdue stages are checked with the next entry.
@@ -61,11 +67,15 @@ public:
   // -- output -----------------------------------------------------------------
 
   void add_stages(entry_builder& b) {
+    add_serving_facts(b);
     add_facts(b);
     add_restarts(b);
     add_overdue(b);
+    add_retries(b);
   }
   void add_placement(entry_builder&);
+  /// Call it last, for all pauses of the entry.
+  void mark_serving(entry_builder&) const;
   bool add_source(entry_builder&, proto::PartitionRow&, partition_key,
                   const assignment&);
 
@@ -142,6 +152,12 @@ private:
   way_out way_out_of(const entry_builder&, partition_key, const assignment&,
                      boot_time since) const;
 
+  // ownership_serving.cpp
+  bool serves_first(const shard_map&, region_id, node_id owner) const;
+  bool must_stop(const entry_builder&, partition_key, const assignment&) const;
+  void add_serving_facts(entry_builder&);
+  void add_retries(entry_builder&);
+
   // ownership_placement.cpp
   bool add_region(entry_builder&, const region_record&);
   static bool add_parked(entry_builder&, const region_record&, plan_under_way&);
@@ -180,6 +196,7 @@ private:
   parking parking_;
   crash_backoff crash_backoff_;
   failed_starts failed_starts_;
+  postponed_moves postponed_;
   region_id next_region_; // is examined first
   boot_time next_overdue_{0};
   boot_time next_restarts_{0};

@@ -64,23 +64,43 @@ void ownership_planner::add_restarts(entry_builder& b) {
   proto::Pause go;
   std::map<node_id, std::size_t> given;
   std::size_t seen = 0;
-  for (auto& [region, record] : b.map.regions()) {
-    auto unfit = hands_over ? keyless(record, b.map) : std::set<node_id>{};
-    for (auto host : record.hosts)
-      if (view_.reports.of(host).memory.is_near_limit())
-        unfit.insert(host);
-    for (partition_id p = 0; p < record.partitions.size() && !b.full();
-         ++p, ++seen) {
-      auto& a = record.partitions[p];
-      if (a.stage != stage::running || who.count(a.owner) == 0
-          || !b.claim({region, p}))
+  // Waiting handlers may need the other partitions, which therefore stop last.
+  std::set<node_id> serving;
+  for (auto& [key, step] : view_.under_way.moving())
+    if (auto* a = b.map.find(key); a && a->serves)
+      serving.insert(a->owner);
+  auto is_needed = [&](node_id owner) {
+    return membership_.is_resting() ? !serving.empty()
+                                    : serving.contains(owner);
+  };
+  for (bool first : {true, false})
+    for (auto& [region, record] : b.map.regions()) {
+      auto owners = who;
+      std::erase_if(owners, [&, id = region](node_id owner) {
+        return serves_first(b.map, id, owner) != first
+               || (!first && is_needed(owner));
+      });
+      if (owners.empty())
         continue;
-      auto to = hands_over ? restart_successor(b, record, p, unfit, given)
-                           : node_id{};
-      ++given[to];
-      set_row(*(to ? go : stay).add_rows(), {region, p}, a, to ? to : a.owner);
+      auto unfit = hands_over ? keyless(record, b.map) : std::set<node_id>{};
+      for (auto host : record.hosts)
+        if (view_.reports.of(host).memory.is_near_limit())
+          unfit.insert(host);
+      for (partition_id p = 0; p < record.partitions.size() && !b.full();
+           ++p, ++seen) {
+        auto& a = record.partitions[p];
+        if (a.stage != stage::running || !owners.contains(a.owner)
+            || !b.claim({region, p}))
+          continue;
+        if (first)
+          serving.insert(a.owner);
+        auto to = hands_over ? restart_successor(b, record, p, unfit, given)
+                             : node_id{};
+        ++given[to];
+        set_row(*(to ? go : stay).add_rows(), {region, p}, a,
+                to ? to : a.owner);
+      }
     }
-  }
   if (given.empty())
     next_restarts_ = b.now + 4 * pause_after(seen);
   stay.set_cause(membership_.is_resting() ? "no majority stays" : "restart");
@@ -204,6 +224,7 @@ enum class ownership_planner::way_out {
   fail,     // a start whose handler never returns
   back,     // the old owner starts again, from what it saved
   call_off, // the same after a restart that is not wished any more
+  close,    // it has served for too long without a report
   suspend,  // its state is saved, and it gets no further owner
   forward   // start empty or, if durable, from an in-sync replica
 };
@@ -243,6 +264,10 @@ ownership_planner::way_out_of(const entry_builder& b, partition_key key,
   // handler that never returns. One that waits for its state may yet begin.
   if (a.stage == stage::starting)
     return late && fence && hangs ? way_out::fail : way_out::none;
+  // A restart waits for all partitions of its node, and so for the slowest.
+  if (a.serves && (hangs || (owner && must_stop(b, key, a)))
+      && b.now - since > view_.settings.stop_deadline + std::chrono::seconds{1})
+    return way_out::close;
   if (a.replicas && a.awaits_restart() && fails_over_to_replica(b, key, a))
     return way_out::forward;
   if (a.stage != stage::pausing || !owner || owner->liveness != liveness::up)
@@ -289,6 +314,7 @@ void ownership_planner::add_overdue(entry_builder& b) {
   proto::Assign called_off;
   proto::Assign forward;
   proto::Suspended suspended;
+  proto::EndServing served;
   auto fail = [&](partition_key key, const assignment& a, const char* why,
                   bool unstarted) {
     auto& row = *failed.add_rows();
@@ -302,8 +328,17 @@ void ownership_planner::add_overdue(entry_builder& b) {
     auto how = a ? way_out_of(b, key, *a, step.since) : way_out::none;
     if (how == way_out::none || !b.claim(key))
       continue;
+    if (a->serves && (how == way_out::back || how == way_out::call_off)) {
+      set_row(*served.add_cancelled(), key, *a, a->owner);
+      postponed_.changed(key, nullptr);
+      if (how == way_out::call_off)
+        continue;
+    }
     switch (how) {
     case way_out::none:
+      break;
+    case way_out::close:
+      set_row(*served.add_closed(), key, *a, a->owner);
       break;
     case way_out::fail:
       fail(key, *a, "its start has not come to an end", false);
@@ -329,7 +364,8 @@ void ownership_planner::add_overdue(entry_builder& b) {
       break;
     }
     case way_out::back:
-      add_rollback(back, key, *a);
+      if (!a->serves)
+        add_rollback(back, key, *a);
       work_[key.region].unbalanced = true;
       if (auto* to = b.map.node(a->target);
           to && to->liveness == liveness::up
@@ -348,6 +384,8 @@ void ownership_planner::add_overdue(entry_builder& b) {
   add(back, "rolled back");
   add(forward, "without state");
   add(called_off, "called off");
+  if (!served.closed().empty() || !served.cancelled().empty())
+    *b.add().mutable_end_serving() = std::move(served);
   if (!suspended.rows().empty())
     *b.add().mutable_suspended() = std::move(suspended);
 }

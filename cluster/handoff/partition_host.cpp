@@ -43,7 +43,7 @@ void partition_host::update(partition_key key, F change) {
   change(r);
   drive(key, r);
   untold_.erase(key);
-  if (has_fact(r)) {
+  if (has_fact(key, r)) {
     with_facts_.insert(key);
     news_.insert(key);
     if (!only_holds(r))
@@ -95,7 +95,8 @@ void partition_host::learn(partition_key key, const assignment& now) {
                now.stage,
                now.quarantined,
                now.parked && !now.replicas,
-               is_in_next_log(now)};
+               is_in_next_log(now),
+               now.serves ? now.version : log_index{}};
       auto* kept = state_of(r, now.source_epoch);
       if (kept
           && (stuck || (kept->problem() && now.stage == stage::unassigned)))
@@ -113,6 +114,7 @@ void partition_host::forget(partition_key key) {
   news_.erase(key);
   untold_.erase(key);
   awaited_.erase(key);
+  preparing_.erase(key);
   if (r.actor != life::none) { // until it has stopped
     kill(key, r);
     r.now = {};
@@ -143,6 +145,16 @@ void partition_host::started(partition_key key, epoch at) {
     return;
   any_started_ = true;
   update(key, [&](record& r) { set_life(key, r, life::running); });
+}
+
+void partition_host::prepared(partition_key key, log_index version,
+                              std::string busy_with) {
+  auto found = preparing_.find(key);
+  if (found == preparing_.end() || found->second.version != version
+      || found->second.busy_with)
+    return;
+  found->second.busy_with = std::move(busy_with);
+  update(key, [](record&) {});
 }
 
 void partition_host::stopped(partition_key key, epoch at,
@@ -393,6 +405,9 @@ auto partition_host::overruns(boot_time now, boot_time limit)
   // While others start, one may just be waiting for a worker.
   constexpr int limits_max = 40;
   bool goes_on = std::exchange(any_started_, false);
+  for (auto& [key, one] : preparing_)
+    if (one.since == boot_time{0})
+      one.since = now;
   for (auto& [key, one] : watched_) {
     if (one.since == boot_time{0})
       one.since = now;
@@ -409,6 +424,9 @@ auto partition_host::overruns(boot_time now, boot_time limit)
 std::map<node_id, std::uint32_t>
 partition_host::lingering(boot_time now, boot_time since) const {
   std::map<node_id, std::uint32_t> out;
+  for (auto& [key, one] : preparing_)
+    if (one.since != boot_time{0} && now - one.since >= since)
+      ++out[records_.at(key).now.target];
   for (auto& [key, one] : watched_) {
     auto& r = records_.at(key);
     if (r.actor != life::stopping || one.since == boot_time{0}
@@ -449,6 +467,7 @@ kept_state* partition_host::state_of(record& r, epoch at) {
 
 void partition_host::drive(partition_key key, record& r) {
   drive_actor(key, r);
+  drive_preparation(key, r);
   if (drive_disk(key, r)) {
     fail_unreadable(r);
     drive_start(key, r);
@@ -471,12 +490,23 @@ void partition_host::drive_actor(partition_key key, record& r) {
       mine(r) && now.source == self_ && now.source_epoch == r.epoch;
   if (!rolled_back && !(mine(r) && now.epoch == r.epoch)) {
     kill(key, r);
-  } else if ((rolled_back || now.stage == stage::pausing)
+  } else if ((rolled_back || (now.stage == stage::pausing && !now.serves_at))
              && r.actor == life::running) {
     set_life(key, r, life::stopping);
     effects_.push_back(stop_actor{key, r.epoch});
   } else if (rolled_back && std::exchange(r.unsaved, false)) {
     effects_.push_back(continue_actor{key, r.epoch, now.epoch});
+  }
+}
+
+void partition_host::drive_preparation(partition_key key, record& r) {
+  bool runs = r.actor == life::running && !r.killed;
+  if (runs && r.now.serves_at) {
+    if (preparing_.try_emplace(key, preparation{r.now.serves_at}).second)
+      effects_.push_back(
+          prepare_stop{key, r.epoch, r.now.serves_at, r.now.target == self_});
+  } else if (preparing_.erase(key) > 0 && runs) {
+    effects_.push_back(cancel_stop{key, r.epoch});
   }
 }
 

@@ -26,6 +26,17 @@ struct start_actor {
   partition_state state;
   bool ready = false; // an actor here has the state already
 };
+/// It serves until no handler waits, and then reports that with `prepared`.
+struct prepare_stop {
+  partition_key key;
+  troupe::epoch epoch;
+  log_index version; // of the map that asks for it
+  bool is_restart = false;
+};
+struct cancel_stop {
+  partition_key key;
+  troupe::epoch epoch;
+};
 struct stop_actor { // gently: marker, work up, save
   partition_key key;
   troupe::epoch epoch;
@@ -64,9 +75,10 @@ struct read_from_disk { // answered by `read`
   troupe::epoch epoch;
   bool starts_here = false; // otherwise it is sent to another node
 };
-using host_effect = std::variant<start_actor, stop_actor, continue_actor,
-                                 kill_actor, send_state, acknowledge_state,
-                                 keep_on_disk, drop_from_disk, read_from_disk>;
+using host_effect =
+    std::variant<start_actor, prepare_stop, cancel_stop, stop_actor,
+                 continue_actor, kill_actor, send_state, acknowledge_state,
+                 keep_on_disk, drop_from_disk, read_from_disk>;
 
 /// A node's partitions: starts and stops their actors as the map says, and
 /// hands their state over.
@@ -93,6 +105,9 @@ public:
   void forget_unless(const std::map<region_id, std::size_t>& known);
 
   void started(partition_key key, epoch at);
+  /// The answer to `prepare_stop`. `busy_with` names a handler that still
+  /// waits; it is empty if none does.
+  void prepared(partition_key key, log_index version, std::string busy_with);
   /// The actor stopped gently and saved, or was killed (`state` empty).
   void stopped(partition_key key, epoch at,
                std::optional<partition_state> state);
@@ -183,7 +198,9 @@ public:
   std::vector<partition_key> hanging(boot_time now, boot_time limit) const;
 
   /// Whether any starts, ends or waits for its state.
-  bool is_busy() const { return !watched_.empty() || !awaited_.empty(); }
+  bool is_busy() const {
+    return !watched_.empty() || !awaited_.empty() || !preparing_.empty();
+  }
   /// Actors alive here, in whatever stage.
   std::size_t alive() const { return alive_; }
   /// Those that are neither starting nor stopping.
@@ -210,6 +227,7 @@ private:
     bool quarantined = false;
     bool parked = false;      // and not durable
     bool in_next_log = false; // the next owner's own disk has the state
+    log_index serves_at{};    // the map's version, if it is pausing and serves
     friend bool operator==(const place&, const place&) = default;
   };
 
@@ -220,6 +238,12 @@ private:
     bool unreadable = false; // for what the disk has: others are no help
     node_id ahead = {};      // it is no failure if this keeper can start
     bool unhosted = false;   // the program lacks the region
+  };
+
+  struct preparation {
+    log_index version;
+    boot_time since{0};                     // zero: not looked at yet
+    std::optional<std::string> busy_with{}; // none: it has not answered
   };
 
   struct record {
@@ -255,6 +279,7 @@ private:
   static void give_up(record& r, std::string why);
   void drive(partition_key key, record& r);
   void drive_actor(partition_key key, record& r);
+  void drive_preparation(partition_key key, record& r);
   void drive_start(partition_key key, record& r);
   void drive_state(partition_key key, record& r);
   void drop(partition_key key, rare<kept_state>& kept);
@@ -262,7 +287,7 @@ private:
   bool drive_disk(partition_key key, record& r);
   void kill(partition_key key, record& r);
   void add_fact(proto::Facts& to, partition_key key) const;
-  bool has_fact(const record& r) const;
+  bool has_fact(partition_key key, const record& r) const;
   bool holds_orphan(const record& r) const;
   bool only_holds(const record& r) const;
   bool is_unreadable(const record& r) const;
@@ -296,7 +321,8 @@ private:
     boot_time since{0}; // the same
   };
   std::map<partition_key, awaited> awaited_; // states of starts here
-  std::set<partition_key> unkept_;           // of those without an owner
+  std::map<partition_key, preparation> preparing_;
+  std::set<partition_key> unkept_; // of those without an owner
   std::vector<host_effect> effects_;
   std::size_t alive_ = 0;
   bool retired_ = false;

@@ -7,7 +7,9 @@
 
 namespace troupe {
 
-bool partition_host::has_fact(const record& r) const {
+bool partition_host::has_fact(partition_key key, const record& r) const {
+  if (auto found = preparing_.find(key); found != preparing_.end())
+    return found->second.busy_with.has_value();
   auto& now = r.now;
   // The next owner may start at once, so the failed actor must have ended.
   if (r.has_failed() && now.stage != stage::unassigned)
@@ -37,6 +39,7 @@ bool partition_host::holds_orphan(const record& r) const {
 bool partition_host::only_holds(const record& r) const {
   return holds_orphan(r)
          || (!r.has_failed() && r.now.stage != stage::starting
+             && !r.now.serves_at
              && (r.now.owner != self_ || r.now.target == self_));
 }
 
@@ -87,7 +90,11 @@ proto::Facts partition_host::take_news() {
 void partition_host::add_fact(proto::Facts& to, partition_key key) const {
   auto& r = records_.at(key);
   proto::PartitionRow* row;
-  if (only_holds(r)) {
+  if (auto found = preparing_.find(key); found != preparing_.end()) {
+    auto& busy_with = *found->second.busy_with;
+    row = busy_with.empty() ? to.add_quiet() : to.add_busy();
+    row->set_text(busy_with);
+  } else if (only_holds(r)) {
     row = to.add_holding();
   } else if (r.has_failed()) {
     row = to.add_failed();

@@ -87,8 +87,11 @@ public:
   }
 
   template <class Env>
-  void processed(node_id owner, epoch at, std::uint64_t messages, Env& env) {
-    run(env, [&](auto& port) { stream_.processed(owner, at, messages, port); });
+  void processed(node_id owner, epoch at, std::uint64_t messages, Env& env,
+                 std::uint64_t bytes = 0) {
+    run(env, [&](auto& port) {
+      stream_.processed(owner, at, messages, port, bytes);
+    });
   }
 
   template <class Env>

@@ -18,10 +18,13 @@ struct route {
 };
 
 inline route route_of(const assignment& a) {
-  return {a.stage,           a.quarantined || a.is_suspended(),
-          a.owner,           a.epoch,
-          a.version,         a.owner_incarnation,
-          a.awaits_restart()};
+  return {a.serves ? stage::running : a.stage,
+          a.quarantined || a.is_suspended(),
+          a.owner,
+          a.epoch,
+          a.version,
+          a.owner_incarnation,
+          a.awaits_restart() && !a.serves};
 }
 
 } // namespace troupe

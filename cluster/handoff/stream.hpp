@@ -180,11 +180,18 @@ public:
     try_open(port);
   }
 
-  /// The owner says that it is done with so many more of epoch `at`.
+  /// The owner is done with so many more messages of epoch `at`. Their `bytes`
+  /// are 0 if it does not say.
   template <class Port>
-  void processed(node_id owner, epoch at, std::uint64_t messages, Port& port) {
-    if (state_ != state::waiting && at == epoch_ && owner == owner_)
-      settle(std::min(messages, under_way_), port);
+  void processed(node_id owner, epoch at, std::uint64_t messages, Port& port,
+                 std::uint64_t bytes = 0) {
+    if (state_ == state::waiting || at != epoch_ || owner != owner_)
+      return;
+    auto left = bytes_ - std::min(bytes, bytes_);
+    settle(std::min(messages, under_way_), port);
+    // Handlers that wait keep the stream from emptying, so an error would grow.
+    if (bytes > 0 && under_way_ > 0)
+      bytes_ = left;
   }
 
   /// Drops what waited longer than its deadline. A fence whose answer does not

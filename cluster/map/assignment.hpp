@@ -42,6 +42,7 @@ struct assignment {
   troupe::stage stage = stage::unassigned;
   bool quarantined = false;   // failed to start too often, or is suspended
   bool parked = false;        // unassigned: no node has what it wants
+  bool serves = false;        // pausing: until none of its handlers waits
   std::uint32_t failures = 0; // failed starts since it last ran
   std::uint32_t weight = 1;
   node_id owner;                 // none: unassigned
@@ -60,6 +61,8 @@ struct assignment {
   rare<replica_set> replicas;      // of a durable region, once it had an owner
   rare<troupe::containment> containment;
 
+  /// Routers send to its owner.
+  bool is_open() const { return stage == troupe::stage::running || serves; }
   /// It stops, and is quarantined from then on.
   bool is_suspended() const {
     return containment && !containment->suspension.empty();

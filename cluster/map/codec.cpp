@@ -235,6 +235,7 @@ void to_proto(const assignment& from, proto::Assignment& to) {
     to.set_failure(*from.failure);
   to.set_quarantined(from.quarantined);
   to.set_parked(from.parked);
+  to.set_serves(from.serves);
   to.set_stage_time_us(from.stage_time_us);
   to.set_move_time_us(from.move_time_us);
   if (from.cause)
@@ -260,6 +261,7 @@ std::optional<assignment> from_proto(const proto::Assignment& from) {
     to.failure = from.failure();
   to.quarantined = from.quarantined();
   to.parked = from.parked();
+  to.serves = from.serves() && to.stage == troupe::stage::pausing;
   to.stage_time_us = from.stage_time_us();
   to.move_time_us = from.move_time_us();
   if (!from.cause().empty())

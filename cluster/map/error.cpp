@@ -66,6 +66,8 @@ std::string_view to_string(errc code) {
     return "unauthenticated";
   case errc::forbidden:
     return "forbidden";
+  case errc::deadlock:
+    return "deadlock";
   }
   return "unknown_error";
 }

@@ -25,7 +25,8 @@ enum class errc : std::uint8_t {
   /// The message exceeds `frame_bytes_max`, or its events or a saved state
   /// exceed their size limit.
   message_too_large = 6,
-  /// Backpressure: a queue on the message's path is full.
+  /// Backpressure: a queue on the message's path is full, or would make it miss
+  /// its deadline.
   overloaded = 7,
   /// The message's deadline passed before it could be processed.
   expired = 8,
@@ -38,7 +39,8 @@ enum class errc : std::uint8_t {
   /// The request may or may not have been processed, for example because the
   /// owner crashed.
   outcome_unknown = 12,
-  /// The message was forwarded more often than the hop limit allows.
+  /// The message was forwarded more often than the hop limit allows, or its
+  /// chain of asks is too deep.
   hop_limit = 13,
   /// This node is not the leader.
   not_leader = 14,
@@ -76,9 +78,12 @@ enum class errc : std::uint8_t {
   unauthenticated = 29,
   /// A client lacks the role for this call or region.
   forbidden = 30,
+  /// Keys wait for each other in separate chains of asks. This request has not
+  /// run, so that the others can; the detail names the keys.
+  deadlock = 31,
 };
 
-inline constexpr std::size_t errc_count = 31;
+inline constexpr std::size_t errc_count = 32;
 
 /// The code's name, such as "unknown_region".
 std::string_view to_string(errc code);

@@ -29,7 +29,7 @@ struct cluster_settings {
   std::chrono::milliseconds handler_budget{50};
   /// A step of a move that takes longer is driven again or rolled back.
   std::chrono::milliseconds move_step{5000};
-  /// How long a stopping partition waits for its open promises.
+  /// How long a stopping partition waits for its handlers and promises.
   std::chrono::milliseconds stop_deadline{10000};
   std::chrono::milliseconds drain{60000};
   /// No rebalancing before the last join or announced leave is this old.
@@ -117,6 +117,8 @@ struct cluster_settings {
   bool crash_reports = true;
   /// For durable entities: half caches records, and half goes to the store.
   std::size_t entity_memory = 256u << 20;
+  /// For the IDs and replies that `partition::once` remembers on a node.
+  std::size_t once_memory = 256u << 20;
   /// New durable regions do not start until a backup has been restored.
   bool await_restore = false;
   /// `health` reports a problem if the last backup is older. 0: never.

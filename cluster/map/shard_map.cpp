@@ -62,6 +62,9 @@ applied shard_map::apply(log_index at, const proto::MapEntry& entry) {
     case one::kPause:
       result = on(ctx, command.pause());
       break;
+    case one::kEndServing:
+      result = on(ctx, command.end_serving());
+      break;
     case one::kAssign:
       result = on(ctx, command.assign());
       break;

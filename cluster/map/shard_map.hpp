@@ -155,6 +155,7 @@ private:
   command_result on(apply_context&, const proto::ConfigureRegion&);
   command_result on(apply_context&, const proto::DeleteRegion&);
   command_result on(apply_context&, const proto::Pause&);
+  command_result on(apply_context&, const proto::EndServing&);
   command_result on(apply_context&, const proto::Assign&);
   command_result on(apply_context&, const proto::Started&);
   command_result on(apply_context&, const proto::Failed&);

@@ -1,6 +1,7 @@
 // Commands about regions and their partitions. A row that names another epoch
 // than the map has is late and changes nothing.
 #include <algorithm>
+#include <utility>
 
 #include <troupe/cluster/map/apply_context.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -27,6 +28,10 @@ void shard_map::drop_replica(apply_context& ctx, assignment& a,
 // durable partition has done is on its keepers' disks, however it ended.
 void shard_map::unassign(assignment& a, const region_record& region) {
   bool durable = region.settings.durable();
+  if (std::exchange(a.serves, false)) { // it has saved nothing
+    a.stage = stage::running;
+    a.cause.reset();
+  }
   if (a.stage == stage::pausing || (durable && a.stage == stage::running)) {
     a.source = durable ? a.owner : node_id{};
     a.source_epoch = a.epoch;
@@ -63,7 +68,8 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
       start_again_if_lost(ctx, region, p);
       auto& now = region.partitions[p];
-      if (now.owner != owner || (keep_restarting && now.awaits_restart()))
+      if (now.owner != owner
+          || (keep_restarting && now.awaits_restart() && !now.serves))
         continue;
       auto& a = region.partitions.change(p);
       // The others may be dead too, and it the first to be back.
@@ -153,13 +159,38 @@ command_result shard_map::on(apply_context& ctx, const proto::Pause& cmd) {
     auto& event = emit(ctx, proto::EVENT_KIND_PARTITION_PAUSED, row, *a);
     event.set_to(target.value);
     event.set_to_name(name_of(target));
-    if (a->stage != stage::pausing)
+    if (a->stage != stage::pausing) {
       a->move_time_us = ctx.time_us;
+      a->serves = row.serves();
+    }
     a->stage = stage::pausing;
     if (a->replicas) // it must answer its last requests
       a->replicas->is_provisional = false;
     a->target = target;
     touch(ctx, row, *a);
+  }
+  return {};
+}
+
+command_result shard_map::on(apply_context& ctx, const proto::EndServing& cmd) {
+  for (auto& row : cmd.closed())
+    if (auto* a = find_row(row); a && std::exchange(a->serves, false)) {
+      a->move_time_us = ctx.time_us;
+      touch(ctx, row, *a);
+    }
+  for (auto& row : cmd.cancelled()) {
+    auto* a = find_row(row);
+    if (!a || !std::exchange(a->serves, false))
+      continue;
+    auto& event = emit(ctx, proto::EVENT_KIND_MOVE_POSTPONED, row, *a);
+    event.set_to(a->target.value);
+    event.set_to_name(name_of(a->target));
+    event.set_text(row.text());
+    a->stage = stage::running;
+    a->target = {};
+    a->cause.reset();
+    touch(ctx, row, *a);
+    stop_suspended(ctx, row);
   }
   return {};
 }
@@ -213,7 +244,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
     a->target = {};
     a->source = node_id{row.source()};
     a->source_epoch = epoch{row.source_epoch()};
-    a->quarantined = a->parked = false;
+    a->quarantined = a->parked = a->serves = false;
     touch(ctx, row, *a);
   }
   return {};

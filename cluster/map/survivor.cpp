@@ -15,6 +15,7 @@ void clear_owner(proto::Assignment& a, bool may_have_state) {
   a.set_owner(0);
   a.set_owner_incarnation(0);
   a.set_target(0);
+  a.set_serves(false);
   a.set_source(0);
 }
 

@@ -19,16 +19,6 @@
 
 namespace troupe {
 
-/// A region's number: given when the first node announces it, never reused.
-using region_id = strong_id<struct region_id_tag, std::uint32_t>;
-
-/// One partition of one region.
-struct partition_key {
-  region_id region;
-  partition_id partition = 0;
-  friend auto operator<=>(partition_key, partition_key) = default;
-};
-
 /// Most partitions that a region may have.
 inline constexpr std::uint32_t partitions_max = 1u << 20;
 
@@ -51,7 +41,8 @@ inline constexpr std::uint32_t partitions_max = 1u << 20;
 /// the removal of nodes, feed commands, backups, and regions of entities.
 /// 15: the pending work of entities is paged, and can be paused.
 /// 16: jobs have journals; the names of deleted regions are kept.
-inline constexpr std::uint32_t map_level_newest = 16;
+/// 17: keys take turns, and a pausing partition serves while handlers wait.
+inline constexpr std::uint32_t map_level_newest = 17;
 inline constexpr std::uint32_t map_level_durable = 3;
 inline constexpr std::uint32_t map_level_causes = 5;
 inline constexpr std::uint32_t map_level_wishes = 6;
@@ -78,6 +69,9 @@ inline constexpr std::uint32_t map_level_deleted_names = 16;
 inline constexpr std::uint32_t map_level_undo = 16;
 inline constexpr std::uint32_t map_level_impatient_batches = 16;
 inline constexpr std::uint32_t map_level_stale_mirrors = 16;
+inline constexpr std::uint32_t map_level_turns = 17;
+/// Readings of clocks, and deadlines in the batches of entities.
+inline constexpr std::uint32_t map_level_deadlines = 17;
 /// Subscriptions, actor handles in messages, and monitors of actors' exits.
 inline constexpr std::uint32_t map_level_topics = 16;
 /// A restore keeps the regions that no node hosts.

@@ -26,12 +26,19 @@ constexpr int undone_max = 3;
 
 constexpr auto no_majority = "no majority of the voters answers";
 
+// Partitions whose handlers can wait serve so long before they stop.
+boot_time serving_max(const node_core& core) {
+  return core.facts().awaiting.empty()
+             ? boot_time{0}
+             : core.config().settings.stop_deadline + 1s;
+}
+
 // Until it is let go. The partitions of all others may have to stop for that,
 // and a lost voter be noticed.
 boot_time ask_max(const node_core& core) {
   auto& times = core.config().settings;
   return std::max<boot_time>(12s, 6s + times.lease + times.move_step)
-         + times.stop_deadline;
+         + times.stop_deadline + serving_max(core);
 }
 
 // No election explains a longer time without a leader.
@@ -240,7 +247,8 @@ void departure::begin_emptying(boot_time now, const node_core& core) {
   begin(stage::emptying, now,
         goal_ == goal::leave ? boot_time{times.drain}
                              : (any_incoming(core) ? 2 : 1)
-                                   * (times.stop_deadline + times.move_step));
+                                   * (serving_max(core) + times.stop_deadline
+                                      + times.move_step));
 }
 
 std::optional<departing> departure::not_let_go(boot_time now,

@@ -95,7 +95,7 @@ using node_effect =
     std::variant<persist, save_snapshot, store_snapshot, send_frame, owner_lost,
                  route_changed, region_changed, nodes_changed, lease_extended,
                  happened, command_done, stop_process, departing, start_actor,
-                 stop_actor, continue_actor, kill_actor, keep_on_disk,
-                 drop_from_disk, read_from_disk>;
+                 prepare_stop, cancel_stop, stop_actor, continue_actor,
+                 kill_actor, keep_on_disk, drop_from_disk, read_from_disk>;
 
 } // namespace troupe

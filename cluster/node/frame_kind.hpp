@@ -17,6 +17,7 @@ enum class frame_kind : std::uint8_t {
   inquiry = 8,        // proto::Inquiry
   findings = 9,       // proto::Findings
   link_check = 10,    // proto::LinkCheck
+  clock = 11,         // proto::PeerClock
 
   // Data lane: once, and in order as `order_of` says.
   message = 16,     // proto::Message

@@ -12,7 +12,8 @@ bool is_grave(const proto::CommandRequest& x) {
 }
 
 bool tells_any(const proto::Facts& x) {
-  return !x.confirmed().empty() || !x.started().empty() || !x.failed().empty();
+  return !x.confirmed().empty() || !x.started().empty() || !x.failed().empty()
+         || !x.quiet().empty() || !x.busy().empty();
 }
 
 void leader_role::changed(boot_time now, const raft::leadership& before) {

@@ -37,6 +37,7 @@ struct node_config {
 struct node_facts {
   named_keys::fingerprints keys;
   std::set<region_id> standbys; // its replicas of these regions have standbys
+  std::set<region_id> awaiting; // their handlers can wait
   // Moves to this node wait for these two.
   std::vector<partition_key>
       loading;                // standbys, and copies for the entity store

@@ -83,6 +83,8 @@ public:
     snapshots_.refused(now, at);
   }
   void actor_started(boot_time now, partition_key key, epoch at);
+  void actor_prepared(boot_time now, partition_key key, log_index version,
+                      std::string busy_with);
   void actor_stopped(boot_time now, partition_key key, epoch at,
                      std::optional<partition_state> state);
   void actor_failed(boot_time now, partition_key key, epoch at,

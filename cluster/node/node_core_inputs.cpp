@@ -157,6 +157,12 @@ void node_core::actor_unknown(boot_time now, partition_key key, epoch at) {
   pump(now);
 }
 
+void node_core::actor_prepared(boot_time now, partition_key key,
+                               log_index version, std::string busy_with) {
+  node_.host.prepared(key, version, std::move(busy_with));
+  pump(now);
+}
+
 void node_core::actor_unsaved(boot_time now, partition_key key, epoch at) {
   node_.host.unsaved(key, at);
   pump(now);

@@ -11,6 +11,11 @@ void status_reporter::add_memory(proto::Facts& facts) const {
   memory.set_partitions(node_.host.running());
 }
 
+void status_reporter::add_awaiting(proto::Facts& facts) const {
+  for (auto region : node_.facts.awaiting)
+    facts.add_awaiting(region.value);
+}
+
 proto::Facts status_reporter::collect_facts(boot_time now) {
   auto& own = node_.facts;
   // Leases wait until the leader has read them, each time.
@@ -33,6 +38,7 @@ proto::Facts status_reporter::collect_facts(boot_time now) {
   facts.set_copies(own.is_copying);
   facts.set_repairs(own.is_repairing);
   add_memory(facts);
+  add_awaiting(facts);
   facts.set_little_room(own.is_disk_tight);
   facts.set_full(now < own.disk_full_until);
   for (auto id : own.slow_disks)
@@ -82,6 +88,7 @@ bool status_reporter::report_news(boot_time now) {
     return false;
   if (node_.leader() == node_.self()) {
     add_memory(facts);
+    add_awaiting(facts);
     node_.planner.told(node_.self(), facts, node_.map);
     return true;
   }

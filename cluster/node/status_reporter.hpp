@@ -21,6 +21,7 @@ public:
 
 private:
   void add_memory(proto::Facts& facts) const;
+  void add_awaiting(proto::Facts& facts) const;
   proto::Facts collect_facts(boot_time now);
   bool says_little() const;
 

@@ -39,6 +39,10 @@ std::string to_host_batch(const v1::Batch& batch, int count,
       item.idempotency_key = key;
       item.fingerprint = origin.fingerprint(item.type, item.payload);
     }
+    if (origin.with_deadlines) {
+      item.timeout_ms = call.timeout_ms();
+      item.left_ms = std::min(call.left_ms(), call.timeout_ms());
+    }
     auto trace = trace_of(call);
     item.trace = trace.packed();
     item.write(out);
@@ -117,6 +121,8 @@ void from_dispatcher_batch(std::string_view batch, v1::Batch& to) {
     if (auto key = entities::idempotency_text(item.idempotency_key);
         !key.empty())
       call.set_idempotency_key(key.data(), key.size());
+    call.set_timeout_ms(item.timeout_ms);
+    call.set_left_ms(item.left_ms);
     set_trace(trace_context::unpack(item.trace), call);
   }
 }

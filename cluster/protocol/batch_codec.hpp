@@ -18,6 +18,7 @@ struct batch_origin {
   wall_time now;
   /// The same for all encodings of a message.
   std::uint64_t (*fingerprint)(std::string_view type, std::string_view payload);
+  bool with_deadlines = true; // all nodes read them
 };
 
 /// For a node: the first `count` calls. They can only become public calls or

@@ -93,8 +93,8 @@ void replicator::assign(boot_time now, partition_key key,
   }
   replicas_.assign(now, key,
                    assigned.replicas ? *assigned.replicas : replica_set{},
-                   self_, assigned.stage == stage::running, counts);
-  if (assigned.stage == stage::pausing)
+                   self_, assigned.is_open(), counts);
+  if (assigned.stage == stage::pausing && !assigned.serves)
     replicas_.mark_pausing(key);
   TROUPE_ASSERT(assigned.stage != stage::starting
                     || replicas_.committed(key) == 0,

@@ -75,6 +75,7 @@ void start_into(Call& call, Result& slot, const Arrive& arrive) {
     throw std::logic_error{
         "a handler would resume outside its actor: await only the actor's own "
         "ask() or call(), or ask(self, ...)"};
+  call.mark_as_awaited();
   std::move(call).then([&slot, arrive](Result result) {
     slot = std::move(result);
     arrive();
@@ -109,10 +110,11 @@ public:
     return std::move(*this);
   }
 
-  /// How long to wait, and to retry a call: 30 s by default, 10 minutes at
-  /// most.
+  /// How long to wait, and to retry a call; it never starts later. 10 minutes
+  /// at most. By default 30 s, or in a handler the time left for its request.
   pending_call timeout(std::chrono::milliseconds limit)&& {
     request_.timeout = limit;
+    request_.has_own_timeout = true;
     return std::move(*this);
   }
 
@@ -156,6 +158,9 @@ public:
 
   bool is_made_by_actor() const {
     return request_.actor != nullptr;
+  }
+  void mark_as_awaited() {
+    request_.is_awaited = true;
   }
 
   auto operator co_await()&& {

@@ -18,7 +18,7 @@ const GROUP_GAP_MS = 3000;
 const FAILURES = ['node_down', 'state_lost', 'quarantined', 'partition_crashed',
   'partition_failed', 'stranded', 'overrun'];
 const WARNINGS = ['partition_suspended', 'partition_parked', 'dead_letter', 'blocked', 'degraded',
-  'refused', 'gap'];
+  'refused', 'gap', 'move_postponed'];
 const PLACEMENT = ['plan_made', 'partition_assigned', 'partition_paused', 'partition_confirmed',
   'partition_started'];
 // Events keep the texts that released programs expect.

@@ -26,7 +26,7 @@ const BEGINNINGS = {
 };
 const MIDDLES = ['partition_confirmed', 'split_paused'];
 const ENDS = ['partition_started', 'split_finished'];
-const FAILURES = ['partition_failed', 'quarantined', 'partition_parked'];
+const FAILURES = ['partition_failed', 'quarantined', 'partition_parked', 'move_postponed'];
 
 /** @type {WeakMap<ClusterEvent[], Move[]>} */
 const results = new WeakMap();

@@ -45,8 +45,10 @@
  * @typedef {{started_by:string, idle_ms:number, waits_for:string, error?:string,
  *   finished_count:number, finished:JobCall[], open:JobCall[]}} JobProgress
  * @typedef {{key:string, subscribers:number}} KeySubscribers
+ * @typedef {{node:string, region:string, partition:number, trouble:string, messages:number,
+ *   waited_ms:number, key?:string}} KeyTrouble
  * @typedef {{key:string, value:unknown, detail?:string}} KeyedValue
- * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[]}} Load
+ * @typedef {{nodes:LoadRow[], partitions:LoadRow[], keys:LoadRow[], troubles:KeyTrouble[]}} Load
  * @typedef {{node:string|null, calls_per_second:number, busy:number, region?:string,
  *   partition?:number, stored_bytes?:number, key?:string}} LoadRow
  * @typedef {{accepted:number, settled:number, unknown:number, under_way:number, delivered:number,

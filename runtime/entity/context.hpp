@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +24,10 @@ public:
   /// The time. In a job, that of its latest reply, or else of its start, so it
   /// is the same when the job is replayed.
   wall_time now() const { return port_->now(); }
+  /// The time until the caller's deadline. None in a job.
+  std::optional<std::chrono::milliseconds> time_left() const {
+    return port_->time_left();
+  }
 
   /// Only for const handlers, and for procedures that take a `read_context`.
   template <class E, class M>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -45,6 +46,11 @@ public:
 protected:
   const std::string& key() const { return turn_->key; }
   wall_time now() const { return turn_->now; }
+  /// The time from this handler's start until its caller's deadline. None if
+  /// nobody waits for the reply.
+  std::optional<std::chrono::milliseconds> time_left() const {
+    return turn_->time_left;
+  }
   /// The trace context of this handler. Its messages and effects inherit it.
   const trace_context& trace() const { return turn_->trace; }
 

@@ -1,1 +1,1 @@
-troupe_library(troupe_health troupe_map troupe_tls)
+troupe_library(troupe_health troupe_map troupe_turn troupe_tls)

@@ -144,7 +144,7 @@ TROUPE_CONDITION(more_suspended, urgent,
 TROUPE_CONDITION(
     handler_hangs, urgent,
     "partition {partition} of region {region} on {node} has been processing "
-    "one message for {time}: its other messages are waiting",
+    "one message{key} for {time}: its other messages are waiting",
     "look for a call in its handler that blocks, unless the disk hangs too");
 TROUPE_CONDITION(
     constructor_hangs, urgent,
@@ -154,9 +154,44 @@ TROUPE_CONDITION(
 TROUPE_CONDITION(
     hot_key, warning,
     "a single key is too hot for any node: it keeps partition {partition} of "
-    "region {region} on {node} busy",
-    "moves and splits cannot help; find the key with troupectl top --region "
-    "{region}, then spread its work over several keys or shorten its handler");
+    "region {region} on {node} busy{key}",
+    "moves and splits cannot help; spread its work over several keys, or "
+    "shorten its handler; troupectl top --region {region} shows its load");
+TROUPE_CONDITION(
+    key_blocked, warning,
+    "a handler{key} in partition {partition} of region {region} on {node} has "
+    "been waiting for {time}, with {count} messages behind it",
+    "check what it awaits, and give that a shorter timeout; a long poll "
+    "belongs "
+    "in the actor's `interleaves`");
+TROUPE_CONDITION(
+    move_postponed, warning,
+    "a handler{key} in partition {partition} of region {region} on {node} has "
+    "waited for longer than stop_deadline while the partition was to stop",
+    "a move is retried, but a drain or restart ends the handler; check what it "
+    "awaits");
+TROUPE_CONDITION(
+    partition_overloaded, warning,
+    "{node} has refused {count} messages{key} to partition {partition} of "
+    "region {region} as overloaded",
+    "send less, shorten the handler, or spread the work over more keys and "
+    "partitions");
+TROUPE_CONDITION(
+    keys_deadlocked, warning,
+    "{count} asks{key} to partition {partition} of region {region} on {node} "
+    "have failed, because keys were waiting for each other",
+    "the error names the keys; let them ask in one direction only, or use "
+    "tell");
+TROUPE_CONDITION(
+    once_memory_full, warning,
+    "{node} has refused {count} messages{key} to partition {partition} of "
+    "region {region}, because it has no room for their IDs",
+    "raise once_memory, or give once a shorter period");
+TROUPE_CONDITION(
+    turns_await_upgrade, remark,
+    "on {node}, a handler of region {region} does not keep its key's other "
+    "messages waiting before map level 17",
+    "upgrade all nodes, then: troupectl upgrade finish");
 TROUPE_CONDITION(region_degraded, urgent,
                  "region {region} runs on {node} without a lease: other nodes "
                  "may run it too",

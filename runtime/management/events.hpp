@@ -31,7 +31,7 @@ struct event_row {
   TROUPE_FIELD(std::uint64_t, lost, .if_default = omit){};
 
   void hide_data() {
-    if (kind == "dead_letter")
+    if (kind == "dead_letter" || (kind == "move_postponed" && !detail.empty()))
       detail = "(hidden)";
     else if (kind == "partition_failed" || kind == "quarantined")
       cause = "see the node's log";

@@ -18,11 +18,24 @@ struct load_row {
   TROUPE_FIELD(std::string, key, .if_default = omit){};
 };
 
+struct trouble_row {
+  TROUPE_MESSAGE(trouble_row, "KeyTrouble");
+  TROUPE_FIELD(std::string, node){}; // that has noticed it
+  TROUPE_FIELD(std::string, region){};
+  TROUPE_FIELD(partition_id, partition){};
+  // hangs, blocked, holds_move, overloaded, deadlocked or lacks_room
+  TROUPE_FIELD(std::string, trouble){};
+  TROUPE_FIELD(std::uint64_t, messages){};  // that wait, or were refused
+  TROUPE_FIELD(std::uint64_t, waited_ms){}; // by the handler
+  TROUPE_FIELD(std::string, key, .if_default = omit){};
+};
+
 struct load_view {
   TROUPE_MESSAGE(load_view, "Load");
   TROUPE_FIELD(std::vector<load_row>, nodes){};
   TROUPE_FIELD(std::vector<load_row>, partitions){};
   TROUPE_FIELD(std::vector<load_row>, keys){};
+  TROUPE_FIELD(std::vector<trouble_row>, troubles){};
 };
 
 struct call_rates {

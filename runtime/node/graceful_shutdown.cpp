@@ -1,5 +1,6 @@
 #include <troupe/runtime/node/graceful_shutdown.hpp>
 
+#include <atomic>
 #include <future>
 #include <thread>
 
@@ -185,6 +186,12 @@ static std::future<void> run_detached(std::function<void()> work) {
   return result;
 }
 
+static constinit std::atomic<bool> has_abandoned_any{false};
+
+bool graceful_shutdown::process_has_hung_threads() {
+  return has_abandoned_any;
+}
+
 bool graceful_shutdown::has_hung_threads() const {
   std::lock_guard guard{node_.mutex};
   return !hung_.empty();
@@ -200,17 +207,23 @@ boot_time graceful_shutdown::deadline(boot_time least) const {
 void graceful_shutdown::abandon(const std::string& what) {
   logger().error("{}: shutdown leaves behind {}, which has not returned",
                  node_.name(), what);
+  has_abandoned_any = true;
   std::lock_guard guard{node_.mutex};
   hung_.push_back(what);
 }
 
-void graceful_shutdown::await_disk(const char* what,
-                                   std::function<void()> wait) {
-  auto ended = run_detached(std::move(wait));
-  if (ended.wait_for(deadline(std::chrono::seconds{30}))
-      == std::future_status::timeout)
-    return abandon(what);
+bool graceful_shutdown::await(const char* what, std::function<void()> step,
+                              boot_time least) {
+  auto ended = run_detached([step = std::move(step)] {
+    step();
+    CAF_SET_LOGGER_SYS(nullptr); // the system would wait for this thread's end
+  });
+  if (ended.wait_for(deadline(least)) == std::future_status::timeout) {
+    abandon(what);
+    return false;
+  }
   ended.get();
+  return true;
 }
 
 void graceful_shutdown::await_functions() {
@@ -235,7 +248,16 @@ void graceful_shutdown::await_functions() {
 }
 
 void graceful_shutdown::stop_core() {
-  auto coordinator = node_.actors->end();
+  // Ending runs the callbacks of open calls, and waits for one that is running.
+  auto ended = std::make_shared<caf::actor>();
+  auto end = [this, ended] { *ended = node_.actors->end(); };
+  bool has_ended = true;
+  if (event_loop::current())
+    end();
+  else
+    has_ended = await("the callback of an ask or call, or a procedure", end);
+  auto coordinator =
+      has_ended ? std::move(*ended) : node_.actors->take_coordinator();
   if (!coordinator)
     return;
   caf::scoped_actor self{*node_.system};
@@ -268,17 +290,19 @@ void graceful_shutdown::stop_core() {
     });
 }
 
-void graceful_shutdown::await_actors() {
-  auto& actors = node_.system->registry();
-  auto patience = std::max<boot_time>(node_.live.now().settings.stop_deadline,
-                                      std::chrono::seconds{1});
-  auto done = std::async(std::launch::async | std::launch::deferred,
-                         [&] { node_.system->await_all_actors_done(); });
-  while (done.wait_for(patience) == std::future_status::timeout)
-    logger().warn("{}: shutdown is waiting for {} application actors: make "
-                  "them quit, or release their handles and timers",
-                  node_.name(), actors.running());
-  done.get();
+bool graceful_shutdown::await_actors() {
+  constexpr std::chrono::seconds quiet{2};
+  auto* system = node_.system;
+  auto done = run_detached([system] { system->await_all_actors_done(); });
+  if (done.wait_for(quiet) == std::future_status::ready)
+    return true;
+  logger().warn("{}: shutdown is waiting for {} application actors: make them "
+                "quit, or release their handles and timers",
+                node_.name(), system->registry().running());
+  if (done.wait_for(deadline(2 * quiet) - quiet) == std::future_status::ready)
+    return true;
+  abandon("an actor of the application");
+  return false;
 }
 
 } // namespace troupe

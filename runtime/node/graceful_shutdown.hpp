@@ -15,14 +15,21 @@ public:
   bool leave(node::stop_kind how);
   void say_goodbye();
   void stop_core();
-  /// Runs a part of the stop that waits for threads which may hang on a disk.
-  void await_disk(const char* what, std::function<void()> wait);
+  /// Runs a step of the stop on another thread, and leaves that behind after
+  /// `stop_deadline`, or `least` if that is longer. Returns false then.
+  bool await(const char* what, std::function<void()> step,
+             boot_time least = std::chrono::seconds{10});
+  bool await_disk(const char* what, std::function<void()> step) {
+    return await(what, std::move(step), std::chrono::seconds{30});
+  }
   /// Waits for the functions of effects and mirrors, and for reads ahead.
   void await_functions();
   /// A thread has missed its deadline and may still use the node, whose parts
   /// must therefore never be destroyed.
   bool has_hung_threads() const;
-  void await_actors();
+  /// The same for any node that this process has had.
+  static bool process_has_hung_threads();
+  bool await_actors();
   failure left_behind() const;
 
 private:

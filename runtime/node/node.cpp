@@ -20,7 +20,7 @@ node::node(caf::actor_system& system, node_options options)
 
 node::~node() {
   // After a fork, it would wait for threads that are not there.
-  if (impl_->is_forked() || !impl_->finish())
+  if (impl_->is_forked() || !impl_->finish() || !impl_->dismantle())
     std::ignore = impl_.release();
 }
 

@@ -6,7 +6,6 @@
 #include <caf/scoped_actor.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/scheduling/module.hpp>
 #include <troupe/actors/scheduling/spawn_from_any_thread.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
@@ -18,14 +17,9 @@ node::impl::impl(caf::actor_system* borrowed, node_options options)
     : node_(std::move(options)) {
   tidy(node_.options);
   node_.identity.name = node_.options.name;
-  if (!borrowed) {
-    node_.caf_config.load<module>();
-    add_error_category(node_.caf_config); // also if the module is replaced
-    if (node_.options.configure_caf)
-      node_.options.configure_caf(node_.caf_config);
-    node_.own_system = std::make_unique<caf::actor_system>(node_.caf_config);
-  }
-  node_.system = borrowed ? borrowed : node_.own_system.get();
+  node_.system =
+      borrowed ? borrowed
+               : &node_.own_system.emplace(node_.options.configure_caf).get();
   node_.actors.emplace(*node_.system, observer_);
 }
 
@@ -38,7 +32,7 @@ bool node::impl::finish() {
   return !shutdown_.has_hung_threads();
 }
 
-node::impl::~impl() {
+bool node::impl::dismantle() {
   // Waits for the user's actors; they may still send to routers meanwhile. What
   // makes partitions may hold handles of theirs.
   std::unique_lock guard{regions_mutex_};
@@ -46,19 +40,35 @@ node::impl::~impl() {
   guard.unlock();
   regions.clear();
   node_.events.let_go();
-  if (node_.links)
-    node_.links->join();
-  end_function_observers();
-  // What the system does first, too; but they could not reach it by then.
-  if (node_.own_system && node_.system->await_actors_before_shutdown())
-    shutdown_.await_actors();
-  node_.actors->plane().await_partitions();
-  node_.actors->plane().lifetime()->close();
-  node_.activity.reset(); // its thread reads the plane
-  pools_.clear();
-  node_.own_system.reset();
-  node_.arrivals.clear();
-  node_.actors.reset();
+  auto& plane = node_.actors->plane();
+  auto await = [&](const char* what, std::function<void()> step) {
+    return shutdown_.await(what, std::move(step));
+  };
+  auto awaits_actors =
+      node_.own_system && node_.system->await_actors_before_shutdown();
+  if (node_.own_system)
+    node_.own_system->release_thread();
+  bool has_ended =
+      (!node_.links || await("its links", [this] { node_.links->join(); }))
+      && await("the function of an observer",
+               [this] { end_function_observers(); })
+      // The system does this too, but they could not reach it by then.
+      && (!awaits_actors || shutdown_.await_actors())
+      && await("a partition, or a thread that sends to one",
+               [this, &plane] {
+                 plane.await_partitions();
+                 plane.lifetime()->close();
+                 node_.activity.reset(); // its thread reads the plane
+                 pools_.clear();
+               })
+      && await("a thread of its actor system",
+               [this] { node_.own_system.reset(); });
+  if (has_ended) {
+    node_.arrivals.clear();
+    node_.actors.reset();
+  }
+  logger().flush();
+  return has_ended;
 }
 
 void node::impl::observe(
@@ -124,11 +134,13 @@ void node::impl::stop(stop_kind how) {
   bool wished =
       before == node_phase::started && !node_.broken && how != stop_kind::now;
   bool in_order = wished && shutdown_.leave(how);
-  node_.health.stop();
-  if (node_.http)
-    node_.http->server().stop();
-  if (node_.others)
-    node_.others->stop();
+  shutdown_.await("its health checks or HTTP server", [this] {
+    node_.health.stop();
+    if (node_.http)
+      node_.http->server().stop();
+    if (node_.others)
+      node_.others->stop();
+  });
   node_.actors->plane().stop();
   // A goodbye says that all that was taken has been seen to.
   if (node_.links && in_order)
@@ -140,7 +152,7 @@ void node::impl::stop(stop_kind how) {
   node_.log_all(
       node_.events.take_lines(boot_now(), true)); // such as last dead letters
   if (node_.spans)
-    node_.spans->stop();
+    shutdown_.await("the export of spans", [this] { node_.spans->stop(); });
   shutdown_.await_disk("its disk", [this] {
     node_.saved_time.reset();
     node_.store.stop();

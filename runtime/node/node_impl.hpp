@@ -16,7 +16,6 @@ class node::impl {
 public:
   /// Without a `borrowed` system, it makes its own.
   impl(caf::actor_system* borrowed, node_options options);
-  ~impl();
 
   bool is_forked() const { return ::getpid() != process_; }
   failure start();
@@ -24,6 +23,9 @@ public:
   /// Stops, and waits for all threads that run users' code. Returns false if
   /// one hangs; then this object must not be destroyed.
   bool finish();
+  /// After `finish`, and before the destructor: ends all other threads, with
+  /// the same result.
+  bool dismantle();
   end wait();
   service_state state_for_systemd() const;
 
@@ -51,7 +53,7 @@ private:
   failure wait_until_joined();
   void tell_of_waiting(boot_time so_far);
 
-  // The destructor first ends the threads that call these two.
+  // `dismantle` first ends the threads that call these two.
   node_observer observer_{node_};
   link_handler link_handler_{node_};
   std::once_flag finished_;

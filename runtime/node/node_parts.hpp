@@ -16,6 +16,7 @@
 #include <troupe/runtime/node/disk/store_driver.hpp>
 #include <troupe/runtime/node/disk/time_note.hpp>
 #include <troupe/runtime/node/membership/cluster_entry.hpp>
+#include <troupe/runtime/node/owned_system.hpp>
 #include <troupe/runtime/node/process/crash_reporter.hpp>
 #include <troupe/runtime/node/settings/live_options.hpp>
 #include <troupe/runtime/node/telemetry/event_feed.hpp>
@@ -61,8 +62,7 @@ struct node_parts {
   node_options options; // it was started with
   live_options live;
   std::optional<tracing::span_exporter> spans; // outlives all actors
-  caf::actor_system_config caf_config;
-  std::unique_ptr<caf::actor_system> own_system; // null: the program has one
+  std::optional<owned_system> own_system;      // none: the program has one
   caf::actor_system* system = nullptr;
   std::optional<member> actors;
   coordinator::strategies strategies;

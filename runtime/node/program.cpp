@@ -10,6 +10,7 @@
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node.hpp>
+#include <troupe/runtime/node/graceful_shutdown.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
 #include <troupe/runtime/node/process/stop_signals.hpp>
 #include <troupe/runtime/options/app_settings.hpp>
@@ -176,17 +177,28 @@ int detail::run_program(int argc, char** argv, const node_options* defaults,
   if (invalid)
     return exit_with(exit_usage, name, invalid);
   add_default_http(options);
+  // `exit` would destroy what an abandoned thread uses.
+  auto end_at_once = [&](const failure& why) {
+    auto status = exit_with(exit_failed, name, why);
+    std::fflush(nullptr);
+    std::_Exit(status);
+  };
   try {
-    program::impl parts{std::move(options)};
-    setup(parts.handle);
-    parts.settings.check_all_read();
-    auto why = serve_until_stopped(parts);
-    if (!parts.node.finish()) { // `exit` would destroy what that thread uses
-      auto status =
-          exit_with(exit_failed, name, why ? why : parts.node.left_behind());
-      std::fflush(nullptr);
-      std::_Exit(status);
+    failure why;
+    {
+      program::impl parts{std::move(options)};
+      setup(parts.handle);
+      parts.settings.check_all_read();
+      why = serve_until_stopped(parts);
+      if (!parts.node.finish())
+        end_at_once(why ? why : parts.node.left_behind());
     }
+    if (graceful_shutdown::process_has_hung_threads())
+      end_at_once(why ? why
+                      : failure{errc::overrun,
+                                "it has stopped without waiting any longer for "
+                                "some actors or threads",
+                                "see the lines above"});
     if (!why)
       return 0;
     return exit_with(why.code == errc::invalid_setting ? exit_usage

@@ -266,6 +266,10 @@ const option_row rows[] = {
     row_of<&c::entity_memory>(
         "entity_memory", "bytes", 0, 1ull << 40, here,
         "Memory for durable entities: their cache and the store's buffers"),
+    row_of<&c::once_memory>(
+        "once_memory", "bytes", 4096, 1ull << 40, here,
+        "Memory for the IDs and replies that `once` remembers on this node; "
+        "new IDs are refused while it is full"),
     row_of<&c::call_delay_max>(
         "call_delay_max", "ms", 0, 100, here,
         "Longest wait of a durable entity call for concurrent calls, with "

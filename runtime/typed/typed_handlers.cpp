@@ -20,6 +20,26 @@ void resume_stream_message(partition& self, const stream_progress& progress) {
   feeds.outputs = progress.outputs;
 }
 
+void begin_wait(partition& self, suspended_handler& handler,
+                std::string_view key, std::string_view type) {
+  partition_runtime::of(self).own_turns().begin_wait(handler, key, type);
+  handler.is_waiting = true;
+  if (auto& command = request_scope::current()->request.command)
+    command->is_in_task = true;
+}
+
+void end_wait(partition& self, suspended_handler& handler,
+              const std::shared_ptr<open_command>& command, bool has_failed) {
+  auto& runtime = partition_runtime::of(self);
+  handler.is_waiting = false;
+  if (auto* turns = runtime.turns()) // none: the actor has ended
+    turns->end_wait(handler.turn, !has_failed);
+  if (command && !runtime.mailbox.has_quit()) {
+    command->is_in_task = false;
+    runtime.commands()->handler_ended(command, has_failed);
+  }
+}
+
 // These come from mistakes in a program. All others pass, or say nothing about
 // the handler's earlier changes.
 static bool is_mistake(errc code) {
@@ -42,13 +62,17 @@ static bool is_mistake(errc code) {
 static caf::error passed_on(const call_error& error) {
   if (error.code() == errc::rejected)
     return make_error(errc::rejected, error.what());
+  constexpr std::string_view prefix = "a request of the handler failed with ";
   std::string cause = error.code() == errc::handler_failed
                           ? "see the log of its owner"
                           : error.what();
-  return make_error(
-      is_mistake(error.code()) ? errc::handler_failed : errc::outcome_unknown,
-      "a request of the handler failed with "
-          + std::string{to_string(error.code())} + ": " + for_people(cause));
+  // In a long chain, repetitions would push out the first cause.
+  if (!cause.starts_with(prefix))
+    cause = std::string{prefix} + std::string{to_string(error.code())} + ": "
+            + for_people(cause);
+  return make_error(is_mistake(error.code()) ? errc::handler_failed
+                                             : errc::outcome_unknown,
+                    std::move(cause));
 }
 
 recipient current_recipient(partition& self) {
@@ -62,6 +86,7 @@ recipient current_recipient(partition& self) {
 caf::message response_for(partition& self, const handled_message& message,
                           const call_error& error) {
   auto& runtime = partition_runtime::of(self);
+  request_scope::current()->request.has_failed = true;
   if (error.code() == errc::rejected && message.to != recipient::caller) {
     runtime.plane().refusals().drop_unaccepted(
         {self.region(), self.number(),

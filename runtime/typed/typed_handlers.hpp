@@ -8,10 +8,12 @@
 #include <type_traits>
 #include <utility>
 
+#include <caf/detail/scope_guard.hpp>
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
+#include <troupe/actors/plane/request_scope.hpp>
 #include <troupe/actors/plane/stream_place.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/runtime/typed/typed_partition.hpp>
@@ -52,6 +54,12 @@ struct stream_progress {
 std::unique_ptr<stream_progress> suspend_stream_message(partition& self);
 void resume_stream_message(partition& self, const stream_progress& progress);
 
+/// The handler holds its key's turn from the first of these to the second.
+void begin_wait(partition& self, suspended_handler& handler,
+                std::string_view key, std::string_view type);
+void end_wait(partition& self, suspended_handler& handler,
+              const std::shared_ptr<open_command>& command, bool has_failed);
+
 template <class Actor, class M>
 decltype(auto) call_handler(Actor& self, const std::string& key,
                             const M& message) {
@@ -86,6 +94,7 @@ public:
     if (join)
       join_ = *join;
   }
+  ~awaiting_handler() override { end(true); }
 
   /// A task that does not wait responds like any other handler.
   template <class Actor>
@@ -94,6 +103,8 @@ public:
     if (task_.emplace(call_handler(self, key_, message_)).await_ready())
       return finish();
     wait(self_.make_response_promise());
+    command_ = request_scope::current()->request.command;
+    begin_wait(self_, *this, key_, calls::name_of<M>());
     return caf::delegated<caf::message>{};
   }
 
@@ -117,11 +128,20 @@ private:
   caf::message finish() {
     auto ended = std::move(*task_);
     task_.reset();
+    bool has_failed = true;
+    auto guard = caf::detail::make_scope_guard([&] { end(has_failed); });
+    auto result = ended.await_resume();
+    has_failed = !result;
     auto response = response_for(self_, {key_, calls::name_of<M>(), to_},
-                                 ended.await_resume());
+                                 std::move(result));
     return join_
                ? finish_join(self_, *join_, key_, message_, std::move(response))
                : std::move(response);
+  }
+
+  void end(bool has_failed) {
+    if (is_waiting)
+      end_wait(self_, *this, command_, has_failed);
   }
 
   void wait(caf::response_promise promise) {
@@ -135,9 +155,17 @@ private:
   const recipient to_;
   rare<proto::TopicJoin> join_; // if the message is a request to subscribe
   caf::response_promise promise_;
+  std::shared_ptr<open_command> command_;
   std::unique_ptr<stream_progress> progress_;
   std::optional<task<Reply>> task_;
 };
+
+template <class Reply, class Result>
+inline constexpr auto kind_of_result =
+    std::is_same_v<Result, task<Reply>> ? handler_traits::result::task
+    : std::is_same_v<Result, Reply> || std::is_same_v<Result, reply<Reply>>
+        ? handler_traits::result::value
+        : handler_traits::result::promise;
 
 template <class Reply, class Actor, class M>
 caf::result<caf::message> run_handler(Actor& self, const std::string& key,
@@ -147,6 +175,8 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
   auto handled = [&] {
     return handled_message{key, calls::name_of<M>(), current_recipient(self)};
   };
+  if constexpr (kind_of_result<Reply, result> == handler_traits::result::value)
+    request_scope::current()->request.replies_later = false;
   try {
     if constexpr (std::is_same_v<result, task<Reply>>) {
       return std::make_shared<awaiting_handler<Reply, M>>(self, key, message,

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <type_traits>
@@ -104,6 +106,25 @@ void tell_presence(Actor& self, const proto::PresenceChange& change) {
   }
 }
 
+template <class Actor, class Signature>
+handler_traits traits_of_handler() {
+  using traits = calls::signature_traits<Signature>;
+  using message = typename traits::request;
+  using result = std::remove_cvref_t<decltype(call_handler(
+      std::declval<Actor&>(), {}, std::declval<const message&>()))>;
+  return {calls::name_of<message>(),
+          kind_of_result<typename traits::reply, result>,
+          calls::is_listed<message, typename Actor::interleaves>};
+}
+
+template <class R, class... Ms>
+constexpr bool are_handled(messages<Ms...>) {
+  return ((
+      calls::declares<
+          R,
+          Ms> || !std::is_same_v<calls::welcome_of<R, Ms>, calls::invalid_reply>)&&...);
+}
+
 /// The class that is spawned: the user's, with the declared handlers.
 template <class Actor, class... Signatures>
 class hosted_partition final : public Actor {
@@ -128,6 +149,19 @@ public:
 
 private:
   using subscriptions = calls::subscriptions_of<typename Actor::declaration>;
+  static_assert(
+      are_handled<typename Actor::declaration>(typename Actor::interleaves{}),
+      "`interleaves` must list message types that the region declares");
+
+  std::span<const handler_traits> declared_handlers() const override {
+    static const auto all = []<class... More>(messages<More...>) {
+      return std::array<handler_traits,
+                        sizeof...(Signatures) + sizeof...(More)>{
+          traits_of_handler<Actor, Signatures>()...,
+          traits_of_handler<Actor, More>()...};
+    }(subscriptions{});
+    return all;
+  }
 
   template <class Signature>
   auto handler_for() {

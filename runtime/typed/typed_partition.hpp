@@ -39,7 +39,8 @@ struct partition_with<void> : std::type_identity<partition> {};
 ///
 /// A singleton's handlers take no key. `Result` is `Reply`, `reply<Reply>`,
 /// `task<Reply>`, `caf::result<Reply>` or `caf::typed_response_promise<Reply>`.
-/// While a task awaits, other messages run. A rejection undoes nothing.
+/// While a task awaits, the messages of other keys run. Those of its own key
+/// wait, unless it awaits them itself. A rejection undoes nothing.
 ///
 /// For each `Welcome(Request)` in `R::subscriptions` it needs such a handler
 /// too, which returns `Welcome`, `reply<Welcome>` or `task<Welcome>`. It may
@@ -59,6 +60,9 @@ class typed_partition
 
 public:
   using declaration = R;
+  /// The messages whose handlers neither wait for their key's turn nor hold it,
+  /// such as long polls.
+  using interleaves = messages<>;
 
   typed_partition(caf::actor_config& cfg, partition_context context)
       : base(cfg, std::move(context)) {}

@@ -39,13 +39,18 @@ void start_publisher(
   auto& subscribers = topics.table().subscribers();
   for (auto type : types)
     subscribers.report_changes_of(type);
-  topics.on_change = [&subscribers, on_change = std::move(on_change)] {
+  topics.on_change = [&self, &subscribers, on_change = std::move(on_change)] {
     auto change = subscribers.take_change();
-    user_code running{[&](user_call& call) {
-      call.key = change.key();
-      call.type = change.type();
-    }};
-    on_change(change);
+    auto tell = [on_change, change] {
+      user_code running{[&](user_call& call) {
+        call.key = change.key();
+        call.type = change.type();
+      }};
+      on_change(change);
+    };
+    auto* turns = partition_runtime::of(self).turns();
+    if (!turns || !turns->takes(change.key(), tell))
+      tell();
   };
 }
 

@@ -132,6 +132,7 @@ public:
         break;
       case partition_report::kind::waits:
       case partition_report::kind::split_ready:
+      case partition_report::kind::prepared:
         break;
       case partition_report::kind::loaded:
         reports.push_back("loaded");

@@ -91,6 +91,7 @@ include(log.cmake)
 include(entity.cmake)
 include(store.cmake)
 include(topic.cmake)
+include(turn.cmake)
 
 get_property(mutations GLOBAL PROPERTY mutations)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/all "${mutations}")

@@ -98,8 +98,8 @@ mutant(processed_counts_twice sim_cluster cluster/handoff/stream.hpp
   "std::min(2 * messages, under_way_)"
   test/sim/cluster/sim_node*.cpp ${faulty})
 mutant(processed_of_any_epoch_counts unit_handoff cluster/handoff/stream.hpp
-  "state_ != state::waiting && at == epoch_ && owner == owner_"
-  "state_ != state::waiting"
+  "state_ == state::waiting || at != epoch_ || owner != owner_"
+  "state_ == state::waiting"
   test/unit/handoff/slot_test.cpp)
 mutant(loss_is_not_told sim_cluster cluster/handoff/stream.hpp
   "if (under_way_ > 0)" "if (false)"
@@ -131,7 +131,7 @@ mutant(what_nobody_answers_is_waited_for actor_partition
   actors/partition/lifecycle_driver.cpp "now > patience" "false"
   "*longer than a stop may take*")
 mutant(mailbox_has_no_bound actor_data_plane actors/plane/message_sender.cpp
-  "crowded = plane_.flow().update_crowded(at) &&" "crowded = false &&"
+  "plane_.flow().update_crowded(at) && !a.here" "false && !a.here"
   "*senders fill a mailbox*")
 mutant(large_messages_have_no_bound actor_data_plane actors/plane/flow_control.cpp
   "actor.local_payload * factor >= mailbox_bytes_max()" "false" "*of large messages*")
@@ -1034,7 +1034,7 @@ mutant(hole_at_the_end_is_none unit_events runtime/log/salvaged_log.cpp
 mutant(damaged_epoch_is_another unit_log runtime/log/partition_state_files.cpp
   "return sum_holds(*all);" "return false;" "*no flipped bit makes nothing*")
 mutant(lease_is_missed actor_data_plane actors/partition/lifecycle_driver.cpp
-  "lease_holds() && may_run()" "false" "*is not missed")
+  "lease_holds(now) && may_run(now)" "false" "*is not missed")
 mutant(lost_command_is_waited_for unit_node cluster/node/command_client.cpp
   "now + std::chrono::seconds{1})" "one.deadline)" "*a command goes to one leader once*")
 mutant(goodbye_is_not_counted unit_link runtime/link/peer_link.cpp
@@ -1071,12 +1071,12 @@ mutant(goodbye_of_a_number_never_sent_is_believed unit_link
 
 # Actors: the gate, and what is counted.
 mutant(lease_is_ignored_at_the_gate actor_partition
-  actors/partition/lifecycle_driver.cpp "self_.region().keep_running || lease_holds()"
+  actors/partition/lifecycle_driver.cpp "self_.region().keep_running || lease_holds(now)"
   "true" "*a closed gate lets nothing begin*")
 mutant(budget_is_ignored_at_the_gate actor_partition
   actors/partition/lifecycle_driver.cpp
-  "plane.now() + plane.cfg().settings.handler_budget < plane.lease_end()"
-  "plane.now() < plane.lease_end()" "*a closed gate lets nothing begin*")
+  "now + plane.cfg().settings.handler_budget < plane.lease_end()"
+  "now < plane.lease_end()" "*a closed gate lets nothing begin*")
 mutant(drop_is_not_counted actor_data_plane actors/plane/refusal_handler.cpp
   "plane_.counters().drop(letter.why);" ";" "*a drop is counted once*")
 mutant(loss_is_not_counted actor_data_plane actors/plane/slot_env.hpp
@@ -1259,8 +1259,8 @@ mutant(split_partitions_miss_nothing unit_feed cluster/feed/reader_core.cpp
   "*split into*")
 mutant(crowded_outlet_slows_nothing actor_durable actors/partition/feed_offsets.cpp
   "!brake_.expired() &&" "false &&" "*slows a feed*")
-mutant(kept_error_holds_a_feed actor_durable actors/partition/message_runner.cpp
-  "respond(self_.place() ?" "respond(false ?" "*copy of a command*")
+mutant(kept_error_holds_a_feed actor_durable actors/partition/commands.cpp
+  "known && !next.is_of_stream" "known" "*copy of a command*")
 mutant(last_keeper_is_replaced unit_coordinator
   cluster/coordinator/membership_planner.cpp "stranded == 0" "true"
   "*not given anew*")

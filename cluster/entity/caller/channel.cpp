@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/call/time_limit.hpp>
 #include <troupe/cluster/prefetch.hpp>
 
 namespace troupe::entities {
@@ -87,7 +88,8 @@ void channel::add_waiting(std::size_t bytes) {
         (*i)->number > highest_ ? (*i)->number : ++last_number_;
 }
 
-std::string channel::take_batch(time now, batch_header header) {
+std::string channel::take_batch(time now, batch_header header,
+                                bool with_deadlines) {
   TROUPE_ASSERT(can_send(), "a second batch in flight, or an empty one");
   if (!waiting_.empty()) {
     auto room = batch_bytes_;
@@ -125,7 +127,14 @@ std::string channel::take_batch(time now, batch_header header) {
     TROUPE_ASSERT(item.message
                       || std::exchange(last_call, item.number) < item.number,
                   "[INV-ENTITY-4] the calls in a batch do not ascend");
-    view_of(item).write(batch);
+    auto view = view_of(item);
+    if (with_deadlines && item.request.done) {
+      view.timeout_ms =
+          static_cast<std::uint32_t>(item.request.timeout.count());
+      view.left_ms = static_cast<std::uint32_t>(
+          time_limit{.deadline = item.deadline}.left(now).count());
+    }
+    view.write(batch);
   }
   state_ = state::in_flight;
   until_ = now + batch_timeout;
@@ -280,6 +289,21 @@ void channel::expire_calls(time now, finished_calls& out) {
   waiting_.each(expire);
   auto unsent = items_.begin() + static_cast<std::ptrdiff_t>(in_flight_);
   items_.erase(std::remove(unsent, items_.end(), nullptr), items_.end());
+}
+
+void channel::give_up_calls(errc code, const std::string& text,
+                            finished_calls& out) {
+  if (awaits_reply())
+    return;
+  auto end = [&](queued_item_ptr& item) {
+    if (!item->request.done)
+      return;
+    call_bytes_ -= item->bytes;
+    out.push_back(give_up(std::move(item), code, text));
+  };
+  std::ranges::for_each(items_, end);
+  std::erase(items_, nullptr);
+  waiting_.each(end);
 }
 
 std::deque<queued_item_ptr> channel::take_all() {

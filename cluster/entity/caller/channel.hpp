@@ -44,7 +44,8 @@ public:
   void push(queued_item_ptr item);
   bool can_send() const { return state_ == state::idle && size() > 0; }
   /// Returns an empty string if no item is left to send.
-  std::string take_batch(time now, batch_header header);
+  std::string take_batch(time now, batch_header header,
+                         bool with_deadlines = false);
 
   bool awaits_reply() const { return state_ == state::in_flight; }
   /// The batch in flight has only calls that may still change their order.
@@ -58,6 +59,8 @@ public:
   void failed(time now, errc code, std::string_view text);
   /// Applies the batch's timeout, the retry pause and the calls' deadlines.
   void tick(time now, finished_calls& out);
+  /// Ends the calls that somebody waits for, unless they are in flight.
+  void give_up_calls(errc code, const std::string& text, finished_calls& out);
 
   /// Abandons the batch in flight and empties the channel.
   std::deque<queued_item_ptr> take_all();
@@ -66,6 +69,7 @@ public:
   /// Without the calls that wait for a read.
   std::size_t size() const { return items_.size() + waiting_.size(); }
   std::size_t items_in_flight() const { return in_flight_; }
+  std::size_t call_bytes() const { return call_bytes_; }
   /// A key that fills the channel leaves some room for the others.
   bool has_room(const call& request) const {
     auto bytes = call_bytes_ + request.bytes();

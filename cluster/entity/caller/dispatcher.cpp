@@ -94,7 +94,9 @@ failure dispatcher::add_call(moment now, call& request) {
       route_of(known != regions_.end() ? *known : region_of(request.region),
                request, nullptr);
   auto bytes = request.bytes();
-  if (call_bytes_ + bytes > queued_bytes_max || !to.queue.has_room(request))
+  // Each partition leaves as much as it takes. [INV-TURN-6]
+  if (call_bytes_ + std::max(bytes, to.queue.call_bytes()) > queued_bytes_max
+      || !to.queue.has_room(request))
     return {errc::overloaded, "too many calls of this node are waiting", {}};
   call_bytes_ += bytes;
   auto deadline = now.steady + request.timeout;
@@ -120,11 +122,12 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
   auto first_batch = last_batch_ + 1;
   std::size_t paced_items = 0;
   bool is_impatient = directory_.takes_impatient_batches();
+  bool with_deadlines = directory_.takes_deadlines();
   for (auto* to : ready_) {
     if (!to->queue.can_send())
       continue;
-    auto bytes =
-        to->queue.take_batch(now.steady, {to->modulus, client_, {}, now.wall});
+    auto bytes = to->queue.take_batch(
+        now.steady, {to->modulus, client_, {}, now.wall}, with_deadlines);
     if (bytes.empty())
       continue;
     to->batch_id = ++last_batch_;
@@ -202,6 +205,9 @@ finished_calls dispatcher::tick(moment now) {
   finished_calls out;
   for (auto* to : active_) {
     bool was_ready = to->queue.can_send();
+    if (directory_.is_blocked_by_restart(to->region, to->partition))
+      to->queue.give_up_calls(errc::stopping, "the calling node is restarting",
+                              out);
     to->queue.tick(now.steady, out);
     if (!to->queue.awaits_reply())
       take_flight(to->batch_id);

@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include <troupe/cluster/call/time_limit.hpp>
 #include <troupe/cluster/entity/format/batch.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/deferral.hpp>
@@ -42,7 +43,9 @@ public:
       : environment_(environment),
         request_(std::move(request)),
         depth_(depth),
-        deadline_(environment.steady_now() + request_.timeout) {}
+        deadline_((request_.began != boot_time{0} ? request_.began
+                                                  : environment.steady_now())
+                  + request_.timeout) {}
 
   ~procedure_run() override {
     finish({errc::handler_failed, {}, awaits_foreign_call});
@@ -53,6 +56,8 @@ public:
     auto run = [this](const outcome& claim) {
       if (depth_ == 0)
         request_.avoids_undo = claim.type != undo_allowed_type;
+      if (environment_.steady_now() >= deadline_)
+        return finish({errc::expired, {}, why_too_late(errc::expired)});
       auto running = as_user_code();
       if (environment_.is_blocked())
         return finish({errc::handler_failed, {}, blocked_message_text});
@@ -85,6 +90,9 @@ public:
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
   wall_time now() const override { return environment_.wall_now(); }
+  std::optional<std::chrono::milliseconds> time_left() const override {
+    return time_limit{.deadline = deadline_}.left(environment_.steady_now());
+  }
   bool avoids_undo() const override { return request_.avoids_undo; }
 
   void finish(const outcome& result) override {
@@ -110,6 +118,7 @@ public:
     adopt(inner);
     inner.avoids_undo = request_.avoids_undo;
     inner.permit = request_.permit;
+    inner.chain = request_.chain;
     if (!is_builtin(request_) && !is_builtin(inner))
       ++calls_;
     if (!inner.done) // a `tell`
@@ -192,6 +201,7 @@ private:
     switch (inner) {
     case errc::overloaded:
     case errc::expired:
+    case errc::deadlock:
     case errc::stopping:
     case errc::moved:
     case errc::outcome_unknown:

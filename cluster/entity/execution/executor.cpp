@@ -30,6 +30,7 @@ std::string explain_unaccepted(const entity_type& type,
 turn& executor::begin(std::string_view key) {
   context_.budget.check_size();
   current_.earliest_firing = current_.now = context_.now.wall;
+  current_.time_left = context_.time_left;
   current_.begin(key);
   firing_.clear();
   return current_;

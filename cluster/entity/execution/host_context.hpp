@@ -20,6 +20,7 @@ struct host_context {
   moment now{};
   uptime clock{}; // of the queues; no jump of the time affects it
   step_budget budget{data, environment};
+  std::optional<std::chrono::milliseconds> time_left{}; // of the current call
 
   /// Its receiver deduplicates by `message_origin`, and not by the entry's id.
   bool is_numbered(const outgoing& entry) const {

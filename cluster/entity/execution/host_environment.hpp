@@ -54,6 +54,8 @@ public:
   virtual bool is_blocked() { return false; }
   virtual void handler_failed(std::string_view key, std::string_view type,
                               std::string_view error) = 0;
+  /// A queue would have made a call of this key miss its deadline.
+  virtual void call_was_shed(std::string_view /*key*/) {}
   /// The partition's position in each stream, as a serialized StreamPlace.
   virtual text_map<std::string> feed_positions() { return {}; }
   /// Null unless the entity type has subscriptions.

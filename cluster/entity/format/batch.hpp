@@ -54,15 +54,22 @@ struct batch_item {
   std::string_view trace{};   // a packed `trace_context`
   std::uint32_t flow = 0;     // a hash of a message's sender; 0: unknown
   bool is_read_ahead = false; // its records are in the store's cache
+  /// Of a call that somebody waits for: its timeout, or 0, and what was left of
+  /// it when the batch was sent.
+  std::uint32_t timeout_ms = 0;
+  std::uint32_t left_ms = 0;
 
   /// Differs from each kind. It and the trace precede an item that has one.
   static constexpr char trace_marker = 'T';
   static constexpr char flow_marker = 'F'; // likewise
   static constexpr char read_ahead_marker = 'R';
+  static constexpr char deadline_marker = 'D'; // from `map_level_deadlines` on
 
   void write(std::string& out) const {
     if (is_read_ahead) [[unlikely]]
       out += read_ahead_marker;
+    if (timeout_ms != 0)
+      put_fields(out, deadline_marker, timeout_ms, left_ms);
     if (flow != 0)
       put_fields(out, flow_marker, flow);
     if (!trace.empty()) [[unlikely]]
@@ -76,9 +83,12 @@ struct batch_item {
   }
   bool read(std::string_view& in) {
     trace = {};
-    flow = 0;
+    flow = timeout_ms = left_ms = 0;
     is_read_ahead = in.starts_with(read_ahead_marker);
     in.remove_prefix(is_read_ahead ? 1 : 0);
+    if (char marker = 0; in.starts_with(deadline_marker)
+                         && !take_fields(in, marker, timeout_ms, left_ms))
+      return false;
     if (char marker = 0;
         in.starts_with(flow_marker) && !take_fields(in, marker, flow))
       return false;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -67,6 +68,9 @@ public:
   virtual const std::string& key() const = 0;
   virtual const trace_context& trace() const = 0;
   virtual wall_time now() const = 0;
+  virtual std::optional<std::chrono::milliseconds> time_left() const {
+    return std::nullopt;
+  }
   virtual void finish(const outcome& result) = 0;
   /// Ends the procedure with an error that every repetition would meet too.
   virtual void abandon(std::string_view why) = 0;

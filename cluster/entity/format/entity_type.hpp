@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -123,7 +124,8 @@ public:
 
   std::string key;
   wall_time now;
-  trace_context trace;    // its messages and effects inherit it
+  trace_context trace; // its messages and effects inherit it
+  std::optional<std::chrono::milliseconds> time_left;
   std::string_view state; // before the handler
   bool edited = false;
   std::string new_state; // if `edited`

@@ -311,9 +311,11 @@ item_result host::receive_call(const batch_item& item,
   bool is_gated = needs_gate(item);
   bool is_read = to && to->read_only && item.idempotency_key.empty();
   auto* control = control_call::of(item);
-  if ((control && control->access == control_access::reads)
-      || (is_read && !is_gated))
+  if (control && control->access == control_access::reads)
     return {.result = run(item, to)};
+  if (is_read && !is_gated)
+    return deadlines_.admit(
+        item, [&] { return item_result{.result = run(item, to)}; });
   // A read that ran at once before has left no reply, and may run again.
   if (session.has_seen(item.number.counter))
     if (auto known = session.repeat(item.number.counter);
@@ -323,11 +325,13 @@ item_result host::receive_call(const batch_item& item,
     return call_is_too_old;
   if (!is_writable())
     return disk_is_full;
-  auto result = !item.idempotency_key.empty() ? run_once(item, to)
-                : is_gated ? run_gated(item, session.client(), is_read)
-                           : run(item, to);
-  session.record(item.number.counter, result);
-  return {.result = result};
+  return deadlines_.admit(item, [&] {
+    auto result = !item.idempotency_key.empty() ? run_once(item, to)
+                  : is_gated ? run_gated(item, session.client(), is_read)
+                             : run(item, to);
+    session.record(item.number.counter, result);
+    return item_result{.result = result};
+  });
 }
 
 bool host::needs_gate(const batch_item& item) {

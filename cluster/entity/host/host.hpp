@@ -1,5 +1,6 @@
 #pragma once
 
+#include <troupe/cluster/entity/host/deadline_check.hpp>
 #include <troupe/cluster/entity/host/duty.hpp>
 
 namespace troupe::entities {
@@ -49,6 +50,8 @@ public:
   std::set<record_name> uncached_records(std::string_view batch);
   /// The same for `run_query`. It reads the index.
   std::set<record_name> uncached_states(std::string_view request);
+  /// As `deadline_check::sent`, for the batches of this step.
+  void set_sent(std::optional<boot_time> time) { deadlines_.sent = time; }
   /// After a failure no item has run.
   failure run_batch(std::string_view batch, std::string& reply);
   /// Runs an impatient batch up to its first call that would read a record, and
@@ -116,6 +119,7 @@ private:
   store& data_ = parts_.data;
   host_context& context_ = parts_.context;
   duty_list duties_{parts_};
+  deadline_check deadlines_{context_};
   /// The monotonic time up to which the uptime has been counted.
   std::optional<std::chrono::nanoseconds> counted_until_;
   // Of the current step.

@@ -1,5 +1,7 @@
 #include <troupe/cluster/entity/transactions/entity_gate.hpp>
 
+#include <troupe/cluster/call/time_limit.hpp>
+
 namespace troupe::entities {
 
 static batch_item call_in(std::string_view bytes) {
@@ -98,7 +100,10 @@ std::optional<outcome> entity_gate::enqueue(const batch_item& item,
   }
   queue_item stored{.since = context_.now.wall,
                     .position = {{}, data_.next_item_number()}};
-  item.write(stored.payload);
+  auto timed = item;
+  if (context_.time_left)
+    timed.left_ms = static_cast<std::uint32_t>(context_.time_left->count());
+  timed.write(stored.payload);
   if (waiting.count == 0 && data_.holds().has(item.key))
     waiting.wait_in(line_name(line_kind::held), {});
   else if (waiting.count == 0)
@@ -111,6 +116,23 @@ std::optional<outcome> entity_gate::enqueue(const batch_item& item,
 outcome entity_gate::admit(const batch_item& call) {
   auto result = enter(call);
   return result ? *result : results_.defer(call);
+}
+
+// The queue outlasts this node's clock, so the cluster time decides.
+// [INV-TURN-4]
+std::optional<outcome> entity_gate::run_in_time(const batch_item& item,
+                                                wall_time queued_at) {
+  std::optional<std::chrono::milliseconds> left;
+  if (item.timeout_ms != 0)
+    left = std::chrono::milliseconds{item.left_ms}
+           - std::chrono::ceil<std::chrono::milliseconds>(
+               std::max(context_.now.wall - queued_at, wall_time::duration{0}));
+  if (left && left->count() <= 0)
+    return outcome{errc::expired, {}, why_too_late(errc::expired)};
+  std::swap(context_.time_left, left);
+  auto result = run(item);
+  context_.time_left = left;
+  return result;
 }
 
 void entity_gate::take_turn(queue waiting) {
@@ -138,7 +160,7 @@ void entity_gate::take_turn(queue waiting) {
       if (!result && item.kind != item_kind::message)
         result = results_.check_quota(item);
       if (!result)
-        result = run(item);
+        result = run_in_time(item, stored.since);
       if (result && item.kind == item_kind::message)
         transactions_.conclude(item, *result);
       else if (result)

@@ -63,6 +63,8 @@ private:
                                         bool others_wait);
   std::optional<outcome> enqueue(const batch_item& item, origin from);
   std::optional<outcome> run(const batch_item& item);
+  std::optional<outcome> run_in_time(const batch_item& item,
+                                     wall_time queued_at);
 
   host_context& context_;
   store& data_;

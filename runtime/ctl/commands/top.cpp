@@ -41,6 +41,19 @@ std::string show_load_rows(const json& rows, std::vector<const char*> names,
   return out.text(colours);
 }
 
+std::string show_troubles(const json& rows, bool colours) {
+  if (rows.empty())
+    return {};
+  table out{{"REGION", "KEY", "PARTITION", "NODE", "TROUBLE", "MESSAGES",
+             "WAITED S"}};
+  for (auto& row : rows)
+    out.add({text_of(row, "region"), text_of(row, "key"),
+             text_of(row, "partition"), text_of(row, "node"),
+             text_of(row, "trouble"), text_of(row, "messages"),
+             rounded(row, "waited_ms", 0.001)});
+  return out.text(colours);
+}
+
 std::string show_load(const json& load, bool colours) {
   auto text =
       show_load_rows(rows_of(load, "nodes"), {"node"}, {"NODE"}, colours);
@@ -50,7 +63,8 @@ std::string show_load(const json& load, bool colours) {
                        {"REGION", "PARTITION", "NODE"}, colours),
         show_load_rows(rows_of(load, "keys"),
                        {"region", "key", "partition", "node"},
-                       {"REGION", "KEY", "PARTITION", "NODE"}, colours)})
+                       {"REGION", "KEY", "PARTITION", "NODE"}, colours),
+        show_troubles(rows_of(load, "troubles"), colours)})
     text += more.empty() ? "" : '\n' + more;
   return text;
 }

@@ -31,6 +31,8 @@ public:
   virtual std::optional<v1::Welcome> welcome() = 0;
   /// Why clients should use another node: this one has lost its cluster.
   virtual failure why_stranded() = 0;
+  /// All nodes read the deadlines of calls.
+  virtual bool takes_deadlines() { return true; }
   /// The regions that serve even then.
   virtual std::set<std::string> regions_that_keep_running() = 0;
   virtual failure describe(const std::string& region, v1::Region& out) = 0;

@@ -54,6 +54,11 @@ result<load_view> load_of(const proto::CommandReply& reply, const caller& who) {
   for (auto& one : reply.load().keys())
     if (!who.refusal(role::data, one.region_name()))
       out.keys.push_back(load_row_of(one));
+  for (auto& one : reply.load().troubles())
+    out.troubles.push_back(
+        {one.node_name(), one.region_name(), one.partition(), one.trouble(),
+         one.messages(), one.waited_ms(),
+         who.refusal(role::data, one.region_name()) ? "" : one.key()});
   return out;
 }
 

@@ -173,13 +173,13 @@ std::optional<api_error> check_type(const api_call& call,
 pending send_message(api_call& call, result<send_request> request, bool is_bare,
                      callback<api_reply> done) {
   auto error = request ? check_type(call, request->type) : request.error();
-  // The ignored key would be reported in `detail`, which a bare reply lacks.
-  if (!error && is_bare && !request->idempotency_key.empty()
+  if (!error && !request->idempotency_key.empty()
       && call.backend.messages().entity_state_type(request->region).empty())
     error = {
         api_errc::malformed,
         "Idempotency-Key needs an entity type that this node hosts or proxies",
-        "remove the header, or ask another node"};
+        "ask such a node; for partition actors, remove the header, and put an "
+        "ID for partition::once into the message"};
   if (error)
     return *error;
   auto timeout = request->timeout;

@@ -194,7 +194,7 @@ protocol::batch_origin
 client_requests::origin(const std::string& client_id) const {
   return {who_.name(), client_id,
           wall_time{std::chrono::milliseconds{backend_.time_ms()}},
-          fingerprint_of};
+          fingerprint_of, node_.takes_deadlines()};
 }
 
 failure client_requests::describe(const v1::Request& request) {

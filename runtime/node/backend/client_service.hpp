@@ -13,6 +13,9 @@ public:
 
   std::optional<v1::Welcome> welcome() override;
   failure why_stranded() override;
+  bool takes_deadlines() override {
+    return view_.plane().level() >= map_level_deadlines;
+  }
   std::set<std::string> regions_that_keep_running() override;
   failure describe(const std::string& region, v1::Region& out) override;
   failure schema(const std::string& region, v1::Schema& out) override;

@@ -121,7 +121,7 @@ bool message_service::is_singleton(const std::string& region) {
 errc message_service::accept(const std::string& region,
                              const http::target& target,
                              std::unique_ptr<google::protobuf::Message> message,
-                             boot_time expires, caf::strong_actor_ptr sink) {
+                             time_limit limit, caf::strong_actor_ptr sink) {
   auto* plane = view_.plane().find(region);
   if (!plane)
     return errc::unknown_region;
@@ -130,7 +130,7 @@ errc message_service::accept(const std::string& region,
   auto element = make_payload_element(
       std::move(sink), mid, named ? *named : std::string{}, std::move(message));
   return view_.plane().sender().accept_at(*plane, aimed_at(plane, target),
-                                          std::move(element), nullptr, expires);
+                                          std::move(element), nullptr, limit);
 }
 
 void message_service::ask(const std::string& region, const http::target& target,
@@ -168,7 +168,8 @@ void message_service::ask(const std::string& region, const http::target& target,
     node_.actors->tell(coordinator_wake{});
   trace_scope scope{trace};
   // What is refused the sink is told.
-  accept(region, target, std::move(message), key.first, std::move(sink));
+  accept(region, target, std::move(message), {key.first - timeout, key.first},
+         std::move(sink));
 }
 
 std::optional<http::api_error>
@@ -204,8 +205,10 @@ void message_service::ticked(boot_time now, boot_time lease_end) {
   if (now >= lease_end)
     answer_if_cut_off();
   for (auto& one : asks_.until(now))
-    abandon(view_.plane(), one,
-            "no answer in time; the message may have been processed");
+    if (!one.sink().call_off(make_error(
+            errc::expired, std::string{why_too_late(errc::expired)})))
+      abandon(view_.plane(), one,
+              "no answer in time; the message may have been processed");
 }
 
 void message_service::answer_if_cut_off() {
@@ -261,20 +264,6 @@ void message_service::send(http::send_request request,
   if (auto* entity = entity_type_of(request.region))
     return call_entity(*entity, entities::item_kind::call, std::move(request),
                        std::move(done));
-  if (!request.idempotency_key.empty())
-    done = [done](http::result<http::send_reply> reply) {
-      std::string warning =
-          "Idempotency-Key was ignored: this node does not know "
-          "the region as an entity type";
-      if (!reply) {
-        auto error = reply.error();
-        error.detail += "; " + warning;
-        return done(std::move(error));
-      }
-      if (reply->detail.empty())
-        reply->detail = warning;
-      done(std::move(reply));
-    };
   auto* type = find_message_type(request.type);
   if (!type)
     return done(http::api_error{http::api_errc::unknown_type,

@@ -48,7 +48,7 @@ private:
   /// Tells why the router does not take the message.
   errc accept(const std::string& region, const http::target& target,
               std::unique_ptr<google::protobuf::Message> message,
-              boot_time expires = {}, caf::strong_actor_ptr sink = nullptr);
+              time_limit limit = {}, caf::strong_actor_ptr sink = nullptr);
   void call_entity(const entities::entity_type& type, entities::item_kind kind,
                    http::send_request request,
                    http::callback<http::send_reply> done);

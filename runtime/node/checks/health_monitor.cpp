@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/health/cluster_checks.hpp>
+#include <troupe/runtime/health/key_checks.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/checks/entity_checks.hpp>
 #include <troupe/runtime/support/disk_space.hpp>
@@ -141,11 +142,15 @@ void health_monitor::check_handlers() {
   std::lock_guard guard{quick_checks_};
   health::problems found;
   for (auto& x : node_.map.hanging(boot_now()))
-    if (auto time = seconds_of(x.lasted); x.is_constructor)
+    if (auto time = seconds_of(x.lasted); x.is_constructor) {
       add<health::constructor_hangs>(found, x.partition, x.region, name(),
                                      time);
-    else
-      add<health::handler_hangs>(found, x.partition, x.region, name(), time);
+    } else {
+      auto key = health::key_phrase(x.key);
+      health::quoting(add<health::handler_hangs>(found, x.partition, x.region,
+                                                 name(), key, time),
+                      key, x.region);
+    }
   table.set("handlers", std::move(found));
 }
 
@@ -158,16 +163,25 @@ void health_monitor::check_detours(health::problems& found) {
                                  node_.map.name_of(via));
 }
 
-// A hot key itself is data, which the role `read` must not see.
 void health_monitor::check_regions(health::problems& found) {
   auto hot = view_.plane().meter().saturating_key();
+  auto troubles = worst_of(view_.plane().meter().troubles(), 3);
   for (auto& region : node_.map.regions()) {
     auto& region_name = region.settings.name;
     auto* here = view_.plane().find(region_name);
     if (auto error = here ? here->keys.problem() : ""; !error.empty())
       add<health::keys_outdated>(found, region_name, name(), error);
-    if (hot && hot->region() == region.id.value)
-      add<health::hot_key>(found, hot->partition(), region_name, name());
+    if (hot && hot->region() == region.id.value) {
+      auto key = ": '" + for_people(hot->key(), 100) + "'";
+      health::quoting(add<health::hot_key>(found, hot->partition(), region_name,
+                                           name(), key),
+                      key, region_name);
+    }
+    for (auto& one : troubles)
+      if (one.at.region == region.id)
+        health::add_key_trouble(one, region_name, name(), found);
+    if (here && here->awaits && view_.plane().level() < map_level_turns)
+      add<health::turns_await_upgrade>(found, name(), region_name);
   }
 }
 

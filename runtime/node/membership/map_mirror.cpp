@@ -133,7 +133,7 @@ void map_mirror::handler_hangs(const hanging_handler& which, bool still,
   std::lock_guard guard{mutex_};
   std::pair key{which.region, which.partition};
   if (still)
-    hanging_[key] = {now - which.lasted, which.is_constructor};
+    hanging_[key] = {now - which.lasted, which.is_constructor, which.key};
   else
     hanging_.erase(key);
 }
@@ -142,7 +142,8 @@ std::vector<hanging_handler> map_mirror::hanging(boot_time now) const {
   std::lock_guard guard{mutex_};
   std::vector<hanging_handler> out;
   for (auto& [key, one] : hanging_)
-    out.push_back({key.first, key.second, now - one.since, one.is_constructor});
+    out.push_back(
+        {key.first, key.second, now - one.since, one.is_constructor, one.key});
   return out;
 }
 

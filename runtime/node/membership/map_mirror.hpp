@@ -130,6 +130,7 @@ private:
   struct hang {
     boot_time since{0};
     bool is_constructor = false;
+    std::string key;
   };
   std::map<std::pair<std::string, partition_id>, hang> hanging_;
 };

@@ -147,6 +147,14 @@ std::optional<log_line> line_of(const proto::Event& x) {
   case proto::EVENT_KIND_PARTITION_RESUMED:
     return log_line{level_enum::info,
                     partition_in(x) + " is resumed" + more(x.cause())};
+  case proto::EVENT_KIND_MOVE_POSTPONED:
+    if (x.text().empty())
+      return std::nullopt;
+    return log_line{level_enum::warn,
+                    partition_in(x) + " stays on " + node
+                        + " for now: its move gives way to the waiting handler "
+                          "of "
+                        + for_people(x.text())};
   case proto::EVENT_KIND_SPLIT_ABORTED:
     return log_line{level_enum::warn,
                     partition_in(x)

@@ -30,12 +30,13 @@ node_metrics::node_metrics(metrics::registry& to, plane_counters& messages,
         messages.sent);
   count("troupe_messages_returned_total",
         "Messages returned unprocessed by other nodes.", messages.returned);
-  for (auto why : {errc::malformed_message, errc::unknown_type,
-                   errc::partition_out_of_range, errc::key_too_long,
-                   errc::message_too_large, errc::overloaded, errc::expired,
-                   errc::no_owner, errc::moved, errc::outcome_unknown,
-                   errc::hop_limit, errc::stopping, errc::quarantined,
-                   errc::not_owner, errc::wrong_state, errc::no_quorum}) {
+  for (auto why :
+       {errc::malformed_message, errc::unknown_type,
+        errc::partition_out_of_range, errc::key_too_long,
+        errc::message_too_large, errc::overloaded, errc::expired,
+        errc::no_owner, errc::moved, errc::outcome_unknown, errc::hop_limit,
+        errc::deadlock, errc::stopping, errc::quarantined, errc::not_owner,
+        errc::wrong_state, errc::no_quorum}) {
     auto& value = messages.dropped[static_cast<std::size_t>(why)];
     gauges_.push_back(to.computed(
         "troupe_messages_dropped_total", "Messages dropped as dead letters.",

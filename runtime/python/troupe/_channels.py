@@ -52,6 +52,7 @@ class Channels:
     def add(self, now: int, call: Call) -> None:
         self._last_number += 1
         call.number, call.made_at = self._last_number, now + self._links.clock_offset
+        call.timeout = max(0, call.deadline - now)
         self._push(call)
 
     def _push(self, call: Call) -> None:
@@ -113,7 +114,9 @@ class Channels:
         for call in calls:
             batch.calls.add(number=call.number, key=call.key, type=call.type,
                             payload=call.payload, idempotency_key=call.idempotency_key,
-                            traceparent=call.trace.parent, tracestate=call.trace.state)
+                            traceparent=call.trace.parent, tracestate=call.trace.state,
+                            timeout_ms=call.timeout,
+                            left_ms=max(0, call.deadline - now))
 
     def answered(self, now: int, batch: int, results: wire.Results) -> None:
         channel = self._in_flight.get(batch)

@@ -31,7 +31,7 @@ NOT_RUN = TRANSIENT | {"unknown_region", "partition_out_of_range", "overloaded",
 CODES = NOT_RUN | {
     "malformed_message", "unknown_type", "key_too_long", "message_too_large",
     "conflict", "handler_failed", "invalid_setting", "rejected", "unauthenticated",
-    "forbidden", "hop_limit", "not_owner"}
+    "forbidden", "hop_limit", "not_owner", "deadlock"}
 
 
 class Failure(NamedTuple):
@@ -75,6 +75,7 @@ class Call:
     may_have_run: bool = False  # an attempt has had an unknown outcome
     trace: Trace = NO_TRACE
     ticket: bytes = b""  # once it is deferred
+    timeout: int = 0  # from when it entered its channel
 
     def size(self) -> int:
         scoped_key = len(self.idempotency_key) + bool(self.idempotency_key)

@@ -138,7 +138,7 @@ TEST_CASE("books: a drop is counted once, with its reason", "[actor][books]") {
         caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
                                   caf::make_message(std::string{"k"}, 1));
     w.on(2).plane->sender().accept_at(*w.on(2).region, 0, std::move(what),
-                                      nullptr, w.now + 1ms);
+                                      nullptr, {w.now, w.now + 1ms});
     REQUIRE(w.deliver_one(2, 1));
     w.now += 2ms;
     CHECK(missing(w, 2) == 0);

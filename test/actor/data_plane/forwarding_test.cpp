@@ -186,7 +186,7 @@ TEST_CASE("routing: what was handed on arrives though the ask is given up",
       caf::make_mailbox_element(
           sink, caf::make_message_id(1), {},
           caf::make_message(std::string{"k"}, caf::atom("go"))),
-      nullptr, w.on(1).plane->now() + 5s);
+      nullptr, {w.now, w.now + 5s});
   w.run();
   static_cast<ask_sink*>(sink->get())->fail(make_error(errc::outcome_unknown));
   int calls = 0;

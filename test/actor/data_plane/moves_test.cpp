@@ -286,7 +286,7 @@ TEST_CASE("moves: a deadline holds wherever the message is", "[actor][move]") {
         *w.on(from).region, 0,
         caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
                                   caf::make_message(std::string{"k"}, x)),
-        nullptr, w.now + 100ms);
+        nullptr, {w.now, w.now + 100ms});
   };
   w.lease(1, 0s);
   send(1);
@@ -315,7 +315,7 @@ TEST_CASE("moves: a deadline survives that a handler skips the message",
       *w.on(1).region, 0,
       caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
                                 caf::make_message(std::string{"k"}, 1)),
-      nullptr, w.now + 100ms);
+      nullptr, {w.now, w.now + 100ms});
   w.run();
   w.pass(200ms);
   w.tell(1, std::string{"k"}, std::string{"go"});

@@ -26,22 +26,6 @@ caf::behavior account_with_ids(stateful_partition<accounts>* self) {
   return account(self);
 }
 
-/// Answers later, which such a command must not.
-caf::behavior late_account(stateful_partition<accounts>* self) {
-  self->once([](const Add& what) { return what.counter(); });
-  account(self);
-  auto promise = std::make_shared<caf::typed_response_promise<Total>>();
-  return {
-      [=](const std::string& who, const Add& what) {
-        self->persist(who, what);
-        return *promise = self->make_response_promise<Total>();
-      },
-      [=](const std::string& who, const Total&) {
-        return total(self->state.money[who]);
-      },
-  };
-}
-
 } // namespace
 
 TEST_CASE("once: a command that is sent again gets its answer, and changes "
@@ -123,17 +107,6 @@ TEST_CASE("once: what is forgotten is the oldest, after ten minutes",
   CHECK(send("a") == 4);
 }
 
-TEST_CASE("once: a promise is no answer that could be given again",
-          "[actor][durable][once]") {
-  cluster c{1};
-  auto bank = c.spawn_region("bank", late_account, two);
-  c.settle();
-  auto late = bank.request(0, std::string{"al"}, paid("t", 5));
-  CHECK_FALSE(late.ok());
-  c.settle();
-  CHECK(ask(bank, 0, "al") == 0);
-}
-
 TEST_CASE("once: an answer before the events is remembered with them",
           "[actor][durable][once]") {
   cluster c{1};
@@ -156,7 +129,7 @@ TEST_CASE("once: an answer before the events is remembered with them",
   CHECK(ask(bank, 0, "al") == 5);
 }
 
-TEST_CASE("once: a command whose events are left to later is named",
+TEST_CASE("once: a command whose events are left to later runs once",
           "[actor][durable][once]") {
   cluster c{1};
   auto bank = c.spawn_region(
@@ -167,18 +140,18 @@ TEST_CASE("once: a command whose events are left to later is named",
           auto promise = self->make_response_promise<Total>();
           self->when_kept([=]() mutable {
             self->persist(who, what);
-            promise.deliver(total(1));
+            promise.deliver(total(self->state.money[who]));
           });
           return promise;
         }};
       },
       two);
-  CHECK(bank.request(0, std::string{"al"}, paid("t", 5)).ok());
-  CHECK_THAT(c.local_events(0).back().cause(),
-             troupe::test::has_text("may take effect twice"));
+  for (int i = 0; i < 2; ++i)
+    CHECK(bank.ask<Total>(0, "al", paid("t", 5)).value() == 5);
+  CHECK(bank.ask<Total>(0, "al", paid("u", 1)).value() == 6);
 }
 
-TEST_CASE("once: an answer that no row could take undoes its command",
+TEST_CASE("once: an answer that no row could take is not given again",
           "[actor][durable][once]") {
   cluster c{1};
   auto bank = c.spawn_region(
@@ -192,9 +165,10 @@ TEST_CASE("once: an answer that no row could take undoes its command",
         return caf::behavior{large.or_else(account_with_ids(self))};
       },
       two);
-  auto refused = bank.request(0, std::string{"al"}, paid("t", 5));
-  CHECK_THAT(refused.error(), troupe::test::has_text("224 MiB"));
-  CHECK(ask(bank, 0, "al") == 0);
+  auto pay = [&] { return bank.request(0, std::string{"al"}, paid("t", 5)); };
+  CHECK(pay().ok());
+  CHECK_THAT(pay().error(), troupe::test::has_text("its reply is lost"));
+  CHECK(ask(bank, 0, "al") == 5);
 }
 
 TEST_CASE("once: who repeats after an unknown outcome has one effect",

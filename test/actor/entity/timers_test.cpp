@@ -50,7 +50,7 @@ TEST_CASE("entity inbox: failed messages wait in order, and calls go on",
     REQUIRE(c.ask("a", step(1, {"b"})));
     REQUIRE(c.ask("b", timer_step(7, 100ms, true)));
     c.crash_all();
-    c.run_for(1s);
+    c.run_for(1500ms); // well between two retries
   }
   REQUIRE(c.ask("a", step(2, {"b"})));
   c.run_for(50ms);
@@ -85,7 +85,7 @@ TEST_CASE("entity effects: they run after the commit, with backoff and one id",
   c.tell<recorder>("a", request);
   c.run_for(90ms);
   CHECK(times.empty());
-  c.run_for(2s);
+  c.run_for(2500ms);
   REQUIRE(times.size() == 5);
   CHECK(times[4] - times[3] >= 800ms);
   CHECK(seen.contains("a " + c.inspect<recorder>("a").effects(0).name()));

@@ -4,9 +4,12 @@
 #include <atomic>
 #include <filesystem>
 #include <future>
+#include <thread>
 
 #include <caf/scoped_actor.hpp>
 #include <google/protobuf/wrappers.pb.h>
+
+#include <troupe/runtime/node/graceful_shutdown.hpp>
 
 #include "directory.hpp"
 #include "http_client.hpp"
@@ -276,4 +279,23 @@ TEST_CASE("ends: timers do not keep a partition that has ended",
   REQUIRE(answers(n, r));
   n.stop();
   CHECK(eventually([&] { return !actor.lock(); }));
+}
+
+TEST_CASE(
+    "ends: a thread that has used the actor system does not keep the node",
+    "[actor][node]") {
+  auto n = std::make_unique<node>();
+  REQUIRE_FALSE(n->start());
+  std::promise<void> has_used, may_end;
+  std::jthread thread{[&] {
+    caf::scoped_actor {
+      n->system()
+      } -> spawn([] {});
+    has_used.set_value();
+    may_end.get_future().wait();
+  }};
+  has_used.get_future().wait();
+  n.reset();
+  may_end.set_value();
+  CHECK_FALSE(graceful_shutdown::process_has_hung_threads());
 }

@@ -38,7 +38,7 @@ TEST_CASE("await: a handler asks other keys, its own partition and entities",
   CHECK(open_frames == 0);
 }
 
-TEST_CASE("await: other messages run meanwhile, and the arguments stay",
+TEST_CASE("await: a key runs one handler at a time, and the arguments stay",
           "[actor][typed]") {
   room_cluster c;
   auto key = c.key_on(1, "a key that is too long for a small string");
@@ -46,7 +46,10 @@ TEST_CASE("await: other messages run meanwhile, and the arguments stay",
   for (int amount = 1; amount <= 50; ++amount)
     open.push_back(
         c.begin(c.via(0).ask<room>(key, relay({c.key_on(2)}, amount))));
-  c.run_until([] { return open_frames > 1; });
+  c.run_until([&] {
+    REQUIRE(open_frames <= 1);
+    return open.back()->has_value();
+  });
   for (auto& one : open)
     CHECK(c.await(one));
   CHECK(c.total(key) == 50 * 51 / 2);
@@ -166,8 +169,8 @@ TEST_CASE(
       c.begin(c.via(2).ask<room>(key, relay({c.key_on(1)}, 1, Relay::HANG)));
   c.run_for(1s);
   REQUIRE(open_frames == 1);
-  SECTION("its partition moves") {
-    c.rooms.move(key, 1);
+  SECTION("its node is drained") {
+    c.drain(0);
     CHECK(c.await(result).code() == errc::moved);
   }
   SECTION("its node crashes") {
@@ -184,7 +187,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "await: an ask that waits for the handler's own move does not stall it",
+    "await: a handler may ask its own key while its partition waits to move",
     "[actor][typed]") {
   room_cluster c{GENERATE(both_durabilities())};
   auto key = c.key_on(0);
@@ -194,7 +197,7 @@ TEST_CASE(
   c.run_until([] { return open_frames == 1; });
   auto began = c.now();
   c.rooms.move(key, 2);
-  CHECK(c.await(result).code() == errc::outcome_unknown);
+  CHECK(c.await(result));
   c.settle();
   CHECK(c.rooms.owner(key) == 2);
   CHECK(c.now() - began < 2s);
@@ -263,7 +266,7 @@ TEST_CASE("await: a call to an entity that stops too does not stall a restart",
   c.host<vault>({.partitions = 6, .durability = kind});
   c.settle();
   std::vector<std::string> vaults;
-  for (int i = 0; i < 2000; ++i)
+  for (int i = 0; i < 400; ++i) // they run on while the restart waits
     vaults.push_back(std::to_string(i % 20));
   for (int i = 0; i < 12; ++i)
     c.tell<room>(std::to_string(i), relay(vaults, 1, Relay::ENTITY));

@@ -140,7 +140,7 @@ TEST_CASE("own system: actors and threads that outlive the node get stopping",
     }
   }};
   auto hanging = std::async(
-      [&] { return rooms.ask("a", relay({"b"}, 1, Relay::HANG)).get(); });
+      [&] { return rooms.ask("e", relay({"b"}, 1, Relay::HANG)).get(); });
   CHECK(eventually([&] { return replies > 20; }));
   if (how > 0)
     node->stop(how == 1 ? troupe::node::stop_kind::drain

@@ -128,5 +128,6 @@ TEST_CASE("typed region: a promise in a member does not keep an ended actor",
   c.settle();
   REQUIRE(*result);
   CHECK((*result)->code() == errc::moved);
+  c.run_for(10s); // CAF's test clock keeps an actor until its timers are due
   CHECK(first.expired());
 }

@@ -157,6 +157,8 @@ private:
   void perform(departing& x);
   void perform(start_actor& x);
   void perform(stop_actor& x);
+  void perform(prepare_stop&) {} // no handler waits here
+  void perform(cancel_stop&) {}
   void perform(continue_actor&) {} // here all can save
   void perform(kill_actor& x);
   void perform(keep_on_disk& x);

@@ -40,7 +40,7 @@ TEST_CASE(
     site.after(700us * i, [&] {
       work.start(site, work_kind::job, obstacle::ledger_stops, Order::UNDOES);
     });
-  site.cluster.run_for(5ms);
+  site.cluster.run_for(3ms);
   site.region("ledger").suspend(workload::stopped);
   site.cluster.run_for(70s);
   REQUIRE(site.health().contains("receipts_overdue"));

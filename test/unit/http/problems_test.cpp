@@ -412,7 +412,8 @@ TEST_CASE("problems: programs that name different keys", "[unit][http]") {
 
 TEST_CASE("problems: a handler that does not return, and where",
           "[unit][http]") {
-  auto x = health::make<health::handler_hangs>(3, "counter", "n1", "12.3 s");
+  auto x =
+      health::make<health::handler_hangs>(3, "counter", "n1", "", "12.3 s");
   CHECK(x.urgent);
   CHECK(x.what
         == "partition 3 of region counter on n1 has been processing one "

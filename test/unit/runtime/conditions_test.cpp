@@ -99,7 +99,7 @@ TEST_CASE_METHOD(table_fixture, "conditions: many are logged in turns",
                  "[unit][health]") {
   problems many;
   for (int i = 0; i < 50; ++i)
-    add<hot_key>(many, i, "bank", "n1");
+    add<hot_key>(many, i, "bank", "n1", "");
   for (std::size_t count : {20, 20, 10, 0})
     CHECK(after(10s, many).size() == count);
 }

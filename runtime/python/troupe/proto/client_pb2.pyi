@@ -31,22 +31,26 @@ class Batch(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., modulus: _Optional[int] = ..., oldest_call_ms: _Optional[int] = ..., calls: _Optional[_Iterable[_Union[Call, _Mapping]]] = ..., takes_deferred: bool = ...) -> None: ...
 
 class Call(_message.Message):
-    __slots__ = ["idempotency_key", "key", "number", "payload", "traceparent", "tracestate", "type"]
+    __slots__ = ["idempotency_key", "key", "left_ms", "number", "payload", "timeout_ms", "traceparent", "tracestate", "type"]
     IDEMPOTENCY_KEY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
+    LEFT_MS_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PAYLOAD_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
     TRACESTATE_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     idempotency_key: bytes
     key: bytes
+    left_ms: int
     number: int
     payload: bytes
+    timeout_ms: int
     traceparent: bytes
     tracestate: bytes
     type: str
-    def __init__(self, number: _Optional[int] = ..., key: _Optional[bytes] = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ..., idempotency_key: _Optional[bytes] = ..., traceparent: _Optional[bytes] = ..., tracestate: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., key: _Optional[bytes] = ..., type: _Optional[str] = ..., payload: _Optional[bytes] = ..., idempotency_key: _Optional[bytes] = ..., traceparent: _Optional[bytes] = ..., tracestate: _Optional[bytes] = ..., timeout_ms: _Optional[int] = ..., left_ms: _Optional[int] = ...) -> None: ...
 
 class ClientFrame(_message.Message):
     __slots__ = ["cancel", "client_id", "closing", "requests", "resume"]
