@@ -11,8 +11,6 @@
 
 namespace troupe {
 
-namespace {
-
 namespace intrusive = boost::intrusive;
 
 /// One allocation. The bytes of the name and of the reply follow the header.
@@ -47,8 +45,6 @@ using once_index =
                              intrusive::key_of_value<name_of_record>,
                              intrusive::hash<std::hash<std::string_view>>,
                              intrusive::power_2_buckets<true>>;
-
-} // namespace
 
 struct once_table::records {
   once_memory& memory;

@@ -298,7 +298,8 @@ void report_move(troupe::node& node, const arguments& args) {
     without.push_back(longest_read_ms(node, false));
     with.push_back(longest_read_ms(node, true));
   }
-  std::printf("Longest read: %.1f ms, and %.1f ms with a waiting handler\n",
+  std::printf("Longest read in a move: %.1f ms\n"
+              "Longest read in a move with a waiting handler: %.1f ms\n",
               median(without), median(with));
 }
 
@@ -323,7 +324,8 @@ void report_when_all(troupe::node& node, const arguments& args) {
     few.push_back(cpu_us_per_ask(node, 1'000));
     many.push_back(cpu_us_per_ask(node, 64'000));
   }
-  std::printf("CPU per ask: %.2f us of 1,000, and %.2f us of 64,000\n",
+  std::printf("CPU per ask in a `when_all` of 1,000: %.1f µs\n"
+              "CPU per ask in a `when_all` of 64,000: %.1f µs\n",
               median(few), median(many));
 }
 
