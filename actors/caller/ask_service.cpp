@@ -143,8 +143,12 @@ errc ask_service::send(region_plane& region, calls::call& request) {
   if (request.actor) {
     message->sender = actor_of(request).ctrl();
     context = home_context(*region.router->ctrl(), actor_of(request).context());
+    partition_key at{};
+    if (handling_now())
+      at = {region_id{region.id},
+            request.partition.value_or(region.partition_for(request.key))};
     if (request.done)
-      message->mid = await_response(request, request.timeout);
+      message->mid = await_response(request, request.timeout, {}, at);
   } else if (request.done) {
     auto [sender, id] = open_.add(extra.limit.deadline, std::move(request.done),
                                   share_of(region, request));

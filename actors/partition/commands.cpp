@@ -146,7 +146,16 @@ caf::message commands::decode(const std::string& reply) const {
         errc::outcome_unknown,
         "the command took effect, but its stored response cannot be read: "
             + wrong->text));
-  return std::get<caf::message>(std::move(read));
+  auto& stored = std::get<caf::message>(read);
+  if (stored.match_elements<caf::error>())
+    if (auto& error = stored.get_as<caf::error>(0);
+        code_of(error) == errc::outcome_unknown
+        || code_of(error) == errc::handler_failed)
+      return caf::make_message(make_error(
+          code_of(error),
+          "the stored reply for this ID, which a retry does not change: "
+              + text_of(error)));
+  return std::move(stored);
 }
 
 void commands::forget(request_context& request) {
@@ -216,12 +225,16 @@ void commands::record_ended() {
   }
 }
 
-// Only a durable partition knows that a failed handler has changed nothing, and
-// only if that has not waited for others. A stream repeats what has failed.
+// Only a durable partition knows that a failed handler has changed nothing. A
+// rejection may follow from what the handler has asked of others. A stream
+// repeats what has failed.
 bool commands::is_worth_keeping(const ending& done) const {
   auto& command = *done.command;
-  return !done.has_failed || command.has_events
-         || (!command.is_of_stream && (!self_.journal() || command.has_waited));
+  if (!done.has_failed || command.has_events)
+    return true;
+  return !command.is_of_stream
+         && (!self_.journal() || command.is_recorded
+             || (done.is_rejection && command.has_waited));
 }
 
 // -- replies ------------------------------------------------------------------
@@ -240,6 +253,8 @@ void commands::replied(caller_id caller, caf::message_id request,
   if (!done.command)
     return;
   done.has_failed = reply.match_elements<caf::error>();
+  done.is_rejection =
+      done.has_failed && code_of(reply.get_as<caf::error>(0)) == errc::rejected;
   if (!reply.empty()
       && encode_payload(self_.plane().system(), reply, 0, done.reply))
     done.reply = unknown_reply_;

@@ -102,6 +102,7 @@ private:
     command_ptr command;
     std::string reply; // encoded
     bool has_failed = false;
+    bool is_rejection = false;
   };
   using open_name =
       std::tuple<std::string_view, std::string_view, std::string_view>;

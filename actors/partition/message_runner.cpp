@@ -109,6 +109,18 @@ TROUPE_IN_PLACE message_credit credit_of(const caf::mailbox_element& x,
           extra ? counted_payload(x) : 0};
 }
 
+// A stop does not wait for a request that is older than `stop_deadline`. One
+// with a short timeout counts as that old at its deadline.
+static TROUPE_IN_PLACE std::uint32_t
+second_for_stop(partition_runtime& self, const message_extra* extra) {
+  auto now = self.plane().second();
+  if (!extra || !extra->limit)
+    return now;
+  auto second = (extra->limit.deadline - self.region().stop_deadline)
+                / std::chrono::seconds{1};
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(second, 0, now));
+}
+
 void message_runner::run_begins() {
   current_run = {};
 }
@@ -274,6 +286,8 @@ auto message_runner::run_direct() -> result {
         .meter.by_type
         .of(has_key ? type_of(self_.plane().system(), message_) : "")
         .errors;
+  self_.plane().meter().count_trouble(key_trouble::kind::throws, self_.key(),
+                                      has_key ? key_of(message_) : "");
   if (has_acted && retry_after(code_of(error)))
     error = after_acting(error);
   if (id_.is_request()) {
@@ -309,7 +323,7 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   bool has_acted = extra && extra->acted;
   bool had_stages = !message_.stages.empty();
   if (id_.is_request())
-    open.begin(message_.sender, id_, plane.second());
+    open.begin(message_.sender, id_, second_for_stop(self_, extra));
   push_stages(has_acted);
   self_.actor().current_mailbox_element(&message_);
   auto forget_place = caf::detail::make_scope_guard([&] {

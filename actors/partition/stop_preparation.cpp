@@ -12,7 +12,7 @@ namespace troupe {
 
 void stop_preparation::begin(log_index version, bool is_restart,
                              std::shared_ptr<void> group) {
-  stop_ = state{version, self_.plane().now(), group, group};
+  stop_ = state{version, self_.plane().now(), is_restart, group, group};
   table_.prepare_stop(begun_up_to(), stop_->since, is_restart);
 }
 
@@ -30,18 +30,20 @@ bool stop_preparation::awaits_promises() const {
   return !self_.hooks() || !self_.hooks()->pause;
 }
 
-// The second phase ends the polls of subscribers, and the requests that were
-// older than the deadline from the start.
 bool stop_preparation::is_quiet() const {
-  if (!table_.is_quiet())
-    return false;
+  return table_.is_quiet() && !owes_promises();
+}
+
+// The second phase ends the polls of subscribers, and the requests that are
+// too old or have passed their deadline.
+bool stop_preparation::owes_promises() const {
   auto& open = self_.responses.open;
   auto polls = self_.topics() ? self_.topics()->open_polls() : 0;
   if (open.open() <= polls || !awaits_promises())
-    return true;
+    return false;
   auto oldest =
-      std::max(stop_->since - self_.region().stop_deadline, boot_time{});
-  return !open.has_more_since(
+      std::max(self_.plane().now() - self_.region().stop_deadline, boot_time{});
+  return open.has_more_since(
       static_cast<std::uint32_t>(oldest / std::chrono::seconds{1}), polls);
 }
 
@@ -70,7 +72,16 @@ void stop_preparation::tick(boot_time now) {
   constexpr std::chrono::seconds shown{30};
   if (!stop_ || stop_->is_overdue)
     return;
-  table_.admit_impatient(now);
+  // Only old work lets requests in, or they could prolong the stop themselves.
+  stop_->has_old_promises = stop_->has_old_promises && owes_promises();
+  bool is_delayed = table_.has_older_handler() || stop_->has_old_promises;
+  if (auto& until = self_.plane().restart_is_delayed_until; stop_->is_restart) {
+    if (is_delayed)
+      until = now + std::chrono::milliseconds{50};
+    is_delayed = now < until.load();
+  }
+  if (is_delayed)
+    table_.admit_impatient(now);
   if (now - stop_->since < self_.region().stop_deadline)
     return;
   stop_->is_overdue = true;

@@ -46,12 +46,15 @@ private:
   struct state {
     log_index version;
     boot_time since;
+    bool is_restart;
     std::weak_ptr<void> group{};
     std::shared_ptr<void> hold{};
     bool is_overdue = false;
+    bool has_old_promises = true; // it has owed some ever since it began
   };
 
   bool is_quiet() const;
+  bool owes_promises() const;
   std::optional<turn_table::key_report> longest_wait() const;
 
   partition_runtime& self_;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <exception>
 #include <utility>
 
 #include <troupe/actors/partition/message_runner.hpp>
+#include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/session_request.hpp>
 #include <troupe/actors/router/actor_request.hpp>
@@ -340,6 +342,9 @@ void turn_driver::end_wait(turn_id turn, bool has_succeeded) {
   auto handler = waiting_.extract(turn).mapped();
   if (has_succeeded)
     task_times_.add(handler.type, self_.plane().now() - handler.since);
+  if (std::uncaught_exceptions() > 0)
+    self_.plane().meter().count_trouble(key_trouble::kind::throws, self_.key(),
+                                        table_.key_of(turn));
   release(handler);
   table_.end_wait(turn);
 }

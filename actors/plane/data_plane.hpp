@@ -223,6 +223,8 @@ public:
     restarts_ = restarts || rests;
     cluster_rests_ = rests;
   }
+  /// The partitions of a restart wait for one that has an older handler.
+  std::atomic<boot_time> restart_is_delayed_until{};
   /// The partition will not serve again before this process has ended.
   bool is_blocked_by_restart(const route& to) const {
     return to.awaits_restart && restarts()

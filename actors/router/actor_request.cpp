@@ -8,6 +8,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/handling.hpp>
 #include <troupe/actors/plane/partition_endpoint.hpp>
 #include <troupe/actors/plane/request_scope.hpp>
@@ -41,6 +42,11 @@ public:
     auto owner = std::move(owner_);
     auto done = std::move(done_);
     trace_scope traced{trace_};
+    if (asked_at.region && response.match_elements<caf::error>()
+        && response.get_as<caf::error>(0) == caf::sec::request_timeout)
+      if (auto* asker = handling_now())
+        asker->plane().meter().count_trouble(key_trouble::kind::times_out,
+                                             asked_at, asked_key);
     if (auto* scope = request_scope::current())
       scope->request = resume_request(owner.get());
     suspended_handler::scope resumed{owner.get()};
@@ -57,6 +63,8 @@ public:
   turn_id turn() const { return owner_ ? owner_->turn : turn_id{}; }
 
   const std::optional<partition_key> entity_at;
+  partition_key asked_at{}; // only if a partition asks another
+  std::string asked_key;
 
 private:
   // Work that outlives its request has neither its deadline nor its chain.
@@ -100,12 +108,16 @@ suspended_handler::scope::~scope() {
 
 caf::message_id await_response(calls::call& request,
                                std::chrono::milliseconds timeout,
-                               std::optional<partition_key> entity_at) {
+                               std::optional<partition_key> entity_at,
+                               partition_key asked_at) {
   auto& self = actor_of(request);
-  caf::behavior handler{caf::behavior::impl_ptr{
-      new typed_response_handler{std::exchange(request.done, nullptr),
-                                 entity_at},
-      false}};
+  auto* typed = new typed_response_handler{std::exchange(request.done, nullptr),
+                                           entity_at};
+  caf::behavior handler{caf::behavior::impl_ptr{typed, false}};
+  if (asked_at.region) {
+    typed->asked_at = asked_at;
+    typed->asked_key = request.key;
+  }
   auto id = self.new_request_id(caf::message_priority::normal);
   if (auto* endpoint = partition_endpoint::find(self.ctrl()))
     id = endpoint->add_ask(std::move(handler));

@@ -46,10 +46,12 @@ inline caf::scheduled_actor& actor_of(const calls::call& request) {
 
 /// Takes the completion out of `request`, and lets its actor await a response
 /// until `timeout`, if that is not 0. Returns the id with which to send the
-/// request. `entity_at`: the partition of the entity that it calls.
+/// request. `entity_at`: the partition of the entity that it calls. A timeout
+/// counts as a trouble of `asked_at`.
 caf::message_id await_response(calls::call& request,
                                std::chrono::milliseconds timeout,
-                               std::optional<partition_key> entity_at = {});
+                               std::optional<partition_key> entity_at = {},
+                               partition_key asked_at = {});
 /// Of a response handler that `await_response` has made.
 std::optional<partition_key>
 called_entity(const caf::behavior& response_handler);

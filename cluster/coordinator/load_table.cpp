@@ -155,6 +155,12 @@ proto::LoadSummary load_table::summary(boot_time now,
         added.set_region_name(map.region(region)->settings.name);
         added.set_node_name(map.name_of(id));
       }
+  auto& troubles = *out.mutable_troubles();
+  std::stable_sort(
+      troubles.pointer_begin(), troubles.pointer_end(),
+      [](auto* x, auto* y) { return x->messages() > y->messages(); });
+  while (std::cmp_greater(troubles.size(), request.limit()))
+    troubles.RemoveLast();
   add_first(std::move(partitions), *out.mutable_partitions());
   add_first(std::move(keys), *out.mutable_keys());
   return out;

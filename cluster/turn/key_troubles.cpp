@@ -4,6 +4,25 @@
 
 namespace troupe {
 
+std::vector<key_trouble> summed_by_region(std::vector<key_trouble> all) {
+  using enum key_trouble::kind;
+  constexpr std::uint64_t notable = 10;
+  std::ranges::stable_sort(all, std::greater{}, &key_trouble::messages);
+  std::vector<key_trouble> out;
+  std::map<std::pair<key_trouble::kind, region_id>, key_trouble> sums;
+  for (auto& one : all)
+    if (one.what != throws && one.what != times_out)
+      out.push_back(std::move(one));
+    else if (auto [sum, is_new] =
+                 sums.try_emplace({one.what, one.at.region}, one);
+             !is_new)
+      sum->second.messages += one.messages;
+  for (auto& [which, sum] : sums)
+    if (sum.messages >= notable)
+      out.push_back(std::move(sum));
+  return out;
+}
+
 std::vector<key_trouble> worst_of(std::vector<key_trouble> all,
                                   std::size_t count) {
   std::ranges::stable_sort(all, std::greater{}, &key_trouble::messages);

@@ -22,6 +22,8 @@ struct key_trouble {
     overloaded, // requests were refused; this key had the most
     deadlocked, // the same
     lacks_room, // the same, for the memory of `once`
+    throws,     // handlers have thrown; this key had the most
+    times_out,  // the same, for asks that this node's handlers have made to it
   };
 
   kind what;
@@ -32,11 +34,15 @@ struct key_trouble {
 };
 
 constexpr std::string_view to_string(key_trouble::kind x) {
-  constexpr std::string_view names[] = {"hangs",      "blocked",
-                                        "holds_move", "overloaded",
-                                        "deadlocked", "lacks_room"};
+  constexpr std::string_view names[] = {
+      "hangs",      "blocked",    "holds_move", "overloaded",
+      "deadlocked", "lacks_room", "throws",     "times_out"};
   return names[static_cast<std::size_t>(x)];
 }
+
+/// A few exceptions or timeouts are no problem, but a bad release spreads them
+/// over all partitions. Leaves each region's worst one, with the sum of all.
+std::vector<key_trouble> summed_by_region(std::vector<key_trouble> all);
 
 /// Of each kind, those that concern the most messages.
 std::vector<key_trouble> worst_of(std::vector<key_trouble> all,

@@ -244,11 +244,12 @@ void turn_table::cancel_stop() {
   }
 }
 
+bool turn_table::has_older_handler() const {
+  return std::ranges::any_of(
+      waiting_, [&](auto& one) { return one.second.since <= stop_->since; });
+}
+
 void turn_table::admit_impatient(boot_time now) {
-  if (std::ranges::none_of(waiting_, [&](auto& one) {
-        return one.second.since <= stop_->since;
-      }))
-    return;
   for (auto& [number, one] : queued_)
     if (auto& limit = one.request.limit;
         limit && now >= limit.began + limit.span() / 2

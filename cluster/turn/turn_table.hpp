@@ -108,8 +108,9 @@ public:
   }
   /// The stop waits for nothing in this table.
   bool is_quiet() const { return waiting_.empty() && admitted_ == 0; }
-  /// Lets held requests run that have used half of their time, as long as the
-  /// stop still waits for a handler from before it.
+  /// A handler from before the stop still waits.
+  bool has_older_handler() const;
+  /// Lets held requests run that have used half of their time.
   void admit_impatient(boot_time now);
 
   // -- who waits for whom -----------------------------------------------------

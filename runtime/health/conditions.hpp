@@ -177,6 +177,17 @@ TROUPE_CONDITION(
     "send less, shorten the handler, or spread the work over more keys and "
     "partitions");
 TROUPE_CONDITION(
+    handlers_throw, warning,
+    "{count} handlers of region {region} on {node} have thrown lately, such as "
+    "one{key} in partition {partition}",
+    "read that node's log; if a new release is the cause, roll it back");
+TROUPE_CONDITION(
+    asks_time_out, warning,
+    "{count} asks of handlers on {node} to region {region} have timed out "
+    "lately, such as one{key} in partition {partition}",
+    "check what that region's handlers wait for, and that they keep their "
+    "promises");
+TROUPE_CONDITION(
     keys_deadlocked, warning,
     "{count} asks{key} to partition {partition} of region {region} on {node} "
     "have failed, because keys were waiting for each other",

@@ -32,6 +32,12 @@ void add_key_trouble(const key_trouble& trouble, const std::string& region,
   case deadlocked:
     add<keys_deadlocked>(found, count, mostly, partition, region, node);
     break;
+  case throws:
+    add<handlers_throw>(found, count, region, node, key, partition);
+    break;
+  case times_out:
+    add<asks_time_out>(found, count, node, region, key, partition);
+    break;
   case lacks_room:
     add<once_memory_full>(found, node, count, mostly, partition, region);
   }

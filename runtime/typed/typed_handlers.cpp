@@ -62,7 +62,8 @@ static bool is_mistake(errc code) {
 static caf::error passed_on(const call_error& error) {
   if (error.code() == errc::rejected)
     return make_error(errc::rejected, error.what());
-  constexpr std::string_view prefix = "a request of the handler failed with ";
+  constexpr std::string_view prefix =
+      "the handler has begun, and a request that it made failed with ";
   std::string cause = error.code() == errc::handler_failed
                           ? "see the log of its owner"
                           : error.what();

@@ -165,7 +165,8 @@ void health_monitor::check_detours(health::problems& found) {
 
 void health_monitor::check_regions(health::problems& found) {
   auto hot = view_.plane().meter().saturating_key();
-  auto troubles = worst_of(view_.plane().meter().troubles(), 3);
+  auto troubles =
+      worst_of(summed_by_region(view_.plane().meter().troubles()), 3);
   for (auto& region : node_.map.regions()) {
     auto& region_name = region.settings.name;
     auto* here = view_.plane().find(region_name);

@@ -137,13 +137,19 @@ TEST_CASE("once: a key that fills the memory is refused, and no ID is lost",
   CHECK(pay("hot", count));
 }
 
-TEST_CASE("once: a handler that has failed after a wait does not start again",
+TEST_CASE("once: an awaited error is final only if the state may have changed",
           "[actor][turns]") {
-  plan_cluster c{GENERATE(in_memory, durable)};
-  auto charge = plan("bank", {.sleep = 1s, .timeout = 100ms});
-  auto first = plan("k", {.once_id = "p"}, {charge});
+  auto kind = GENERATE(in_memory, durable);
+  std::int64_t debit = GENERATE(0, 1);
+  plan_cluster c{kind};
+  auto check = plan("bank", {.sleep = 1s, .timeout = 100ms});
+  auto first = plan("k", {.first_amount = debit, .once_id = "p"}, {check});
   CHECK(c.get(first).code() == errc::outcome_unknown);
-  CHECK(c.get(payment("k", "p")).code() == errc::outcome_unknown);
+  auto again = c.get(payment("k", "p"));
+  if (kind == durable && debit == 0)
+    CHECK(again);
+  else
+    CHECK_THAT(again.why(), has_text("a retry does not change"));
 }
 
 TEST_CASE("once: a stream's message whose handler was ended runs again",

@@ -155,6 +155,8 @@ struct worker_actor : troupe::typed_partition<worker, Totals> {
                                       const Promise& m) {
     note_start(m.step());
     auto promise = make_response_promise<Sum>();
+    if (m.step().forgets())
+      return forgotten = promise;
     auto go_on = [=, this](const auto&) mutable {
       promise.deliver(*finish(m.step(), total_of(key)));
     };
@@ -238,6 +240,7 @@ private:
 
   std::map<std::string, std::vector<std::uint64_t>> holders;
   int frames = 0;
+  caf::typed_response_promise<Sum> forgotten;
 };
 
 // -- plans --------------------------------------------------------------------
@@ -308,7 +311,8 @@ struct plan_cluster : troupe::testing::cluster {
   Step send(Step step, std::size_t node = 3) {
     step.set_sender(node + 1);
     ask_for(via(node), step).then([id = step.id()](reply<Sum> result) {
-      CHECK(past.replies.emplace(id, std::move(result)).second);
+      CHECK_FALSE(past.replies.contains(id));
+      past.replies.emplace(id, std::move(result));
     });
     return step;
   }

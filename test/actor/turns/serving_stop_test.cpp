@@ -189,3 +189,37 @@ TEST_CASE("serving stop: a restart does not wait for calls that it has blocked",
   });
   CHECK(c.now() - began < 3s);
 }
+
+TEST_CASE("serving stop: it waits for no promise beyond its deadline",
+          "[actor][turns]") {
+  plan_cluster c;
+  c.run_for(15s);
+  auto hung =
+      plan(c.key_on(0), {.kind = Step::PROMISE, .sleep = 1min, .timeout = 2s});
+  hung.set_forgets(true);
+  CHECK(c.get(hung).code() == errc::outcome_unknown);
+  auto began = c.now();
+  c.stop(0, troupe::node::stop_kind::restart);
+  CHECK(c.now() - began < 4s);
+}
+
+TEST_CASE("serving stop: a restart that one handler delays fails no other key",
+          "[actor][turns]") {
+  plan_cluster c;
+  auto key = c.key_on(0), other = c.key_on(0, "other");
+  while (c.workers.partition_of(other) == c.workers.partition_of(key))
+    other = c.key_on(0, other + '+');
+  c.send(plan(key, {.sleep = 8s}));
+  c.run_for(100ms);
+  auto held = plan(other, {.sleep = 1ms, .timeout = 2s});
+  c.via(3)
+      .ask<sleeper>("",
+                    [] {
+                      Sleep m;
+                      m.set_ms(1000);
+                      return m;
+                    }())
+      .then([&](const reply<void>&) { c.send(held); });
+  c.stop(0, troupe::node::stop_kind::restart);
+  CHECK(c.await(held));
+}

@@ -113,7 +113,8 @@ private:
       roots_.emplace_back(step, c_.now());
       ask_for(c_.via(node), step).then([this, id = step.id()](auto result) {
         --open_;
-        CHECK(past.replies.emplace(id, std::move(result)).second);
+        CHECK_FALSE(past.replies.contains(id));
+        past.replies.emplace(id, std::move(result));
       });
       c_.run_for(std::chrono::microseconds{below(count > 100 ? 600 : 8000)});
     }

@@ -32,6 +32,29 @@ TEST_CASE("hot key: health and the load name a key that blocks messages",
   node.stop(troupe::node::stop_kind::now);
 }
 
+TEST_CASE("hot key: health reports exceptions and timeouts, if they are many",
+          "[actor][typed]") {
+  troupe::node node{with_http("n")};
+  auto rooms = node.spawn_region<room_actor>({.partitions = 4});
+  REQUIRE_FALSE(node.start());
+  auto says = [&](const std::string& text) {
+    return ask_http(node, "GET", "/v1/health").body.contains(text);
+  };
+  auto waits_for =
+      GENERATE(std::vector<std::string>{}, std::vector<std::string>{"other"});
+  for (int i = 0; i < 12; ++i) {
+    auto key = std::to_string(i);
+    auto throws = relay(waits_for, 1, Relay::IN_TURN, Relay::THROW);
+    CHECK_FALSE(rooms.ask(key, throws).get());
+    auto hangs = relay({"bureau"}, 1, Relay::HANG);
+    CHECK_FALSE(rooms.ask(key, hangs).timeout(200ms).get());
+  }
+  CHECK(eventually([&] { return says("12 handlers of region room on n"); }));
+  CHECK(
+      eventually([&] { return says("lately, such as one of key 'bureau'"); }));
+  node.stop(troupe::node::stop_kind::now);
+}
+
 TEST_CASE("hot key: another key does not wait for its whole backlog",
           "[actor][typed]") {
   constexpr int backlog = 300;
