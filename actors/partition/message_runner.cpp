@@ -286,8 +286,9 @@ auto message_runner::run_direct() -> result {
         .meter.by_type
         .of(has_key ? type_of(self_.plane().system(), message_) : "")
         .errors;
-  self_.plane().meter().count_trouble(key_trouble::kind::throws, self_.key(),
-                                      has_key ? key_of(message_) : "");
+  if (has_key) // a handler that has waited is counted at its end
+    self_.plane().meter().count_trouble(key_trouble::kind::throws, self_.key(),
+                                        key_of(message_));
   if (has_acted && retry_after(code_of(error)))
     error = after_acting(error);
   if (id_.is_request()) {
