@@ -111,7 +111,7 @@ TROUPE_IN_PLACE message_credit credit_of(const caf::mailbox_element& x,
 
 // A stop does not wait for a request that is older than `stop_deadline`. One
 // with a short timeout counts as that old at its deadline.
-static TROUPE_IN_PLACE std::uint32_t
+TROUPE_IN_PLACE static std::uint32_t
 second_for_stop(partition_runtime& self, const message_extra* extra) {
   auto now = self.plane().second();
   if (!extra || !extra->limit)
