@@ -50,10 +50,10 @@ shared_limit::user ask_service::share_of(const region_plane& region,
                                          const calls::call& request) const {
   if (open_.size() < open_asks_max / 8)
     return {};
-  auto salt = hash_of(region.name);
-  auto partition =
-      request.partition.value_or(region.partition_for(request.key));
-  return {hash_of(request.key) ^ (salt + partition), 3 * salt + partition};
+  return shared_limit::user::of(
+      region.name,
+      request.partition.value_or(region.partition_for(request.key)),
+      request.key);
 }
 
 failure ask_service::check(const calls::call& request,

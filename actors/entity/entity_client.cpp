@@ -165,9 +165,8 @@ failure entity_client::add_procedure(call& request, unsigned depth) {
   auto bytes = request.payload.size();
   // A large procedure counts as several, so that both limits are shared.
   auto weight = 1 + bytes / (queued_bytes_max / procedures_max);
-  auto salt = hash_of(request.region);
-  shared_limit::user user{hash_of(request.key) ^ salt,
-                          3 * salt + partition_of_call(request)};
+  auto user = shared_limit::user::of(request.region, partition_of_call(request),
+                                     request.key);
   auto used = std::max(procedures_.size() - deferred_calls_,
                        (procedure_bytes_ + bytes)
                            / (queued_bytes_max / procedures_max));

@@ -4,6 +4,9 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <string_view>
+
+#include <troupe/cluster/map/partitioning.hpp>
 
 namespace troupe {
 
@@ -21,6 +24,13 @@ public:
   struct user {
     std::uint64_t key = 0;
     std::uint64_t group = 0; // 0: none
+
+    /// An empty key differs in each partition, as in `ask_all`.
+    static user of(std::string_view region, partition_id partition,
+                   std::string_view key) {
+      auto salt = hash_of(region);
+      return {hash_of(key) ^ (salt + partition), 3 * salt + partition};
+    }
   };
 
   /// `free` is the part of the limit that nobody holds.
